@@ -32,6 +32,8 @@ export class JoinExhaustedError extends ProconsulError {
   }
 }
 
+export const noServersToJoin = "No servers to join";
+
 /** Initial backoff, doubled after each try. */
 const pauseMinMs = 1_000;
 
@@ -64,7 +66,7 @@ export async function retryJoin(
 
 async function attemptJoin(options: RetryJoinOptions, log: Log): Promise<string | undefined> {
   const addresses = await options.find(options.addresses);
-  if (addresses.length === 0) return "No servers to join";
+  if (addresses.length === 0) return noServersToJoin;
   try {
     const count = await options.join(addresses);
     log.info("Join cluster completed. Synced with initial agents", { num_agents: count });

@@ -13,6 +13,7 @@ import type { SerfSnapshot } from "../core/serf/snapshot.ts";
 import type { SwimInput, SwimOutcome } from "../core/swim/effects.ts";
 import { Swim } from "../core/swim/swim.ts";
 import { Cores } from "./cores.ts";
+import { FormerPool, gossipAddressOf } from "./former-pool.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import { openGossipSockets, type GossipSockets } from "./gossip-sockets.ts";
 import { InboundStreams, type InboundRequest } from "./inbound-streams.ts";
@@ -34,6 +35,7 @@ export interface GossipDeps {
   readonly joiner: Joiner;
   readonly carrier: SerfEffectRunner;
   readonly keys: KeyringHolder;
+  readonly former: FormerPool;
 }
 
 export interface AssemblyExtras {
@@ -44,6 +46,7 @@ export interface AssemblyExtras {
 
 /** Dependencies for decoding and dispatching inbound traffic. */
 interface Intake {
+  readonly former: FormerPool;
   readonly codec: PacketCodec;
   readonly security: () => GossipSecurity;
   readonly input: (input: SwimInput) => void;
@@ -62,7 +65,8 @@ export async function assembleGossip(
   // The cores need the bound port, so the sockets open first. Traffic that arrives in between is dropped.
   const later: { cores: Cores | undefined } = { cores: undefined };
   const input = (one: SwimInput): void => later.cores?.input(one);
-  const { inbound, sockets } = await openSockets(options, deps, { codec, security, input });
+  const former = new FormerPool();
+  const { inbound, sockets } = await openSockets(options, deps, { codec, security, input, former });
   const client = new StreamClient({ net, clock, metrics, security, localHost: undefined });
   const bindPort = sockets.address.port;
   const { swim, serf } = makeCores(options, deps, { bindPort, snapshot: extras.snapshot });
@@ -97,15 +101,16 @@ export async function assembleGossip(
     swimEffects: (effects) => swimCarrier.carryOut(effects),
     serfEffect: (effect) => carrier.carryOut(effect),
   });
+  carrier.memberListeners.add(({ member }) => void former.addresses.delete(gossipAddressOf(member)));
   cores.input({ kind: "start" });
   later.cores = cores;
-  return { sockets, swim, serf, cores, inbound, client, joiner, carrier, keys };
+  return { sockets, swim, serf, cores, inbound, client, joiner, carrier, keys, former };
 }
 
 async function openSockets(
   options: GossipNodeOptions,
   { net, clock, metrics, memberlistLog: log }: GossipNodeDeps,
-  { codec, security, input }: Intake,
+  { codec, security, input, former }: Intake,
 ): Promise<{ readonly inbound: InboundStreams; readonly sockets: GossipSockets }> {
   const packets = new PacketIntake({
     codec,
@@ -114,16 +119,19 @@ async function openSockets(
     metrics,
     deliver: (messages, from) => input({ kind: "datagram", from, messages }),
   });
-  const inbound = new InboundStreams({
+  const inbound: InboundStreams = new InboundStreams({
     clock,
     log,
     metrics,
     security,
     timeoutMs: options.swim.streamTimeoutMs,
-    request: (request) => input(inputOf(request)),
+    request: (request) =>
+      former.hasSent(request.message)
+        ? inbound.reply(request.inboundId, { kind: "error", text: "this agent has moved to another cluster" })
+        : input(inputOf(request)),
   });
   const sockets = await openGossipSockets(net, options.bind, {
-    datagram: (bytes, from) => packets.take(bytes, from),
+    datagram: (bytes, from) => (former.has(from) ? undefined : packets.take(bytes, from)),
     connection: (connection) => inbound.accept(connection),
   });
   return { inbound, sockets };

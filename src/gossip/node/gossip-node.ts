@@ -17,6 +17,8 @@ import type { Coordinate } from "../core/coordinates/coordinate.ts";
 import type { ReceivedUserEvent, KeyringRequest, QueryRequest } from "../core/serf/effects.ts";
 import { SerfSnapshot } from "../core/serf/snapshot.ts";
 import { assembleGossip, type GossipDeps } from "./assemble.ts";
+import { gossipAddressOf } from "./former-pool.ts";
+import { previewPool, type PoolPreview } from "./pool-preview.ts";
 import { GossipError } from "./gossip-error.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import type { IncomingQuery, QueryResult } from "./serf-effect-runner.ts";
@@ -28,6 +30,11 @@ const stopped = "the node was shut down";
 export class GossipNode implements MemberPool {
   readonly #deps: GossipNodeDeps;
   readonly #running: GossipDeps;
+  readonly #snapshot: SerfSnapshot;
+  readonly #streamTimeoutMs: number;
+  /** True if this node had peers before it started, and has not left them. */
+  readonly hasStayed: boolean;
+  #formerPeers: readonly string[] = [];
   #listed: { readonly members: readonly Member[]; readonly servers: readonly Member[] } | undefined;
   /** Serializes joins, because `ignoreOld` applies to all joins in progress. */
   #joining: Promise<unknown> = Promise.resolve();
@@ -35,7 +42,14 @@ export class GossipNode implements MemberPool {
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
-  private constructor(deps: GossipNodeDeps, running: GossipDeps) {
+  private constructor(
+    deps: GossipNodeDeps,
+    running: GossipDeps,
+    { options, snapshot }: { readonly options: GossipNodeOptions; readonly snapshot: SerfSnapshot },
+  ) {
+    this.#snapshot = snapshot;
+    this.#streamTimeoutMs = options.swim.streamTimeoutMs;
+    this.hasStayed = snapshot.hasStayed(options.name);
     this.#deps = deps;
     this.#running = running;
   }
@@ -52,8 +66,9 @@ export class GossipNode implements MemberPool {
       snapshot: deps.snapshotFile === undefined ? undefined : snapshot,
       stop: () => void node.shutdown(),
     });
-    const node = new GossipNode(deps, running);
-    if (previous.length > 0) void node.#rejoin(previous);
+    const node = new GossipNode(deps, running, { options, snapshot });
+    node.#formerPeers = previous;
+    if (options.defersRejoin !== true) void node.rejoin();
     return node;
   }
 
@@ -74,6 +89,32 @@ export class GossipNode implements MemberPool {
   /** One error for each address that failed in the latest join. */
   get joinProblems(): readonly string[] {
     return this.#joinProblems;
+  }
+
+  /** Members from before the start, as `name/host:port`, in random order. */
+  get formerPeers(): readonly string[] {
+    return this.#formerPeers;
+  }
+
+  /** Removes absent former peers from the snapshot, so that it describes one pool. For `ignores`, see `FormerPool`. */
+  forgetFormerPeers({ ignores }: { readonly ignores: boolean }): void {
+    const { cores, former } = this.#running;
+    cores.serf(() => this.#snapshot.retain(new Set(this.members().map(({ name }) => name))));
+    if (ignores) {
+      for (const peer of this.#formerPeers) former.addresses.add(peer.slice(peer.lastIndexOf("/") + 1));
+      for (const member of this.members()) former.addresses.delete(gossipAddressOf(member));
+    }
+    this.#formerPeers = [];
+  }
+
+  acceptFormerPool(): void {
+    this.#running.former.addresses.clear();
+  }
+
+  /** See `previewPool`. */
+  preview(address: string, report: (preview: PoolPreview) => void): Promise<void> {
+    const deps = { net: this.#deps.net, client: this.#running.client, portDefault: this.address.port };
+    return previewPool({ ...deps, timeoutMs: this.#streamTimeoutMs }, address, report);
   }
 
   get isShutDown(): boolean {
@@ -120,15 +161,20 @@ export class GossipNode implements MemberPool {
   /**
    * Joins through each `[node/]host[:port]`, trying every resolved address. Returns the number of successful joins.
    * Rejects with Consul's message in a `GossipError` if all fail. `ignoreOld` suppresses user events from before the
-   * join.
+   * join. `failures` holds the errors of further addresses, which failed in a preview.
    */
-  async join(addresses: readonly string[], ignoreOld: boolean): Promise<number> {
+  async join(
+    addresses: readonly string[],
+    ignoreOld: boolean,
+    failures: readonly string[] = [],
+  ): Promise<number> {
     const { cores, joiner } = this.#running;
     const before = this.#joining;
     const work = async (): Promise<number> => {
       const problem = cores.serf((serf) => serf.beginJoin(ignoreOld));
       if (problem !== undefined) throw new GossipError(problem);
-      const { joinedCount, problems } = await joiner.joinAll(addresses);
+      const { joinedCount, problems: latest } = await joiner.joinAll(addresses);
+      const problems = [...failures, ...latest];
       cores.serf((serf) => serf.endJoin(ignoreOld, joinedCount));
       this.#joinProblems = problems;
       if (joinedCount === 0 && problems.length > 0) throw new GossipError(renderMultiError(problems));
@@ -236,7 +282,9 @@ export class GossipNode implements MemberPool {
   }
 
   /** Tries the previously known nodes in order until one join succeeds. */
-  async #rejoin(previous: readonly string[]): Promise<void> {
+  async rejoin(): Promise<void> {
+    const previous = this.#formerPeers;
+    if (previous.length === 0) return;
     const { serfLog } = this.#deps;
     for (const address of previous) {
       const shown = address.replace("/", ": ");

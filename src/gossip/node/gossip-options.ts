@@ -42,6 +42,8 @@ export interface GossipNodeOptions {
   readonly allowedNetworks?: readonly IpNetwork[] | undefined;
   /** Rejoins after a restart even if this node had left. */
   readonly rejoinAfterLeave: boolean;
+  /** Leaves it to the caller to join the members of the snapshot. */
+  readonly defersRejoin?: boolean;
 }
 
 export interface GossipNodeDeps {

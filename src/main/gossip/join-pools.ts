@@ -1,18 +1,20 @@
 /** Joins the configured pools in the background. */
 import { missesPeers, rediscoverServers, type RediscoveryOptions } from "../../agent/servers/rediscovery.ts";
-import { retryJoin } from "../../agent/servers/retry-join.ts";
+import { noServersToJoin, retryJoin } from "../../agent/servers/retry-join.ts";
 import type { Config } from "../../config/config.ts";
 import type { Log } from "../../lib/log.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import type { AgentCore } from "../agent-core.ts";
 import type { ProcessHost } from "../process-host.ts";
 import { trackKnownServers } from "./known-servers.ts";
+import { LanSources } from "./lan-sources.ts";
+import { GossipError } from "../../gossip/node/gossip-error.ts";
 import { resolveJoinAddresses } from "./cloud-join.ts";
 import { federationJoin, isFederatedByGateways } from "../server/gateway-federation.ts";
 
 export interface JoinDeps {
   readonly config: Config;
-  readonly core: AgentCore;
+  readonly core: Pick<AgentCore, "pools" | "consensus" | "knownServers">;
   readonly host: Pick<ProcessHost, "clock" | "openPrivateFile">;
   readonly log: Log;
   /** Called when the LAN pool is joined, or there is nothing to join. */
@@ -28,44 +30,16 @@ export interface JoinDeps {
  * with `JoinExhaustedError` when the attempts for a pool run out.
  */
 export async function joinPools(joining: JoinDeps): Promise<void> {
-  const { config, core, host, log, joined, signal } = joining;
+  const { config, core, host, log, signal } = joining;
   const { clock } = host;
   const { join } = config;
-  const { lan, wan } = core.pools;
+  const { wan } = core.pools;
   const deps = { clock, log };
   const isFederated = isFederatedByGateways(config);
   const find = (addresses: readonly string[]): Promise<readonly string[]> =>
     resolveJoinAddresses({ clock, log, signal }, addresses);
-  using known =
-    join.rejoinAfterLeave && join.retryLan.length > 0
-      ? await trackKnownServers({ config, lan, log, file: host.openPrivateFile("known-servers") })
-      : undefined;
-  const findLan = async (addresses: readonly string[]): Promise<readonly string[]> => {
-    const found = await find(addresses);
-    return found.length > 0 ? found : (known?.addresses() ?? []);
-  };
-  const joinLan = (addresses: readonly string[]): Promise<number> =>
-    announced(log, { pool: "LAN", addresses, join: () => joinEither(lan, addresses, known?.addresses()) });
   await Promise.all([
-    retryJoin(
-      deps,
-      {
-        addresses: join.retryLan,
-        intervalMs: join.retryLanIntervalMs,
-        attemptsMax: join.retryLanAttemptsMax,
-        find: findLan,
-        join: joinLan,
-      },
-      signal,
-    ).then(() => {
-      if (signal.aborted) return undefined;
-      joined();
-      return rediscoverServers(
-        clock,
-        serversOf(joining, async (addresses) => joinLan(await find(addresses))),
-        signal,
-      );
-    }),
+    joinLanPool(joining, () => find(join.retryLan)),
     retryJoin(
       deps,
       {
@@ -87,15 +61,39 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
   ]);
 }
 
-/** Joins both lists at once, because each dead address takes a timeout. Rejects with the error of `configured`. */
-function joinEither(
-  lan: AgentCore["pools"]["lan"],
-  configured: readonly string[],
-  known: readonly string[] = [],
-): Promise<number> {
-  const joining = lan.join(configured, true);
-  const others = known.filter((address) => !configured.includes(address));
-  return others.length === 0 ? joining : Promise.any([joining, lan.join(others, true)]).catch(() => joining);
+async function joinLanPool(
+  joining: JoinDeps,
+  findConfigured: () => Promise<readonly string[]>,
+): Promise<void> {
+  const { config, core, host, log, signal } = joining;
+  const { clock } = host;
+  const { lan } = core.pools;
+  const { retryLan, retryLanIntervalMs: intervalMs, retryLanAttemptsMax: attemptsMax } = config.join;
+  using known = await trackKnownServers({ config, lan, log, file: host.openPrivateFile("known-servers") });
+  const joined = (): void => {
+    if (signal.aborted) return;
+    known.joined();
+    joining.joined();
+  };
+  if (retryLan.length === 0) return joined();
+  const join = (addresses: readonly string[], problems: readonly string[] = []): Promise<number> =>
+    addresses.length + problems.length === 0
+      ? Promise.reject(new GossipError(noServersToJoin))
+      : announced(log, { pool: "LAN", addresses, join: () => lan.join(addresses, true, problems) });
+  // A server without a leader needs every peer.
+  const joinAll = async (): Promise<number> =>
+    join([...new Set([...(await findConfigured()), ...known.addresses()])]);
+  // A changed `retry_join` is an instruction, like an explicit join.
+  if (known.isChanged) void lan.rejoin();
+  const isSoleServer = (): boolean => core.consensus?.status().servers.length === 1;
+  using sources = new LanSources({ config, lan, known, clock, signal, isSoleServer, findConfigured, join });
+  const joinOne = (): Promise<number> => sources.join();
+  // Only an attempt that needs the cloud queries expands them.
+  const retry = { addresses: retryLan, intervalMs, attemptsMax, find: () => Promise.resolve(retryLan) };
+  const joinChanged = async (): Promise<number> => join(await findConfigured());
+  await retryJoin({ clock, log }, { ...retry, join: known.isChanged ? joinChanged : joinOne }, signal);
+  joined();
+  await rediscoverServers(clock, serversOf(joining, config.server ? joinAll : joinOne), signal);
 }
 
 /** Builds the options with which a client rejoins when it knows no server, and a server when it misses peers. */

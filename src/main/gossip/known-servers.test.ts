@@ -12,7 +12,7 @@ test("failed servers are remembered over restarts, until retry_join changes", as
   let text: string | undefined;
   const file = { read: async () => text, write: async (next: string) => void (text = next) };
   const start = async (retryJoin: string, members: readonly Member[] = []) => {
-    const { config } = testLoad(`-retry-join=${retryJoin}`);
+    const { config } = testLoad(`-rejoin -retry-join=${retryJoin}`);
     const lan = { members: () => members, onMember: () => new DisposableStack() };
     return (await trackKnownServers({ config, lan, file, log })).addresses();
   };

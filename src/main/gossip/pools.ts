@@ -143,6 +143,7 @@ async function openPool(deps: PoolDeps, plan: PoolPlan): Promise<GossipNode> {
       compression: true,
       allowedNetworks: networks(settings),
       rejoinAfterLeave: config.join.rejoinAfterLeave,
+      defersRejoin: plan.scope === "lan" && config.join.retryLan.length > 0,
     },
     {
       net: deps.net,

@@ -45,6 +45,8 @@ const utf8 = new TextEncoder();
 
 export class SerfSnapshot {
   readonly #alive = new Map<string, string>();
+  /** Nodes that the replayed file records after its last leave. */
+  readonly #sinceLeave = new Set<string>();
   readonly #rejoinAfterLeave: boolean;
   readonly #times: Times = { clock: 0, event: 0, query: 0 };
   /** Warnings about unparsable lines. */
@@ -82,6 +84,20 @@ export class SerfSnapshot {
       if (one !== undefined && two !== undefined) [nodes[at], nodes[other]] = [two, one];
     }
     return nodes.map(([name, address]) => (name === "" ? address : `${name}/${address}`));
+  }
+
+  /** Reports whether the node had peers before this start, and has not left them. */
+  hasStayed(self: string): boolean {
+    return this.#sinceLeave.size > Number(this.#sinceLeave.has(self));
+  }
+
+  /** Removes the nodes of earlier runs that are not among `members`. */
+  retain(members: ReadonlySet<string>): void {
+    const absent = [...this.#alive].filter(([name]) => !members.has(name));
+    for (const [name] of absent) {
+      this.#alive.delete(name);
+      this.#append(`not-alive: ${name}`);
+    }
   }
 
   member({ kind, member }: MemberEvent): void {
@@ -171,6 +187,7 @@ export class SerfSnapshot {
         const space = rest.lastIndexOf(" ");
         if (space < 0) return `Failed to parse address: ${line}`;
         this.#alive.set(rest.slice(0, space), rest.slice(space + 1));
+        this.#sinceLeave.add(rest.slice(0, space));
         return undefined;
       }
       case "not-alive":
@@ -200,6 +217,7 @@ export class SerfSnapshot {
   #replayWord(line: string): string | undefined {
     if (line === "" || line.startsWith("#")) return undefined;
     if (line !== "leave") return `Unrecognized snapshot line: ${line}`;
+    this.#sinceLeave.clear();
     if (this.#rejoinAfterLeave) return undefined;
     this.#alive.clear();
     Object.assign(this.#times, { clock: 0, event: 0, query: 0 } satisfies Times);

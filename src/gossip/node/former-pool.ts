@@ -1,0 +1,29 @@
+/**
+ * Ignores the pool that a client has moved away from without leaving it.
+ *
+ * That pool still probes the client and reconnects to it. Any response would carry members of the new pool, and merge
+ * the two. A former peer is accepted again once it is a member of the new pool.
+ */
+import { hostPort, type NetAddress } from "../../lib/net.ts";
+import type { Member } from "../../ports/members.ts";
+import { isServer } from "../../wire/gossip/agent-tags.ts";
+import type { StreamMessage } from "../../wire/gossip/messages.ts";
+import { aliveMembers } from "./pool-preview.ts";
+
+export const gossipAddressOf = ({ address, port }: Member): string => hostPort({ host: address, port });
+
+export class FormerPool {
+  /** Gossip addresses of the ignored peers. */
+  readonly addresses = new Set<string>();
+
+  has(address: NetAddress | undefined): boolean {
+    return this.addresses.size > 0 && address !== undefined && this.addresses.has(hostPort(address));
+  }
+
+  /** Judges by content, because the source port of a stream does not identify its sender. */
+  hasSent(message: StreamMessage): boolean {
+    if (this.addresses.size === 0) return false;
+    if (message.kind !== "pushPull") return message.kind === "ping" && this.has(message.source);
+    return aliveMembers(message).some((one) => isServer(one) && this.addresses.has(gossipAddressOf(one)));
+  }
+}
