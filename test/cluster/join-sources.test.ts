@@ -7,8 +7,8 @@ import { silentLog as log } from "../../src/lib/log.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { joinPools } from "../../src/main/gossip/join-pools.ts";
 import type { Consensus } from "../../src/ports/consensus.ts";
-import { memorySnapshot, startNode } from "../../test/support/gossip-nodes.ts";
-import { SimCluster } from "../agents/cluster.ts";
+import { memorySnapshot, startNode } from "../support/gossip-nodes.ts";
+import { SimCluster } from "../../sim/agents/cluster.ts";
 
 const serverTags = { role: "consul", dc: "dc1", port: "8300", vsn: "2", build: "1.16.4" };
 const [blueHost, greenHost, ownHost, peerHost] = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"] as const;
