@@ -66,7 +66,7 @@ function scene(flags = "", status?: { readonly leaderId?: string; readonly serve
       ending.abort();
       node.stop();
     };
-    return { ...node, stop };
+    return { ...node, stop, ending };
   };
   const [blue, green, own] = [
     open("blue", blueHost, status?.servers.length !== 1),
@@ -220,4 +220,23 @@ test.each([
   own.stop();
   start();
   expect(pools()).toBe(expected);
+});
+
+test("without rejoin_after_leave, the record shows neither retry_join nor a server", () => {
+  expect(scene().state.known).toMatch(/^\{"high":\d+,"low":\d+\}$/u);
+});
+
+test("an agent that stops during the head start joins nothing", () => {
+  const { sim, own, blue, open, start } = scene();
+  const peer = open("peer", peerHost, false);
+  sim.run(() => peer.lan.join([ownHost], true));
+  own.stop();
+  peer.stop();
+  open("peer", peerHost, false);
+  sim.scheduler.stall(blue.life, 6_000);
+  const again = start();
+  sim.pass(500);
+  again.ending.abort();
+  sim.pass(500);
+  expect(again.names()).toBe("own");
 });
