@@ -21,7 +21,7 @@ if [ "$1" = purge ]; then
   # The files of `cluster init` and `cluster join`. The names in tls may be the operator's on other machines.
   if [ -e /etc/proconsul.d/cluster-security.hcl ]; then
     cd /etc/proconsul.d
-    rm -rf cluster-node.hcl cluster-security.hcl management.token tls/ca.pem tls/ca-key.pem setup/node-id package-defaults
+    rm -rf cluster-node.hcl cluster-security.hcl management.token tls/ca.pem tls/ca-key.pem setup/node-id setup/management.token.aside-* package-defaults
     rm -d tls setup 2>/dev/null || true
   fi
 fi

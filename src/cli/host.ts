@@ -263,6 +263,13 @@ export interface SetupContext {
   readonly out: (line: string) => void;
 }
 
+export interface InitOptions {
+  readonly datacenter: string | undefined;
+  /** Path of a snapshot. */
+  readonly restore: string | undefined;
+  readonly isEmpty: boolean;
+}
+
 export interface JoinOptions {
   readonly invitation: string;
   readonly addresses: readonly string[];
@@ -271,7 +278,7 @@ export interface JoinOptions {
 
 /** Sets up this machine as a node. Both methods reject with a `ProconsulError`. */
 interface ClusterSetup {
-  init(context: SetupContext, datacenter: string | undefined): Promise<void>;
+  init(context: SetupContext, options: InitOptions): Promise<void>;
   join(context: SetupContext, options: JoinOptions): Promise<void>;
 }
 

@@ -46,6 +46,8 @@ export interface AgentCore {
   readonly peerStreams?: PeerStreamAcceptor;
   /** Present on a sole voter that has deferred its election. */
   readonly firstElection?: FirstElection;
+  /** Returns a promise of the restore while this server is isolated until one. */
+  readonly pendingRestore?: () => Promise<void> | undefined;
   /** Lets a server audit the uses of invitations. */
   readonly attachAudit?: (audit: AuditLog) => void;
   /** Returns the number of servers available for RPCs. */

@@ -285,9 +285,11 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   }
   const joined = (): void => void serving.then(() => ending.signal.aborted || deps.joined());
   const random = (limit: number): number => rng.below(limit);
-  joinPools({ config, core, log, host, joined, random, signal: ending.signal }).catch((error: unknown) =>
-    deps.failed(error),
-  );
+  const join = (): Promise<void> =>
+    joinPools({ config, core, log, host, joined, random, signal: ending.signal });
+  const restored = core.pendingRestore?.();
+  if (restored !== undefined) joined();
+  (restored?.then(() => agent.serverUp()).then(join) ?? join()).catch((error: unknown) => deps.failed(error));
   const running: Reloadable = {
     ...assembly,
     reporting,

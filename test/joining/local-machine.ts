@@ -9,7 +9,7 @@ import { freePortRun } from "../../tools/harness/free-ports.ts";
 import { program } from "../../tools/harness/program.ts";
 
 /** Returns the exit code, followed by the output. */
-export function cli(argv: readonly string[], input = ""): Promise<string> {
+function cli(argv: readonly string[], input = ""): Promise<string> {
   return new Promise((resolve) => {
     execFile(program, argv, (error, stdout, stderr) =>
       resolve(`${error?.code ?? 0}: ${stderr}${stdout}`),
@@ -61,6 +61,20 @@ autopilot { server_stabilization_time = "100ms" }`,
 
   fetch(path: string, init?: RequestInit): Promise<Response> {
     return fetch(`http://127.0.0.1:${this.port}/v1/${path}`, init);
+  }
+
+  /** Returns the printed command from the word "join" on. */
+  async invite(...flags: readonly string[]): Promise<readonly string[]> {
+    const own = [`-http-addr=127.0.0.1:${this.port}`, `-config-dir=${this.path("config")}`];
+    const output = await cli(["cluster", "invite", ...own, ...flags]);
+    if (!output.startsWith("0:")) throw new Error(output);
+    return /^proconsul cluster (.*)/mu.exec(output)?.[1]?.split(" ") ?? [];
+  }
+
+  /** Sends a request to `agent` with this machine's management token. A body makes it a PUT. */
+  manage(agent: LocalMachine, path: string, body?: string | ArrayBuffer): Promise<Response> {
+    const headers = { "X-Consul-Token": this.read("config/management.token").trim() };
+    return agent.fetch(path, body === undefined ? { headers } : { headers, body, method: "PUT" });
   }
 
   /** Resolves when the agent is ready: a server then votes. */

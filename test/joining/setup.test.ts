@@ -5,7 +5,7 @@ import { createAuthority, createCertificate } from "../../src/runtime/cli/certif
 import { openJoinChannel } from "../../src/runtime/joining/channel.ts";
 import { testAuthority } from "../../src/runtime/tls/testing/authority.ts";
 import { startImpostor } from "./impostor.ts";
-import { cli, LocalMachine } from "./local-machine.ts";
+import { LocalMachine } from "./local-machine.ts";
 
 setDefaultTimeout(180_000);
 const machines = new AsyncDisposableStack();
@@ -15,24 +15,6 @@ const second = machines.use(await LocalMachine.create("second"));
 const client = machines.use(await LocalMachine.create("client"));
 const init = ["init", "-datacenter=ams", "-bind=127.0.0.1"];
 let clientJoin: readonly string[] = [];
-
-/** Returns the printed command from the word "join" on. */
-async function invite(...flags: readonly string[]): Promise<readonly string[]> {
-  const output = await cli([
-    "cluster",
-    "invite",
-    `-http-addr=127.0.0.1:${first.port}`,
-    `-config-dir=${first.path("config")}`,
-    ...flags,
-  ]);
-  expect(output).toStartWith("0:");
-  return /^proconsul cluster (.*)/mu.exec(output)?.[1]?.split(" ") ?? [];
-}
-
-function manage(machine: LocalMachine, path: string, body?: string | ArrayBuffer): Promise<Response> {
-  const headers = { "X-Consul-Token": first.read("config/management.token").trim() };
-  return machine.fetch(path, body === undefined ? { headers } : { headers, body, method: "PUT" });
-}
 
 test("init makes a server that denies by default, and keeps no bootstrap setting", async () => {
   // The agent's user can make this link, and a token looks like a node ID.
@@ -48,9 +30,9 @@ test("init makes a server that denies by default, and keeps no bootstrap setting
   expect(first.log).not.toContain("skipping file");
   expect((await first.fetch("kv/a")).status).toBe(403);
   expect(await first.setUp(init)).toStartWith("0: The cluster already exists");
-  const tokens = await (await manage(first, "acl/tokens")).text();
+  const tokens = await (await first.manage(first, "acl/tokens")).text();
   for (const name of ["agent-first", "dns-first"]) expect(tokens).toContain(name);
-  clientJoin = await invite();
+  clientJoin = await first.invite();
 });
 
 test("a server with another CA's certificate, or with a client's name, never sees the secret", async () => {
@@ -101,23 +83,23 @@ test("a client resumes with a used invitation, and a server becomes a voter", as
   );
   expect(existsSync(client.path("config/tls/ca-key.pem"))).toBe(false);
   expect(client.read("config/cluster-node.hcl")).toContain("use_cache = true");
-  expect(await second.setUp([...(await invite("-server")), "-bind", "127.0.0.1"])).toStartWith("0:");
+  expect(await second.setUp([...(await first.invite("-server")), "-bind", "127.0.0.1"])).toStartWith("0:");
   await Promise.all([client.start(), second.start()]);
-  await client.until("a write", async () => (await manage(client, "kv/a", "kept")).ok);
+  await client.until("a write", async () => (await first.manage(client, "kv/a", "kept")).ok);
 });
 
 test("a follower knows an agent token that was just created", async () => {
   const NodeIdentities = [{ NodeName: "second", Datacenter: "ams" }];
   for (let round = 0; round < 5; round++) {
     const SecretID = crypto.randomUUID();
-    await manage(second, "agent/token/agent", JSON.stringify({ Token: SecretID }));
-    await manage(first, "acl/token", JSON.stringify({ SecretID, NodeIdentities }));
-    expect(await (await manage(second, "agent/security")).text()).not.toContain("is unknown");
+    await first.manage(second, "agent/token/agent", JSON.stringify({ Token: SecretID }));
+    await first.manage(first, "acl/token", JSON.stringify({ SecretID, NodeIdentities }));
+    expect(await (await first.manage(second, "agent/security")).text()).not.toContain("is unknown");
   }
 });
 
 test("after a total loss, init and a snapshot bring back an untouched client", async () => {
-  const snapshot = await (await manage(first, "snapshot")).arrayBuffer();
+  const snapshot = await (await first.manage(first, "snapshot")).arrayBuffer();
   await second.kill();
   const restored = machines.use(await LocalMachine.create("second"));
   cpSync(second.path("config"), restored.path("config"), { recursive: true });
@@ -128,12 +110,15 @@ test("after a total loss, init and a snapshot bring back an untouched client", a
   expect(await first.setUp(init)).toMatch(/invite -server -node=first.*Kept the CA/su);
   expect(first.read("data/node-id")).toBe(id);
   await first.start();
-  expect((await manage(first, "snapshot", snapshot)).status).toBe(200);
-  expect((await manage(first, `agent/join/127.0.0.1:${client.port + 2}`, "")).status).toBe(200);
-  await client.until("the key", async () => (await (await manage(client, "kv/a?raw")).text()) === "kept");
-  await manage(client, "agent/service/register", '{"Name":"web"}');
+  expect((await first.manage(first, "snapshot", snapshot)).status).toBe(200);
+  expect((await first.manage(first, `agent/join/127.0.0.1:${client.port + 2}`, "")).status).toBe(200);
+  await client.until(
+    "the key",
+    async () => (await (await first.manage(client, "kv/a?raw")).text()) === "kept",
+  );
+  await first.manage(client, "agent/service/register", '{"Name":"web"}');
   await client.until("the service", async () =>
-    (await (await manage(first, "health/service/web?passing")).text()).includes("client"),
+    (await (await first.manage(first, "health/service/web?passing")).text()).includes("client"),
   );
 });
 

@@ -27,9 +27,11 @@ export const blockingExceptions: readonly BlockingException[] = [
     reason: "Runs only before the agent serves, or after it has stopped.",
     functions: {
       "main/dev-cluster.ts": ["runTrialCluster"],
+      "main/joining/init.ts": ["converge"],
       "main/joining/local-agent.ts": ["isAgentRunning"],
       "main/joining/machine.ts": ["inspectMachine"],
       "main/joining/settings.ts": ["stat"],
+      "main/joining/survivors.ts": ["rememberedServers"],
       "main/server/consensus.ts": ["startRaft"],
       "main/server/former-cluster.ts": ["knownVotersOf", "bootstrapAfterFormerCluster"],
       "main/server/raft-stores.ts": ["withRepairedStores"],

@@ -6,7 +6,7 @@ export const nameConflictRemedy = "Give the newer agent another node_name, and r
 const joinRemedies: readonly (readonly [RegExp, string])[] = [
   [
     /could decrypt|encryption is (?:not )?configured/iu,
-    'The gossip keys differ. Set encrypt to the key that "proconsul keyring -list" shows on a member, if any. Then delete serf/*.keyring in this agent\'s data directory, and restart it.',
+    'The gossip keys differ. Set encrypt to the key that "proconsul keyring -list" shows on a member, if any. Then move serf/*.keyring out of this agent\'s data directory, and restart it.',
   ],
   [
     /wrong datacenter/u,
@@ -28,4 +28,18 @@ export function joinRemedy(problem: string): string {
 
 export function agentTokenRemedy(nodeName: string, datacenter: string): string {
   return `"proconsul acl token create -node-identity=${nodeName}:${datacenter}", then "proconsul acl set-agent-token agent SECRET"`;
+}
+
+export const awaitsRestoreText = "this server has lost its data, and awaits a restore";
+
+/** Lists the ways to end the wait for a restore. `flags` follow `cluster init`, each after a space. */
+export function awaitsRestoreRemedies(
+  nodeName: string,
+  { flags = "", restoreFlags = "" } = {},
+): readonly string[] {
+  return [
+    `If another server has the data, run "proconsul cluster invite -server -node=${nodeName}" there, stop this agent, and run the printed "cluster join" here.`,
+    `If every server is lost, run "proconsul snapshot restore${restoreFlags} FILE" with the management token while this agent runs.`,
+    `To start without data, stop this agent, and run "proconsul cluster init -empty${flags}".`,
+  ];
 }

@@ -5,6 +5,7 @@ import { toBase64 } from "../../lib/bytes/base64.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
 import type { AuditLog } from "../../ports/audit.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import type { JoiningHost } from "../../ports/joining.ts";
 import { systemSha256 } from "../../runtime/sha256.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
@@ -21,6 +22,7 @@ export interface JoiningDeps {
   readonly tls: AgentTls;
   readonly lan: GossipNode;
   readonly clock: Clock;
+  readonly consensus: Pick<Consensus, "status">;
 }
 
 const domainOf = ({ dns }: Config): string => dns.domain.replace(/\.$/u, "");
@@ -59,8 +61,9 @@ function certificatesOf({ authorities }: AgentTls): readonly string[] {
   return blocks.map((block) => `${block}\n`);
 }
 
-export function describeCluster({ tls, clock }: JoiningDeps): ClusterDescription {
-  return { CAs: certificatesOf(tls), TimeMs: Math.round(clock.wallMs()) };
+export function describeCluster({ tls, clock, consensus }: JoiningDeps): ClusterDescription {
+  const { clusterId: ClusterID = "", lastIndex: LastIndex } = consensus.status();
+  return { CAs: certificatesOf(tls), TimeMs: Math.round(clock.wallMs()), ClusterID, LastIndex };
 }
 
 /** Rejects with `RpcError`. `job` carries the machine's address to the leader's audit log. */

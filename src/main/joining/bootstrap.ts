@@ -5,11 +5,18 @@ import { join } from "node:path";
 import { StatusError } from "../../client/http/errors.ts";
 import { apiRoute } from "../../client/http/route.ts";
 import { readOwnToken } from "../../client/acl/tokens.ts";
+import { snapshotRestore } from "../../client/operator/snapshot.ts";
 import type { ListenAddress } from "../../config/config.ts";
+import { overflowWarning } from "../../domain/index-raise.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { createDirectory } from "../../runtime/joining/files.ts";
+import { writeRestoreMarker, type RestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { startProcess } from "../../runtime/process/start-process.ts";
+import type { Backup } from "./backup.ts";
 import { openLocalApi, poll } from "./local-agent.ts";
+import { setDataAside } from "./local-log.ts";
 import { SetupError, type Machine } from "./machine.ts";
+import { writeDataFile } from "./progress.ts";
 import { loadWrittenConfig } from "./settings.ts";
 
 const logCharsMax = 4_000;
@@ -63,7 +70,43 @@ async function createTokens(machine: Machine, request: TokenRequest): Promise<vo
       await api.client.send({ ...apiRoute("PUT /v1/acl/token"), json, signal });
 }
 
-export async function bootstrap(machine: Machine, managementToken: string): Promise<void> {
+async function restore(machine: Machine, request: TokenRequest, backup: Backup): Promise<void> {
+  const { at, managementToken, signal } = request;
+  using api = await openLocalApi(machine, at, managementToken);
+  const chunks = (async function* () {
+    yield backup.archive;
+  })();
+  const raise = await snapshotRestore(api.client, chunks, { signal });
+  machine.out(
+    `Restored the snapshot${raise ? `, and raised the index from ${raise.from} to ${raise.to}` : ""}.`,
+  );
+  const warning = raise && overflowWarning(raise);
+  if (warning !== undefined) machine.out(`Warning: ${warning}`);
+  if (!backup.hasManagementToken)
+    await writeDataFile(machine, "acl-bootstrap-reset", `${backup.aclResetIndex}`);
+}
+
+/** Makes room for a new log, which is marked before it exists. */
+async function replaceLog(machine: Machine, marker: RestoreMarker): Promise<void> {
+  const { host, dataDir, account } = machine;
+  // Stored tokens would override those in the configuration, which are the ones that get created.
+  await setDataAside(machine, ["acl-tokens.json", "raft"]);
+  await writeRestoreMarker(dataDir, marker, account);
+  for (const name of ["known-voters", "server_metadata.json", "acl-bootstrap-reset"])
+    await host.files.remove(join(dataDir, name));
+}
+
+interface BootstrapPlan {
+  readonly managementToken: string;
+  /** Present for a rebuild, which sets any log aside, and leaves the new one marked as awaiting its restore. */
+  readonly formerServers: readonly string[] | undefined;
+  readonly backup: Backup | undefined;
+}
+
+export async function bootstrap(
+  machine: Machine,
+  { managementToken, formerServers, backup }: BootstrapPlan,
+): Promise<void> {
   const { host, configDir, account } = machine;
   await using cleanup = new AsyncDisposableStack();
   // Until ACLs are bootstrapped, any caller could claim the management token. So the API is on a private socket.
@@ -74,9 +117,10 @@ export async function bootstrap(machine: Machine, managementToken: string): Prom
   await createDirectory(folder, { mode: 0o700, owner: account });
   cleanup.defer(() => host.files.removeTree(folder));
   const at = { kind: "unix", path: join(folder, "http") } as const;
+  if (formerServers !== undefined) await replaceLog(machine, { setupSocket: at.path, formerServers });
   const overrides = [
     `addresses { http = ${JSON.stringify(`unix://${at.path}`)} }`,
-    "ports { http = 8500, https = -1, dns = -1 }",
+    "ports { http = 8500, https = -1, dns = -1, grpc = -1, grpc_tls = -1 }",
     "performance { raft_multiplier = 1 }",
     "leave_on_terminate = false",
   ].map((text) => `-hcl=${text}`);
@@ -95,11 +139,14 @@ export async function bootstrap(machine: Machine, managementToken: string): Prom
     agent.tree.signal("SIGTERM");
     await exited;
   });
-  const problem = await poll(
-    machine,
-    (signal) => createTokens(machine, { at, managementToken, signal }),
-    stop.signal,
-  );
+  const ensureTokens = (): Promise<string | undefined> =>
+    poll(machine, (signal) => createTokens(machine, { at, managementToken, signal }), stop.signal);
+  let problem = await ensureTokens();
+  if (backup !== undefined)
+    problem ??= await restore(machine, { at, managementToken, signal: stop.signal }, backup).then(
+      ensureTokens,
+      messageOf,
+    );
   if (problem !== undefined)
     throw new SetupError(
       `the bootstrap did not finish: ${problem}\nRepeat the command to resume. The agent's log ends with:\n${log}`,

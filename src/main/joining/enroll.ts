@@ -16,6 +16,7 @@ import type { InvitationText } from "../../wire/joining/invitation-text.ts";
 import { clusterDescribe, clusterJoin } from "../../wire/joining/methods.ts";
 import type { JoinReply, JoinRequest } from "../../wire/joining/structs.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
+import type { LogIdentity } from "./local-log.ts";
 import { SetupError } from "./machine.ts";
 import { authoritiesByHash } from "./progress.ts";
 
@@ -26,6 +27,7 @@ const skewMaxMs = 60_000;
 
 export interface FoundCluster {
   readonly trust: ServerTrust;
+  readonly identity: LogIdentity;
   /** The server that responded comes first. */
   readonly servers: readonly NetAddress[];
   /** This machine's address on the route to that server. */
@@ -86,8 +88,7 @@ async function verifyServer(
   const trust = { authority, serverName: serverNameOf(datacenter, domain) };
   const connection = await openJoinChannel(server, trust);
   const sourceAddress = connection.local.host;
-  await callOnce(connection, clock, call);
-  return { trust, sourceAddress };
+  return { trust, sourceAddress, identity: await callOnce(connection, clock, call) };
 }
 
 /** Sends no secret. */

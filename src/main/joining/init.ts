@@ -1,25 +1,38 @@
 /** `cluster init`: makes the first server, also from a restored configuration directory. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { join } from "node:path";
-import type { SetupContext } from "../../cli/host.ts";
+import type { InitOptions, SetupContext } from "../../cli/host.ts";
 import { isIdle, type HostNetwork } from "../../config/address/host-network.ts";
-import type { Config } from "../../config/config.ts";
-import { hostPort, parseHostPort } from "../../lib/net.ts";
+import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
+import { unreachable } from "../../lib/assert.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
+import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
+import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
+import { loadBackup, type Backup } from "./backup.ts";
 import { bootstrap } from "./bootstrap.ts";
-import { httpAddress, isAgentRunning, startAgent } from "./local-agent.ts";
+import { initStep } from "./init-step.ts";
+import { httpAddress, startAgent, stopAgent } from "./local-agent.ts";
+import { asideName, foreignData, inspectLog, moveAsideCommand, type LocalLog } from "./local-log.ts";
 import {
   fileNames,
   inspectMachine,
   moveGeneratedAside,
+  readManagementToken,
   readOptional,
   SetupError,
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
-import { foreignData, requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
-import { authoritiesByHash, newProgress, readProgress, saveNodeId, saveProgress } from "./progress.ts";
+import { requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
+import {
+  authoritiesByHash,
+  newProgress,
+  ownsData,
+  readProgress,
+  saveNodeId,
+  saveProgress,
+} from "./progress.ts";
 import {
   loadWrittenConfig,
   nodeSettings,
@@ -29,10 +42,10 @@ import {
   requireNoConflicts,
   securitySettings,
 } from "./settings.ts";
+import { rememberedServers, requireNoSurvivor } from "./survivors.ts";
 
 const caDays = 3_653;
 const hourMs = 3_600_000;
-const probeTimeoutMs = 2_000;
 
 /** Returns the first address on the default route's interface, or else the only address. Prefers IPv4. */
 function detectAddress(network: HostNetwork): string | undefined {
@@ -83,99 +96,151 @@ async function createSecrets(
   };
 }
 
-/** Refuses to start a second cluster beside servers that the configuration names. */
-async function requireNoSurvivor({ host, previous }: Machine, config: Config): Promise<void> {
-  for (const address of [...previous.strings("retry_join"), ...config.join.retryLan]) {
-    if (address.includes("provider=")) continue;
-    const to = parseHostPort(address) ?? { host: address, port: config.ports.serfLan };
-    if (await host.canConnect(to, probeTimeoutMs))
-      throw new SetupError(
-        `the agent at ${hostPort(to)}, from retry_join, is running. To add this machine to its cluster, use "cluster join"`,
-      );
-  }
+/** A secret that the snapshot lacks may have been revoked, so it is replaced instead of created again. */
+async function chooseManagementToken(machine: Machine, backup: Backup | undefined): Promise<string> {
+  const { host, out, configDir } = machine;
+  const stored = await readManagementToken(machine);
+  if (stored === undefined || backup?.hasManagementToken !== false) return stored ?? randomUUID();
+  const target = join(configDir, "setup", `${fileNames.managementToken}.${asideName(machine)}`);
+  await host.files.rename(join(configDir, fileNames.managementToken), target);
+  out(`The snapshot lacks this machine's management token. Moved it to ${target}, and made a new one.`);
+  return randomUUID();
 }
 
-/** The first server has no `retry_join`, so it cannot tell its own loss from the cluster's. */
-function announceRebuild({ host, out, dataDir }: Machine, { datacenter, nodeName }: Config): void {
-  out(
-    `Warning: creating ${datacenter} again, empty, with its old keys. That is right only if every server is lost.`,
-  );
-  out(`If another server survives, interrupt this command, stop this machine's agent, and empty ${dataDir}.`);
-  out(
-    `Then join with an invitation from that server:\n  ${host.programName} cluster invite -server -node=${nodeName}`,
-  );
-}
-
-async function createCluster(machine: Machine, datacenter: string | undefined): Promise<void> {
-  const { host, out, configDir, securityText } = machine;
+async function createCluster(
+  machine: Machine,
+  options: InitOptions,
+  { log, isRebuild }: { readonly log: LocalLog; readonly isRebuild: boolean },
+): Promise<void> {
+  const { host, out, configDir, dataDir, securityText, previous } = machine;
+  const { datacenter, restore, isEmpty } = options;
   const read = (name: string): Promise<string | undefined> => readOptional(machine, join(configDir, name));
+  const backup = restore === undefined ? undefined : await loadBackup(machine, restore);
+  const awaitsRestore = isRebuild && backup === undefined && !isEmpty;
   const plan = { isServer: true, detectedAddress: detectAddress(host.network), retryJoin: [] };
   requireNoConflicts(machine, nodeSettings(machine, plan));
-  const secrets =
+  const renewSecret = (text: string, secret: string): string => text.replaceAll(secret, randomUUID());
+  const secrets: Record<string, string> =
     securityText === undefined
       ? await createSecrets(machine, datacenter)
-      : { [fileNames.security]: securityText };
+      : { [fileNames.security]: (backup?.unknownSecrets ?? []).reduce(renewSecret, securityText) };
   const nodeFile = { [fileNames.node]: renderNodeFile(machine, plan) };
   const { config } = previewConfig(machine, {
     ...nodeFile,
     [fileNames.security]: secrets[fileNames.security] ?? "",
   });
-  const progress = await readProgress(machine);
-  const isResumed =
-    progress?.completedBy === "" && authoritiesByHash((await read(fileNames.ca)) ?? "").has(progress.caHash);
-  if (!isResumed) await requireUnusedData(machine, config);
-  else if (isAgentRunning(machine))
-    throw new SetupError(
-      `an agent is running on ${machine.dataDir}. A killed "cluster init" leaves one with the flag -bootstrap: stop it, and repeat the command`,
-    );
+  const remembered = await rememberedServers(machine);
+  await requireNoSurvivor(machine, config, {
+    retry_join: [...previous.strings("retry_join"), ...config.join.retryLan],
+    "the data directory": isRebuild && !awaitsRestore ? remembered : [],
+    "the snapshot": backup?.servers ?? [],
+  });
+  await (securityText === undefined ? requireUnusedData(machine, log) : stopAgent(machine));
+  // The agent may have received a log or a snapshot before it stopped.
+  if ((await inspectLog(machine)).kind !== log.kind) return converge(machine, options);
   await requireFreePorts(config);
-  await requireNoSurvivor(machine, config);
-  const isRestored = securityText !== undefined && !isResumed;
-  if (isRestored) announceRebuild(machine, config);
 
+  // The record precedes the configuration, which alone would look like that of a lost cluster.
+  const [caHash = ""] = authoritiesByHash(secrets[fileNames.ca] ?? (await read(fileNames.ca)) ?? "").keys();
+  const started = newProgress(caHash, isRebuild ? "rebuild" : "");
+  await saveProgress(machine, started);
+  await saveNodeId(machine, config, await read(fileNames.nodeId));
   await moveGeneratedAside(machine);
-  const managementToken = (await read(fileNames.managementToken))?.trim() || randomUUID();
+  const managementToken = await chooseManagementToken(machine, backup);
   await writeConfigFiles(machine, {
     ...nodeFile,
     [fileNames.managementToken]: `${managementToken}\n`,
     ...secrets,
   });
-  const [caHash = ""] = authoritiesByHash((await read(fileNames.ca)) ?? "").keys();
-  const started = newProgress(caHash);
-  await saveProgress(machine, started);
-  await saveNodeId(machine, config, await read(fileNames.nodeId));
-  await bootstrap(machine, managementToken);
+  const formerServers = [...new Set([...remembered, ...previous.strings("retry_join")])];
+  await bootstrap(machine, { managementToken, backup, formerServers: isRebuild ? formerServers : undefined });
+  if (isRebuild && !awaitsRestore) await removeRestoreMarker(dataDir);
   await saveProgress(machine, { ...started, completedBy: "init" });
+  if (awaitsRestore) return;
   out(
     `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
-  if (isRestored)
-    out("Kept the CA, the gossip key and the tokens. Restore your snapshot before you invite servers.");
+  if (isRebuild) out("Keep any other old server stopped until you have moved its data aside.");
 }
 
-function printNextCommand(machine: Machine): void {
+/** Returns the flag that names this machine's configuration, after a space; "" with the package. */
+function directoryFlag({ account, configDir }: Machine): string {
+  return account === undefined ? ` -config-dir=${shellWord(configDir)}` : "";
+}
+
+async function printNextCommands(machine: Machine, awaitsRestore: boolean): Promise<void> {
   const { host, out, account, configDir } = machine;
-  const [address] = loadWrittenConfig(machine).config.addresses.http.map(httpAddress);
-  const words = [
-    ...(account === undefined ? [] : ["sudo"]),
-    `${host.programName} cluster invite -server -uses=2`,
-    ...(account === undefined ? [`-config-dir=${shellWord(configDir)}`] : []),
-    ...(address === undefined || address === "127.0.0.1:8500" ? [] : [`-http-addr=${shellWord(address)}`]),
-  ];
-  out(`The management token is in ${join(configDir, fileNames.managementToken)}.`);
-  out(`Next, invite two more servers:\n  ${words.join(" ")}`);
+  const { addresses, nodeName } = loadWrittenConfig(machine).config;
+  const [address = "127.0.0.1:8500"] = addresses.http.map(httpAddress);
+  const addressFlag = address === "127.0.0.1:8500" ? "" : ` -http-addr=${shellWord(address)}`;
+  const [flags, tokenPath] = [directoryFlag(machine), join(configDir, fileNames.managementToken)];
+  if (awaitsRestore) {
+    out(
+      `Warning: ${awaitsRestoreText}. Until then it talks to no other agent, and refuses reads and writes.`,
+    );
+    const restoreFlags = ` -token-file=${shellWord(tokenPath)}${addressFlag}`;
+    for (const remedy of awaitsRestoreRemedies(nodeName, { flags, restoreFlags })) out(`- ${remedy}`);
+    out("Kept the CA, the gossip key and the tokens. After a restore, only the snapshot's tokens work.");
+  } else if (await host.files.exists(tokenPath)) {
+    out(`The management token is in ${tokenPath}.`);
+    const program = `${account === undefined ? "" : "sudo "}${host.programName}`;
+    out(`Next, invite two more servers:\n  ${program} cluster invite -server -uses=2${flags}${addressFlag}`);
+  }
 }
 
-export async function initCluster(context: SetupContext, datacenter: string | undefined): Promise<void> {
+async function converge(machine: Machine, options: InitOptions): Promise<void> {
+  const { host, out, dataDir, securityText, previous } = machine;
+  const [log, progress] = [await inspectLog(machine), await readProgress(machine)];
+  const isOwn = await ownsData(machine, progress);
+  const isInterrupted =
+    isOwn &&
+    progress?.completedBy === "" &&
+    progress.startedBy === "" &&
+    previous.strings("retry_join").length === 0;
+  const flag = options.restore === undefined ? (options.isEmpty ? "empty" : undefined) : "restore";
+  const step = initStep({
+    log: log.kind,
+    configuration: securityText === undefined ? "new" : isInterrupted ? "interrupted" : "used",
+    ownsData: isOwn,
+    isComplete: (progress?.completedBy ?? "") !== "",
+    hasOtherVoters: (readKnownVoters(dataDir) ?? []).length > 0,
+    flag,
+  });
+  switch (step) {
+    case "create":
+    case "rebuild":
+      return createCluster(machine, options, { log, isRebuild: step === "rebuild" });
+    case "keep":
+      return out(
+        `${log.kind === "awaits-restore" ? "" : "The cluster already exists. "}No file has changed.`,
+      );
+    case "refuse-foreign":
+      throw foreignData(machine, log.identity);
+    case "refuse-usable":
+      throw new SetupError(
+        `${dataDir} holds a usable log, which -${flag} never replaces. A running cluster takes a backup with "${host.programName} snapshot restore FILE".\n` +
+          `To rebuild it instead, stop every server, move the log aside, and repeat the command:\n${moveAsideCommand(machine, dataDir, ["raft"])}`,
+      );
+    case "refuse-damaged":
+      throw new SetupError(
+        `the log in ${dataDir} is damaged. To restore a backup, run "${host.programName} cluster init -restore=FILE${directoryFlag(machine)}". ` +
+          `To keep what precedes the damage, run "${host.programName} operator recover salvage ${shellWord(dataDir)}"`,
+      );
+    default:
+      return unreachable(step);
+  }
+}
+
+export async function initCluster(context: SetupContext, options: InitOptions): Promise<void> {
   requireServerSupport();
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
-  const { previous, configDir, securityText, flags, out } = machine;
+  const { previous, configDir, securityText, flags } = machine;
   if (securityText !== undefined) {
     if (previous.bool("server") === false)
       throw new SetupError(`${configDir} configures a client of an existing cluster`);
     for (const [key, given] of [
-      ["datacenter", datacenter?.toLowerCase()],
+      ["datacenter", options.datacenter?.toLowerCase()],
       ["node_name", flags.node],
     ] as const) {
       const stored = previous.text(key) ?? given;
@@ -185,10 +250,8 @@ export async function initCluster(context: SetupContext, datacenter: string | un
         );
     }
   }
-  const completedBy = (await readProgress(machine))?.completedBy ?? "";
-  if (completedBy === "") await createCluster(machine, datacenter);
-  else if (completedBy !== "init" || securityText === undefined) throw foreignData(machine);
-  else out("The cluster already exists. No file has changed.");
-  await startAgent(machine);
-  printNextCommand(machine);
+  await converge(machine, options);
+  const awaitsRestore = (await readRestoreMarker(machine.dataDir)) !== undefined;
+  await startAgent(machine, { awaitsRestore });
+  await printNextCommands(machine, awaitsRestore);
 }

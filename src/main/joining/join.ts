@@ -7,7 +7,16 @@ import { requireServerSupport } from "../../runtime/windows/system.ts";
 import { parseInvitation, type InvitationText } from "../../wire/joining/invitation-text.ts";
 import type { JoinReply } from "../../wire/joining/structs.ts";
 import { enroll, findCluster, parseServerAddress } from "./enroll.ts";
-import { isAgentRunning, startAgent } from "./local-agent.ts";
+import { isAgentRunning, startAgent, stopAgent } from "./local-agent.ts";
+import {
+  describeIdentities,
+  foreignData,
+  inspectLog,
+  moveAsideCommand,
+  setDataAside,
+  type LocalLog,
+  type LogIdentity,
+} from "./local-log.ts";
 import {
   fileNames,
   inspectMachine,
@@ -18,7 +27,14 @@ import {
   type Machine,
 } from "./machine.ts";
 import { requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
-import { authoritiesByHash, newProgress, readProgress, saveNodeId, saveProgress } from "./progress.ts";
+import {
+  authoritiesByHash,
+  newProgress,
+  ownsData,
+  readProgress,
+  saveNodeId,
+  saveProgress,
+} from "./progress.ts";
 import {
   nodeSettings,
   previewConfig,
@@ -44,17 +60,45 @@ function retryJoinOf(addresses: readonly string[], { RetryJoin }: JoinReply): re
 async function requireSameCluster(
   machine: Machine,
   { caHash, datacenter, role }: InvitationText,
+  { local, inviting }: { readonly local: LogIdentity; readonly inviting: LogIdentity },
 ): Promise<void> {
-  const { configDir, previous } = machine;
+  const { configDir, dataDir, previous } = machine;
   const authorities = await readOptional(machine, join(configDir, fileNames.ca));
-  const remedy = `To give that up, stop the agent, empty its data directory, and remove cluster-*.hcl, *.token and tls from ${configDir}`;
-  if (
-    (authorities !== undefined && !authoritiesByHash(authorities).has(caHash)) ||
-    (previous.text("datacenter") ?? datacenter) !== datacenter
-  )
-    throw new SetupError(`this machine has another cluster's configuration. ${remedy}`);
-  if (previous.bool("server") === (role !== "server"))
-    throw new SetupError(`this machine has joined in another role. ${remedy}`);
+  // The ID identifies the cluster to a machine that has missed the replacement of the CA.
+  const hasSameId = local.ClusterID !== "" && local.ClusterID === inviting.ClusterID;
+  const isForeign =
+    (authorities !== undefined && !authoritiesByHash(authorities).has(caHash) && !hasSameId) ||
+    (previous.text("datacenter") ?? datacenter) !== datacenter;
+  if (!isForeign && previous.bool("server") !== (role !== "server")) return;
+  const names = new Set<string>();
+  for (const name of Object.values(fileNames))
+    if (await machine.host.files.exists(join(configDir, name))) names.add(name.replace(/\/.*/u, ""));
+  throw new SetupError(
+    [
+      ...(isForeign
+        ? ["this machine has another cluster's configuration.", ...describeIdentities(local, inviting)]
+        : ["this machine has joined in another role."]),
+      "To give that up, stop the agent, move its files aside, and repeat the command:",
+      moveAsideCommand(machine, configDir, [...names]),
+      ...((await machine.host.files.exists(join(dataDir, "node-id")))
+        ? [moveAsideCommand(machine, dataDir)]
+        : []),
+    ].join("\n"),
+  );
+}
+
+/** Rejects unless the data may enter the inviting cluster, and no agent uses it. */
+async function requireJoinableData(machine: Machine, log: LocalLog, inviting: LogIdentity): Promise<void> {
+  if (log.kind === "awaits-restore") return stopAgent(machine);
+  if (!(await ownsData(machine, await readProgress(machine)))) {
+    // The agent has started on an empty disk, with this cluster's configuration.
+    const hasLostData = log.kind === "none" && machine.previous.bool("server") === true;
+    return hasLostData ? stopAgent(machine) : requireUnusedData(machine, log, inviting);
+  }
+  if (isAgentRunning(machine))
+    throw new SetupError("this machine has already joined. To use a new invitation, stop its agent first");
+  const ids = [log.identity?.ClusterID ?? "", inviting.ClusterID];
+  if (!ids.includes("") && ids[0] !== ids[1]) throw foreignData(machine, log.identity, inviting);
 }
 
 async function configure(
@@ -64,6 +108,9 @@ async function configure(
 ): Promise<void> {
   const { caHash, datacenter: Datacenter, domain: Domain, id: ID, secret: Secret, role: Role } = invitation;
   const cluster = await findCluster(addresses, invitation);
+  const [log, stored, inviting] = [await inspectLog(machine), await readProgress(machine), cluster.identity];
+  const local = log.identity ?? { ClusterID: stored?.clusterId ?? "", LastIndex: 0 };
+  await requireSameCluster(machine, invitation, { local, inviting });
   const plan = { isServer, detectedAddress: cluster.sourceAddress, retryJoin: [] };
   const recoveryToken = randomUUID();
   // Random values stand in for the secrets, so that a file that sets one conflicts before the invitation is used.
@@ -78,14 +125,10 @@ async function configure(
     [fileNames.node]: renderNodeFile(machine, plan),
     [fileNames.security]: renderSecurityFile(expected),
   });
-  let progress = await readProgress(machine);
-  if (progress?.caHash !== caHash || machine.securityText === undefined)
-    await requireUnusedData(machine, config);
-  else if (isAgentRunning(machine))
-    throw new SetupError("this machine has already joined. To use a new invitation, stop its agent first");
+  await requireJoinableData(machine, log, inviting);
   await requireFreePorts(config);
 
-  if (progress?.caHash !== caHash) progress = newProgress(caHash);
+  const progress = { ...(stored ?? newProgress(caHash, "join")), caHash, startedBy: "join" };
   await saveProgress(machine, progress);
   const NodeID = await saveNodeId(machine, config);
   const reply = await enroll(cluster, {
@@ -99,6 +142,18 @@ async function configure(
   });
   const settings = securitySettings(machine, { ...reply, isServer, recoveryToken });
   requireNoConflicts(machine, settings);
+  if (log.kind === "awaits-restore") {
+    // A server that has lost its log must not vote under its old ID. The marker goes last, with the log.
+    await setDataAside(machine, [
+      "node-id",
+      "node-id.copy",
+      "serf",
+      "acl-tokens.json",
+      "server_metadata.json",
+      "raft",
+    ]);
+    await saveNodeId(machine, config);
+  }
   await moveGeneratedAside(machine);
   await writeConfigFiles(machine, {
     ...(isServer ? { [fileNames.caKey]: reply.CAKey } : {}),
@@ -107,7 +162,7 @@ async function configure(
     [fileNames.node]: renderNodeFile(machine, { ...plan, retryJoin: retryJoinOf(addresses, reply) }),
     [fileNames.security]: renderSecurityFile(settings),
   });
-  await saveProgress(machine, { ...progress, completedBy: ID });
+  await saveProgress(machine, { ...progress, completedBy: ID, clusterId: inviting.ClusterID });
   machine.out(
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
@@ -131,7 +186,6 @@ export async function joinCluster(context: SetupContext, options: JoinOptions): 
   if (options.isServer) requireServerSupport();
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
-  await requireSameCluster(machine, invitation);
   if (machine.securityText !== undefined && (await readProgress(machine))?.completedBy === invitation.id)
     machine.out("This machine has already joined. No file has changed.");
   else await configure(machine, invitation, options);

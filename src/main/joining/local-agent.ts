@@ -24,8 +24,17 @@ export function isAgentRunning({ dataDir }: Machine): boolean {
   }
 }
 
-export async function systemctl({ host }: Machine, ...words: readonly string[]): Promise<void> {
+async function systemctl({ host }: Machine, ...words: readonly string[]): Promise<void> {
   await host.outputOf(["systemctl", ...words, "proconsul"]);
+}
+
+/** Stops the package's unit, which may also be between two restarts. Rejects if any other agent is running. */
+export async function stopAgent(machine: Machine): Promise<void> {
+  if (machine.hasUnit) await systemctl(machine, "stop");
+  if (isAgentRunning(machine))
+    throw new SetupError(
+      `an agent is running on ${machine.dataDir}: stop it first. A killed "cluster init" leaves one with the flag -bootstrap`,
+    );
 }
 
 /** Returns a listener's address as `-http-addr` takes it. */
@@ -79,7 +88,6 @@ export async function poll(
 }
 
 async function requireHealthy(client: HttpClient, node: string, signal: AbortSignal): Promise<void> {
-  await client.send({ ...apiRoute("GET /v1/agent/ready"), signal });
   const query = { filter: 'CheckID == "serfHealth" and Status == "passing"' };
   const checks = await client.json({ ...apiRoute("GET /v1/health/node/{node}", { node }), query, signal });
   if (!Array.isArray(checks) || checks.length === 0)
@@ -87,7 +95,7 @@ async function requireHealthy(client: HttpClient, node: string, signal: AbortSig
 }
 
 /** Starts the unit and waits until the node is healthy. Without a unit, prints the agent's command. */
-export async function startAgent(machine: Machine): Promise<void> {
+export async function startAgent(machine: Machine, { awaitsRestore = false } = {}): Promise<void> {
   const { host, out, configDir, account } = machine;
   const { config, tokens } = loadWrittenConfig(machine);
   if (!machine.hasUnit) {
@@ -108,10 +116,14 @@ export async function startAgent(machine: Machine): Promise<void> {
   }
   out("Started the unit. Waiting for the agent...");
   using api = await openLocalApi(machine, listener, tokens.agent ?? "");
-  const problem = await poll(machine, (signal) => requireHealthy(api.client, config.nodeName, signal));
+  const problem = await poll(machine, async (signal) => {
+    await api.client.send({ ...apiRoute("GET /v1/agent/ready"), signal });
+    if (!awaitsRestore) await requireHealthy(api.client, config.nodeName, signal);
+  });
   if (problem !== undefined)
     throw new SetupError(
       `the node is not healthy yet: ${problem}\nThe agent keeps trying. See "journalctl -u proconsul", and check the firewall in both directions. Repeat this command to wait again.`,
     );
-  out(`${config.nodeName} is a healthy ${config.server ? "server" : "client"} of ${config.datacenter}.`);
+  if (!awaitsRestore)
+    out(`${config.nodeName} is a healthy ${config.server ? "server" : "client"} of ${config.datacenter}.`);
 }

@@ -65,6 +65,12 @@ export async function readOptional({ host }: SetupContext, path: string): Promis
   return (await host.files.exists(path)) ? decodeTextFile(await host.files.read(path)) : undefined;
 }
 
+export async function readManagementToken(machine: Machine): Promise<string | undefined> {
+  return (
+    (await readOptional(machine, join(machine.configDir, fileNames.managementToken)))?.trim() || undefined
+  );
+}
+
 async function packageAccount({ host }: SetupContext, configDir: string): Promise<Account | undefined> {
   const unit = "/usr/lib/systemd/system/proconsul.service";
   if (configDir !== packageConfigDir || !(await host.files.exists(unit))) return undefined;

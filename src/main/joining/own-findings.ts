@@ -4,7 +4,13 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import type { ExposurePoint } from "../../config/exposure.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { agentTokenRemedy, joinRemedy, nameConflictRemedy } from "../../domain/joining/remedies.ts";
+import {
+  agentTokenRemedy,
+  awaitsRestoreRemedies,
+  awaitsRestoreText,
+  joinRemedy,
+  nameConflictRemedy,
+} from "../../domain/joining/remedies.ts";
 import { withWarning } from "../../http/operator/denied-registrations.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { finding } from "../../server/quorum/finding.ts";
@@ -23,7 +29,11 @@ export function withOwnFindings(agent: Agent, core: AgentCore): QuorumService {
   const { quorum } = core;
   return {
     diagnose: async () => addOwnFindings(await quorum.diagnose(), agent, core),
-    readiness: () => quorum.readiness(),
+    // Stays ready while it awaits its restore, because scripts wait for that before they restore.
+    readiness: async () => ({
+      ...(await quorum.readiness()),
+      ...(core.pendingRestore?.() && { Reason: awaitsRestoreText }),
+    }),
     requestStop: (request) => quorum.requestStop(request),
   };
 }
@@ -34,6 +44,15 @@ async function addOwnFindings(
   core: AgentCore,
 ): Promise<QuorumDiagnosis> {
   const { nodeName } = agent.settings;
+  if (core.pendingRestore?.() !== undefined) {
+    const fact = `Reads, writes and other agents are refused: ${awaitsRestoreText}.`;
+    const remedy = awaitsRestoreRemedies(nodeName).join(" ");
+    return {
+      ...surveyed,
+      Status: "critical",
+      Findings: [finding("critical", "awaits-restore", { fact, remedy })],
+    };
+  }
   const { joinProblems, nameConflict, isShutDown } = core.pools.lan;
   let diagnosis = surveyed;
   if (

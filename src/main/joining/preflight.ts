@@ -1,12 +1,11 @@
 /** Checks of the machine, before anything is written or an invitation is used. */
 import { join } from "node:path";
-import { statusLeader } from "../../client/operator/status.ts";
 import type { Config } from "../../config/config.ts";
-import { ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { hostPort } from "../../lib/net.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
-import { isAgentRunning, openLocalApi, systemctl } from "./local-agent.ts";
+import { stopAgent } from "./local-agent.ts";
+import { foreignData, type LocalLog, type LogIdentity } from "./local-log.ts";
 import { packageDataDir, readOptional, SetupError, type Machine } from "./machine.ts";
 
 export async function requireFreePorts({ addresses, server }: Config): Promise<void> {
@@ -37,12 +36,6 @@ export function warnOfReadOnlyData({ hasUnit, dataDir, out }: Machine): void {
   out(`  [Service]\n  ReadWritePaths=${JSON.stringify(dataDir)}`);
 }
 
-export function foreignData({ dataDir }: Machine): SetupError {
-  return new SetupError(
-    `${dataDir} holds another cluster's data. To give that up, stop the agent, and empty the directory`,
-  );
-}
-
 async function hasGossiped(machine: Machine): Promise<boolean> {
   const { host, dataDir } = machine;
   const members = (await readOptional(machine, join(dataDir, "serf/local.snapshot"))) ?? "";
@@ -54,28 +47,17 @@ async function hasGossiped(machine: Machine): Promise<boolean> {
   return false;
 }
 
-/** Stops the package's unit if it was started before it had a cluster. Rejects for any other running agent. */
-async function stopIdleAgent(machine: Machine, { addresses }: Config): Promise<void> {
-  const running = new SetupError(`an agent is running on ${machine.dataDir}: stop it first`);
-  const [listener] = addresses.http;
-  if (!machine.hasUnit || listener === undefined) throw running;
-  using api = await openLocalApi(machine, listener, "");
-  const leader = await statusLeader(api.client).catch((error: unknown) => {
-    throw error instanceof ProconsulError ? running : error;
-  });
-  if (leader !== "") throw foreignData(machine);
-  await systemctl(machine, "stop");
-}
-
-/** Rejects unless the data directory is empty, or only an agent without a cluster has used it. */
-export async function requireUnusedData(machine: Machine, config: Config): Promise<void> {
+/** Rejects unless the data directory is empty, or only an agent without a cluster has used it. Stops that agent. */
+export async function requireUnusedData(
+  machine: Machine,
+  log: LocalLog,
+  inviting?: LogIdentity,
+): Promise<void> {
   const { host, dataDir } = machine;
-  if (await hasGossiped(machine)) throw foreignData(machine);
-  if (isAgentRunning(machine)) await stopIdleAgent(machine, config);
-  if (await host.files.exists(join(dataDir, "raft"))) {
-    using server = await host.openStoppedServer(dataDir);
-    if ((server.report.Servers ?? []).length > 0) throw foreignData(machine);
-  }
+  // Only rejects: the log of a running agent is uncertain.
+  if (!machine.hasUnit) await stopAgent(machine);
+  if (log.kind !== "none" || (await hasGossiped(machine))) throw foreignData(machine, log.identity, inviting);
+  await stopAgent(machine);
   // The time of that agent's last run would count against `server_rejoin_age_max`.
   await host.files.remove(join(dataDir, "server_metadata.json"));
 }

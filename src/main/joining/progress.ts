@@ -5,7 +5,7 @@ import type { Config } from "../../config/config.ts";
 import { nodeIdProblem } from "../../config/node-id.ts";
 import { pemSections, renderPem } from "../../lib/tls/pem.ts";
 import { createDirectory, readOwned, writeOwned } from "../../runtime/joining/files.ts";
-import { fileNames, writeConfigFiles, type Machine } from "./machine.ts";
+import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
 
 const fileName = "cluster-setup";
 
@@ -15,6 +15,10 @@ export interface Progress {
   readonly machineKey: string;
   /** "init" or the invitation's ID, once only the agent's start remains. */
   readonly completedBy: string;
+  /** "join" or "rebuild"; "" for a cluster's first `init`, and in the files of 0.6. */
+  readonly startedBy: string;
+  /** The inviting cluster's ID at the last join; "" if unknown. */
+  readonly clusterId: string;
 }
 
 /** Returns the certificates of a PEM text by their SHA-256. Each value holds only the bytes that were hashed. */
@@ -29,15 +33,25 @@ export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
 export async function readProgress(machine: Machine): Promise<Progress | undefined> {
   const text = await readOwned(join(machine.dataDir, fileName));
   if (text === undefined) return undefined;
-  const [caHash = "", machineKey = "", completedBy = ""] = text.split("\n");
-  return { caHash, machineKey, completedBy };
+  const [caHash = "", machineKey = "", completedBy = "", startedBy = "", clusterId = ""] = text.split("\n");
+  return { caHash, machineKey, completedBy, startedBy, clusterId };
 }
 
-export function newProgress(caHash: string): Progress {
-  return { caHash, machineKey: randomBytes(32).toString("hex"), completedBy: "" };
+export function newProgress(caHash: string, startedBy: "" | "join" | "rebuild"): Progress {
+  return { caHash, machineKey: randomBytes(32).toString("hex"), completedBy: "", startedBy, clusterId: "" };
 }
 
-async function writeDataFile(
+/** Reports whether the data directory belongs to the configuration. The node ID ties them after the CA was replaced. */
+export async function ownsData(machine: Machine, progress: Progress | undefined): Promise<boolean> {
+  const { configDir, dataDir, securityText } = machine;
+  if (progress === undefined || securityText === undefined) return false;
+  const authorities = await readOptional(machine, join(configDir, fileNames.ca));
+  if (authoritiesByHash(authorities ?? "").has(progress.caHash)) return true;
+  const id = await readOptional(machine, join(configDir, fileNames.nodeId));
+  return id !== undefined && id.trim() === (await readOwned(join(dataDir, "node-id")))?.trim();
+}
+
+export async function writeDataFile(
   { dataDir, account: owner }: Machine,
   name: string,
   text: string,
@@ -50,7 +64,7 @@ export function saveProgress(machine: Machine, progress: Progress): Promise<void
   return writeDataFile(
     machine,
     fileName,
-    `${progress.caHash}\n${progress.machineKey}\n${progress.completedBy}\n`,
+    `${progress.caHash}\n${progress.machineKey}\n${progress.completedBy}\n${progress.startedBy}\n${progress.clusterId}\n`,
   );
 }
 

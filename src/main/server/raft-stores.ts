@@ -103,6 +103,7 @@ function refusal(damage: StorageError, dataDir: string, mayHavePeers: boolean): 
     `${damage.message}. This server knows no other server to repair it from, and has changed nothing`,
     ...(mayHavePeers ? [`If its cluster has a leader, move ${raft} away and start again`] : []),
     `To restore a backup, move ${raft} away, start again and run "proconsul snapshot restore FILE"`,
+    'On a server from "cluster init" or "cluster join", run only "proconsul cluster init -restore=FILE" for that',
     `To keep what precedes the damage instead, run "proconsul operator recover salvage ${dataDir}"`,
   ];
   return new StorageError("corrupt", sentences.join(". "), { cause: damage });

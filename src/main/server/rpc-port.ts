@@ -5,6 +5,7 @@ import { aclService } from "../../grpc/acl.ts";
 import { connectCaService } from "../../grpc/connect-ca.ts";
 import { createGrpcDispatcher, internalLabels } from "../../grpc/dispatcher.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { NetTransport, raftLeadingByte } from "../../raft/node/transport/net-transport.ts";
 import { serveGrpcCall, type GrpcDeps } from "../../rpc/grpc/grpc-service.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
@@ -30,12 +31,13 @@ export interface RpcPortDeps {
   readonly secret: () => string;
   readonly access: Access | undefined;
   readonly store: Scope;
+  readonly consensus: Pick<Consensus, "status">;
 }
 
 /** Builds the RPC port's handler: RPCs, Raft, snapshots and streaming subscriptions of Consul clients. */
 export function openRpcPort(
   deps: Pick<PoolDeps, "config" | "clock" | "log" | "metrics" | "tls">,
-  { service, limiter, snapshots, transport, lan, secret, access, store }: RpcPortDeps,
+  { service, limiter, snapshots, transport, lan, secret, access, store, consensus }: RpcPortDeps,
 ): RpcListener {
   const { config, clock, log, metrics, tls } = deps;
   const { retention } = store;
@@ -67,7 +69,7 @@ export function openRpcPort(
         : {
             tls,
             insecureService: limitedService(
-              insecureRpcService({ config, rpc: service, tls, lan, clock }, introduce(tls)),
+              insecureRpcService({ config, rpc: service, tls, lan, clock, consensus }, introduce(tls)),
               limiter,
             ),
           }),

@@ -148,7 +148,7 @@ async function assemble(
   const secret = (): string => serverSecret(store);
   const snapshots = usersSnapshots(deps, running, { pool, datacenters, forwarder });
   const handlers = { service, limiter, snapshots, transport, lan, secret, access };
-  const rpcListener = openRpcPort(deps, { ...handlers, store });
+  const rpcListener = openRpcPort(deps, { ...handlers, store, consensus: running.consensus });
   opened.add(() => rpcListener.close());
   if (federation !== undefined) opened.adopt(federateByGateways(federation, rpcListener, store));
   // Listen last: callers retry a write after a refused connection, but not after a dropped one.

@@ -14,6 +14,9 @@ export const ClusterDescription = struct("ClusterDescription", {
   CAs: list(str),
   /** The server's wall clock. */
   TimeMs: uint,
+  /** "" until the cluster has an ID. */
+  ClusterID: str,
+  LastIndex: uint,
 });
 export type ClusterDescription = Infer<typeof ClusterDescription>;
 

@@ -1,5 +1,5 @@
-import { optionalStringFlag } from "../../../lib/go/flag-table.ts";
-import { defineCommand, orFail, takeArgument } from "../../command.ts";
+import { boolFlag, optionalStringFlag } from "../../../lib/go/flag-table.ts";
+import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import { machineFlags, machineHelp } from "./setup.ts";
 
 export const clusterInitCommand = defineCommand({
@@ -10,19 +10,31 @@ export const clusterInitCommand = defineCommand({
 
 ${machineHelp}
 
-After the loss of all servers, run it on a restored configuration directory. It keeps the CA, the gossip key and the
-tokens, so that they fit your snapshot.`,
+After the loss of all servers, or if the only server is damaged, rebuild the cluster from a snapshot. With a server's
+configuration directory in place, that keeps the CA and the gossip key, so the clients return.
+
+    $ {program} cluster init -restore=backup.snap
+
+-restore and -empty never replace a usable log, and refuse while a known server answers. Without them, a server that has
+lost its log stays isolated until "snapshot restore" or "cluster join".`,
   flags: {
     datacenter: optionalStringFlag(
       "Name of the datacenter, which cannot change later. Defaults to dc1.",
       "name",
     ),
+    restore: optionalStringFlag("Rebuilds a lost cluster from this snapshot.", "path"),
+    empty: boolFlag("Rebuilds a lost cluster without its data."),
     ...machineFlags,
   },
   run: async ({ host, flags, args, out }) => {
     takeArgument(args, "none");
+    const { datacenter, restore, empty: isEmpty } = flags;
+    if (isEmpty && restore !== undefined) throw new CommandFailure("Give either -restore or -empty.");
     const setup = await host.loadClusterSetup();
-    await orFail(setup.init({ host, flags, out }, flags.datacenter), (reason) => `Error: ${reason}`);
+    await orFail(
+      setup.init({ host, flags, out }, { datacenter, restore, isEmpty }),
+      (reason) => `Error: ${reason}`,
+    );
     return 0;
   },
 });

@@ -1,0 +1,46 @@
+/** The snapshot of `cluster init -restore`. */
+import { globalManagement } from "../../acl/rules/built-in.ts";
+import { archiveTools } from "../../client/operator/archive-tools.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { readFullArchive } from "../../wire/snapshot/archive.ts";
+import { readManagementToken, SetupError, type Machine } from "./machine.ts";
+
+export interface Backup {
+  readonly archive: Uint8Array;
+  /** RPC addresses in its Raft configuration. */
+  readonly servers: readonly string[];
+  readonly aclResetIndex: number;
+  /** The snapshot has this machine's `management.token`, with all permissions and no expiry. */
+  readonly hasManagementToken: boolean;
+  /** Secrets of this machine's agent and DNS tokens that the snapshot lacks. */
+  readonly unknownSecrets: readonly string[];
+}
+
+/** Verifies the checksums, and decodes the whole state as a server would. */
+export async function loadBackup(machine: Machine, path: string): Promise<Backup> {
+  const managementToken = await readManagementToken(machine);
+  try {
+    const archive = await machine.host.files.read(path);
+    const { meta, state } = await readFullArchive(archiveTools, archive);
+    const store = new StateStore();
+    stateMachine(store).restore(state);
+    const token = managementToken === undefined ? undefined : findTokenBySecret(store, managementToken);
+    return {
+      archive,
+      servers: (meta.Configuration.Servers ?? []).map(({ Address }) => Address),
+      aclResetIndex: store.maxIndex(bootstrapIndex),
+      hasManagementToken:
+        token?.ExpirationTime === null && (token.Policies ?? []).some(({ ID }) => ID === globalManagement.id),
+      unknownSecrets: [
+        machine.previous.text("acl.tokens.agent"),
+        machine.previous.text("acl.tokens.dns"),
+      ].flatMap((secret) => (secret && findTokenBySecret(store, secret) === undefined ? [secret] : [])),
+    };
+  } catch (cause) {
+    if (!(cause instanceof ProconsulError)) throw cause;
+    throw new SetupError(`cannot restore ${path}: ${cause.message}. No file has changed`, { cause });
+  }
+}

@@ -1,0 +1,34 @@
+/** Decides what `cluster init` does with a machine. */
+import type { LocalLog } from "./local-log.ts";
+
+export interface InitFacts {
+  readonly log: LocalLog["kind"];
+  /** "interrupted" is the state that a cluster's first `init` leaves until it succeeds. */
+  readonly configuration: "new" | "interrupted" | "used";
+  /** The data directory belongs to this configuration. */
+  readonly ownsData: boolean;
+  readonly isComplete: boolean;
+  readonly hasOtherVoters: boolean;
+  readonly flag: "restore" | "empty" | undefined;
+}
+
+export type InitStep = "create" | "rebuild" | "keep" | "refuse-foreign" | "refuse-usable" | "refuse-damaged";
+
+export function initStep({
+  log,
+  configuration,
+  ownsData,
+  isComplete,
+  hasOtherVoters,
+  flag,
+}: InitFacts): InitStep {
+  // The checks for unused data follow.
+  if (configuration === "new") return flag === "restore" ? "rebuild" : "create";
+  if (configuration === "interrupted" && flag !== "restore" && !hasOtherVoters) return "create";
+  if (flag !== undefined) return log === "usable" ? "refuse-usable" : "rebuild";
+  if (log === "none") return "rebuild";
+  if (log === "awaits-restore") return isComplete ? "keep" : "rebuild";
+  if (!ownsData) return "refuse-foreign";
+  // With other voters, the agent repairs its log at the start.
+  return log === "damaged" && !hasOtherVoters ? "refuse-damaged" : "keep";
+}

@@ -1,0 +1,37 @@
+/**
+ * The file `raft/awaits-restore`, which marks a log that `cluster init` made only to receive a snapshot.
+ *
+ * It lies in `raft`, so that it never applies to a log that an operator has moved back.
+ */
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { syncDirectory } from "../data/sync.ts";
+import { createDirectory, readOwned, writeOwned, type Account } from "./files.ts";
+
+export interface RestoreMarker {
+  /** Path of the private HTTP socket, by which the temporary agent of `cluster init` recognizes itself. */
+  readonly setupSocket: string;
+  /** Addresses of the servers that this machine knew before. */
+  readonly formerServers: readonly string[];
+}
+
+const pathOf = (dataDir: string): string => join(dataDir, "raft", "awaits-restore");
+
+export async function readRestoreMarker(dataDir: string): Promise<RestoreMarker | undefined> {
+  const [setupSocket, ...formerServers] = (await readOwned(pathOf(dataDir)))?.split("\n") ?? [];
+  return setupSocket === undefined ? undefined : { setupSocket, formerServers };
+}
+
+export async function writeRestoreMarker(
+  dataDir: string,
+  { setupSocket, formerServers }: RestoreMarker,
+  owner?: Account,
+): Promise<void> {
+  await createDirectory(dirname(pathOf(dataDir)), { mode: 0o700, owner });
+  await writeOwned(pathOf(dataDir), [setupSocket, ...formerServers].join("\n"), { mode: 0o600, owner });
+}
+
+export async function removeRestoreMarker(dataDir: string): Promise<void> {
+  await rm(pathOf(dataDir), { force: true });
+  await syncDirectory(dirname(pathOf(dataDir)));
+}
