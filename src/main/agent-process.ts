@@ -285,11 +285,9 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   }
   const joined = (): void => void serving.then(() => ending.signal.aborted || deps.joined());
   const random = (limit: number): number => rng.below(limit);
-  const join = (): Promise<void> =>
-    joinPools({ config, core, log, host, joined, random, signal: ending.signal });
-  const restored = core.pendingRestore?.();
-  if (restored !== undefined) joined();
-  (restored?.then(() => agent.serverUp()).then(join) ?? join()).catch((error: unknown) => deps.failed(error));
+  joinPools({ config, core, log, host, joined, random, signal: ending.signal }).catch((error: unknown) =>
+    deps.failed(error),
+  );
   const running: Reloadable = {
     ...assembly,
     reporting,
@@ -473,7 +471,8 @@ function httpContext({ deps, log, core, telemetry }: Assembly): AppOptions["cont
 }
 
 /** Calls `up` when this agent may have found a server, or a leader. */
-function watchServers({ consensus, pools }: AgentCore, up: () => void): Disposable {
+function watchServers({ consensus, pools, pendingRestore }: AgentCore, up: () => void): Disposable {
+  void pendingRestore?.()?.then(up);
   const watching = [
     pools.lan.onMember(({ kind, member }) => {
       if (kind === "join" && parseServer(member) !== undefined) up();

@@ -77,6 +77,17 @@ autopilot { server_stabilization_time = "100ms" }`,
     return agent.fetch(path, body === undefined ? { headers } : { headers, body, method: "PUT" });
   }
 
+  /** Retries during an election. */
+  async saveSnapshot(): Promise<ArrayBuffer> {
+    let archive = new ArrayBuffer(0);
+    await this.until("a snapshot", async () => {
+      const response = await this.manage(this, "snapshot");
+      archive = await response.arrayBuffer();
+      return response.ok;
+    });
+    return archive;
+  }
+
   /** Resolves when the agent is ready: a server then votes. */
   async start(): Promise<void> {
     const child = spawn(program, ["agent", `-config-dir=${this.path("config")}`]);

@@ -27,10 +27,10 @@ test("-restore and -empty keep a usable log, and refuse beside a known server", 
   await first.setUp(init);
   await first.start();
   await first.manage(first, "kv/a", "kept");
-  writeFileSync(first.path("early.snap"), await (await first.manage(first, "snapshot")).bytes());
+  writeFileSync(first.path("early.snap"), Buffer.from(await first.saveSnapshot()));
   await second.setUp(await first.invite("-server"));
   await second.start();
-  writeFileSync(first.path("backup.snap"), await (await first.manage(first, "snapshot")).bytes());
+  writeFileSync(first.path("backup.snap"), Buffer.from(await first.saveSnapshot()));
   await first.until("the voter's record", async () => first.read("data/known-voters") !== "");
   expect(await second.setUp(init)).toStartWith("0: The cluster already exists");
   await first.kill();

@@ -99,7 +99,7 @@ test("a follower knows an agent token that was just created", async () => {
 });
 
 test("after a total loss, init and a snapshot bring back an untouched client", async () => {
-  const snapshot = await (await first.manage(first, "snapshot")).arrayBuffer();
+  const snapshot = await first.saveSnapshot();
   await second.kill();
   const restored = machines.use(await LocalMachine.create("second"));
   cpSync(second.path("config"), restored.path("config"), { recursive: true });
@@ -110,7 +110,7 @@ test("after a total loss, init and a snapshot bring back an untouched client", a
   expect(await first.setUp(init)).toMatch(/invite -server -node=first.*Kept the CA/su);
   expect(first.read("data/node-id")).toBe(id);
   await first.start();
-  expect((await first.manage(first, "snapshot", snapshot)).status).toBe(200);
+  expect(await (await first.manage(first, "snapshot", snapshot)).text()).toBe("");
   expect((await first.manage(first, `agent/join/127.0.0.1:${client.port + 2}`, "")).status).toBe(200);
   await client.until(
     "the key",

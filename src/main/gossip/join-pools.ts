@@ -14,7 +14,7 @@ import { federationJoin, isFederatedByGateways } from "../server/gateway-federat
 
 export interface JoinDeps {
   readonly config: Config;
-  readonly core: Pick<AgentCore, "pools" | "consensus" | "knownServers">;
+  readonly core: Pick<AgentCore, "pools" | "consensus" | "knownServers" | "pendingRestore">;
   readonly host: Pick<ProcessHost, "clock" | "openPrivateFile">;
   readonly log: Log;
   /** Called when the LAN pool is joined, or there is nothing to join. */
@@ -31,6 +31,12 @@ export interface JoinDeps {
  */
 export async function joinPools(joining: JoinDeps): Promise<void> {
   const { config, core, host, log, signal } = joining;
+  const restored = core.pendingRestore?.();
+  if (restored !== undefined) {
+    // An isolated server has finished its start, and must not use up `retry_max`.
+    joining.joined();
+    await restored;
+  }
   const { clock } = host;
   const { join } = config;
   const { wan } = core.pools;

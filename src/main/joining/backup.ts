@@ -1,12 +1,14 @@
 /** The snapshot of `cluster init -restore`. */
 import { globalManagement } from "../../acl/rules/built-in.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
+import { settingAt } from "../../config/settings.ts";
+import { parseSource } from "../../config/sources.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { readFullArchive } from "../../wire/snapshot/archive.ts";
-import { readManagementToken, SetupError, type Machine } from "./machine.ts";
+import { fileNames, readManagementToken, SetupError, type Machine } from "./machine.ts";
 
 export interface Backup {
   readonly archive: Uint8Array;
@@ -22,6 +24,7 @@ export interface Backup {
 /** Verifies the checksums, and decodes the whole state as a server would. */
 export async function loadBackup(machine: Machine, path: string): Promise<Backup> {
   const managementToken = await readManagementToken(machine);
+  const { tree } = parseSource({ name: fileNames.security, format: "hcl", text: machine.securityText ?? "" });
   try {
     const archive = await machine.host.files.read(path);
     const { meta, state } = await readFullArchive(archiveTools, archive);
@@ -34,10 +37,13 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
       aclResetIndex: store.maxIndex(bootstrapIndex),
       hasManagementToken:
         token?.ExpirationTime === null && (token.Policies ?? []).some(({ ID }) => ID === globalManagement.id),
-      unknownSecrets: [
-        machine.previous.text("acl.tokens.agent"),
-        machine.previous.text("acl.tokens.dns"),
-      ].flatMap((secret) => (secret && findTokenBySecret(store, secret) === undefined ? [secret] : [])),
+      unknownSecrets: ["acl.tokens.agent", "acl.tokens.dns"]
+        .map((key) => settingAt(tree, key))
+        .flatMap((secret) =>
+          typeof secret === "string" && secret !== "" && findTokenBySecret(store, secret) === undefined
+            ? [secret]
+            : [],
+        ),
     };
   } catch (cause) {
     if (!(cause instanceof ProconsulError)) throw cause;

@@ -46,7 +46,7 @@ async function addOwnFindings(
   const { nodeName } = agent.settings;
   if (core.pendingRestore?.() !== undefined) {
     const fact = `Reads, writes and other agents are refused: ${awaitsRestoreText}.`;
-    const remedy = awaitsRestoreRemedies(nodeName).join(" ");
+    const remedy = `${awaitsRestoreRemedies(nodeName).join(" ")} Without the Linux package, give the "cluster" commands -config-dir.`;
     return {
       ...surveyed,
       Status: "critical",

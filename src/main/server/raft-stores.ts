@@ -102,8 +102,8 @@ function refusal(damage: StorageError, dataDir: string, mayHavePeers: boolean): 
   const sentences = [
     `${damage.message}. This server knows no other server to repair it from, and has changed nothing`,
     ...(mayHavePeers ? [`If its cluster has a leader, move ${raft} away and start again`] : []),
-    `To restore a backup, move ${raft} away, start again and run "proconsul snapshot restore FILE"`,
-    'On a server from "cluster init" or "cluster join", run only "proconsul cluster init -restore=FILE" for that',
+    'To restore a backup on a server from "cluster init" or "cluster join", run "proconsul cluster init -restore=FILE"',
+    `On any other server, move ${raft} away, start again and run "proconsul snapshot restore FILE"`,
     `To keep what precedes the damage instead, run "proconsul operator recover salvage ${dataDir}"`,
   ];
   return new StorageError("corrupt", sentences.join(". "), { cause: damage });
