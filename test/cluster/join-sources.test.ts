@@ -240,3 +240,53 @@ test("an agent that stops during the head start joins nothing", () => {
   sim.pass(500);
   expect(again.names()).toBe("own");
 });
+
+test.each([
+  ["", undefined],
+  ["-server", { leaderId: "a", servers: ["a"] }],
+  ["-server", { leaderId: "a", servers: ["a", "b", "c"] }],
+])("a member does not follow a peer that has moved to another cluster: %j %j", (flags, status) => {
+  const { sim, state, own, blue, open, start } = scene(flags, status);
+  own.stop();
+  state.snapshot.append(`alive: peer ${peerHost}:8301\n`);
+  const peer = open("peer", peerHost, false);
+  sim.run(() => peer.lan.join([greenHost], true));
+  sim.scheduler.stall(blue.life, 1_000);
+  const again = start();
+  sim.pass(2_000);
+  expect(again.names()).toBe("blue,own");
+});
+
+test.each([
+  [undefined, greenHost],
+  ["leave", "10.0.0.9"],
+] as const)("an agent follows its peer to replaced servers: %p, retry_join %s", (how, target) => {
+  const { sim, state, own, blue, open, start } = scene("-rejoin");
+  own.stop(how);
+  blue.stop();
+  open("blue", blueHost, false);
+  const next = open("next", peerHost);
+  sim.run(() => next.lan.join([blueHost], true));
+  state.target = target;
+  expect(start().names()).toBe("blue,next,own");
+});
+
+test("a moved client accepts a new server at the address of a former one", () => {
+  const { sim, own, blue, open, start } = scene();
+  own.stop();
+  blue.stop();
+  start();
+  const next = open("next", blueHost);
+  expect(sim.run(() => next.lan.join([ownHost], true))).toBe(1);
+});
+
+test("a server without a leader returns to a slow peer after it has joined only itself", () => {
+  const { sim, state, own, blue, open, start } = scene("-server", { servers: ["a", "b", "c"] });
+  own.stop();
+  blue.stop();
+  sim.scheduler.stall(open("blue", blueHost).life, 8_000);
+  state.target = ownHost;
+  const again = start();
+  sim.pass(10_000);
+  expect(again.names()).toBe("blue,own");
+});

@@ -12,9 +12,12 @@ import { aliveMembers } from "./pool-preview.ts";
 
 export const gossipAddressOf = ({ address, port }: Member): string => hostPort({ host: address, port });
 
+/** Formats a member as in `GossipNode.formerPeers`. */
+export const peerEntryOf = (member: Member): string => `${member.name}/${gossipAddressOf(member)}`;
+
 export class FormerPool {
-  /** Gossip addresses of the ignored peers. */
-  readonly addresses = new Set<string>();
+  /** Maps each ignored peer's gossip address to its `name/host:port`. */
+  readonly addresses = new Map<string, string>();
 
   has(address: NetAddress | undefined): boolean {
     return this.addresses.size > 0 && address !== undefined && this.addresses.has(hostPort(address));
@@ -24,6 +27,8 @@ export class FormerPool {
   hasSent(message: StreamMessage): boolean {
     if (this.addresses.size === 0) return false;
     if (message.kind !== "pushPull") return message.kind === "ping" && this.has(message.source);
-    return aliveMembers(message).some((one) => isServer(one) && this.addresses.has(gossipAddressOf(one)));
+    return aliveMembers(message).some(
+      (one) => isServer(one) && this.addresses.get(gossipAddressOf(one)) === peerEntryOf(one),
+    );
   }
 }

@@ -101,7 +101,7 @@ export class GossipNode implements MemberPool {
     const { cores, former } = this.#running;
     cores.serf(() => this.#snapshot.retain(new Set(this.members().map(({ name }) => name))));
     if (ignores) {
-      for (const peer of this.#formerPeers) former.addresses.add(peer.slice(peer.lastIndexOf("/") + 1));
+      for (const peer of this.#formerPeers) former.addresses.set(peer.slice(peer.lastIndexOf("/") + 1), peer);
       for (const member of this.members()) former.addresses.delete(gossipAddressOf(member));
     }
     this.#formerPeers = [];

@@ -86,11 +86,13 @@ async function joinLanPool(
     addresses.length + problems.length === 0
       ? Promise.reject(new GossipError(noServersToJoin))
       : announced(log, { pool: "LAN", addresses, join: () => lan.join(addresses, true, problems) });
-  // A server without a leader needs every peer.
-  const joinAll = async (): Promise<number> =>
-    join([...new Set([...(await findConfigured()), ...known.addresses()])]);
   // A changed `retry_join` is an instruction, like an explicit join.
-  if (known.isChanged) void lan.rejoin();
+  let rejoining = known.isChanged ? lan.rejoin() : undefined;
+  // A server without a leader needs every peer.
+  const joinAll = async (): Promise<number> => {
+    rejoining ??= lan.rejoin();
+    return join([...new Set([...(await findConfigured()), ...known.addresses()])]);
+  };
   const isSoleServer = (): boolean => core.consensus?.status().servers.length === 1;
   using sources = new LanSources({ config, lan, known, clock, signal, isSoleServer, findConfigured, join });
   const joinOne = (): Promise<number> => sources.join();

@@ -5,14 +5,14 @@
  * `retry_join`. Both are only previewed until one is chosen, so a late response merges nothing.
  */
 import type { Config } from "../../config/config.ts";
-import { gossipAddressOf } from "../../gossip/node/former-pool.ts";
+import { gossipAddressOf, peerEntryOf } from "../../gossip/node/former-pool.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { waitForWake } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Member } from "../../ports/members.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import type { KnownServers } from "./known-servers.ts";
-import { SourceSearch } from "./source-search.ts";
+import { SourceSearch, type SearchDeps } from "./source-search.ts";
 
 interface LanSourcesDeps {
   readonly config: Config;
@@ -61,21 +61,25 @@ export class LanSources implements Disposable {
       (configured ??= this.#search(findConfigured(), { isRemembered: false, signal: ending.signal }));
     const searchRemembered = (): SourceSearch =>
       (this.#remembered ??= this.#search(Promise.resolve(entries), { isRemembered: true, signal }));
-    if (this.#remembered?.isOver === true && this.#remembered.found === undefined)
+    if (
+      this.#remembered?.isOver === true &&
+      (this.#remembered.found ?? this.#remembered.unfamiliar[0]) === undefined
+    )
       this.#remembered = undefined;
     const [first, second] = isMember
       ? [searchRemembered, searchConfigured]
       : [searchConfigured, searchRemembered];
     // A pool that has reached this agent meanwhile outranks both sources.
     const preferred = (): string | undefined => this.#liveServers().map(gossipAddressOf)[0] ?? first().found;
-    const choice = (): string | undefined => preferred() ?? second().found;
+    const choice = (): string | undefined => preferred() ?? first().unfamiliar[0] ?? second().found;
+    const lastChoice = (): string | undefined => choice() ?? second().unfamiliar[0];
 
     await this.#until(() => preferred() !== undefined || first().isOver, headStartMs);
     await this.#until(() => choice() !== undefined || second().isOver, headStartMs);
-    await this.#until(() => choice() !== undefined || searchConfigured().isOver);
+    await this.#until(() => lastChoice() !== undefined || searchConfigured().isOver);
     ending.abort();
     if (signal.aborted) return 0;
-    const chosen = choice();
+    const chosen = lastChoice();
     if (chosen === undefined) {
       const { serverless, problems } = searchConfigured();
       // Former peers will report a returning server, but only `retry_join` completes the attempt.
@@ -92,13 +96,13 @@ export class LanSources implements Disposable {
     { isRemembered, signal }: { readonly isRemembered: boolean; readonly signal: AbortSignal },
   ): SourceSearch {
     const { lan, clock, isSoleServer } = this.#deps;
-    const judge = (entry: string, alive: readonly Member[]): "server" | "serverless" | "foreign" => {
-      if (isRemembered && entry.includes("/")) {
-        // Another cluster's agent may have taken over the peer's address.
-        if (!alive.some(({ name }) => entry.startsWith(`${name}/`))) return "foreign";
-        if (isSoleServer()) return "server";
-      }
-      return alive.some((one) => this.#isOtherServer(one)) ? "server" : "serverless";
+    const judge: SearchDeps["judge"] = (entry, alive) => {
+      const isPeer = isRemembered && entry.includes("/");
+      // Another cluster's agent may have taken over the peer's address.
+      if (isPeer && !alive.some(({ name }) => entry.startsWith(`${name}/`))) return "foreign";
+      const servers = alive.filter((one) => this.#isOtherServer(one));
+      if (servers.length === 0) return isPeer && isSoleServer() ? "server" : "serverless";
+      return !isRemembered || servers.some((one) => this.#isFamiliar(one)) ? "server" : "unfamiliar";
     };
     return new SourceSearch({ lan, clock, signal, judge, changed: () => this.#wake?.() }, entries);
   }
@@ -120,9 +124,7 @@ export class LanSources implements Disposable {
     const servers = this.#liveServers();
     if (servers.length === 0) return lan.acceptFormerPool();
     if (!this.#hasSeenServer) {
-      const hasMoved = !servers.some((one) =>
-        lan.formerPeers.includes(`${one.name}/${gossipAddressOf(one)}`),
-      );
+      const hasMoved = !servers.some((one) => lan.formerPeers.includes(peerEntryOf(one)));
       lan.forgetFormerPeers({ ignores: hasMoved && lan.hasStayed && !config.server && !known.isChanged });
     }
     this.#hasSeenServer = true;
@@ -131,6 +133,14 @@ export class LanSources implements Disposable {
 
   #liveServers(): readonly Member[] {
     return this.#deps.lan.servers().filter((one) => one.status === "alive" && this.#isOtherServer(one));
+  }
+
+  /** The known servers have no names, so the snapshot decides wherever it has the address. */
+  #isFamiliar(server: Member): boolean {
+    const { lan, known } = this.#deps;
+    const address = gossipAddressOf(server);
+    const peers = lan.formerPeers.filter((peer) => peer.endsWith(`/${address}`));
+    return peers.length > 0 ? peers.includes(peerEntryOf(server)) : known.addresses().includes(address);
   }
 
   #isOtherServer(member: Member): boolean {

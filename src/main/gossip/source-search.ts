@@ -9,20 +9,22 @@ export interface SearchDeps {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Judges the pool behind one entry of the source. A foreign pool is ignored. */
-  judge(entry: string, alive: readonly Member[]): "server" | "serverless" | "foreign";
+  judge(entry: string, alive: readonly Member[]): "server" | "unfamiliar" | "serverless" | "foreign";
   changed(): void;
 }
 
 /** Addresses are asked in waves of 1, 2, 4, …, so that dead ones cost little time and live ones little load. */
 const waveMs = 200;
 const waveSizeMax = 64;
-/** Ends the search in a large pool that has lost its servers. */
-const serverlessMax = 16;
+/** Ends the search in a large pool that has lost or replaced its servers. */
+const missesMax = 16;
 
 export class SourceSearch {
   entries: readonly string[] = [];
   /** The first address that leads to a live server. */
   found: string | undefined;
+  /** Addresses that lead only to unknown servers: either those are new, or the peer has moved to another cluster. */
+  readonly unfamiliar: string[] = [];
   readonly serverless: string[] = [];
   readonly problems: string[] = [];
   isOver = false;
@@ -38,7 +40,8 @@ export class SourceSearch {
     const waiting = [...this.entries];
     const waves: Promise<unknown>[] = [];
     for (let size = 1; waiting.length > 0; size = Math.min(2 * size, waveSizeMax)) {
-      if (signal.aborted || this.found !== undefined || this.serverless.length >= serverlessMax) break;
+      const misses = this.serverless.length + this.unfamiliar.length;
+      if (signal.aborted || this.found !== undefined || misses >= missesMax) break;
       const wave = Promise.all(waiting.splice(0, size).map((entry) => this.#preview(deps, entry)));
       waves.push(wave);
       const onEnd = (wake: () => void): Disposable => {
@@ -57,7 +60,7 @@ export class SourceSearch {
       if ("problem" in preview) return void this.problems.push(preview.problem);
       const verdict = judge(entry, preview.alive);
       if (verdict === "server") this.found ??= preview.address;
-      if (verdict === "serverless") this.serverless.push(preview.address);
+      else if (verdict !== "foreign") this[verdict].push(preview.address);
       return changed();
     });
   }
