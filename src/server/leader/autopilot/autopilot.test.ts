@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { stateMachine } from "../../../fsm/state-machine.ts";
+import { silentLog } from "../../../lib/log.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import type { ConsensusServer } from "../../../ports/consensus.ts";
 import type { Member } from "../../../ports/members.ts";
@@ -143,4 +144,54 @@ test("the first leader's defaults do not overwrite settings that are already in 
   slowDisk.resolve();
   await Promise.all([setting, initializing]);
   expect(getAutopilotConfig(store)?.MinQuorum).toBe(3);
+});
+
+/** A leader with a cluster ID, and a second server that is up to date and reports `reported.ClusterID`. */
+function twoClusters(peers: readonly ConsensusServer[]) {
+  const { consensus, clock, open } = leader(peers, [member(2)]);
+  const status = { ...consensus.status(), clusterId: "aaaaaaaaaaaaaaaa", lastIndex: 40, lastTerm: 2 };
+  spyOn(consensus, "status").mockReturnValue(status);
+  const reported = { ...raftStatsOf(status), ClusterID: "bbbbbbbbbbbbbbbb", LastIndex: 41 };
+  const warnings: string[] = [];
+  const autopilot = open({
+    raftStats: async () => ({ ...reported }),
+    log: { ...silentLog, warn: (...line) => void warnings.push(JSON.stringify(line)) },
+  });
+  const adding = spyOn(consensus, "addServer").mockResolvedValue();
+  return { autopilot, clock, reported, warnings, adding, ownId: status.clusterId };
+}
+const bothLogs = /cluster ID b{16}, last index 41.*cluster ID a{16}, last index 40.*aside/u;
+
+test("a server of another cluster is added only once it has no log", async () => {
+  const { autopilot, reported, adding } = twoClusters([]);
+  await expect(autopilot.addServer(peer(2))).rejects.toThrow(bothLogs);
+  expect(adding).not.toHaveBeenCalled();
+  reported.ClusterID = "";
+  await autopilot.addServer(peer(2));
+  expect(adding).toHaveBeenCalled();
+});
+
+test("a peer of another cluster is not promoted", async () => {
+  const { autopilot, clock, reported, adding, ownId } = twoClusters([peer(2, false)]);
+  autopilot.enableReconciliation();
+  await clock.pass(30_000);
+  expect(adding).not.toHaveBeenCalled();
+  reported.ClusterID = ownId;
+  await clock.pass(30_000);
+  expect(adding).toHaveBeenCalledWith(peer(2));
+});
+
+test("a healthy peer that returns with another cluster ID is unhealthy", async () => {
+  const { autopilot, clock, reported, ownId } = twoClusters([peer(2)]);
+  for (const id of [ownId, reported.ClusterID]) {
+    reported.ClusterID = id;
+    await clock.pass(5_000);
+    expect(autopilot.view?.servers.get("id-2")?.healthy).toBe(id === ownId);
+  }
+});
+
+test("another cluster is logged once, with both IDs and last indexes, while its log grows", async () => {
+  const { clock, reported, warnings } = twoClusters([peer(2)]);
+  for (; reported.LastIndex < 44; reported.LastIndex += 1) await clock.pass(5_000);
+  expect(warnings).toEqual([expect.stringMatching(bothLogs)]);
 });

@@ -89,12 +89,14 @@ export class Autopilot implements Disposable {
   #reconciling: Promise<void> | undefined;
   /** The warnings of the last view, to log only new ones. */
   #warnings: readonly string[] = [];
+  /** Servers that last reported another cluster ID, to log each once. */
+  readonly #foreignServerIds = new Set<string>();
   #ended = false;
 
   /** Starts monitoring. Changes nothing until `enableReconciliation`. */
   constructor(deps: AutopilotDeps) {
     this.#deps = deps;
-    this.#fetcher = new StatsFetcher({ ...deps, raftStats: (server) => this.#ownClusterStats(server) });
+    this.#fetcher = new StatsFetcher({ ...deps, raftStats: (server) => this.#pollStats(server) });
     void this.#update();
     this.#updateLater();
   }
@@ -195,7 +197,10 @@ export class Autopilot implements Disposable {
     )
       return;
     const { info, member } = server;
-    if (featureLevelOf(member) >= features.clusterId.level) await this.#ownClusterStats(info);
+    if (featureLevelOf(member) >= features.clusterId.level) {
+      const mismatch = this.#idMismatch(info, await this.#deps.raftStats(info));
+      if (mismatch !== undefined) throw mismatch;
+    }
     const { leader, peers } = await this.#deps.membershipOf(info).catch(() => unknownMembership);
     const isOurs = (other: string): boolean => servers.some((one) => one.address === other);
     // A server alone in its configuration is, or soon will be, its own leader.
@@ -207,15 +212,26 @@ export class Autopilot implements Disposable {
     );
   }
 
-  /** Rejects for a server with another cluster ID, so that it is neither added, healthy nor promoted. */
-  async #ownClusterStats(server: ServerInfo): Promise<RaftStats> {
+  /**
+   * Reports a server of another cluster as having none of this log, so that it is neither healthy nor promoted.
+   * After a rejection, it would keep its previous stats.
+   */
+  async #pollStats(server: ServerInfo): Promise<RaftStats> {
     const stats = await this.#deps.raftStats(server);
-    if (areOtherClusters(stats.ClusterID, this.#deps.consensus.status().clusterId))
-      throw this.#otherClusterError(
-        `server ${server.name} at ${hostPort(server.rpc)} belongs to another cluster`,
-        stats,
-      );
-    return stats;
+    const mismatch = this.#idMismatch(server, stats);
+    if (mismatch === undefined) {
+      this.#foreignServerIds.delete(server.id);
+      return stats;
+    }
+    if (!this.#foreignServerIds.has(server.id)) this.#deps.log.warn(mismatch.message);
+    this.#foreignServerIds.add(server.id);
+    return { ...stats, LastTerm: 0, LastIndex: 0 };
+  }
+
+  #idMismatch({ name, rpc }: ServerInfo, stats: RaftStats): JoinRefusedError | undefined {
+    return areOtherClusters(stats.ClusterID, this.#deps.consensus.status().clusterId)
+      ? this.#otherClusterError(`server ${name} at ${hostPort(rpc)} belongs to another cluster`, stats)
+      : undefined;
   }
 
   #otherClusterError(fact: string, { ClusterID, LastIndex }: RaftStats): JoinRefusedError {
