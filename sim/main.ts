@@ -4,6 +4,7 @@
  * - `bun sim/main.ts gossip …` runs a gossip pool (gossip/main.ts).
  * - `bun sim/main.ts cluster …` runs whole clusters with clients (cluster/main.ts).
  * - `bun sim/main.ts federation …` freezes servers of several datacenters (cluster/federation/main.ts).
+ * - `bun sim/main.ts identity …` tests the cluster ID (cluster/identity/main.ts).
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
  * - `bun sim/main.ts agents …`, `registry …`, `load …` and `patches …` run whole agents (agents/main.ts).
@@ -15,6 +16,7 @@ import { parseArgs } from "node:util";
 import { runAgents } from "./agents/main.ts";
 import { runFederation } from "./cluster/federation/main.ts";
 import { runCluster } from "./cluster/main.ts";
+import { runIdentity } from "./cluster/identity/main.ts";
 import { runMirrors } from "./cluster/mirrors/main.ts";
 import { runGossip } from "./gossip/main.ts";
 import { runQuorum } from "./quorum/main.ts";
@@ -28,6 +30,7 @@ function main(): number | Promise<number> {
   if (area === "gossip") return runGossip(rest);
   if (area === "cluster") return runCluster(rest);
   if (area === "federation") return runFederation(rest);
+  if (area === "identity") return runIdentity(rest);
   if (area === "mirrors") return runMirrors(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "rollouts") return runRollouts(rest);

@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { type StateMachine, onCommandEnd } from "../../src/ports/consensus.ts";
 import { Violation } from "../raft/checkers.ts";
 import type { SimHost } from "./host.ts";
+import { ClusterIdChecker } from "./identity/checker.ts";
 
 /** Full states are compared only at multiples of this index, because digests are expensive. */
 const digestEvery = 32;
@@ -16,6 +17,7 @@ const healthyMs = 20_000;
 
 /** One instance per run. Methods throw `Violation`. */
 export class ClusterCheckers {
+  readonly ids = new ClusterIdChecker();
   readonly #leaders = new Map<number, string>();
   /** First command applied at each index, by any server. */
   readonly #commands = new Map<number, string>();

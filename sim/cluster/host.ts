@@ -43,6 +43,8 @@ export interface HostSetup {
   readonly adjust?: (config: Config) => Config;
   /** Puts faults between the agent and its core. */
   readonly wrapCore?: (core: AgentCore, clock: Clock) => AgentCore;
+  /** Replaces the rules of the simulation. */
+  readonly raftRules?: Rules;
   /** Receives the log from level info up. */
   readonly onLog?: (record: LogRecord) => void;
 }
@@ -265,7 +267,8 @@ export class SimHost {
   }
 
   #serverHost(process: SimProcess, uuid: () => string): ServerHost {
-    const { scheduler, raftRules } = this.#world;
+    const { scheduler } = this.#world;
+    const raftRules = this.setup.raftRules ?? this.#world.raftRules;
     const mirrorSources = this.#world.mirrorSources?.(this, process.clock);
     let isPaused = false;
     return {

@@ -105,7 +105,7 @@ export const clusterMutations: readonly NamedMutation[] = [
   },
 ];
 
-function withMembers(pool: MemberPool, change: (member: Member) => Member): MemberPool {
+export function withMembers(pool: MemberPool, change: (member: Member) => Member): MemberPool {
   return {
     members: () => pool.members().map(change),
     localMember: () => pool.localMember(),

@@ -301,6 +301,7 @@ class World {
     this.#backups?.check(this.#checkers.commands);
     this.#compareStates();
     this.#verify();
+    this.#wait(missMsMax, () => this.#checkers.ids.problem(this.#servers));
     this.#checkHistories();
   }
 
@@ -376,6 +377,7 @@ class World {
       this.#scheduler.run(Math.min(endMs, this.#scheduler.nowMs + checkMs));
       if (this.#failure !== undefined) throw this.#failure;
       this.#checkConfigurations();
+      this.#checkers.ids.check(this.#servers);
       this.#zones?.checkRoles();
       this.#expiry?.check();
       this.#sessions?.check();

@@ -100,7 +100,7 @@ async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
 }
 
 /** Runs look, plan and apply, and the part of the next start that recovers. Returns the IDs declared lost. */
-async function recover(survivors: readonly SimHost[], isUnguarded: boolean): Promise<string[]> {
+export async function recover(survivors: readonly SimHost[], isUnguarded: boolean): Promise<string[]> {
   const reports = await Promise.all(
     survivors.map(async ({ id, disk }) => dataReportOf(id, await storedLogOf(disk.offlineStores()))),
   );
@@ -127,6 +127,6 @@ function checkStates({ hosts }: QuorumWorld, expected: readonly string[]): void 
   if (gone.length > 0) throw new Violation(`acknowledged writes are lost: ${gone.join(", ")}`);
 }
 
-function keysOf(store: StateStore): string[] {
+export function keysOf(store: StateStore): string[] {
   return Array.from(kvs.scan(store).values(), ({ Key }) => Key);
 }

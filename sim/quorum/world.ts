@@ -31,7 +31,7 @@ export class QuorumWorld {
   #failure: Error | undefined;
   #writeCount = 0;
 
-  constructor(seed: number, log?: (line: string) => void) {
+  constructor(seed: number, log?: (line: string) => void, overrides: Partial<HostWorld> = {}) {
     const { scheduler } = this;
     this.rng = seededRng(seed);
     const drawn = drawClusterPlan(seed, this.rng.fork("plan"));
@@ -56,6 +56,7 @@ export class QuorumWorld {
         this.excluded.add(host);
         host.crash(false);
       },
+      ...overrides,
     };
     this.hosts = Array.from(
       { length: plan.serverCount },

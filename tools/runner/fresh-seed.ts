@@ -24,6 +24,7 @@ const simulations = [
   "agents --count 3",
   "registry --count 10",
   "quorum --count 1",
+  "identity --count 1",
   "federation --count 1",
   "mirrors --brief --count 1",
   ...["acls", "zones", "leases", "health", "backups", "storage", "coordination"].map(

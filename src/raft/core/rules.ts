@@ -29,6 +29,8 @@ export interface Rules {
   mayVote(votedFor: string | undefined, candidate: string): boolean;
   /** Raft assumes one history, so servers with different cluster IDs exchange nothing (R21). */
   areOtherClusters(a: string | undefined, b: string | undefined): boolean;
+  /** A server stores and sends its cluster ID (R21). One without an ID follows the leader of any cluster. */
+  adoptsClusterId(): boolean;
   /** §3.4, §3.8: returns the vote to persist. A server that forgot it in a restart could vote twice in one term. */
   voteToPersist(candidate: string): string | undefined;
   /** §3.4: a candidate needs a quorum of the voters. Grants from other servers do not count. */
@@ -104,6 +106,7 @@ export const defaultRules: Rules = Object.freeze({
     candidate.term !== localEnd.term ? candidate.term > localEnd.term : candidate.index >= localEnd.index,
   mayVote: (votedFor, candidate) => votedFor === undefined || votedFor === candidate,
   areOtherClusters,
+  adoptsClusterId: () => true,
   voteToPersist: (candidate) => candidate,
   electionIsWon: (granted, voters) =>
     voters.filter((id) => granted.has(id)).length >= majority(voters.length),

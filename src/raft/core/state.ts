@@ -161,7 +161,8 @@ export class RaftState {
 
   /** Takes a committed cluster ID, unless this server has one (R21). Persisted with the next write. */
   adoptClusterId(clusterId: string | undefined): void {
-    if (clusterId === undefined || this.#header.clusterId !== undefined) return;
+    if (clusterId === undefined || this.#header.clusterId !== undefined || !this.rules.adoptsClusterId())
+      return;
     this.#header = { ...this.#header, clusterId };
     this.#hardStateIsDirty = true;
   }
