@@ -37,6 +37,9 @@ test("-restore and -empty keep a usable log, and refuse beside a known server", 
   const refusal = await first.setUp(restore);
   expect(refusal).toContain("holds a usable log");
   followAdvice(refusal);
+  expect(await first.setUp(init)).toStartWith("0: The cluster already exists");
+  // The record of an interrupted command of 0.6.
+  writeFileSync(first.path("data/cluster-setup"), first.read("data/cluster-setup").replace(/^init$/gmu, ""));
   expect(await first.setUp(init)).toMatch(/^0: .*awaits a restore/su);
   expect(await first.setUp([...init, "-empty"])).toContain("from the data directory, is running");
   rmSync(first.path("data"), { recursive: true });
@@ -57,8 +60,11 @@ test("-restore verifies first, replaces a damaged log, and makes the tokens that
   expect(await second.setUp([...init, `-restore=${first.path("config/own.hcl")}`])).toContain(
     "cannot restore",
   );
-  expect(readdirSync(second.path("data"))).toEqual(files);
   const revoked = crypto.randomUUID();
+  writeFileSync(second.path("config/tokens.hcl"), `acl { tokens { agent = "${revoked}" } }`);
+  expect(await second.setUp(restore)).toContain("tokens.hcl, which may have been revoked");
+  rmSync(second.path("config/tokens.hcl"));
+  expect(readdirSync(second.path("data"))).toEqual(files);
   writeFileSync(second.path("config/management.token"), revoked);
   expect(await second.setUp([...init, `-restore=${first.path("early.snap")}`])).toMatch(
     /^0: .*Moved raft.*raised the index/su,
@@ -72,7 +78,9 @@ test("-restore verifies first, replaces a damaged log, and makes the tokens that
 
 test("join takes a server that awaits its restore, under a new node ID", async () => {
   const id = first.read("data/node-id");
+  writeFileSync(first.path("data/acl-bootstrap-reset"), "1");
   expect(await first.setUp(await second.invite("-server", "-node=first"))).toStartWith("0:");
+  expect(readdirSync(first.path("data"))).not.toContain("acl-bootstrap-reset");
   expect(first.read("data/node-id")).not.toBe(id);
   await first.start();
   await untilKept(first, second);

@@ -1,7 +1,7 @@
 /** The snapshot of `cluster init -restore`. */
 import { globalManagement } from "../../acl/rules/built-in.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
-import { settingAt } from "../../config/settings.ts";
+import { settingAt, type SettingTree } from "../../config/settings.ts";
 import { parseSource } from "../../config/sources.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -9,6 +9,8 @@ import { bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { readFullArchive } from "../../wire/snapshot/archive.ts";
 import { fileNames, readManagementToken, SetupError, type Machine } from "./machine.ts";
+import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
+import { archiveBytesMax, unpackedBytesMax } from "../rpc-settings.ts";
 
 export interface Backup {
   readonly archive: Uint8Array;
@@ -27,9 +29,27 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
   const { tree } = parseSource({ name: fileNames.security, format: "hcl", text: machine.securityText ?? "" });
   try {
     const archive = await machine.host.files.read(path);
-    const { meta, state } = await readFullArchive(archiveTools, archive);
+    if (archive.length > archiveBytesMax) throw new SetupError(`it is larger than ${archiveBytesMax} bytes`);
+    const { meta, state } = await readFullArchive(
+      archiveTools,
+      archive,
+      unpackedBytesMax(memoryLimitBytes()),
+    );
     const store = new StateStore();
     stateMachine(store).restore(state);
+    const unknownIn = (settings: SettingTree): string[] =>
+      ["acl.tokens.agent", "acl.tokens.dns"]
+        .map((key) => settingAt(settings, key))
+        .flatMap((secret) =>
+          typeof secret === "string" && secret !== "" && findTokenBySecret(store, secret) === undefined
+            ? [secret]
+            : [],
+        );
+    const stale = machine.userFiles.find((file) => unknownIn(file.tree).length > 0);
+    if (stale !== undefined)
+      throw new SetupError(
+        `it lacks the agent or DNS token in ${stale.name}, which may have been revoked. Remove that setting`,
+      );
     const token = managementToken === undefined ? undefined : findTokenBySecret(store, managementToken);
     return {
       archive,
@@ -37,13 +57,7 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
       aclResetIndex: store.maxIndex(bootstrapIndex),
       hasManagementToken:
         token?.ExpirationTime === null && (token.Policies ?? []).some(({ ID }) => ID === globalManagement.id),
-      unknownSecrets: ["acl.tokens.agent", "acl.tokens.dns"]
-        .map((key) => settingAt(tree, key))
-        .flatMap((secret) =>
-          typeof secret === "string" && secret !== "" && findTokenBySecret(store, secret) === undefined
-            ? [secret]
-            : [],
-        ),
+      unknownSecrets: unknownIn(tree),
     };
   } catch (cause) {
     if (!(cause instanceof ProconsulError)) throw cause;

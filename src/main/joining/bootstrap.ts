@@ -116,6 +116,7 @@ export async function bootstrap(
   );
   await createDirectory(folder, { mode: 0o700, owner: account });
   cleanup.defer(() => host.files.removeTree(folder));
+  cleanup.defer(() => host.files.remove(join(machine.dataDir, "acl-bootstrap-reset")));
   const at = { kind: "unix", path: join(folder, "http") } as const;
   if (formerServers !== undefined) await replaceLog(machine, { setupSocket: at.path, formerServers });
   const overrides = [

@@ -7,6 +7,7 @@ const member: InitFacts = {
   ownsData: true,
   isComplete: true,
   hasOtherVoters: false,
+  hasLiveVoter: false,
   flag: undefined,
 };
 
@@ -16,7 +17,8 @@ test.each<[Partial<InitFacts>, InitStep]>([
   [{ flag: "restore" }, "refuse-usable"],
   [{ flag: "empty", isComplete: false }, "refuse-usable"],
   [{ log: "none" }, "rebuild"],
-  [{ log: "none", ownsData: false }, "rebuild"],
+  [{ log: "none", hasLiveVoter: true }, "keep"],
+  [{ log: "none", ownsData: false, hasLiveVoter: true }, "rebuild"],
   [{ log: "awaits-restore" }, "keep"],
   [{ log: "awaits-restore", isComplete: false }, "rebuild"],
   [{ log: "awaits-restore", flag: "empty" }, "rebuild"],

@@ -9,6 +9,8 @@ export interface InitFacts {
   readonly ownsData: boolean;
   readonly isComplete: boolean;
   readonly hasOtherVoters: boolean;
+  /** One of them accepts connections. Probed only without a log. */
+  readonly hasLiveVoter: boolean;
   readonly flag: "restore" | "empty" | undefined;
 }
 
@@ -20,13 +22,15 @@ export function initStep({
   ownsData,
   isComplete,
   hasOtherVoters,
+  hasLiveVoter,
   flag,
 }: InitFacts): InitStep {
   // The checks for unused data follow.
   if (configuration === "new") return flag === "restore" ? "rebuild" : "create";
   if (configuration === "interrupted" && flag !== "restore" && !hasOtherVoters) return "create";
   if (flag !== undefined) return log === "usable" ? "refuse-usable" : "rebuild";
-  if (log === "none") return "rebuild";
+  // A member whose cluster runs gets its log from the leader.
+  if (log === "none") return ownsData && isComplete && hasLiveVoter ? "keep" : "rebuild";
   if (log === "awaits-restore") return isComplete ? "keep" : "rebuild";
   if (!ownsData) return "refuse-foreign";
   // With other voters, the agent repairs its log at the start.

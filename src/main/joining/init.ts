@@ -42,7 +42,7 @@ import {
   requireNoConflicts,
   securitySettings,
 } from "./settings.ts";
-import { rememberedServers, requireNoSurvivor } from "./survivors.ts";
+import { hasLiveVoter, rememberedServers, requireNoSurvivor } from "./survivors.ts";
 
 const caDays = 3_653;
 const hourMs = 3_600_000;
@@ -142,7 +142,7 @@ async function createCluster(
 
   // The record precedes the configuration, which alone would look like that of a lost cluster.
   const [caHash = ""] = authoritiesByHash(secrets[fileNames.ca] ?? (await read(fileNames.ca)) ?? "").keys();
-  const started = newProgress(caHash, isRebuild ? "rebuild" : "");
+  const started = newProgress(caHash, isRebuild ? "rebuild" : "init");
   await saveProgress(machine, started);
   await saveNodeId(machine, config, await read(fileNames.nodeId));
   await moveGeneratedAside(machine);
@@ -195,7 +195,8 @@ async function converge(machine: Machine, options: InitOptions): Promise<void> {
   const isInterrupted =
     isOwn &&
     progress?.completedBy === "" &&
-    progress.startedBy === "" &&
+    // A record of 0.6 may also be that of a rebuild or a join, so it justifies no new log.
+    (progress.startedBy === "init" || (progress.startedBy === "" && log.kind === "usable")) &&
     previous.strings("retry_join").length === 0;
   const flag = options.restore === undefined ? (options.isEmpty ? "empty" : undefined) : "restore";
   const step = initStep({
@@ -204,6 +205,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<void> {
     ownsData: isOwn,
     isComplete: (progress?.completedBy ?? "") !== "",
     hasOtherVoters: (readKnownVoters(dataDir) ?? []).length > 0,
+    hasLiveVoter: log.kind === "none" && (await hasLiveVoter(machine)),
     flag,
   });
   switch (step) {
@@ -218,7 +220,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<void> {
       throw foreignData(machine, log.identity);
     case "refuse-usable":
       throw new SetupError(
-        `${dataDir} holds a usable log, which -${flag} never replaces. A running cluster takes a backup with "${host.programName} snapshot restore FILE".\n` +
+        `${dataDir} holds a usable log, which -${flag} never replaces. To start this server, repeat the command without -${flag}. A running cluster takes a backup with "${host.programName} snapshot restore FILE".\n` +
           `To rebuild it instead, stop every server, move the log aside, and repeat the command:\n${moveAsideCommand(machine, dataDir, ["raft"])}`,
       );
     case "refuse-damaged":

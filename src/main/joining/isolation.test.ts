@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { existsSync, writeFileSync } from "node:fs";
 import type { Config } from "../../config/config.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { Connection, Net } from "../../lib/net.ts";
@@ -73,8 +74,11 @@ test("only a successful restore outside cluster init ends the isolation, and for
   expect(restored).toBeDefined();
   expect(await core.snapshots.restore(new Uint8Array(), target).catch(String)).toContain("truncated");
   expect(await tryAll()).toBe("status");
+  const reset = `${folder.path}/acl-bootstrap-reset`;
+  writeFileSync(reset, "7");
   await core.snapshots.restore(bytes, target);
   await restored;
+  expect(existsSync(reset)).toBe(false);
   expect(core.pendingRestore?.()).toBeUndefined();
   expect(await tryAll()).toBe(everything);
   expect(await (await start(folder.path, "/http")).tryAll()).toBe(everything);

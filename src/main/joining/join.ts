@@ -104,7 +104,7 @@ async function requireJoinableData(machine: Machine, log: LocalLog, inviting: Lo
 async function configure(
   machine: Machine,
   invitation: InvitationText,
-  { addresses, isServer }: JoinOptions,
+  { addresses, isServer }: Omit<JoinOptions, "invitation">,
 ): Promise<void> {
   const { caHash, datacenter: Datacenter, domain: Domain, id: ID, secret: Secret, role: Role } = invitation;
   const cluster = await findCluster(addresses, invitation);
@@ -126,6 +126,9 @@ async function configure(
     [fileNames.security]: renderSecurityFile(expected),
   });
   await requireJoinableData(machine, log, inviting);
+  // The agent may have received a log or a snapshot before it stopped.
+  if ((await inspectLog(machine)).kind !== log.kind)
+    return configure(machine, invitation, { addresses, isServer });
   await requireFreePorts(config);
 
   const progress = { ...(stored ?? newProgress(caHash, "join")), caHash, startedBy: "join" };
@@ -150,6 +153,7 @@ async function configure(
       "serf",
       "acl-tokens.json",
       "server_metadata.json",
+      "acl-bootstrap-reset",
       "raft",
     ]);
     await saveNodeId(machine, config);

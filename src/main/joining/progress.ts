@@ -15,7 +15,7 @@ export interface Progress {
   readonly machineKey: string;
   /** "init" or the invitation's ID, once only the agent's start remains. */
   readonly completedBy: string;
-  /** "join" or "rebuild"; "" for a cluster's first `init`, and in the files of 0.6. */
+  /** "init" for a cluster's first `init`, "join" or "rebuild"; "" in the files of 0.6. */
   readonly startedBy: string;
   /** The inviting cluster's ID at the last join; "" if unknown. */
   readonly clusterId: string;
@@ -37,7 +37,7 @@ export async function readProgress(machine: Machine): Promise<Progress | undefin
   return { caHash, machineKey, completedBy, startedBy, clusterId };
 }
 
-export function newProgress(caHash: string, startedBy: "" | "join" | "rebuild"): Progress {
+export function newProgress(caHash: string, startedBy: "init" | "join" | "rebuild"): Progress {
   return { caHash, machineKey: randomBytes(32).toString("hex"), completedBy: "", startedBy, clusterId: "" };
 }
 

@@ -22,6 +22,11 @@ export async function rememberedServers({ dataDir }: Machine): Promise<readonly 
   ];
 }
 
+export async function hasLiveVoter({ host, dataDir }: Machine): Promise<boolean> {
+  const voters = (readKnownVoters(dataDir) ?? []).flatMap((address) => parseHostPort(address) ?? []);
+  return (await Promise.all(voters.map((to) => host.canConnect(to, probeTimeoutMs)))).includes(true);
+}
+
 /** Rejects if another machine accepts a connection at one of the addresses. The keys of `sources` name their origin. */
 export async function requireNoSurvivor(
   { host }: Machine,

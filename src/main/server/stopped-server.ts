@@ -73,7 +73,12 @@ export function withCopiedStores<T>(dataDir: string, read: (stores: Stores) => P
 /** Runs `read` on a temporary copy of the stores in `raft`. A `StorageError` names the original files. */
 export async function withRaftCopy<T>(raft: string, read: (copy: string) => Promise<T>): Promise<T> {
   using scratch = openTempDirectory("proconsul-recover-");
-  await copyStores(raft, scratch.path);
+  await copyStores(raft, scratch.path).catch((cause: unknown) => {
+    throw new DataDirError(
+      `cannot copy the log for inspection: ${messageOf(cause)}. TMPDIR sets the copy's directory`,
+      { cause },
+    );
+  });
   try {
     return await read(scratch.path);
   } catch (cause) {

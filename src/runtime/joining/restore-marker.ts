@@ -31,7 +31,10 @@ export async function writeRestoreMarker(
   await writeOwned(pathOf(dataDir), [setupSocket, ...formerServers].join("\n"), { mode: 0o600, owner });
 }
 
+/** First closes the ACL bootstrap that an interrupted `init -restore` has opened. */
 export async function removeRestoreMarker(dataDir: string): Promise<void> {
+  await rm(join(dataDir, "acl-bootstrap-reset"), { force: true });
+  await syncDirectory(dataDir);
   await rm(pathOf(dataDir), { force: true });
   await syncDirectory(dirname(pathOf(dataDir)));
 }
