@@ -139,6 +139,18 @@ test.each([
   expect(pools()).toBe(expected);
 });
 
+test("a moved client ignores its former pool after further restarts", () => {
+  const { sim, own, blue, start, pools } = scene();
+  own.stop();
+  sim.scheduler.stall(blue.life, 6_000);
+  const moved = start();
+  expect(pools()).toBe(inGreen);
+  moved.stop();
+  start().stop();
+  start();
+  expect(pools()).toBe(inGreen);
+});
+
 test.each(["an explicit join", "the loss of its servers"])(
   "a moved client accepts its former pool after %s",
   (event) => {

@@ -16,7 +16,7 @@ import { toHex } from "../../lib/bytes/hex-text.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { toDataReport, type DataReport, type NamedReport } from "./report.ts";
-import { areOtherClusters, describeLog } from "../../domain/cluster-id.ts";
+import { areOtherClusters, describeLog } from "../../domain/joining/cluster-id.ts";
 
 /** Exceeds what lost servers may have written unseen, so that no index that clients hold is used twice. */
 const indexLeap = 10_000_000;

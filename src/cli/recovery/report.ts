@@ -15,7 +15,7 @@ export const toDataReport = objectOf({
 });
 export type DataReport = Read<typeof toDataReport>;
 
-/** A report with its cluster ID, and the servers in its catalog under the names that `diagnose` prints. Plans omit both. */
+/** A report with its cluster ID, and its catalog's servers, whose names `diagnose` prints. Plans omit both. */
 export const toNamedReport = objectOf({
   ...toDataReport.members,
   ClusterID: text,

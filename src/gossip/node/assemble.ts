@@ -13,7 +13,7 @@ import type { SerfSnapshot } from "../core/serf/snapshot.ts";
 import type { SwimInput, SwimOutcome } from "../core/swim/effects.ts";
 import { Swim } from "../core/swim/swim.ts";
 import { Cores } from "./cores.ts";
-import { FormerPool, gossipAddressOf } from "./former-pool.ts";
+import { FormerPool } from "./former-pool.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import { openGossipSockets, type GossipSockets } from "./gossip-sockets.ts";
 import { InboundStreams, type InboundRequest } from "./inbound-streams.ts";
@@ -35,7 +35,6 @@ export interface GossipDeps {
   readonly joiner: Joiner;
   readonly carrier: SerfEffectRunner;
   readonly keys: KeyringHolder;
-  readonly former: FormerPool;
 }
 
 export interface AssemblyExtras {
@@ -65,7 +64,7 @@ export async function assembleGossip(
   // The cores need the bound port, so the sockets open first. Traffic that arrives in between is dropped.
   const later: { cores: Cores | undefined } = { cores: undefined };
   const input = (one: SwimInput): void => later.cores?.input(one);
-  const former = new FormerPool();
+  const former = new FormerPool(extras.snapshot?.ignored);
   const { inbound, sockets } = await openSockets(options, deps, { codec, security, input, former });
   const client = new StreamClient({ net, clock, metrics, security, localHost: undefined });
   const bindPort = sockets.address.port;
@@ -101,10 +100,9 @@ export async function assembleGossip(
     swimEffects: (effects) => swimCarrier.carryOut(effects),
     serfEffect: (effect) => carrier.carryOut(effect),
   });
-  carrier.memberListeners.add(({ member }) => void former.addresses.delete(gossipAddressOf(member)));
   cores.input({ kind: "start" });
   later.cores = cores;
-  return { sockets, swim, serf, cores, inbound, client, joiner, carrier, keys, former };
+  return { sockets, swim, serf, cores, inbound, client, joiner, carrier, keys };
 }
 
 async function openSockets(

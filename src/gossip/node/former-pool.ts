@@ -16,19 +16,23 @@ export const gossipAddressOf = ({ address, port }: Member): string => hostPort({
 export const peerEntryOf = (member: Member): string => `${member.name}/${gossipAddressOf(member)}`;
 
 export class FormerPool {
-  /** Maps each ignored peer's gossip address to its `name/host:port`. */
-  readonly addresses = new Map<string, string>();
+  readonly #ignored: ReadonlyMap<string, string>;
+
+  /** Follows `SerfSnapshot.ignored`. */
+  constructor(ignored: ReadonlyMap<string, string> = new Map()) {
+    this.#ignored = ignored;
+  }
 
   has(address: NetAddress | undefined): boolean {
-    return this.addresses.size > 0 && address !== undefined && this.addresses.has(hostPort(address));
+    return this.#ignored.size > 0 && address !== undefined && this.#ignored.has(hostPort(address));
   }
 
   /** Judges by content, because the source port of a stream does not identify its sender. */
   hasSent(message: StreamMessage): boolean {
-    if (this.addresses.size === 0) return false;
+    if (this.#ignored.size === 0) return false;
     if (message.kind !== "pushPull") return message.kind === "ping" && this.has(message.source);
     return aliveMembers(message).some(
-      (one) => isServer(one) && this.addresses.get(gossipAddressOf(one)) === peerEntryOf(one),
+      (one) => isServer(one) && this.#ignored.get(gossipAddressOf(one)) === peerEntryOf(one),
     );
   }
 }

@@ -98,17 +98,17 @@ export class GossipNode implements MemberPool {
 
   /** Removes absent former peers from the snapshot, so that it describes one pool. For `ignores`, see `FormerPool`. */
   forgetFormerPeers({ ignores }: { readonly ignores: boolean }): void {
-    const { cores, former } = this.#running;
-    cores.serf(() => this.#snapshot.retain(new Set(this.members().map(({ name }) => name))));
-    if (ignores) {
-      for (const peer of this.#formerPeers) former.addresses.set(peer.slice(peer.lastIndexOf("/") + 1), peer);
-      for (const member of this.members()) former.addresses.delete(gossipAddressOf(member));
-    }
+    const addresses = new Set(this.members().map(gossipAddressOf));
+    this.#running.cores.serf(() => {
+      this.#snapshot.retain(new Set(this.members().map(({ name }) => name)));
+      for (const peer of ignores ? this.#formerPeers : [])
+        if (!addresses.has(peer.slice(peer.lastIndexOf("/") + 1))) this.#snapshot.ignore(peer);
+    });
     this.#formerPeers = [];
   }
 
   acceptFormerPool(): void {
-    this.#running.former.addresses.clear();
+    this.#snapshot.acceptAll();
   }
 
   /** See `previewPool`. */
@@ -283,6 +283,7 @@ export class GossipNode implements MemberPool {
 
   /** Tries the previously known nodes in order until one join succeeds. */
   async rejoin(): Promise<void> {
+    this.acceptFormerPool();
     const previous = this.#formerPeers;
     if (previous.length === 0) return;
     const { serfLog } = this.#deps;

@@ -18,5 +18,6 @@ test("failed servers are remembered over restarts, until retry_join changes", as
   };
   await start("10.0.0.1", [server("10.0.0.1", "left"), server("10.0.0.2", "failed")]);
   expect(await start("10.0.0.1")).toEqual(["10.0.0.2:8301"]);
+  await start("10.9.0.1", [server("10.0.0.2", "alive")]);
   expect(await start("10.9.0.1")).toEqual([]);
 });

@@ -52,7 +52,8 @@ export async function trackKnownServers({ config, lan, file, log }: KnownServers
     const next = joinAddresses(others).toSorted();
     if (next.length === 0 || next.join() === known.join()) return;
     known = next;
-    write();
+    // A new `retry_join` stays an instruction until it has been joined.
+    if (isRecorded || !isChanged) write();
   };
   record();
   const following = lan.onMember(({ kind, member }) => {

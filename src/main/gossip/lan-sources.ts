@@ -81,12 +81,14 @@ export class LanSources implements Disposable {
     if (signal.aborted) return 0;
     const chosen = lastChoice();
     if (chosen === undefined) {
+      lan.acceptFormerPool();
       const { serverless, problems } = searchConfigured();
       // Former peers will report a returning server, but only `retry_join` completes the attempt.
       const peers = isMember || serverless.length === 0 ? searchRemembered().serverless.slice(0, 1) : [];
       if (peers.length > 0) await join(peers).catch(() => 0);
       return join(serverless, problems);
     }
+    this.#remembered?.stop();
     this.#remembered = undefined;
     return join([...new Set([chosen, ...(chosen === configured?.found ? configured.entries : [])])]);
   }
@@ -122,7 +124,7 @@ export class LanSources implements Disposable {
   #serversChanged(): void {
     const { config, lan, known } = this.#deps;
     const servers = this.#liveServers();
-    if (servers.length === 0) return lan.acceptFormerPool();
+    if (servers.length === 0) return this.#hasSeenServer ? lan.acceptFormerPool() : undefined;
     if (!this.#hasSeenServer) {
       const hasMoved = !servers.some((one) => lan.formerPeers.includes(peerEntryOf(one)));
       lan.forgetFormerPeers({ ignores: hasMoved && lan.hasStayed && !config.server && !known.isChanged });

@@ -28,21 +28,27 @@ export class SourceSearch {
   readonly serverless: string[] = [];
   readonly problems: string[] = [];
   isOver = false;
+  #waiting: string[] = [];
 
   /** `entries` must not reject. */
   constructor(deps: SearchDeps, entries: Promise<readonly string[]>) {
     void this.#run(deps, entries);
   }
 
+  /** Asks no further address. */
+  stop(): void {
+    this.#waiting = [];
+  }
+
   async #run(deps: SearchDeps, entries: Promise<readonly string[]>): Promise<void> {
     const { clock, signal } = deps;
     this.entries = await entries;
-    const waiting = [...this.entries];
+    this.#waiting = [...this.entries];
     const waves: Promise<unknown>[] = [];
-    for (let size = 1; waiting.length > 0; size = Math.min(2 * size, waveSizeMax)) {
+    for (let size = 1; this.#waiting.length > 0; size = Math.min(2 * size, waveSizeMax)) {
       const misses = this.serverless.length + this.unfamiliar.length;
       if (signal.aborted || this.found !== undefined || misses >= missesMax) break;
-      const wave = Promise.all(waiting.splice(0, size).map((entry) => this.#preview(deps, entry)));
+      const wave = Promise.all(this.#waiting.splice(0, size).map((entry) => this.#preview(deps, entry)));
       waves.push(wave);
       const onEnd = (wake: () => void): Disposable => {
         void wave.then(wake);

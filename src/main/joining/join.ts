@@ -77,7 +77,9 @@ async function requireSameCluster(
     [
       ...(isForeign
         ? ["this machine has another cluster's configuration.", ...describeIdentities(local, inviting)]
-        : ["this machine has joined in another role."]),
+        : [
+            `this machine has joined in another role. To keep it, invite it ${role === "server" ? "without" : "with"} -server.`,
+          ]),
       "To give that up, stop the agent, move its files aside, and repeat the command:",
       moveAsideCommand(machine, configDir, [...names]),
       ...((await machine.host.files.exists(join(dataDir, "node-id")))

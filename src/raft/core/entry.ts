@@ -3,7 +3,7 @@ import { assert } from "../../lib/assert.ts";
 import type { Brand } from "../../lib/brand.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
-import { isClusterId } from "../../domain/cluster-id.ts";
+import { isClusterId } from "../../domain/joining/cluster-id.ts";
 
 /** Identity of a Raft server; with protocol version 3 the node's UUID. Never an address. */
 export type ServerId = Brand<string, "ServerId">;

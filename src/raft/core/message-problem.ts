@@ -25,7 +25,7 @@ import type {
   RequestVoteRequest,
 } from "./messages.ts";
 import type { RaftState } from "./state.ts";
-import { describeLog, isClusterId } from "../../domain/cluster-id.ts";
+import { describeLog, isClusterId } from "../../domain/joining/cluster-id.ts";
 
 /** Maximum term. No server campaigns beyond it, so terms remain exact integers. */
 export const termMax = 2 ** 52;

@@ -10,7 +10,7 @@ import type { MonotonicMs } from "../../lib/clock.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Entry, LogEnd, ServerId, Server } from "./entry.ts";
 import { majority, reachedByMajority } from "./quorum.ts";
-import { areOtherClusters } from "../../domain/cluster-id.ts";
+import { areOtherClusters } from "../../domain/joining/cluster-id.ts";
 
 /** Each comment states the rule and the failure that it prevents. */
 export interface Rules {

@@ -37,7 +37,7 @@ import { prepareNewest } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
 import { fromServers, toServers, CurrentServers } from "./status/servers.ts";
-import { newClusterId } from "../../domain/cluster-id.ts";
+import { newClusterId } from "../../domain/joining/cluster-id.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;

@@ -149,7 +149,7 @@ function memberProblem(
   const isMember = server.pool
     .members()
     .some(({ name, status }) => status !== "left" && foldName(name) === foldName(Node));
-  return isMember && invitation.Node === "" ? takenNameText(Node) : undefined;
+  return isMember && invitation.Node === "" ? takenNameText(Node, invitation) : undefined;
 }
 
 async function spend(

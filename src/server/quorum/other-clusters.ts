@@ -1,5 +1,5 @@
 /** Separates the servers of a survey by their cluster IDs. Pure. */
-import { areOtherClusters, describeLog, twoClustersRemedy } from "../../domain/cluster-id.ts";
+import { areOtherClusters, describeLog, twoClustersRemedy } from "../../domain/joining/cluster-id.ts";
 import type { QuorumFinding, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { clusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";

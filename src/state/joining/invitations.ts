@@ -39,8 +39,8 @@ export type JoinAttempt = Pick<InvitationUse, "InvitationID" | "Node" | "KeyHash
 
 export const unknownInvitationText = "the invitation is unknown, revoked or expired";
 
-export function takenNameText(node: string): string {
-  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite -node=${node}"`;
+export function takenNameText(node: string, { Role }: StoredInvitation): string {
+  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite ${Role === "server" ? "-server " : ""}-node=${node}"`;
 }
 
 /** Returns the stored use that an attempt repeats. */
@@ -64,7 +64,7 @@ export function newUseProblem(
     return invitation.Node === Node ? undefined : `the invitation is for the node "${invitation.Node}"`;
   const earlier = invitationUses.get(scope, foldName(Node));
   const isReserved = earlier !== undefined && Time < earlier.Time + reservationMs;
-  return isReserved || getNode(scope, Node) !== undefined ? takenNameText(Node) : undefined;
+  return isReserved || getNode(scope, Node) !== undefined ? takenNameText(Node, invitation) : undefined;
 }
 
 export function* deleteInvitation(scope: Scope, index: number, id: string): SlicedWork<undefined> {

@@ -43,10 +43,15 @@ interface Times {
 
 const utf8 = new TextEncoder();
 
+/** Records of the ignored peers. They are comments to Consul and to earlier releases. */
+const ignorePrefix = "# ignore: ";
+const acceptLine = "# accept-all";
+
 export class SerfSnapshot {
   readonly #alive = new Map<string, string>();
   /** Nodes that the replayed file records after its last leave. */
   readonly #sinceLeave = new Set<string>();
+  readonly #ignored = new Map<string, string>();
   readonly #rejoinAfterLeave: boolean;
   readonly #times: Times = { clock: 0, event: 0, query: 0 };
   /** Warnings about unparsable lines. */
@@ -100,12 +105,28 @@ export class SerfSnapshot {
     }
   }
 
+  /** Maps the gossip address of each peer in a former pool to its `name/host:port`, until a member has that address. */
+  get ignored(): ReadonlyMap<string, string> {
+    return this.#ignored;
+  }
+
+  ignore(peer: string): void {
+    this.#replayWord(ignorePrefix + peer);
+    this.#append(ignorePrefix + peer);
+  }
+
+  acceptAll(): void {
+    if (this.#ignored.size > 0) this.#append(acceptLine);
+    this.#ignored.clear();
+  }
+
   member({ kind, member }: MemberEvent): void {
     if (this.#hasLeft || member.name.includes("\n")) return;
     switch (kind) {
       case "join": {
         const address = hostPort({ host: member.address, port: member.port });
         this.#alive.set(member.name, address);
+        this.#ignored.delete(address);
         return this.#append(`alive: ${member.name} ${address}`);
       }
       case "leave":
@@ -172,7 +193,8 @@ export class SerfSnapshot {
   #compacted(): string {
     const nodes = Array.from(this.#alive, ([name, address]) => `alive: ${name} ${address}\n`).join("");
     const { clock, event, query } = this.#times;
-    return `${nodes}clock: ${clock}\nevent-clock: ${event}\nquery-clock: ${query}\n`;
+    const ignored = Array.from(this.#ignored.values(), (peer) => `${ignorePrefix}${peer}\n`).join("");
+    return `${nodes}${ignored}clock: ${clock}\nevent-clock: ${event}\nquery-clock: ${query}\n`;
   }
 
   #append(line: string): void {
@@ -187,6 +209,7 @@ export class SerfSnapshot {
         const space = rest.lastIndexOf(" ");
         if (space < 0) return `Failed to parse address: ${line}`;
         this.#alive.set(rest.slice(0, space), rest.slice(space + 1));
+        this.#ignored.delete(rest.slice(space + 1));
         this.#sinceLeave.add(rest.slice(0, space));
         return undefined;
       }
@@ -215,6 +238,9 @@ export class SerfSnapshot {
   }
 
   #replayWord(line: string): string | undefined {
+    if (line.startsWith(ignorePrefix))
+      this.#ignored.set(line.slice(line.lastIndexOf("/") + 1), line.slice(ignorePrefix.length));
+    if (line === acceptLine) this.#ignored.clear();
     if (line === "" || line.startsWith("#")) return undefined;
     if (line !== "leave") return `Unrecognized snapshot line: ${line}`;
     this.#sinceLeave.clear();

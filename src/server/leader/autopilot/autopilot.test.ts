@@ -158,7 +158,7 @@ function twoClusters(peers: readonly ConsensusServer[]) {
     log: { ...silentLog, warn: (...line) => void warnings.push(JSON.stringify(line)) },
   });
   const adding = spyOn(consensus, "addServer").mockResolvedValue();
-  return { autopilot, clock, reported, warnings, adding, ownId: status.clusterId };
+  return { autopilot, clock, reported, warnings, adding, status, ownId: status.clusterId };
 }
 const bothLogs = /cluster ID b{16}, last index 41.*cluster ID a{16}, last index 40.*aside/u;
 
@@ -169,6 +169,12 @@ test("a server of another cluster is added only once it has no log", async () =>
   reported.ClusterID = "";
   await autopilot.addServer(peer(2));
   expect(adding).toHaveBeenCalled();
+});
+
+test("a cluster that awaits its ID adds no server that has one", async () => {
+  const { autopilot, status } = twoClusters([]);
+  Object.assign(status, { clusterId: undefined });
+  await expect(autopilot.addServer(peer(2))).rejects.toThrow("must wait until this cluster has one");
 });
 
 test("a peer of another cluster is not promoted", async () => {

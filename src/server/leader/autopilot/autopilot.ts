@@ -32,7 +32,7 @@ import { raftStatsOf, toLogStats } from "../../telemetry/raft-stats.ts";
 import { StatsFetcher } from "./server-stats-fetcher.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import type { GatedConsensus } from "../../../fsm/propose.ts";
-import { areOtherClusters, describeLog, twoClustersRemedy } from "../../../domain/cluster-id.ts";
+import { areOtherClusters, describeLog, twoClustersRemedy } from "../../../domain/joining/cluster-id.ts";
 import { hostPort } from "../../../lib/net.ts";
 import { features } from "../../../wire/gossip/features.ts";
 
@@ -183,7 +183,7 @@ export class Autopilot implements Disposable {
 
   /**
    * Prevents accidental cluster merges, which would lose acknowledged writes. A new server belongs to another cluster if
-   * it has another cluster ID, or a leader outside our configuration. Only one that can have no ID need not respond.
+   * it has another cluster ID, or a leader outside our configuration. An older server need not respond.
    */
   async #refuseOtherCluster({ id, address }: Pick<ConsensusServer, "id" | "address">): Promise<void> {
     const { consensus, pool } = this.#deps;
@@ -198,8 +198,17 @@ export class Autopilot implements Disposable {
       return;
     const { info, member } = server;
     if (featureLevelOf(member) >= features.clusterId.level) {
-      const mismatch = this.#idMismatch(info, await this.#deps.raftStats(info));
+      const stats = await this.#deps.raftStats(info);
+      const mismatch = this.#idMismatch(info, stats);
       if (mismatch !== undefined) throw mismatch;
+      if (
+        stats.ClusterID !== "" &&
+        consensus.status().clusterId === undefined &&
+        consensus.gate.has(features.clusterId)
+      )
+        throw new JoinRefusedError(
+          `server ${info.name} has a cluster ID, and must wait until this cluster has one, which needs all its peers to respond`,
+        );
     }
     const { leader, peers } = await this.#deps.membershipOf(info).catch(() => unknownMembership);
     const isOurs = (other: string): boolean => servers.some((one) => one.address === other);

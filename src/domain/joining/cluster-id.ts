@@ -1,6 +1,6 @@
 /** The random ID of a cluster's Raft log: 16 hexadecimal digits, as in etcd. See docs/internals/cluster-id.md. */
-import { toHex } from "../lib/bytes/hex-text.ts";
-import type { Rng } from "../lib/rng.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
+import type { Rng } from "../../lib/rng.ts";
 
 export function newClusterId(rng: Rng): string {
   return toHex(rng.bytes(8));
@@ -22,5 +22,6 @@ export function describeLog(clusterId: string | undefined, lastIndex: number): s
 
 /** Takes no side, since neither the longer log nor the one with a leader need hold the wanted data. */
 export const twoClustersRemedy =
-  'Choose the cluster to keep, and run "proconsul snapshot save -stale FILE" on a server of each. ' +
+  'Run "proconsul snapshot save -stale FILE" on a server of each, with a management token if ACLs are on. ' +
+  "Choose the cluster to keep: a higher index need not mean newer data. " +
   "Then stop all servers of the other cluster, move their raft directories aside, and start them without -bootstrap or -bootstrap-expect.";
