@@ -258,7 +258,9 @@ export interface MeshNet extends Pick<Net, "listen" | "connect"> {
 export interface SetupContext {
   readonly host: CliHost;
   readonly flags: Readonly<
-    Record<"node" | "bind" | "advertise" | "config-dir" | "data-dir", string | undefined>
+    Record<"node" | "bind" | "advertise" | "config-dir" | "data-dir", string | undefined> & {
+      https?: boolean | undefined;
+    }
   >;
   readonly out: (line: string) => void;
 }

@@ -94,5 +94,6 @@ export async function admitMachine(
     ACLDownPolicy: acl.downPolicy,
     ACLKeyListPolicy: acl.keyListPolicy,
     ConnectEnabled: config.connectEnabled,
+    RaftMultiplier: config.raft.multiplier,
   };
 }

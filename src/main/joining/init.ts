@@ -124,7 +124,7 @@ async function createCluster(
     securityText === undefined
       ? await createSecrets(machine, datacenter)
       : { [fileNames.security]: (backup?.unknownSecrets ?? []).reduce(renewSecret, securityText) };
-  const nodeFile = { [fileNames.node]: renderNodeFile(machine, plan) };
+  const nodeFile = { [fileNames.node]: await renderNodeFile(machine, plan) };
   const { config } = previewConfig(machine, {
     ...nodeFile,
     [fileNames.security]: secrets[fileNames.security] ?? "",

@@ -124,7 +124,7 @@ async function configure(
   const expected = securitySettings(machine, { isServer, recoveryToken, Datacenter, Domain, ...unknown });
   requireNoConflicts(machine, { ...nodeSettings(machine, plan), ...expected });
   const { config } = previewConfig(machine, {
-    [fileNames.node]: renderNodeFile(machine, plan),
+    [fileNames.node]: await renderNodeFile(machine, plan),
     [fileNames.security]: renderSecurityFile(expected),
   });
   await requireJoinableData(machine, log, inviting);
@@ -165,7 +165,11 @@ async function configure(
     ...(isServer ? { [fileNames.caKey]: reply.CAKey } : {}),
     [fileNames.ca]: (reply.CAs ?? []).map((pem) => `${pem.trim()}\n`).join(""),
     [fileNames.recoveryToken]: `${recoveryToken}\n`,
-    [fileNames.node]: renderNodeFile(machine, { ...plan, retryJoin: retryJoinOf(addresses, reply) }),
+    [fileNames.node]: await renderNodeFile(machine, {
+      ...plan,
+      retryJoin: retryJoinOf(addresses, reply),
+      raftMultiplier: reply.RaftMultiplier,
+    }),
     [fileNames.security]: renderSecurityFile(settings),
   });
   await saveProgress(machine, { ...progress, completedBy: ID, clusterId: inviting.ClusterID });

@@ -9,13 +9,13 @@ import type { ConfigPath } from "../../config/sources.ts";
 import { fileConfigReader } from "../../runtime/data/config-reader.ts";
 import type { JoinReply } from "../../wire/joining/structs.ts";
 import { configHost } from "../config-host.ts";
+import { nodeDefaults, type DefaultsPlan } from "./defaults.ts";
 import { fileNames, SetupError, type Machine } from "./machine.ts";
 
 /** Values by dotted key. */
 export type FlatSettings = Readonly<Record<string, SettingValue | undefined>>;
 
-export interface NodePlan {
-  readonly isServer: boolean;
+export interface NodePlan extends DefaultsPlan {
   /** The address to use unless the user has chosen one. */
   readonly detectedAddress: string | undefined;
   readonly retryJoin: readonly string[];
@@ -77,24 +77,12 @@ export function nodeSettings(machine: Machine, { isServer, detectedAddress }: No
   };
 }
 
-export function renderNodeFile(machine: Machine, plan: NodePlan): string {
-  const { account, dataDir, userFiles } = machine;
-  const path = account === undefined ? join(dataDir, "audit/audit.json") : "/var/log/proconsul/audit.json";
-  const defaults = Object.entries({
-    rejoin_after_leave: true,
-    "ui_config.enabled": true,
-    "dns_config.use_cache": plan.isServer ? undefined : true,
-    "http_config.reject_kv_path_traversal": true,
-    "acl.enable_token_persistence": true,
-    audit: {
-      enabled: true,
-      sink: { main: { path, rotate_duration: "24h", rotate_bytes: 25_000_000, rotate_max_files: 30 } },
-    },
-  }).filter(([key]) => userFiles.every(({ tree }) => settingAt(tree, key) === undefined));
+export async function renderNodeFile(machine: Machine, plan: NodePlan): Promise<string> {
+  const node = nodeSettings(machine, plan);
   return renderFile("This machine's settings", {
-    ...nodeSettings(machine, plan),
+    ...node,
     retry_join: plan.retryJoin.length === 0 ? undefined : plan.retryJoin,
-    ...Object.fromEntries(defaults),
+    ...(await nodeDefaults(machine, plan, node)),
   });
 }
 

@@ -52,5 +52,7 @@ export const JoinReply = struct("ClusterJoinReply", {
   /** Secrets of the node's tokens. */
   AgentToken: str,
   DNSToken: str,
+  /** 0 from a server of 0.6. */
+  RaftMultiplier: uint,
 });
 export type JoinReply = Infer<typeof JoinReply>;

@@ -1,5 +1,5 @@
 /** The common part of `cluster init` and `cluster join`, whose work the composition root provides. */
-import { optionalStringFlag } from "../../../lib/go/flag-table.ts";
+import { optionalBoolFlag, optionalStringFlag } from "../../../lib/go/flag-table.ts";
 
 export const machineFlags = {
   node: optionalStringFlag("Node name. Defaults to the host name up to its first dot, in lowercase.", "name"),
@@ -10,6 +10,9 @@ export const machineFlags = {
   advertise: optionalStringFlag(
     "Address at which other agents reach this one, if it differs from -bind.",
     "address",
+  ),
+  https: optionalBoolFlag(
+    "On a server, serves the API and the web UI over HTTPS at its address, on port 8501.",
   ),
   "config-dir": optionalStringFlag(
     "Directory for the configuration. With the Linux package: /etc/proconsul.d.",
