@@ -205,7 +205,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<void> {
     ownsData: isOwn,
     isComplete: (progress?.completedBy ?? "") !== "",
     hasOtherVoters: (readKnownVoters(dataDir) ?? []).length > 0,
-    hasLiveVoter: log.kind === "none" && (await hasLiveVoter(machine)),
+    hasLiveVoter: log.kind === "none" && (await hasLiveVoter(machine, readKnownVoters(dataDir) ?? [])),
     flag,
   });
   switch (step) {

@@ -22,8 +22,8 @@ export async function rememberedServers({ dataDir }: Machine): Promise<readonly 
   ];
 }
 
-export async function hasLiveVoter({ host, dataDir }: Machine): Promise<boolean> {
-  const voters = (readKnownVoters(dataDir) ?? []).flatMap((address) => parseHostPort(address) ?? []);
+export async function hasLiveVoter({ host }: Machine, addresses: readonly string[]): Promise<boolean> {
+  const voters = addresses.flatMap((address) => parseHostPort(address) ?? []);
   return (await Promise.all(voters.map((to) => host.canConnect(to, probeTimeoutMs)))).includes(true);
 }
 

@@ -106,22 +106,12 @@ function keeping(makeFixture: MakeFixture): void {
     await store.close();
   });
 
-  test("a vote belongs to its term", async () => {
+  test("a vote belongs to its term, which is stored with the cluster ID and a repair", async () => {
     await using fixture = await makeFixture();
     let store = await fixture.open();
     await store.commit({ changes: [change({ hardState: { term: term(2), votedFor: "a" } })] });
-    await store.commit({ changes: [change({ hardState: { term: term(3), votedFor: undefined } })] });
-    await store.close();
-    store = await fixture.open();
-    expect(store.hardState).toEqual({ term: term(3), votedFor: undefined });
-    await store.close();
-  });
-
-  test("the cluster ID is stored beside a repair", async () => {
-    await using fixture = await makeFixture();
-    let store = await fixture.open();
     const repair = { index: logIndex(7), term: term(2) };
-    const hardState = { term: term(2), votedFor: "a", clusterId: "0123456789abcdef", repair };
+    const hardState = { term: term(3), votedFor: undefined, clusterId: "0123456789abcdef", repair };
     await store.commit({ changes: [change({ hardState })] });
     await store.close();
     store = await fixture.open();

@@ -164,7 +164,7 @@ const bothLogs = /cluster ID b{16}, last index 41.*cluster ID a{16}, last index 
 
 test("a server of another cluster is added only once it has no log", async () => {
   const { autopilot, reported, adding } = twoClusters([]);
-  await expect(autopilot.addServer(peer(2))).rejects.toThrow(bothLogs);
+  expect(await autopilot.addServer(peer(2)).catch(String)).toMatch(bothLogs);
   expect(adding).not.toHaveBeenCalled();
   reported.ClusterID = "";
   await autopilot.addServer(peer(2));
@@ -174,7 +174,7 @@ test("a server of another cluster is added only once it has no log", async () =>
 test("a cluster that awaits its ID adds no server that has one", async () => {
   const { autopilot, status } = twoClusters([]);
   Object.assign(status, { clusterId: undefined });
-  await expect(autopilot.addServer(peer(2))).rejects.toThrow("must wait until this cluster has one");
+  expect(await autopilot.addServer(peer(2)).catch(String)).toMatch("must wait until this cluster has one");
 });
 
 test("a peer of another cluster is not promoted", async () => {

@@ -182,7 +182,7 @@ export class Autopilot implements Disposable {
   }
 
   /**
-   * Prevents accidental cluster merges, which would lose acknowledged writes. A new server belongs to another cluster if
+   * Prevents cluster merges, which would lose acknowledged writes. A new server belongs to another cluster if
    * it has another cluster ID, or a leader outside our configuration. An older server need not respond.
    */
   async #refuseOtherCluster({ id, address }: Pick<ConsensusServer, "id" | "address">): Promise<void> {
