@@ -19,6 +19,7 @@ import type { Tenancy } from "../wire/api/operation.ts";
 import type { Feature } from "../wire/gossip/features.ts";
 import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
+import type { AbsentMachinesListener } from "../domain/joining/machine-tokens.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -125,7 +126,11 @@ export interface SnapshotService {
   }>;
   /** Rejects unless the token may restore. */
   authorize(request: SnapshotTarget): Promise<void>;
-  restore(archive: Uint8Array, request: SnapshotTarget): Promise<IndexRaise | undefined>;
+  restore(
+    archive: Uint8Array,
+    request: SnapshotTarget,
+    onAbsentMachines?: AbsentMachinesListener,
+  ): Promise<IndexRaise | undefined>;
 }
 
 /** Target datacenter of a snapshot, and whether a follower may serve it. */

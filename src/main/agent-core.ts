@@ -12,6 +12,7 @@ import type { AdmitRequest, Rpc } from "../wire/rpc/method.ts";
 import type { AgentPools } from "./agent-host.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
 import type { AuditLog } from "../ports/audit.ts";
+import type { QuorumFinding } from "../wire/structs/quorum.ts";
 
 export interface FirstElection {
   /** Called when the agent's listeners are open. */
@@ -48,6 +49,8 @@ export interface AgentCore {
   readonly firstElection?: FirstElection;
   /** Returns a promise of the restore while this server is isolated until one. */
   readonly pendingRestore?: () => Promise<void> | undefined;
+  /** Names the live members without tokens. Servers only. */
+  readonly findMissingTokens?: () => Promise<QuorumFinding | undefined>;
   /** Lets a server audit the uses of invitations. */
   readonly attachAudit?: (audit: AuditLog) => void;
   /** Returns the number of servers available for RPCs. */

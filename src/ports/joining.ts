@@ -8,6 +8,8 @@ export interface JoiningHost {
   readonly signsClients: boolean;
   /** Returns the SHA-256 of the CA whose key the server holds, in hex. */
   caHash(): string | undefined;
+  /** Removes a failed or left member from the gossip pools. Absent without gossip. */
+  prune?(name: string): Promise<void>;
   /** Throws `RpcError` while a configured audit log is not open yet. */
   auditLog(): AuditLog | undefined;
 }

@@ -1,6 +1,7 @@
 /** Interfaces between the RPC layer and the server behind it. */
 import type { IndexRaise, RestoreOptions } from "../domain/index-raise.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
+import type { AbsentMachinesListener } from "../domain/joining/machine-tokens.ts";
 
 /** A server whose methods can be looked up by name. `call` stops blocking when the signal fires. */
 export interface RpcService extends Rpc {
@@ -24,6 +25,8 @@ export interface RpcServer {
 
 /** Options of a snapshot request. `allowStale` lets a follower serve it. */
 export interface SnapshotTarget extends RestoreOptions {
+  /** This server awaits the restore. Its tokens come from its files, and may have been revoked. Never forwarded. */
+  readonly isAwaited?: boolean;
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
@@ -41,5 +44,9 @@ export interface SnapshotService {
   save(target: SnapshotTarget): Promise<SavedSnapshot>;
   /** Rejects unless the token may restore. Call it before accepting an archive. */
   authorize(target: SnapshotTarget): Promise<void>;
-  restore(archive: Uint8Array, target: SnapshotTarget): Promise<IndexRaise | undefined>;
+  restore(
+    archive: Uint8Array,
+    target: SnapshotTarget,
+    onAbsentMachines?: AbsentMachinesListener,
+  ): Promise<IndexRaise | undefined>;
 }

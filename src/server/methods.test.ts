@@ -68,6 +68,7 @@ const ownMethods = new Set([
   "Queue.DeadLetters",
   "Queue.RestoreStatus",
   ...["Create", "List", "Revoke", "Redeem"].map((name) => `Invitation.${name}`),
+  "Machine.Remove",
   "Override.List",
   "Override.Apply",
   "Override.ApplyNode",

@@ -20,6 +20,7 @@ import { featuresInLog, replayLevels } from "../state/cluster/log-use.ts";
 import { defaultNamespace } from "../domain/namespaces.ts";
 import { addedTablesInUse } from "../state/stored-tables.ts";
 import { features } from "../wire/gossip/features.ts";
+import { invitations } from "../state/joining/invitations.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
@@ -75,6 +76,14 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
         kind: "the field SourceRestoredAt",
         remedy: "Run mirror update NAME, which clears it.",
         level: features.sourceRestores.level,
+      };
+  for (const { ID, Ephemeral } of invitations.all(scope))
+    if (Ephemeral)
+      yield {
+        clause: `invitation ${ID} is ephemeral`,
+        kind: "ephemeral invitations",
+        remedy: 'Run "proconsul cluster invite -revoke=ID".',
+        level: features.ephemeralMachines.level,
       };
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);

@@ -120,7 +120,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
 
 /** Commands that write, generate, run until interrupted, or answer only with their exit code. */
 const others = `
-  cluster init, cluster invite, cluster join,
+  cluster init, cluster invite, cluster join, cluster remove,
   acl auth-method create, acl auth-method delete, acl auth-method update, acl binding-rule create,
   acl binding-rule delete, acl binding-rule update, acl bootstrap, acl policy create, acl policy delete,
   acl policy update, acl record start, acl record stop, acl role create, acl role delete, acl role update,

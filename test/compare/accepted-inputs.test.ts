@@ -64,6 +64,7 @@ test("only flags that destroy data or release the CA's key refuse an unclear val
   expect(refusing.toSorted()).toEqual([
     "DELETE kv/a?recurse",
     "DELETE queue/dead/a?recurse",
+    "POST operator/invitations?ephemeral",
     "POST operator/invitations?server",
     "PUT agent/leave?force",
     "PUT kv-history/purge?recurse",

@@ -49,6 +49,7 @@ export const bounded: Readonly<Record<string, readonly string[]>> = {
   ],
   "has a fixed limit on its rows": [
     "* operator/invitation*",
+    "DELETE operator/machine/*",
     "GET mirrors/feeds",
     "PUT barrier/{key}",
     "* event/*",

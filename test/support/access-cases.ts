@@ -353,6 +353,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/invitations": {},
   "POST /v1/operator/invitations": { refusedOnly: "it needs the CA's key" },
   "DELETE /v1/operator/invitation/{id}": { ...names("0123456789ab"), refusedOnly: "no invitation exists" },
+  "DELETE /v1/operator/machine/{node}": names("retired"),
   "PUT /v1/operator/verify": {},
   "GET /v1/mirrors": {},
   "GET /v1/mirrors/feeds": { query: "folder=m/" },

@@ -9,6 +9,7 @@ const toInvitation = readerOf(wireInvitations.Invitation, { ExpiresAt: instant }
 
 interface Terms {
   readonly server: boolean;
+  readonly ephemeral?: boolean;
   readonly node: string | undefined;
   readonly uses: number | undefined;
   /** Such as "30m". */

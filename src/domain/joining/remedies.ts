@@ -30,6 +30,10 @@ export function agentTokenRemedy(nodeName: string, datacenter: string): string {
   return `"proconsul acl token create -node-identity=${nodeName}:${datacenter}", then "proconsul acl set-agent-token agent SECRET"`;
 }
 
+export function absentMachinesText(names: string): string {
+  return `The snapshot has valid tokens of machines that are not members now: ${names}. Run "proconsul cluster remove NODE" for each that will not return.`;
+}
+
 export const awaitsRestoreText = "this server has lost its data, and awaits a restore";
 
 /** Lists the ways to end the wait for a restore. `flags` follow `cluster init`, each after a space. */

@@ -29,11 +29,13 @@ export const invitationCommand: Command<InvitationCommand, Refusal | undefined |
   type: commandType.invitation,
   codec: InvitationCommand,
   // The other operations need a stored invitation, which keeps older servers out. One that waits must not block them.
-  feature: ({ Op }) => (Op === "create" ? features.invitations : undefined),
+  feature: ({ Op, Replaces }) =>
+    Op === "create" ? features.invitations : Replaces === "" ? undefined : features.nameReuse,
   isLong: (_scope, { Op }) => Op === "delete",
   apply: (store, index, command) => {
     const { Op, Invitation, Use } = command;
     recordLogUse(store, index, "invitation");
+    if (command.Replaces !== "") recordLogUse(store, index, "name-reuse");
     if (Op === "create" && Invitation !== null) return create(store, index, Invitation);
     if (Op === "use" && Use !== null) return spend(store, index, { ...command, Use });
     return Op === "delete" ? deleteInvitation(store, index, command.ID) : notUnderstood;
@@ -51,12 +53,12 @@ function create(scope: Scope, index: number, invitation: StoredInvitation): Refu
 function spend(
   scope: Scope,
   index: number,
-  { Use, Tokens, Stamp }: InvitationCommand & { readonly Use: InvitationUse },
+  { Use, Tokens, Stamp, Replaces }: InvitationCommand & { readonly Use: InvitationUse },
 ): Refusal | undefined {
   const invitation = invitations.get(scope, Use.InvitationID);
   if (invitation === undefined) return new Refusal(unknownInvitationText);
   if (findRepeatedUse(scope, Use) !== undefined) return undefined;
-  const problem = newUseProblem(scope, invitation, Use);
+  const problem = newUseProblem(scope, invitation, { ...Use, Replaces });
   if (problem !== undefined) return new Refusal(problem);
   invitations.put(scope, index, { ...invitation, Used: invitation.Used + 1 });
   invitationUses.put(scope, index, Use);

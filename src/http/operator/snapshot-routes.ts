@@ -37,15 +37,18 @@ async function restore(request: RoutedRequest, context: HttpContext): Promise<Ht
   await snapshots.authorize(target);
   const options = { raisesIndex: request.query.has("raise-index"), raiseIndexBy: parseAmount(request) };
   const archive = await request.body(archiveBytesMax);
-  const raise = await snapshots.restore(archive, { ...target, ...options }).catch((error: unknown) => {
-    throw withStatus(error, [codes.invalidIndexRaise]);
-  });
+  const headers: Record<string, string> = {};
+  const onAbsentMachines = (names: string): void => void (headers["X-Proconsul-Absent-Machines"] = names);
+  const raise = await snapshots
+    .restore(archive, { ...target, ...options }, onAbsentMachines)
+    .catch((error: unknown) => {
+      throw withStatus(error, [codes.invalidIndexRaise]);
+    });
   const response = plainResponse(200, "");
-  if (raise === undefined) return response;
-  const headers = {
-    "X-Proconsul-Raised-From": String(raise.from),
-    "X-Proconsul-Raised-To": String(raise.to),
-  };
+  if (raise !== undefined) {
+    headers["X-Proconsul-Raised-From"] = String(raise.from);
+    headers["X-Proconsul-Raised-To"] = String(raise.to);
+  }
   return { ...response, headers: { ...response.headers, ...headers } };
 }
 

@@ -40,3 +40,12 @@ async function leaveOne(pool: ForceLeavePool, name: string, prune: boolean): Pro
   await pool.forceLeave(name, prune);
   return true;
 }
+
+/** Removes a member from each pool that has it. */
+export async function pruneMember(
+  { lan, wan }: Parameters<typeof forceLeave>[0],
+  name: string,
+  datacenter: string,
+): Promise<void> {
+  await Promise.all([leaveOne(lan, name, true), wan && leaveOne(wan, `${name}.${datacenter}`, true)]);
+}

@@ -8,6 +8,8 @@ import { readOwnToken } from "../../client/acl/tokens.ts";
 import { snapshotRestore } from "../../client/operator/snapshot.ts";
 import type { ListenAddress } from "../../config/config.ts";
 import { overflowWarning } from "../../domain/index-raise.ts";
+import { machineLabels } from "../../domain/joining/machine-tokens.ts";
+import { absentMachinesText } from "../../domain/joining/remedies.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { createDirectory } from "../../runtime/joining/files.ts";
 import { writeRestoreMarker, type RestoreMarker } from "../../runtime/joining/restore-marker.ts";
@@ -55,14 +57,12 @@ async function createTokens(machine: Machine, request: TokenRequest): Promise<vo
   for (const json of [
     {
       SecretID: tokens.agent,
-      Name: `agent-${NodeName}`,
-      Description: `Agent token of ${NodeName}`,
+      ...machineLabels("Agent", NodeName),
       NodeIdentities: [{ NodeName, Datacenter }],
     },
     {
       SecretID: tokens.dns,
-      Name: `dns-${NodeName}`,
-      Description: `DNS token of ${NodeName}`,
+      ...machineLabels("DNS", NodeName),
       TemplatedPolicies: [{ TemplateName: "builtin/dns" }],
     },
   ])
@@ -76,7 +76,10 @@ async function restore(machine: Machine, request: TokenRequest, backup: Backup):
   const chunks = (async function* () {
     yield backup.archive;
   })();
-  const raise = await snapshotRestore(api.client, chunks, { signal });
+  const raise = await snapshotRestore(api.client, chunks, {
+    signal,
+    onAbsentMachines: (names) => machine.out(absentMachinesText(names)),
+  });
   machine.out(
     `Restored the snapshot${raise ? `, and raised the index from ${raise.from} to ${raise.to}` : ""}.`,
   );

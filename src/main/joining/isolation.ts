@@ -76,8 +76,12 @@ export async function withIsolation<Deps extends IsolationDeps>(
     // Scheduled backups of the empty state would replace the good ones.
     save: (target) => (isOpen ? core.snapshots.save(target) : refuse()),
     authorize: (target) => core.snapshots.authorize(target),
-    restore: async (archive, target) => {
-      const raise = await core.snapshots.restore(archive, target);
+    restore: async (archive, target, onAbsentMachines) => {
+      const raise = await core.snapshots.restore(
+        archive,
+        { ...target, isAwaited: !isOpen },
+        onAbsentMachines,
+      );
       if (isOpen || isSetup) return raise;
       // No write is acknowledged while the marker says that the log may be replaced.
       await removeRestoreMarker(dataDir);

@@ -66,6 +66,10 @@ async function addOwnFindings(
     );
   }
   if (diagnosis.Leader !== "") {
+    const missing = await core.findMissingTokens?.();
+    if (missing?.Severity === "warning") diagnosis = withWarning(diagnosis, missing);
+    else if (missing !== undefined)
+      diagnosis = { ...diagnosis, Findings: [...(diagnosis.Findings ?? []), missing] };
     const [token] = await checkAgentToken(agent, core);
     if (token?.isOpen !== true) return diagnosis;
     const fact = `On this agent, ${token.fact}.`;

@@ -59,6 +59,8 @@ import { openRpcPort } from "./rpc-port.ts";
 import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
 import { originHeader } from "../../rpc/origins.ts";
 import { joiningHost } from "../joining/admission.ts";
+import { pruneMember } from "../gossip/force-leave.ts";
+import { findMissingTokens } from "../../server/joining/findings.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -115,8 +117,7 @@ async function assemble(
   const net = rpcNet(deps);
   const pool = openRpcPool({ ...deps, net }, { lan, federation });
   const grpc = lazyGrpcCaller(net);
-  opened.add(() => grpc.close());
-  opened.add(() => pool.close());
+  for (const client of [grpc, pool]) opened.add(() => client.close());
   opened.adopt(trackServerFailures({ pool, grpc }, lan));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
@@ -126,7 +127,7 @@ async function assemble(
   const joining = joiningHost(deps);
   const running: RunningServer = await startServer({
     ...deps,
-    joining,
+    joining: { ...joining, prune: (name) => pruneMember({ lan, wan }, name, config.datacenter) },
     cluster: {
       pool: deps.host?.pool(lan) ?? lan,
       ...(wan && { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
@@ -160,6 +161,7 @@ async function assemble(
     admission: { admit: limiter.admit, rpc: service },
     ...(access === undefined ? {} : { access }),
     ownSecret: secret,
+    findMissingTokens: () => findMissingTokens(running.context),
     attachAudit: joining.attachAudit,
     snapshots,
     pools: { lan, wan },
@@ -235,6 +237,7 @@ function usersSnapshots(
   return new Snapshots({
     consensus,
     store: context.store,
+    machines: context,
     log: context.log,
     metrics: context.metrics,
     tools: archiveTools,

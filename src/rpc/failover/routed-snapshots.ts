@@ -18,9 +18,12 @@ export function routedSnapshots(
         { kind: "read", send: (to, handle) => client.authorize(to, { ...target, handle }) },
         target.datacenter,
       ),
-    restore: (archive, target) =>
+    restore: (archive, target, onAbsentMachines) =>
       route(
-        { kind: "restore", send: (to, handle) => client.restore(to, archive, { ...target, handle }) },
+        {
+          kind: "restore",
+          send: (to, handle) => client.restore(to, archive, { ...target, handle, onAbsentMachines }),
+        },
         target.datacenter,
       ),
   };

@@ -15,6 +15,7 @@ import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { RpcServer, SavedSnapshot, SnapshotTarget } from "../service.ts";
+import type { AbsentMachinesListener } from "../../domain/joining/machine-tokens.ts";
 
 const responseBytesMax = 64 * 1024;
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
@@ -68,9 +69,14 @@ export class SnapshotClient {
   async restore(
     server: RpcServer,
     archive: Uint8Array,
-    target: MonitoredTarget,
+    target: MonitoredTarget & { readonly onAbsentMachines?: AbsentMachinesListener | undefined },
   ): Promise<IndexRaise | undefined> {
-    const { RaisedFrom: from, RaisedTo: to } = (await this.#exchange(server, target, archive)).response;
+    const {
+      RaisedFrom: from,
+      RaisedTo: to,
+      AbsentMachines,
+    } = (await this.#exchange(server, target, archive)).response;
+    if (AbsentMachines !== "") target.onAbsentMachines?.(AbsentMachines);
     return to === 0 ? undefined : { from, to };
   }
 

@@ -30,6 +30,7 @@ export interface SnapshotServing {
 
 interface Outcome {
   readonly saved?: SavedSnapshot;
+  readonly absent?: string;
   readonly raise?: IndexRaise | undefined;
 }
 
@@ -127,11 +128,13 @@ class SnapshotConnection {
     switch (Op) {
       case snapshotOp.save:
         return { saved: await snapshots.save(target) };
-      case snapshotOp.restore:
+      case snapshotOp.restore: {
         await this.#authorized;
-        return {
-          raise: await snapshots.restore((await this.#archive?.take(clock)) ?? new Uint8Array(), target),
-        };
+        let absent = "";
+        const archive = (await this.#archive?.take(clock)) ?? new Uint8Array();
+        const raise = await snapshots.restore(archive, target, (names) => void (absent = names));
+        return { raise, absent };
+      }
       default:
         throw new RpcError(`unrecognized snapshot op '${Op}'`);
     }
@@ -149,9 +152,10 @@ function targetOf(request: SnapshotRequest): SnapshotTarget {
   };
 }
 
-function responseOf({ saved, raise }: Outcome, failure: string): SnapshotResponse {
+function responseOf({ saved, raise, absent = "" }: Outcome, failure: string): SnapshotResponse {
   return SnapshotResponse.make({
     Error: failure,
+    AbsentMachines: absent,
     RaisedFrom: raise?.from ?? 0,
     RaisedTo: raise?.to ?? 0,
     ...(saved === undefined

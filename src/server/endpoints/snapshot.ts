@@ -30,14 +30,19 @@ import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
-import { withoutInvitations } from "../joining/restore.ts";
+import { withLaterMachines, withoutInvitations, type Machines } from "../joining/restore.ts";
+import type { AbsentMachinesListener } from "../../domain/joining/machine-tokens.ts";
 
+/** Bounds an HTTP header. */
+const namesShownMax = 50;
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
 
 export interface SnapshotOptions {
   readonly consensus: Consensus;
   readonly store: Scope;
+  /** Without it, a restore keeps no tokens. */
+  readonly machines?: Machines;
   readonly log?: Log;
   readonly metrics?: Metrics;
   readonly tools: ArchiveTools;
@@ -105,9 +110,12 @@ export class Snapshots {
   }
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
-  async restore(archive: Uint8Array, target: SnapshotTarget): Promise<IndexRaise | undefined> {
-    const { tools, clock, store, consensus, datacenter, requireAmountSupport, unpackedBytesMax } =
-      this.#options;
+  async restore(
+    archive: Uint8Array,
+    target: SnapshotTarget,
+    onAbsentMachines?: AbsentMachinesListener,
+  ): Promise<IndexRaise | undefined> {
+    const { tools, clock, datacenter, requireAmountSupport, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
       await this.authorize(target);
       throw new RpcError(codes.staleRestore.text);
@@ -117,24 +125,43 @@ export class Snapshots {
     if (leader !== undefined && isLocal && target.raiseIndexBy !== undefined) requireAmountSupport?.();
     // A follower checks too, since its leader may be the older server.
     const check = isLocal ? this.#stateCheck() : undefined;
-    if (leader !== undefined && check === undefined) return leader.restore(archive, target);
+    if (leader !== undefined && check === undefined) return leader.restore(archive, target, onAbsentMachines);
     await this.#authorize(target);
-    const cluster = () => ({ store, lastIndex: consensus.status().lastIndex });
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
     const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state: saved }) => {
       const state = await clock.slicer.run(withoutInvitations(saved));
-      if (leader === undefined)
-        return clock.slicer.run(planRestore(cluster, { state, index: meta.Index }, target));
+      if (leader === undefined) return clock.slicer.run(this.#plan({ state, index: meta.Index }, target));
       await clock.slicer.run(stateMachine(new StateStore()).prepare(state, check));
       return undefined;
     });
     try {
       const local = await plan;
-      return await (local === undefined ? leader?.restore(archive, target) : this.#install(local, check));
+      if (local === undefined) return await leader?.restore(archive, target, onAbsentMachines);
+      const raise = await this.#install(local, check);
+      this.#reportAbsent(local.absent, onAbsentMachines);
+      return raise;
     } catch (error) {
       if (error instanceof DecodeError) throw new RpcError(error.message, { cause: error });
       throw error;
     }
+  }
+
+  *#plan(
+    backup: Omit<RestorePlan, "raise">,
+    target: SnapshotTarget,
+  ): SlicedWork<RestorePlan & { readonly absent: readonly string[] }> {
+    const { store, consensus, machines } = this.#options;
+    const { state, absent } =
+      machines === undefined ? { ...backup, absent: [] } : yield* withLaterMachines(machines, backup, target);
+    const cluster = () => ({ store, lastIndex: consensus.status().lastIndex });
+    return { ...(yield* planRestore(cluster, { ...backup, state }, target)), absent };
+  }
+
+  #reportAbsent(nodes: readonly string[], onAbsentMachines?: AbsentMachinesListener): void {
+    if (nodes.length === 0) return;
+    this.#options.log?.warn("restored tokens of machines that are not members", { nodes: nodes.join(",") });
+    const more = nodes.length > namesShownMax ? ["and more in the leader's log"] : [];
+    onAbsentMachines?.([...nodes.slice(0, namesShownMax), ...more].join(", "));
   }
 
   #stateCheck(): StateCheck | undefined {

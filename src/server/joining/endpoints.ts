@@ -21,6 +21,7 @@ import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import { nodeNameProblem, redeemEndpoint } from "./redeem.ts";
 import { hashSecret, randomHex } from "./secrets.ts";
+import { removeEndpoint } from "./remove.ts";
 
 const hourMs = 3_600_000;
 
@@ -28,20 +29,30 @@ const invalid = (reason: string): RpcError => new RpcError(`${codes.invalidInvit
 
 const create = endpoint({
   method: invitationCreate,
-  handle: async (server, { Server, Node, Uses, TTL }, caller) => {
+  handle: async (server, { Server, Node, Uses, TTL, Ephemeral }, caller) => {
     const ttlMs = TTL === 0 ? hourMs : Math.floor(TTL / millisecondNs);
     if (ttlMs < 1 || ttlMs > invitationLimits.ttlHours * hourMs)
       throw invalid(`the TTL must be from 1ms to ${invitationLimits.ttlHours}h`);
     if (Uses < 0 || Uses > invitationLimits.uses)
       throw invalid(`the uses must be from 1 to ${invitationLimits.uses}`);
     if (Node !== "" && Uses > 1) throw invalid("an invitation for a node name has one use");
+    if (Server && Ephemeral) throw invalid("only clients can be ephemeral");
     const problem = Node === "" ? undefined : nodeNameProblem(Node);
     if (problem !== undefined) throw invalid(problem);
     const role: JoinRole = Server ? "server" : "client";
     const text = newInvitationText(server, role);
     const { AccessorID } = changeStamp(server, { caller });
     const ExpiresAt = Math.round(server.clock.wallMs()) + ttlMs;
-    const terms = { ID: text.id, Role: role, Node, Uses: Uses || 1, Used: 0, ExpiresAt, AccessorID };
+    const terms = {
+      ID: text.id,
+      Role: role,
+      Node,
+      Uses: Uses || 1,
+      Used: 0,
+      ExpiresAt,
+      AccessorID,
+      Ephemeral,
+    };
     const Invitation = { ...terms, Datacenter: text.datacenter, SecretHash: hashSecret(text.secret) };
     const outcome = await propose(
       server.consensus,
@@ -97,4 +108,10 @@ const revoke = endpoint({
   },
 });
 
-export const invitationEndpoints: readonly AnyEndpoint[] = [create, list, revoke, redeemEndpoint];
+export const invitationEndpoints: readonly AnyEndpoint[] = [
+  create,
+  list,
+  revoke,
+  redeemEndpoint,
+  removeEndpoint,
+];

@@ -7,6 +7,8 @@ import { InvitationCommand } from "../../wire/joining/invitations.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
+import { removeEphemeralMachines } from "./ephemeral.ts";
+import { markRegistrations } from "./reservations.ts";
 
 /** Deletes expired invitations. Runs on the leader. They expire by its wall clock, as tokens do. */
 export function invitationReaper(context: RootContext, log: Log): LeaderRoutine {
@@ -19,4 +21,15 @@ export function invitationReaper(context: RootContext, log: Log): LeaderRoutine 
     },
     failed: (error) => log.warn("failed to delete expired invitations", { error: messageOf(error) }),
   });
+}
+
+/** Creates the leader's routines for invitations and their machines. */
+export function joiningRoutines(context: RootContext, log: Log): readonly LeaderRoutine[] {
+  const failed = (error: unknown): void =>
+    log.warn("failed to track joined machines", { error: messageOf(error) });
+  return [
+    invitationReaper(context, log),
+    leaderController(context, { settle: (scope) => markRegistrations(context, scope), failed }),
+    leaderController(context, { intervalMs: 60_000, settle: () => removeEphemeralMachines(context), failed }),
+  ];
 }

@@ -35,6 +35,9 @@ import { isInUse } from "../acl/token-writer.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } from "../context.ts";
 import { hashSecret } from "./secrets.ts";
+import { endedReservation } from "./reservations.ts";
+import { revokeTokens, tokensOfMachine } from "./tokens.ts";
+import { machineLabels, type TokenPurpose } from "../../domain/joining/machine-tokens.ts";
 
 export const redeemEndpoint: AnyEndpoint = endpoint({
   method: invitationRedeem,
@@ -113,19 +116,27 @@ async function redeem(context: ScopedContext, request: JoinRequest): Promise<Nod
     Time: Math.round(server.clock.wallMs()),
   };
   if (findRepeatedUse(scope, attempt) === undefined) {
-    const problem = newUseProblem(scope, invitation, attempt) ?? memberProblem(context, invitation, request);
+    const claim = { ...attempt, Replaces: invitation.Node === "" ? endedReservation(context, attempt) : "" };
+    const problem = newUseProblem(scope, invitation, claim) ?? memberProblem(context, invitation, request);
     if (problem !== undefined) throw joinRefusal(problem);
-    await spend(context, invitation, attempt);
+    await spend(context, invitation, claim);
   }
   const use = findRepeatedUse(scope, attempt);
   if (use === undefined) throw joinRefusal(unknownInvitationText);
-  const secretOf = (accessor: string): string => {
+  const tokenOf = (accessor: string): AclToken => {
     const token = aclTokens.get(scope, accessor);
     // A later token may have the accessor ID of a deleted one.
     if (token?.CreateTime !== exactOfMs(use.Time)) throw joinRefusal("a token of this node was deleted");
-    return token.SecretID;
+    return token;
   };
-  return { AgentToken: secretOf(use.AgentAccessorID), DNSToken: secretOf(use.DNSAccessorID) };
+  const [agent, dns] = [tokenOf(use.AgentAccessorID), tokenOf(use.DNSAccessorID)];
+  // Also on a repeat: the leader may have failed between the two entries.
+  const replaced = tokensOfMachine(context, Node).filter(
+    ({ token, isEphemeral }) =>
+      token.CreateIndex < agent.CreateIndex && (invitation.Node !== "" || isEphemeral),
+  );
+  await revokeTokens(server, replaced);
+  return { AgentToken: agent.SecretID, DNSToken: dns.SecretID };
 }
 
 /** Reveals nothing to a caller without the secret. */
@@ -154,18 +165,17 @@ function memberProblem(
 
 async function spend(
   { server, scope }: ScopedContext,
-  { ID, Datacenter, AccessorID }: StoredInvitation,
-  attempt: JoinAttempt,
+  { ID, Datacenter, AccessorID, Ephemeral }: StoredInvitation,
+  { Replaces, ...attempt }: JoinAttempt & { readonly Replaces: string },
 ): Promise<void> {
   const { Node, Time } = attempt;
   const newId = (): string => freshId(server, (id) => isInUse(scope, id));
-  const newToken = (purpose: string, grants: Partial<AclToken>): AclToken => {
+  const newToken = (purpose: TokenPurpose, grants: Partial<AclToken>): AclToken => {
     const given = AclToken.make({
       ...grants,
       AccessorID: newId(),
       SecretID: newId(),
-      Name: `${purpose.toLowerCase()}-${Node}`,
-      Description: `${purpose} token of node ${Node}, from invitation ${ID}`,
+      ...machineLabels(purpose, Node, { ID, Ephemeral }),
       Local: !isPrimary(server),
       CreateTime: exactOfMs(Time),
     });
@@ -180,6 +190,7 @@ async function spend(
     Op: "use",
     Use: { ...attempt, AgentAccessorID: agent.AccessorID, DNSAccessorID: dns.AccessorID },
     Tokens: [agent, dns],
+    Replaces,
     Stamp: { ...changeStamp(server), AccessorID },
   });
   const outcome = await propose(server.consensus, invitationCommand, command);

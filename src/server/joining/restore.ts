@@ -1,17 +1,28 @@
+/** Adapts the snapshot of a user's restore to the cluster's present machines. */
+import { commandType } from "../../fsm/command.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../../lib/errors.ts";
+import { tokenRecordTypes } from "../../wire/acl/legacy-tokens.ts";
 import { invitationRecords } from "../../wire/joining/invitations.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
+import { AclToken } from "../../wire/structs/acl.ts";
+import { SystemMetadataEntry } from "../../wire/structs/operator.ts";
+import type { RootContext } from "../context.ts";
+import { markerPrefix } from "./markers.ts";
+import { asMachineToken, listMachineTokens } from "./tokens.ts";
 
 /** Bytes that are searched between two chances to yield. */
 const stepBytes = 32 * 1024;
 
-/** Drops a snapshot's invitations, which may have been used or revoked since. The restore reports a corrupt state. */
-export function* withoutInvitations(state: Uint8Array): SlicedWork<Uint8Array> {
+/** Visits each record with its offsets. Returns false for a corrupt state, which the restore reports. */
+function* visitRecords(
+  state: Uint8Array,
+  visit: (type: number, start: number, end: number) => void,
+): SlicedWork<boolean> {
   const reader = new MsgpackReader(state);
-  const parts: Uint8Array[] = [];
-  let [partStart, stepStart] = [0, 0];
+  let stepStart = 0;
   try {
     for (reader.skip(); !reader.atEnd;) {
       const start = reader.position;
@@ -21,12 +32,61 @@ export function* withoutInvitations(state: Uint8Array): SlicedWork<Uint8Array> {
       }
       const type = reader.byte();
       reader.skip();
-      if (type !== invitationRecords.invitation && type !== invitationRecords.use) continue;
-      if (start > partStart) parts.push(state.subarray(partStart, start));
-      partStart = reader.position;
+      visit(type, start, reader.position);
     }
+    return true;
   } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
+    if (error instanceof DecodeError) return false;
+    throw error;
   }
+}
+
+/** Drops a snapshot's invitations, which may have been used or revoked since, and its outdated markers. */
+export function* withoutInvitations(state: Uint8Array): SlicedWork<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let partStart = 0;
+  yield* visitRecords(state, (type, start, end) => {
+    const isMarker =
+      type === commandType.systemMetadata &&
+      decodeMsgpack(SystemMetadataEntry, state.subarray(start + 1, end)).Key.startsWith(markerPrefix);
+    if (!isMarker && type !== invitationRecords.invitation && type !== invitationRecords.use) return;
+    if (start > partStart) parts.push(state.subarray(partStart, start));
+    partStart = end;
+  });
   return partStart === 0 ? state : yield* joinBytesSliced([...parts, state.subarray(partStart)]);
+}
+
+export type Machines = Pick<RootContext, "store" | "settings" | "pool">;
+
+/** Adds the tokens of the machines that joined after a backup. `absent` names its machines that are no members. */
+export function* withLaterMachines(
+  { store, settings, pool }: Machines,
+  { state, index }: { readonly state: Uint8Array; readonly index: number },
+  { isAwaited = false }: { readonly isAwaited?: boolean },
+): SlicedWork<{ readonly state: Uint8Array; readonly absent: readonly string[] }> {
+  const ids = new Set<string>();
+  const newestMs = new Map<string, number>();
+  const isIntact = yield* visitRecords(state, (type, start, end) => {
+    if (type !== tokenRecordTypes.current) return;
+    const token = decodeMsgpack(AclToken, state.subarray(start + 1, end));
+    ids.add(token.AccessorID.toLowerCase()).add(token.SecretID);
+    const found = asMachineToken(settings, token);
+    if (found !== undefined)
+      newestMs.set(found.node, Math.max(found.createdMs, newestMs.get(found.node) ?? 0));
+  });
+  const members = new Set(pool.members().flatMap(({ name, status }) => (status === "left" ? [] : [name])));
+  const records: Uint8Array[] = [];
+  const present = isIntact && !isAwaited ? yield* listMachineTokens(store, settings) : [];
+  for (const { node, token, createdMs } of present) {
+    if (ids.has(token.AccessorID.toLowerCase()) || ids.has(token.SecretID)) continue;
+    // A lower index is of another history, or of a token that was revoked before the backup and restored since.
+    const isReplaced = (newestMs.get(node) ?? 0) > createdMs;
+    if (token.CreateIndex > index || (members.has(node) && !isReplaced))
+      records.push(Uint8Array.of(tokenRecordTypes.current), encodeMsgpack(AclToken, token));
+    yield;
+  }
+  return {
+    state: records.length === 0 ? state : yield* joinBytesSliced([state, ...records]),
+    absent: [...newestMs.keys()].filter((node) => !members.has(node)).sort(),
+  };
 }

@@ -29,7 +29,7 @@ import { historyShrinking } from "../namespaces/history-shrinking.ts";
 import { mirrorRoutine } from "../mirrors/routine.ts";
 import { itemDelays } from "../queues/delays.ts";
 import { overrideExpiry } from "../overrides/expiry.ts";
-import { invitationReaper } from "../joining/reaper.ts";
+import { joiningRoutines } from "../joining/reaper.ts";
 import { clusterIdAssignment } from "./cluster-id.ts";
 
 export interface StateMaintenanceDeps {
@@ -55,7 +55,7 @@ export class StateMaintenance {
   readonly #migration: LeaderRoutine;
   readonly #release: LeaderRoutine;
   readonly #removal: LeaderRoutine;
-  readonly #invitations: Routine;
+  readonly #joining: readonly Routine[];
   readonly #steps: LeaderRoutine;
   readonly #clusterId: LeaderRoutine;
   readonly #recording: LeaderRoutine;
@@ -69,7 +69,7 @@ export class StateMaintenance {
     this.#migration = intentionMigration(context, log);
     this.#release = virtualIpRelease(context, log);
     this.#removal = namespaceRemoval(context, log);
-    this.#invitations = invitationReaper(deps.context, deps.log);
+    this.#joining = joiningRoutines(deps.context, deps.log);
     this.#steps = clockSteps(context, deps);
     this.#clusterId = clusterIdAssignment(context, deps);
     this.#recording = healthRecording(context, log);
@@ -83,7 +83,7 @@ export class StateMaintenance {
     this.#removal.start();
     this.#steps.start();
     this.#clusterId.start();
-    this.#invitations.start();
+    for (const routine of this.#joining) routine.start();
     this.#recording.start();
     const { context, log } = this.#deps;
     await endLegacyRules(context);
@@ -104,7 +104,7 @@ export class StateMaintenance {
     this.#removal.stop();
     this.#steps.stop();
     this.#clusterId.stop();
-    this.#invitations.stop();
+    for (const routine of this.#joining) routine.stop();
     this.#recording.stop();
     this.#deps.gc.stop();
   }

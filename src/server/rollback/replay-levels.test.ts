@@ -94,6 +94,8 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   sourceRestores: [encodeCommand(mirrorCommand, MirrorCommand.make({ Op: "feeds", Time: 1 }))],
   queueStalls: [encodeCommand(queueCommand, QueueRequest.make({ Op: "configure", MaxStalls: 1 }))],
   invitations: [encodeCommand(invitationCommand, InvitationCommand.make({ Op: "delete" }))],
+  ephemeralMachines: "the stored rows keep older servers out",
+  nameReuse: [encodeCommand(invitationCommand, InvitationCommand.make({ Op: "delete", Replaces: "a" }))],
   overrides: [encodeCommand(overrideCommand, OverrideCommand.make({ Op: "expire" }))],
   queueAdvances: [Uint8Array.of(advanceCommand.type, emptyMap)],
   queues: [

@@ -27,7 +27,8 @@ import { namespaceWrite } from "../../wire/namespaces/methods.ts";
 
 /** The writes that go on, by reason. */
 const exempt = {
-  "replaces a server, which may be the remedy": "Invitation.Create Invitation.Redeem Invitation.Revoke",
+  "replaces a server, which may be the remedy":
+    "Invitation.Create Invitation.Redeem Invitation.Revoke Machine.Remove",
   deletions: `ACL.AuthMethodDelete ACL.BindingRuleDelete ACL.Logout ACL.PolicyDelete ACL.RoleDelete ACL.TokenDelete
     Catalog.Deregister ConfigEntry.Delete KVS.Purge Lease.Revoke Mirror.Delete Namespace.Delete Peering.PeeringDelete`,
   health: "Catalog.FailCheck Coordinate.Update FederationState.Apply Health.SetFloor Lease.Renew",

@@ -8,6 +8,7 @@ import { msOfExact } from "../../wire/schema/time.ts";
 import { topicAt } from "../store/watch.ts";
 import { LastIndex } from "../store/last-index.ts";
 import { type SlicedWork, completeWork, bytesPerYield } from "../../lib/async/sliced-work.ts";
+import { parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
 
 /** Index of the ACL bootstrap. */
 export const bootstrapIndex = new LastIndex("acl-token-bootstrap", "cluster");
@@ -124,12 +125,17 @@ export const tenantTokens = new Table<TenantToken, "byExpiry" | "byDefaultMethod
 /** Fires when a policy or role of any namespace changes. */
 export const grantsTopic = topicAt("cluster", "acl-grants");
 
+function machineOf(token: Encoded<AclToken>): string | undefined {
+  const Name = token.get("Name");
+  return Name === "" ? undefined : parseMachineLabels({ Name, Description: token.get("Description") })?.node;
+}
+
 export const aclTokens = new AclTable(AclToken, {
   name: "acl-tokens",
   record: 17,
   id: "AccessorID",
   alias: (token) => token.get("SecretID"),
-  groups: { byExpiry: expiryOf },
+  groups: { byExpiry: expiryOf, byMachine: machineOf },
   onChange: (scope, { index, key, after }) => {
     if (scope.namespace === "") return;
     if (after === undefined) tenantTokens.delete(scope, index, key);

@@ -7,7 +7,7 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 
-/** A use reserves its name for this long, so that the agent can start. Afterwards the catalog and gossip decide. */
+/** A use reserves its name for at most this long, so that the agent can start. Afterwards the catalog and gossip decide. */
 const reservationMs = 3_600_000;
 
 const added = {
@@ -52,18 +52,23 @@ export function findRepeatedUse(
   return use?.InvitationID === InvitationID && use.KeyHash === KeyHash && use.Node === Node ? use : undefined;
 }
 
+export function isReserving({ Time }: InvitationUse, nowMs: number): boolean {
+  return nowMs < Time + reservationMs;
+}
+
 /** Returns the reason to refuse a new use. */
 export function newUseProblem(
   scope: Scope,
   invitation: StoredInvitation,
-  { Node, Time }: JoinAttempt,
+  { Node, Time, Replaces }: JoinAttempt & { readonly Replaces: string },
 ): string | undefined {
   if (invitation.Used >= invitation.Uses) return "the invitation is used up";
   // ACL rules distinguish case, so another spelling would get another identity.
   if (invitation.Node !== "")
     return invitation.Node === Node ? undefined : `the invitation is for the node "${invitation.Node}"`;
   const earlier = invitationUses.get(scope, foldName(Node));
-  const isReserved = earlier !== undefined && Time < earlier.Time + reservationMs;
+  const isReserved =
+    earlier !== undefined && isReserving(earlier, Time) && earlier.AgentAccessorID !== Replaces;
   return isReserved || getNode(scope, Node) !== undefined ? takenNameText(Node, invitation) : undefined;
 }
 

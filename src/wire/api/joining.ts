@@ -13,6 +13,7 @@ import { bool } from "../schema/scalars.ts";
 import { area, destructive, duration, flag, integerParameter, narrowing, text } from "./operation.ts";
 import { datacenter } from "./parameters.ts";
 import { rpc } from "./rpc-operation.ts";
+import { MachineRemoval, machineRemove } from "../joining/removal.ts";
 
 export const invitationApi = area(
   "Invitations",
@@ -32,12 +33,26 @@ export const invitationApi = area(
           ...datacenter,
           server: destructive(flag("Invites a server, which receives the CA's key.")),
           node: narrowing(text("Admits only this node name, even if a node has it already.")),
+          ephemeral: destructive(
+            flag("Removes each client an hour after it has left, or when gossip reaps it."),
+          ),
           uses: integerParameter(`Number of machines: 1 by default, at most ${invitationLimits.uses}.`),
           ttl: narrowing(duration(`Lifetime: 1h by default, at most ${invitationLimits.ttlHours}h.`)),
         },
-        request: { Server: "?server", Node: "?node", Uses: "?uses", TTL: "?ttl" },
+        request: { Server: "?server", Node: "?node", Uses: "?uses", TTL: "?ttl", Ephemeral: "?ephemeral" },
         response: IssuedInvitation,
         errors: [codes.invalidInvitation],
+      }),
+    },
+    "/v1/operator/machine/{node}": {
+      DELETE: rpc(machineRemove, {
+        summary:
+          "Removes a machine: its tokens and, unless the response has an `Obstacle`, its node, membership and vote.",
+        missing: "Missing node name",
+        hasStrictQuery: true,
+        query: datacenter,
+        request: { Node: "{node}" },
+        response: MachineRemoval,
       }),
     },
     "/v1/operator/invitation/{id}": {

@@ -61,6 +61,7 @@ export const features = {
   originNodes:        { level: 14, audience: "servers",      unknownPeers: "pass",  text: "The node of a request" },
   patches:            { level: 14, audience: "servers",      unknownPeers: "pass",  text: "A patch of a list" },
   clusterId:          { level: 15, audience: "peers",        unknownPeers: "block", text: "A cluster ID" },
+  ephemeralMachines:  { level: 15, audience: "servers",      unknownPeers: "block", text: "An ephemeral invitation" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },
   coordination:       { level: 7,  audience: "until-logged", unknownPeers: "block", marker: "coordination",      text: codes.coordinationUnsupported.text },
@@ -77,6 +78,7 @@ export const features = {
   queueAdvances:      { level: 13, audience: "servers",      unknownPeers: "block", marker: "queue-advance",     text: codes.queuesUnsupported.text },
   overrides:          { level: 13, audience: "until-logged", unknownPeers: "block", marker: "override",          text: "A drain or weight override" },
   invitations:        { level: 14, audience: "servers",      unknownPeers: "block", marker: "invitation",        text: "An invitation" },
+  nameReuse:          { level: 15, audience: "servers",      unknownPeers: "block", marker: "name-reuse",        text: "Reusing a node name" },
 } as const satisfies Record<string, Feature<string>>;
 
 export type LoggedFeature = Extract<(typeof features)[keyof typeof features], { marker: string }>["marker"];

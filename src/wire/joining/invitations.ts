@@ -5,7 +5,7 @@ import { leaderRead, write } from "../rpc/method.ts";
 import type { Codec, Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, durationNs, int, str, uint } from "../schema/scalars.ts";
-import { struct } from "../schema/struct.ts";
+import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { AclToken } from "../structs/acl.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
@@ -16,6 +16,8 @@ export const invitationLimits = { count: 1_000, uses: 10_000, ttlHours: 8_760 } 
 /** Snapshot record types. A user's restore drops both. */
 export const invitationRecords = { invitation: 50, use: 49 } as const;
 
+const Ephemeral = field(bool, added("proconsul", features.ephemeralMachines.level));
+
 const terms = {
   ID: str,
   Role: JoinRole,
@@ -24,6 +26,7 @@ const terms = {
   Used: uint,
   ExpiresAt: instantMs,
   AccessorID: str,
+  Ephemeral,
 } as const;
 
 export const Invitation = struct("Invitation", terms);
@@ -50,6 +53,8 @@ export const InvitationCommand = struct("InvitationCommand", {
   Use: ptr(InvitationUse),
   Tokens: list(AclToken),
   Stamp: ChangeStamp,
+  /** The `AgentAccessorID` of the name's earlier use, if its reservation has ended early. */
+  Replaces: field(str, { omitEmptyWire: true }),
 });
 export type InvitationCommand = Infer<typeof InvitationCommand>;
 
@@ -59,7 +64,7 @@ export const IssuedInvitation = struct("IssuedInvitation", {
   Addresses: list(str),
 });
 
-const writers = { requires: [{ permission: "acl:write" }, { permission: "operator:write" }] } as const;
+export const writers = { requires: [{ permission: "acl:write" }, { permission: "operator:write" }] } as const;
 
 export const invitationCreate = write("Invitation.Create", {
   request: struct("InvitationRequest", {
@@ -68,6 +73,7 @@ export const invitationCreate = write("Invitation.Create", {
     Node: str,
     Uses: int,
     TTL: durationNs,
+    Ephemeral,
     Token: str,
   }),
   reply: IssuedInvitation,

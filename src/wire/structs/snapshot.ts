@@ -26,5 +26,6 @@ export const SnapshotResponse = struct("SnapshotResponse", {
   /** Both are 0 unless a restore has raised the index. */
   RaisedFrom: field(uint, { omitEmptyWire: true }),
   RaisedTo: field(uint, { omitEmptyWire: true }),
+  AbsentMachines: field(str, { omitEmptyWire: true }),
 });
 export type SnapshotResponse = Infer<typeof SnapshotResponse>;

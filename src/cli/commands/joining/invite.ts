@@ -1,24 +1,22 @@
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { readTokenFile } from "../../../client/http/settings.ts";
 import { createInvitation, listInvitations, revokeInvitation } from "../../../client/joining/invitations.ts";
-import { ProconsulError } from "../../../lib/errors.ts";
 import {
   boolFlag,
   listFlag,
   optionalDurationFlag,
   optionalIntFlag,
   optionalStringFlag,
-  stringFlag,
 } from "../../../lib/go/flag-table.ts";
-import { parseIp, renderIp } from "../../../lib/ip.ts";
 import { shellWord } from "../../../lib/text/shell-word.ts";
-import { clientFlags, clientOf, clientSettings } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
+import { isJsonWanted, printJson } from "../../output/format.ts";
+import { connectAsManager, managerFlags } from "./manager.ts";
 
 const inviteFlags = {
-  ...clientFlags,
+  ...managerFlags,
   server: boolFlag("Invite a server, which receives the CA's key."),
   node: optionalStringFlag("Admit only this node name, even if a node has it already.", "name"),
+  ephemeral: boolFlag("Remove each client an hour after it has left, or when gossip reaps it."),
   uses: optionalIntFlag("Number of machines that may join, 1 by default.", "count"),
   ttl: optionalDurationFlag("Lifetime of the invitation, 1h by default.", "duration"),
   address: listFlag(
@@ -26,7 +24,6 @@ const inviteFlags = {
   ),
   list: boolFlag("List the invitations."),
   revoke: optionalStringFlag("Revoke the invitation with this ID.", "id"),
-  "config-dir": stringFlag("Directory with management.token.", { initial: "/etc/proconsul.d" }),
 };
 type Context = CommandContext<typeof inviteFlags>;
 
@@ -42,8 +39,8 @@ management token that "cluster init" has stored. Only the join command, which ho
   flags: inviteFlags,
   run: async (context) => {
     takeArgument(context.args, "none");
-    const { server, node, uses, ttl, address, list, revoke } = context.flags;
-    const hasTerms = server || address.length > 0 || (node ?? uses ?? ttl) !== undefined;
+    const { server, node, uses, ttl, address, list, revoke, ephemeral } = context.flags;
+    const hasTerms = server || ephemeral || address.length > 0 || (node ?? uses ?? ttl) !== undefined;
     if ([hasTerms, list, revoke !== undefined].filter(Boolean).length > 1)
       throw new CommandFailure("Use only one of -list, -revoke and the options of a new invitation");
     if ((uses ?? 1) <= 0 || (ttl ?? 1n) <= 0n) throw new CommandFailure("-uses and -ttl must be positive");
@@ -59,40 +56,22 @@ management token that "cluster init" has stored. Only the join command, which ho
   },
 });
 
-function isLoopback(host: string): boolean {
-  const ip = parseIp(host);
-  return ip === undefined ? host === "localhost" : /^(?:127\.|::1$)/u.test(renderIp(ip));
-}
-
-/** `advice` explains why the client has no token. */
-async function connectAsManager(
-  context: Context,
-): Promise<{ readonly client: HttpClient; readonly advice: string }> {
-  const settings = await clientSettings(context);
-  const { endpoint } = settings;
-  const isLocal = endpoint.kind === "unix" || isLoopback(endpoint.host);
-  if (settings.token !== "") return { client: clientOf(context, settings), advice: "" };
-  if (!isLocal)
-    return { client: clientOf(context, settings), advice: "\nNo token was sent. Pass -token-file." };
-  const path = `${context.flags["config-dir"]}/management.token`;
-  try {
-    const token = await readTokenFile(path, context.host.files);
-    return { client: clientOf(context, { ...settings, token }), advice: "" };
-  } catch (error) {
-    if (!(error instanceof ProconsulError)) throw error;
-    const advice = `\nNo token was sent (${error.message}). Pass -token-file, or put the management token in ${path}.`;
-    return { client: clientOf(context, settings), advice };
-  }
-}
-
 const timeText = (ms: number | undefined): string => new Date(ms ?? 0).toISOString().replace(/\.\d+/u, "");
 
-async function invite({ flags, host, out, err }: Context, client: HttpClient): Promise<void> {
+const withTimeText = (terms: { readonly ExpiresAt: number | undefined }): object => ({
+  ...terms,
+  ExpiresAt: timeText(terms.ExpiresAt),
+});
+
+async function invite(context: Context, client: HttpClient): Promise<void> {
+  const { flags, host, out, err } = context;
+  const isJson = isJsonWanted(flags);
   const { server, node, uses, ttl, address } = flags;
   const issued = await createInvitation(client, {
     server,
     node,
     uses,
+    ephemeral: flags.ephemeral,
     ttl: ttl === undefined ? undefined : `${ttl}ns`,
   });
   const words = [
@@ -101,18 +80,23 @@ async function invite({ flags, host, out, err }: Context, client: HttpClient): P
     ...(node === undefined ? [] : [`-node=${shellWord(node)}`]),
     shellWord(issued.Invitation),
   ];
+  const Command = `${host.programName} cluster join ${words.join(" ")}`;
+  if (isJson) return printJson(context, { Changed: true, ...withTimeText(issued), Command });
   const [machines, where] =
     issued.Uses === 1 ? [`one ${issued.Role}`, "the"] : [`${issued.Uses} ${issued.Role}s`, "each"];
   err(
     `Invitation ${issued.ID} admits ${machines} until ${timeText(issued.ExpiresAt)}. Keep it secret. Run on ${where} new machine:`,
   );
-  out(`${host.programName} cluster join ${words.join(" ")}`);
+  out(Command);
 }
 
-async function printList({ table, err }: Context, client: HttpClient): Promise<void> {
-  const rows = (await listInvitations(client)).map(({ ID, Role, Node, Used, Uses, ExpiresAt }) => [
+async function printList(context: Context, client: HttpClient): Promise<void> {
+  const { table, err, flags } = context;
+  const listed = await listInvitations(client);
+  if (isJsonWanted(flags)) return printJson(context, listed.map(withTimeText));
+  const rows = listed.map(({ ID, Role, Ephemeral, Node, Used, Uses, ExpiresAt }) => [
     ID,
-    Role,
+    Ephemeral ? `${Role} (ephemeral)` : Role,
     Node || "(any)",
     `${Used}/${Uses}`,
     timeText(ExpiresAt),
@@ -121,10 +105,12 @@ async function printList({ table, err }: Context, client: HttpClient): Promise<v
   else table([["ID", "Role", "Node", "Used", "Expires"], ...rows]);
 }
 
-async function revokeOne({ out }: Context, client: HttpClient, id: string): Promise<void> {
+async function revokeOne(context: Context, client: HttpClient, id: string): Promise<void> {
   // A pasted invitation must not put its secret into a URL.
   if (!/^[\da-f]{12}$/u.test(id))
     throw new CommandFailure("-revoke takes an ID of 12 hex digits, as -list shows");
+  const isJson = isJsonWanted(context.flags);
   await revokeInvitation(client, id);
-  out(`Revoked invitation ${id}. Machines that have joined keep their tokens.`);
+  if (isJson) printJson(context, { Changed: true, ID: id });
+  else context.out(`Revoked invitation ${id}. Machines that have joined keep their tokens.`);
 }

@@ -16,4 +16,9 @@ export const clusterCommands: readonly RegistryEntry[] = [
     synopsis: "Adds this machine to a cluster, with an invitation",
     load: async () => (await import("./join.ts")).clusterJoinCommand,
   },
+  {
+    name: "cluster remove",
+    synopsis: "Retires a machine and revokes its tokens",
+    load: async () => (await import("./remove.ts")).clusterRemoveCommand,
+  },
 ];

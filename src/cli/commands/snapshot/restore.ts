@@ -8,6 +8,7 @@ import { CommandFailure, defineCommand, orFail, takeArgument } from "../../comma
 import type { CliHost } from "../../host.ts";
 import { longWork } from "../../output/long-work.ts";
 import { withProgress } from "../../output/progress.ts";
+import { absentMachinesText } from "../../../domain/joining/remedies.ts";
 
 const chunkBytes = 64 * 1024;
 /** A whole restore must refuse these: it would ignore `-dry-run`. */
@@ -106,6 +107,7 @@ Enterprise namespace or partition.`,
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;
+    let absent = "";
     const raise = await longWork(
       host,
       ({ progress, stop }) => {
@@ -120,6 +122,7 @@ Enterprise namespace or partition.`,
             signal: stop,
             raisesIndex: flags["raise-index"],
             raiseIndexBy,
+            onAbsentMachines: (names) => void (absent = names),
           }),
           (reason) => `Error restoring snapshot: ${reason}`,
         );
@@ -133,6 +136,7 @@ Enterprise namespace or partition.`,
     if (raise !== undefined) reportRaise(context, raise);
     else if ((raiseIndexBy ?? 0) > 0)
       context.err("Warning: the agent or the leader runs an older release, which ignores -raise-index-by");
+    if (absent !== "") context.out(absentMachinesText(absent));
     if (skipped !== "") context.out(`Skipped records of unknown types: ${skipped}`);
     return 0;
   },

@@ -60,7 +60,7 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
     acl binding-rule delete, acl binding-rule update, acl bootstrap, acl policy create, acl policy delete,
     acl policy update, acl record start, acl record stop, acl role create, acl role delete, acl role update,
     acl set-agent-token, acl token clone, acl token create, acl token delete, acl token update, config delete,
-    config write, connect ca set-config, connect expose, event, force-leave, intention create, intention delete, join,
+    config write, connect ca set-config, connect expose, event, cluster remove, force-leave, intention create, intention delete, join,
     leave, logout, migrate tokens, namespace create, namespace delete, namespace update, namespace write,
     operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
     operator resume-replication, operator rollback check, peering delete, peering establish, peering generate-token,

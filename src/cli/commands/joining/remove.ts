@@ -1,0 +1,49 @@
+import { removeMachine, type Removal } from "../../../client/joining/removal.ts";
+import { defineCommand, orFail, takeArgument } from "../../command.ts";
+import { isJsonWanted, printJson } from "../../output/format.ts";
+import { connectAsManager, managerFlags } from "./manager.ts";
+
+export const clusterRemoveCommand = defineCommand({
+  usage: "cluster remove [options] NODE",
+  about: `Retires a stopped or lost machine: revokes its tokens from "cluster init" or "cluster join", removes it from
+the catalog, gossip and Raft, and frees its name. It is safe to repeat.
+
+    $ {program} cluster remove web-7
+
+For a live member, it only revokes the tokens, and fails. Needs acl:write and operator:write, and finds the
+management token as "cluster invite" does.`,
+  flags: managerFlags,
+  run: async (context) => {
+    const node = takeArgument(context.args, "one", "NODE");
+    const isJson = isJsonWanted(context.flags);
+    const { client, advice } = await connectAsManager(context);
+    const removal = await orFail(removeMachine(client, node), (reason) => `Error: ${reason}${advice}`);
+    if (isJson) printJson(context, removal);
+    else for (const line of describe(removal)) context.out(line);
+    if (removal.Obstacle === "") return 0;
+    context.err(
+      removal.Obstacle === "alive"
+        ? `Error: ${node} is alive, so only its tokens are revoked. Stop it or cut it off, wait until "members" shows it as failed or left, and repeat this command. To keep it, run "cluster invite ${removal.Server ? "-server " : ""}-node=${node}".`
+        : `Error: the live voters would have no quorum without ${node}, so only its tokens are revoked. Start the other servers, and repeat this command.`,
+    );
+    return 1;
+  },
+});
+
+function* describe({
+  Node,
+  Server,
+  Changed,
+  Obstacle,
+  RevokedTokens,
+  Invitations,
+}: Removal): Iterable<string> {
+  for (const accessor of RevokedTokens) yield `Revoked token ${accessor}.`;
+  if (Obstacle === "")
+    yield Changed ? `Removed ${Node}.` : `Nothing to remove: this datacenter has no machine ${Node}.`;
+  yield "A removal cannot take back these secrets. If the machine was stolen, keep it cut off, and replace them:";
+  yield "- The gossip key, and any other tokens on the machine.";
+  if (Invitations.length > 0)
+    yield `- Open invitations, which "cluster invite -revoke=ID" revokes: ${Invitations.join(", ")}.`;
+  yield `- ${Server ? "As" : "If"} it was a server: every token, and the CA keys of the agents and the service mesh.`;
+}

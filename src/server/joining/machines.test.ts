@@ -1,0 +1,222 @@
+import { expect, test } from "bun:test";
+import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { must } from "../../lib/assert.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
+import type { ConsensusServer } from "../../ports/consensus.ts";
+import type { Member, MemberStatus } from "../../ports/members.ts";
+import { aclTokens } from "../../state/acl/tables.ts";
+import { getNode } from "../../state/catalog/tables.ts";
+import { parseInvitation } from "../../wire/joining/invitation-text.ts";
+import { invitationCreate, invitationRedeem, type NodeTokens } from "../../wire/joining/invitations.ts";
+import { machineRemove } from "../../wire/joining/removal.ts";
+import { JoinRequest } from "../../wire/joining/structs.ts";
+import { DeregisterRequest, RegisterRequest } from "../../wire/structs/catalog.ts";
+import { AclWorld, rootSecret, templated } from "../acl/testing/kit.ts";
+import { rollbackObstacles } from "../rollback/obstacles.ts";
+import { Server } from "../server.ts";
+import { testPool } from "../testing/kit.ts";
+import { invitationEndpoints } from "./endpoints.ts";
+import { removeEphemeralMachines } from "./ephemeral.ts";
+import { findMissingTokens } from "./findings.ts";
+import { markRegistrations } from "./reservations.ts";
+import { withLaterMachines, withoutInvitations } from "./restore.ts";
+import { asMachineToken } from "./tokens.ts";
+
+const root = { Datacenter: "dc1", Token: rootSecret };
+const hourMs = 3_600_000;
+const own = testPool.localMember();
+const host = {
+  domain: "consul",
+  signsClients: true,
+  caHash: () => "a".repeat(64),
+  auditLog: () => undefined,
+};
+
+async function open() {
+  const [members, peers] = [new Map<string, Member>(), new Map<string, ConsensusServer>()];
+  const world = await AclWorld.open({
+    pool: { ...testPool, members: () => [own, ...members.values()] },
+    joining: { ...host, prune: async (name) => void members.delete(name) },
+  });
+  const { context, store, clock } = world;
+  const { consensus } = context;
+  const status = () => ({
+    ...consensus.status(),
+    servers: [...consensus.status().servers, ...peers.values()],
+  });
+  const autopilot = { ...context.autopilot, removeServer: async (id: string) => void peers.delete(id) };
+  const server = new Server(
+    { ...context, autopilot, consensus: { ...consensus, status } },
+    invitationEndpoints,
+  );
+  return {
+    world,
+    context,
+    store,
+    clock,
+    members,
+    peers,
+    join: async (Node: string, terms: object = {}) => {
+      clock.advance(1);
+      const issued = await server.call(invitationCreate, {
+        ...invitationCreate.request.zero,
+        ...root,
+        ...terms,
+      });
+      const { id: ID, secret: Secret, role: Role } = must(parseInvitation(issued.Invitation), "it parses");
+      return server.call(
+        invitationRedeem,
+        JoinRequest.make({ Datacenter: "dc1", ID, Secret, Role, Node, MachineKey: Secret }),
+      );
+    },
+    remove: (Node: string) => server.call(machineRemove, { ...root, Node }),
+    gossip: (name: string, status: MemberStatus, tags: Member["tags"] = { role: "node" }) =>
+      members.set(name, { ...own, name, status, tags }),
+    register: (Node: string) => propose(consensus, registerCommand, RegisterRequest.make({ Node })),
+    deregister: (Node: string) => propose(consensus, deregisterCommand, DeregisterRequest.make({ Node })),
+    count: (tokens: NodeTokens) =>
+      Object.values(tokens).filter((one) => aclTokens.byAlias(store, one)).length,
+    save: () => ({ state: Buffer.concat([...stateMachine(store).snapshot()]), index: status().lastIndex }),
+    restore: async (backup: { state: Uint8Array; index: number }, isAwaited = false) => {
+      const state = completeWork(withoutInvitations(backup.state));
+      const plan = completeWork(withLaterMachines(context, { ...backup, state }, { isAwaited }));
+      await consensus.restore(plan.state, backup.index);
+      return plan.absent;
+    },
+    obstacles: () => Array.from(rollbackObstacles(context, 14), ({ Kind }) => Kind),
+  };
+}
+
+test("an invitation for a name revokes only its machine's tokens", async () => {
+  const { world, join, count, store, context, obstacles } = await open();
+  const dns = { Name: "dns-web", Description: "DNS token of web", TemplatedPolicies: [templated("dns")] };
+  const agent = { Name: "agent-web", Description: "Agent token of web" };
+  const ofInit = await world.token(dns);
+  const others = await Promise.all(
+    [
+      { ...dns, Name: "dns-web-2" },
+      { ...dns, Description: "DNS token of web, mine" },
+      { ...dns, Local: true },
+      { ...dns, TemplatedPolicies: [] },
+      { ...agent, NodeIdentities: [{ NodeName: "web", Datacenter: "dc2" }] },
+      { ...agent, NodeIdentities: [{ NodeName: "db", Datacenter: "dc1" }] },
+    ].map((one) => world.token(one)),
+  );
+  const joined = [await join("web"), await join("web-2"), await join("web", { Node: "web" })];
+  expect(joined.map(count)).toEqual([0, 2, 2]);
+  expect([ofInit, ...others].filter((one) => aclTokens.get(store, one.AccessorID))).toEqual(others);
+  const secondary = { ...context.settings, datacenter: "dc2" };
+  expect([false, true].map((Local) => asMachineToken(secondary, { ...ofInit, Local })?.node)).toEqual([
+    undefined,
+    "web",
+  ]);
+  expect(obstacles()).toEqual([]);
+});
+
+test("a removal only revokes while the member lives, and can be repeated", async () => {
+  const { join, count, gossip, register, remove, store } = await open();
+  const tokens = await join("web");
+  gossip("web", "alive");
+  await register("web");
+  expect(await remove("WEB")).toMatchObject({ Obstacle: "alive", Changed: true });
+  expect([count(tokens), getNode(store, "web")?.Node]).toEqual([0, "web"]);
+  gossip("web", "failed");
+  expect(await remove("web")).toMatchObject({ Obstacle: "", Changed: true, Server: false });
+  expect(await remove("web")).toMatchObject({ Obstacle: "", Changed: false });
+  await join("web");
+});
+
+test("a server keeps its vote for the quorum, and under a new name", async () => {
+  const { gossip, peers, remove } = await open();
+  for (const id of ["b", "c"]) {
+    peers.set(id, { id, address: id, voter: true });
+    gossip(id, "failed", { ...own.tags, id });
+  }
+  expect(await remove("b")).toMatchObject({ Obstacle: "quorum", Server: true });
+  expect(peers.size).toBe(2);
+  gossip("renamed", "alive", { ...own.tags, id: "c" });
+  for (const name of ["b", "c"]) expect(await remove(name)).toMatchObject({ Obstacle: "" });
+  expect([...peers.keys()]).toEqual(["c"]);
+});
+
+test("a registration ends the reservation, for one successor, unless a server is older", async () => {
+  const { join, count, context, store, register, deregister, gossip, members, obstacles } = await open();
+  const first = await join("web");
+  await markRegistrations(context, store);
+  expect(await rejection(join("web"))).toThrow("is taken");
+  for (const change of [register, deregister]) {
+    await change("web");
+    await markRegistrations(context, store);
+  }
+  gossip("older", "alive", { ...own.tags, ft_proconsul: "14" });
+  expect(await rejection(join("web"))).toThrow("is taken");
+  expect(await rejection(join("db", { Ephemeral: true }))).toThrow("Ephemeral");
+  expect(obstacles()).toEqual([]);
+  members.clear();
+  const rivals = await Promise.allSettled([join("web"), join("web")]);
+  expect(rivals.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
+  expect(count(first)).toBe(2);
+  expect(obstacles()).toEqual(["name-reuse commands in the log"]);
+});
+
+test("only ephemeral clients that have left or were reaped expire, also across a restart", async () => {
+  const { join, count, context, clock, gossip, members, register, save, obstacles } = await open();
+  expect(await rejection(join("s", { Ephemeral: true, Server: true }))).toThrow("only clients");
+  const joined = [await join("lasting")];
+  for (const name of ["left", "failed", "back", "listed"]) joined.push(await join(name, { Ephemeral: true }));
+  expect(obstacles()).toContain("ephemeral invitations");
+  const after = async (ms: number): Promise<number[]> => {
+    clock.advance(ms);
+    await removeEphemeralMachines(context);
+    return joined.map(count);
+  };
+  for (const status of ["left", "failed"] as const) gossip(status, status);
+  await register("listed");
+  await after(hourMs);
+  await context.consensus.restore(save().state, 0);
+  gossip("back", "alive");
+  expect(await after(hourMs - 1)).toEqual([2, 2, 2, 2, 2]);
+  gossip("back", "left");
+  expect(await after(1)).toEqual([2, 0, 2, 2, 2]);
+  expect([...members.keys()]).toEqual(["failed", "back"]);
+  members.delete("failed");
+  expect(await after(1)).toEqual([2, 0, 0, 2, 2]);
+  expect(Buffer.from(completeWork(withoutInvitations(save().state))).includes("machine/")).toBe(false);
+});
+
+test("a restore keeps later machines, but no token that was revoked before its backup", async () => {
+  const { join, count, gossip, remove, save, restore } = await open();
+  const joined = [await join("gone"), await join("web")];
+  const older = save();
+  await remove("gone");
+  joined.push(await join("web", { Node: "web" }));
+  gossip("web", "alive");
+  const newer = save();
+  joined.push(await join("later"));
+  expect(await restore(older)).toEqual(["gone"]);
+  expect(joined.map(count)).toEqual([2, 2, 2, 2]);
+  expect(await restore(newer)).toEqual([]);
+  expect(joined.map(count)).toEqual([0, 0, 2, 2]);
+  gossip("later", "alive");
+  await restore({ ...newer, index: 1e6 });
+  expect(joined.map(count)).toEqual([0, 0, 2, 2]);
+  await restore(newer, true);
+  expect(joined.map(count)).toEqual([0, 0, 2, 0]);
+});
+
+test("the diagnosis names live members without tokens, once any machine has them", async () => {
+  const { join, gossip, context } = await open();
+  gossip("web", "alive");
+  gossip("db", "failed");
+  expect(await findMissingTokens(context)).toBeUndefined();
+  await join(own.name, { Node: own.name });
+  expect(await findMissingTokens(context)).toMatchObject({
+    Severity: "warning",
+    Fact: expect.stringMatching(/: web\.$/u),
+  });
+  await join("web", { Node: "web" });
+  expect(await findMissingTokens(context)).toBeUndefined();
+});

@@ -1,0 +1,64 @@
+/** `Machine.Remove`: retires a machine. Every step is idempotent, so a repeat completes an interrupted call. */
+import { deregisterCommand } from "../../fsm/catalog/catalog-commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { serversFormQuorum } from "../../ports/consensus.ts";
+import type { Member } from "../../ports/members.ts";
+import { getNode } from "../../state/catalog/tables.ts";
+import { invitations } from "../../state/joining/invitations.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import { isServer } from "../../wire/gossip/agent-tags.ts";
+import { machineRemove, MachineRemoval } from "../../wire/joining/removal.ts";
+import { DeregisterRequest } from "../../wire/structs/catalog.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { nodeStatusOf, serverById } from "../known-servers.ts";
+import { revokeTokens, tokensOfMachine } from "./tokens.ts";
+
+export function isLive(member: Member | undefined): boolean {
+  return member !== undefined && nodeStatusOf(member.status) === "alive";
+}
+
+function costsQuorum({ consensus, pool }: ServerContext, removedId: string): boolean {
+  const status = consensus.status();
+  const voters = status.servers.filter(({ id, voter }) => voter && id !== removedId);
+  const live = voters.filter(({ id }) => isLive(serverById(pool, id)?.member));
+  return serversFormQuorum(status) && live.length * 2 <= voters.length;
+}
+
+export const removeEndpoint: AnyEndpoint = endpoint({
+  method: machineRemove,
+  handle: async (server, { Node }, caller) => {
+    const { consensus, pool, clock, settings } = server;
+    const [{ scope }, name] = [caller, foldName(Node)];
+    await consensus.verifyLeader();
+    const Stamp = changeStamp(server, { caller });
+    const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name));
+    const members = pool.members().filter((one) => foldName(one.name) === name);
+    const node = getNode(scope, Node);
+    const ids = [node?.ID, ...members.map(({ tags }) => tags["id"])];
+    // A renamed server keeps its ID, and its vote.
+    const peer = consensus
+      .status()
+      .servers.find(({ id }) => ids.includes(id) && !isLive(serverById(pool, id)?.member));
+    const removal = MachineRemoval.make({
+      Node,
+      Server: peer !== undefined || members.some(isServer),
+      Changed: RevokedTokens.length > 0,
+      RevokedTokens,
+      Invitations: invitations
+        .all(scope)
+        .flatMap(({ ID, ExpiresAt }) => (ExpiresAt > clock.wallMs() ? [ID] : [])),
+    });
+    if (members.some(isLive)) return { ...removal, Obstacle: "alive" };
+    if (peer !== undefined) {
+      if (costsQuorum(server, peer.id)) return { ...removal, Obstacle: "quorum" };
+      await server.autopilot.removeServer(peer.id);
+    }
+    if (node !== undefined) {
+      const request = DeregisterRequest.make({ Datacenter: settings.datacenter, Node: node.Node });
+      await propose(consensus, deregisterCommand, { ...request, Stamp });
+    }
+    for (const member of members) await server.joining?.prune?.(member.name);
+    return { ...removal, Changed: removal.Changed || node !== undefined || members.length > 0 };
+  },
+});
