@@ -7,10 +7,13 @@ import { testLoad } from "../../config/testing/kit.ts";
 import { dayMs } from "../../domain/certificate-expiry.ts";
 import { silentLog as log } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { splitCertificates } from "../../lib/tls/pem.ts";
+import { keyTools } from "../../runtime/certificates/keys.ts";
 import { createAuthority, createCertificate } from "../../runtime/cli/certificates.ts";
 import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
 import { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { signedBy } from "../../runtime/tls/testing/authority.ts";
+import { encodeSubject } from "../../wire/x509/names.ts";
 import { ListenerCertificate } from "./listener-certificate.ts";
 import { OwnCertificates } from "./own-certificates.ts";
 import { ServerCertificate } from "./server-certificate.ts";
@@ -28,10 +31,24 @@ function save(text: string): string {
   return path;
 }
 
-function configOf({ key = ca.key, trusted = ca.cert, pair = {}, grpc = {}, server = true } = {}) {
+function configOf({
+  key = ca.key,
+  trusted = ca.cert,
+  pair = {},
+  grpc = {},
+  server = true,
+  https = "127.0.0.1",
+} = {}) {
   const defaults = { ca_file: save(trusted), verify_incoming: true, verify_server_hostname: true, ...pair };
   const tls = { defaults, grpc, internal_rpc: { ca_key_file: key && save(key) } };
-  const settings = { server, tls, node_name: "s1", datacenter: "ams", ports: { https: 8501 } };
+  const settings = {
+    server,
+    tls,
+    node_name: "s1",
+    datacenter: "ams",
+    ports: { https: 8501 },
+    addresses: { https },
+  };
   return testLoad("-config-file f.json", { "f.json": settings }).config;
 }
 
@@ -131,3 +148,37 @@ test("default names that a CA of the chain forbids are dropped", async () => {
   }
   expect((await start({ config: configOf({ trusted }) })).leaf().subjectAltName).toContain("localhost");
 });
+
+test("a server presents all intermediates, and a renewed one once it is valid", async () => {
+  const upper = await signedBy(ca, createdMs, {
+    subject: encodeSubject({ organization: "Test", commonName: "Upper" }),
+  });
+  const lower = await signedBy(upper, createdMs);
+  const { publicKey } = keyTools.open(lower.key);
+  const renewed = await signedBy(upper, createdMs, {
+    publicKey,
+    subjectKeyId: keyTools.sha1(publicKey),
+    notBeforeMs: createdMs + 32 * dayMs,
+    notAfterMs: createdMs + 900 * dayMs,
+  });
+  const [trusted, file] = [ca.cert + upper.cert + lower.cert + nextCa.cert, memoryFile()];
+  const config = configOf({ key: lower.key, trusted });
+  const { tls, step } = await start({ config, file });
+  const sent = () => splitCertificates(tls.certificate ?? "").slice(1);
+  expect(sent()).toEqual(splitCertificates(lower.cert + upper.cert));
+  expect((await start({ config, file })).tls.certificate).toBe(tls.certificate);
+  tls.prepareReload(configOf({ key: lower.key, trusted: trusted + renewed.cert }))();
+  expect([await step(1), await step(2), await step(1)]).toEqual([false, true, false]);
+  expect(sent()).toEqual(splitCertificates(renewed.cert + upper.cert));
+});
+
+test.each(["10.0.0.9", "fd00::a", "0.0.0.0"])(
+  "the certificate names the address of HTTPS on %s",
+  async (https) => {
+    const config = configOf({ https });
+    const { leaf, step } = await start({ config });
+    expect(leaf().checkIP(config.addresses.advertiseLan)).toBeDefined();
+    expect(leaf().checkIP(https)).toBe(https === "0.0.0.0" ? undefined : https);
+    expect(await step(1)).toBe(false);
+  },
+);

@@ -5,13 +5,13 @@ import type { Config } from "../../config/config.ts";
 import { coalesce } from "../../lib/async/coalesce.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { parseIp } from "../../lib/ip.ts";
+import { parseIp, renderIp } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import { splitCertificates } from "../../lib/tls/pem.ts";
 import { serverNameOf, type AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { keyPairProblem, parsed } from "../../runtime/tls/key-pair.ts";
 import type { PresentedCertificate } from "../../runtime/tls/listener-tls.ts";
-import type { SigningAuthority } from "../../runtime/tls/signing-authority.ts";
+import { usesRenewed, type SigningAuthority } from "../../runtime/tls/signing-authority.ts";
 import { checkNames } from "../../wire/x509/check-issued.ts";
 import { readConstraints } from "../../wire/x509/read-constraints.ts";
 
@@ -93,9 +93,11 @@ export class ServerCertificate implements Disposable {
     const { config, tls, clock, log, file } = this.#deps;
     const ca = new X509Certificate(certificatePem);
     const commonName = serverNameOf(config.datacenter, config.dns.domain);
-    const names = wantedNames(commonName, config.nodeName, { tls, ca });
+    const chain = chainOf(ca, tls);
+    const names = wantedNames(commonName, config, { tls, chain });
     const nowMs = clock.wallMs();
-    const reason = renewalReason(tls.given.renewed, { ca, names, nowMs });
+    const intermediates = intermediatesOf(ca, chain, nowMs);
+    const reason = renewalReason(tls.given.renewed, { ca, intermediates, names, nowMs });
     if (reason === undefined) return;
     const { createCertificate } = await import("../../runtime/cli/certificates.ts");
     const { cert, key } = await createCertificate({
@@ -106,12 +108,11 @@ export class ServerCertificate implements Disposable {
       days: lifetimeDays,
       nowMs: Math.min(nowMs, Math.max(nowMs - backdateMs, Date.parse(ca.validFrom))),
     });
-    // Peers may trust only the root above an intermediate CA.
-    const chain = ca.subject === ca.issuer ? cert : cert + certificatePem;
-    tls.useRenewed({ cert: chain, key });
+    const presented = cert + intermediates.join("");
+    tls.useRenewed({ cert: presented, key });
     log.info("issued a new certificate for this server", { reason });
     // Not awaited: a hung disk must not stop renewals, and the next start can issue another.
-    file?.write(key + chain).catch((error: unknown) =>
+    file?.write(key + presented).catch((error: unknown) =>
       log.warn("failed to store this server's certificate, which stays in use", {
         error: messageOf(error),
       }),
@@ -119,9 +120,16 @@ export class ServerCertificate implements Disposable {
   }
 }
 
+interface Wanted {
+  readonly ca: X509Certificate;
+  readonly intermediates: readonly string[];
+  readonly names: Names;
+  readonly nowMs: number;
+}
+
 function renewalReason(
   current: PresentedCertificate | undefined,
-  { ca, names, nowMs }: { readonly ca: X509Certificate; readonly names: Names; readonly nowMs: number },
+  { ca, intermediates, names, nowMs }: Wanted,
 ): string | undefined {
   if (current === undefined) return "none was stored";
   const leaf = new X509Certificate(current.cert);
@@ -129,34 +137,73 @@ function renewalReason(
   if (nowMs < fromMs) return "the last one is not yet valid";
   if (nowMs >= fromMs + (toMs - fromMs) * renewalShare)
     return "the last one is past two thirds of its lifetime";
-  if (leaf.issuer !== ca.subject || !leaf.verify(ca.publicKey)) return "the CA has changed";
+  if (!isSignedBy(leaf, ca)) return "the CA has changed";
+  const sent = splitCertificates(current.cert).map((pem) =>
+    parsed(() => new X509Certificate(pem).toString()),
+  );
+  if (sent.slice(1).join("") !== intermediates.join("")) return "the intermediate CAs have changed";
   return JSON.stringify(namesOf(leaf)) === JSON.stringify(names) ? undefined : "the names have changed";
 }
 
-/** Returns the names of `cert_file`, or else those of `tls cert create -server -node` that the CAs permit. */
+/** Returns the addresses at which other machines reach HTTPS, if it presents this certificate. */
+function httpsAddresses({ addresses, tls }: Config): readonly string[] {
+  const hosts = addresses.https.flatMap((one) =>
+    one.kind === "tcp" && one.host !== "127.0.0.1" ? [one.host] : [],
+  );
+  if (hosts.length === 0 || !usesRenewed(tls, "https")) return [];
+  return [...hosts, addresses.advertiseLan].filter((host) => host !== "0.0.0.0" && host !== "::");
+}
+
+/** Returns the names of `cert_file`, or else those of `tls cert create -server -node` and of HTTPS that the CAs permit. */
 function wantedNames(
   serverName: string,
-  nodeName: string,
-  { tls, ca }: { readonly tls: AgentTls; readonly ca: X509Certificate },
+  config: Config,
+  { tls, chain }: { readonly tls: AgentTls; readonly chain: readonly X509Certificate[] },
 ): Names {
+  const { nodeName } = config;
   const configured = tls.configuredCertificate;
   const nodeNames = /^[\w-]+(?:\.[\w-]+)*$/u.test(nodeName) ? [`${nodeName}.${serverName}`] : [];
   const { dnsNames, ipAddresses } =
     configured === undefined
       ? permittedNames(
-          { dnsNames: [...nodeNames, "localhost"], ipAddresses: ["127.0.0.1"] },
-          chainOf(ca, tls),
+          {
+            dnsNames: [...nodeNames, "localhost"],
+            ipAddresses: [...new Set(["127.0.0.1", ...httpsAddresses(config)])],
+          },
+          chain,
         )
       : namesOf(new X509Certificate(configured));
   return { dnsNames: [...new Set([serverName, ...dnsNames])], ipAddresses };
 }
 
-/** Returns `ca`, and the trusted CAs above it. */
+const isSameAuthority = (a: X509Certificate, b: X509Certificate): boolean =>
+  a.subject === b.subject && a.publicKey.equals(b.publicKey);
+const isSignedBy = (child: X509Certificate, parent: X509Certificate): boolean =>
+  child.issuer === parent.subject && child.verify(parent.publicKey);
+
+/**
+ * Returns the path from `ca` to below its root in PEM, since peers may trust only the root. Of a CA's certificates, it
+ * takes the one that has begun and expires last.
+ */
+function intermediatesOf(
+  ca: X509Certificate,
+  chain: readonly X509Certificate[],
+  nowMs: number,
+): readonly string[] {
+  const endMs = (one: X509Certificate): number =>
+    Date.parse(one.validFrom) <= nowMs ? Date.parse(one.validTo) : 0;
+  const ranked = chain.toSorted((a, b) => endMs(b) - endMs(a));
+  const path = new Set([ranked.find((one) => isSameAuthority(one, ca)) ?? ca]);
+  for (const child of path) path.add(ranked.find((parent) => isSignedBy(child, parent)) ?? child);
+  return [...path].filter((one) => !isSignedBy(one, one)).map((one) => one.toString());
+}
+
+/** Returns every trusted certificate of `ca`, and of the CAs above it. */
 function chainOf(ca: X509Certificate, { authorities }: AgentTls): readonly X509Certificate[] {
   const trusted = authorities
     .flatMap(splitCertificates)
     .flatMap((pem) => parsed(() => new X509Certificate(pem)) ?? []);
-  const chain = new Set([ca]);
+  const chain = new Set(trusted.filter((one) => isSameAuthority(one, ca)));
   for (const child of chain) for (const parent of trusted) if (child.checkIssued(parent)) chain.add(parent);
   return [...chain];
 }
@@ -179,5 +226,7 @@ function namesOf({ subjectAltName }: X509Certificate): Names {
   const entries = (subjectAltName ?? "").split(", ").filter((entry) => !entry.includes('"'));
   const valuesOf = (prefix: string): readonly string[] =>
     entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length));
-  return { dnsNames: valuesOf("DNS:"), ipAddresses: valuesOf("IP Address:") };
+  // The runtime does not abbreviate IPv6 addresses.
+  const ips = valuesOf("IP Address:").map((text) => parseIp(text));
+  return { dnsNames: valuesOf("DNS:"), ipAddresses: ips.flatMap((ip) => (ip ? [renderIp(ip)] : [])) };
 }
