@@ -7,8 +7,9 @@ import { SetupError, type Machine } from "./machine.ts";
 
 /** Values by dotted key. */
 type Defaults = Partial<SettingTree>;
-export type DefaultsInput = Pick<Machine, "account" | "dataDir" | "user" | "previous" | "securityText"> & {
+type DefaultsInput = Pick<Machine, "account" | "dataDir" | "user" | "previous" | "securityText"> & {
   readonly flags: Pick<Machine["flags"], "https">;
+  readonly probe?: typeof canListen;
 };
 
 export interface DefaultsPlan {
@@ -41,11 +42,13 @@ function auditDefaults(machine: DefaultsInput): Defaults {
       statuses: ["error"],
     },
   };
-  const isFiltered = isNew(machine) || previous.at("audit.sink.failed_reads") !== undefined;
+  const isFiltered =
+    isNew(machine) ||
+    (previous.at("audit.sink.failed_reads") ?? previous.at("audit.sink.main.endpoints")) !== undefined;
   return { "audit.enabled": true, ...(isFiltered ? filtered : { "audit.sink.main": main }) };
 }
 
-async function canListen(host: string, port: number): Promise<boolean> {
+export async function canListen(host: string, port: number): Promise<boolean> {
   try {
     await (await systemNet.listen({ host, port }, (connection) => connection.destroy())).close();
     return true;
@@ -56,7 +59,7 @@ async function canListen(host: string, port: number): Promise<boolean> {
 }
 
 async function grpcDefaults(machine: DefaultsInput): Promise<Defaults> {
-  const { user, previous } = machine;
+  const { user, previous, probe = canListen } = machine;
   const isClaimed = Object.values(user.at("ports") ?? {}).includes(ports.grpc);
   if (!isNew(machine))
     return {
@@ -69,20 +72,20 @@ async function grpcDefaults(machine: DefaultsInput): Promise<Defaults> {
   const hasOwnPorts = (user.number("ports.http") ?? ports.http) !== ports.http;
   const http = user.text("addresses.http") ?? user.text("client_addr") ?? "";
   const host = /^127\.[\d.]+$/u.test(http) ? http : "127.0.0.1";
-  if (isClaimed || isConfigured || hasOwnPorts || !(await canListen(host, ports.grpc))) return {};
+  if (isClaimed || isConfigured || hasOwnPorts || !(await probe(host, ports.grpc))) return {};
   return { "addresses.grpc": host, "ports.grpc": ports.grpc };
 }
 
 function httpsDefaults({ flags, user, previous }: DefaultsInput, node: Defaults): Defaults {
   if (flags.https === true && (user.number("ports.https") ?? ports.https) <= 0)
     throw new SetupError("a configuration file disables ports.https: remove that setting, or -https");
-  const wasEnabled = (previous.at("addresses.https") ?? previous.at("ports.https")) !== undefined;
-  if (!(flags.https ?? wasEnabled)) return {};
-  return {
+  const settings = {
     "addresses.https": node["bind_addr"],
     "ports.https": ports.https,
     "limits.http_max_rate_per_client": 1000,
   };
+  const wasEnabled = Object.keys(settings).some((key) => previous.at(key) !== undefined);
+  return (flags.https ?? wasEnabled) ? settings : {};
 }
 
 /** Returns the defaults beside the `node` settings. A configured machine keeps the choices of its first run. */
