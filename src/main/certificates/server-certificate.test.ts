@@ -164,7 +164,7 @@ test("a server presents all intermediates, and a renewed one once it is valid", 
   const [trusted, file] = [ca.cert + upper.cert + lower.cert + nextCa.cert, memoryFile()];
   const config = configOf({ key: lower.key, trusted });
   const { tls, step } = await start({ config, file });
-  const sent = () => splitCertificates(tls.certificate ?? "").slice(1);
+  const sent = (): readonly string[] => splitCertificates(tls.certificate ?? "").slice(1);
   expect(sent()).toEqual(splitCertificates(lower.cert + upper.cert));
   expect((await start({ config, file })).tls.certificate).toBe(tls.certificate);
   tls.prepareReload(configOf({ key: lower.key, trusted: trusted + renewed.cert }))();
