@@ -220,3 +220,21 @@ test("the diagnosis names live members without tokens, once any machine has them
   await join("web", { Node: "web" });
   expect(await findMissingTokens(context)).toBeUndefined();
 });
+
+test("a snapshot that has all tokens, or is truncated, stays as it is", async () => {
+  const { join, gossip, save, context } = await open();
+  await join("web");
+  gossip("web", "alive");
+  const complete = save().state;
+  for (const state of [complete, complete.subarray(0, -1)])
+    expect(completeWork(withLaterMachines(context, { state, index: 0 }, {})).state).toBe(state);
+});
+
+test("a restore skips the records that are not tokens", async () => {
+  const { join, save, context } = await open();
+  // Record 2 with a body that no token could have.
+  const state = Buffer.concat([save().state, Uint8Array.of(2, 1)]);
+  const { AgentToken } = await join("web");
+  const plan = completeWork(withLaterMachines(context, { state, index: 0 }, {}));
+  expect(Buffer.from(plan.state).includes(AgentToken)).toBe(true);
+});
