@@ -278,10 +278,22 @@ export interface JoinOptions {
   readonly isServer: boolean;
 }
 
+/** The output of `-format=json`. */
+export interface SetupResult {
+  /** The command wrote a file or started the unit. */
+  readonly Changed: boolean;
+  readonly Node: string;
+  readonly Address: string;
+  readonly Datacenter: string;
+  readonly Server: boolean;
+  readonly Running: boolean;
+  readonly AwaitsRestore: boolean;
+}
+
 /** Sets up this machine as a node. Both methods reject with a `ProconsulError`. */
 interface ClusterSetup {
-  init(context: SetupContext, options: InitOptions): Promise<void>;
-  join(context: SetupContext, options: JoinOptions): Promise<void>;
+  init(context: SetupContext, options: InitOptions): Promise<SetupResult>;
+  join(context: SetupContext, options: JoinOptions): Promise<SetupResult>;
 }
 
 /** All external dependencies of the CLI. */
@@ -308,7 +320,7 @@ export interface CliHost {
   /** Lets a stalled reader lose output, instead of holding memory or delaying the exit. For daemons. */
   treatOutputAsLog(): void;
   /** Reads stdin to the end, or only its first line. */
-  readStdin(options?: { readonly until: "line" }): Promise<Uint8Array>;
+  readStdin(options?: { readonly until: "line" | ((text: string) => boolean) }): Promise<Uint8Array>;
   readonly files: CliFiles;
   readonly certificates: CertificateTools;
   readonly transports: TransportOpener;

@@ -25,6 +25,7 @@ import {
   type ConfigSource,
 } from "./sources.ts";
 import { splitTokens } from "./build/tokens.ts";
+import { withCurrentAddress } from "./address/detected-address.ts";
 
 /** The version reported to clients. */
 export interface VersionInfo {
@@ -157,7 +158,10 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   for (const warning of args.warnings) problems.warn(warning);
   const found = findSources(sources.reader, args.configPaths, args.configFormat);
   for (const warning of found.warnings) problems.warn(warning);
-  const { tokens, rest } = splitTokens(mergeSources(sources, found.sources, problems));
+  const files = found.sources.map((file) =>
+    withCurrentAddress(file, sources.network, (text) => problems.warn(text)),
+  );
+  const { tokens, rest } = splitTokens(mergeSources(sources, files, problems));
   const settings = new Settings(rest);
   const context: BuildContext = { settings, problems, network: sources.network };
   const config = buildConfig(context, {

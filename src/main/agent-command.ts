@@ -59,6 +59,7 @@ import { AutoReload, secretFilesOf, tlsStanzasOf } from "./auto-reload.ts";
 import { configHost, preloadConfig } from "./config-host.ts";
 import { systemHost } from "./process-host.ts";
 import { requireServerSupport } from "../runtime/windows/system.ts";
+import { describeStartFailure } from "./joining/start-failure.ts";
 
 export { agentHelp } from "../config/agent-flags.ts";
 
@@ -188,7 +189,7 @@ class Session implements Disposable {
       return await this.#run();
     } catch (error) {
       // Log it for the log file and syslog. The caller prints it to the terminal.
-      this.#log.error("Error starting agent", { error: messageOf(error) });
+      this.#log.error("Error starting agent", await describeStartFailure(this.#args, messageOf(error)));
       throw error;
     } finally {
       // Flush the last lines, which explain the exit, but do not wait forever on a hung disk.

@@ -10,6 +10,7 @@ import { configHost, verdict } from "./config-host.ts";
 import type { Config } from "../config/config.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
+import { conflictWarnings } from "./joining/file-findings.ts";
 
 function ipv4WildcardsOf({ addresses: { http, https, dns, grpc, grpcTls } }: Config): readonly string[] {
   return [...http, ...https, ...dns, ...grpc, ...grpcTls].flatMap((one) =>
@@ -57,7 +58,10 @@ export function validate(
         files.length === 0 || files.length < sources.length || files.some(({ isShared }) => isShared);
       // Defaults must not make a directory without configuration files pass.
       const options = { format, inspect, defaults: sources.length > 0 ? defaults : {} } as const;
-      const warnings = [...(hasAgent ? validateFiles(host, paths, options) : skipped)];
+      const warnings = [
+        ...(hasAgent ? validateFiles(host, paths, options) : skipped),
+        ...conflictWarnings(sources),
+      ];
       try {
         warnings.push(
           ...buildConfig(

@@ -88,8 +88,8 @@ autopilot { server_stabilization_time = "100ms" }`,
     return archive;
   }
 
-  /** Resolves when the agent is ready: a server then votes. */
-  async start(): Promise<void> {
+  /** Resolves when `probe` succeeds. A ready server votes. */
+  async start(probe = "agent/ready"): Promise<void> {
     const child = spawn(program, ["agent", `-config-dir=${this.path("config")}`]);
     for (const stream of [child.stdout, child.stderr])
       stream.on("data", (chunk: Buffer) => (this.log += chunk.toString()));
@@ -98,7 +98,7 @@ autopilot { server_stabilization_time = "100ms" }`,
       child.kill("SIGKILL");
       await closed;
     });
-    await this.until("readiness", async () => (await this.fetch("agent/ready")).ok);
+    await this.until("readiness", async () => (await this.fetch(probe)).ok);
   }
 
   async until(what: string, condition: () => Promise<boolean>): Promise<void> {

@@ -92,7 +92,10 @@ test("after -empty, join refuses an old server's log until it is moved aside, an
   expect(await second.setUp([...init, "-empty"])).toStartWith("0:");
   await second.start();
   expect((await second.manage(second, "kv/a")).status).toBe(404);
-  const join = await second.invite("-server");
+  const join = await second.invite("-server", "-node=first");
+  await first.start("status/peers");
+  expect(await first.setUp(join)).toContain("holds another cluster's data");
+  await first.kill();
   const refusal = await first.setUp(join);
   expect(new Set(refusal.match(/cluster ID [\da-f-]+(?=, last index \d)/gu)).size).toBe(2);
   followAdvice(refusal);

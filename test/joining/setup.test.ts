@@ -78,9 +78,9 @@ test("a conflict names its file and keys, and spends no use", async () => {
 test("a client resumes with a used invitation, and a server becomes a voter", async () => {
   expect(await client.setUp(clientJoin)).toStartWith("0:");
   rmSync(client.path("config/cluster-security.hcl"));
-  expect(await client.setUp([...clientJoin.slice(0, -1), "-"], clientJoin.join(" "))).toStartWith(
-    "0: Configured",
-  );
+  expect(
+    await client.setUp([...clientJoin.slice(0, -1), "-"], `Run:\n${clientJoin.join(" ")}\nDone\n`),
+  ).toStartWith("0: Configured");
   expect(existsSync(client.path("config/tls/ca-key.pem"))).toBe(false);
   expect(client.read("config/cluster-node.hcl")).toContain("use_cache = true");
   expect(await second.setUp([...(await first.invite("-server")), "-bind", "127.0.0.1"])).toStartWith("0:");

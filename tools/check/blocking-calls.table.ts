@@ -30,6 +30,7 @@ export const blockingExceptions: readonly BlockingException[] = [
       "main/joining/init.ts": ["converge"],
       "main/joining/local-agent.ts": ["isAgentRunning"],
       "main/joining/machine.ts": ["inspectMachine"],
+      "main/joining/membership.ts": ["checkMembership"],
       "main/joining/settings.ts": ["stat"],
       "main/joining/survivors.ts": ["rememberedServers"],
       "main/server/consensus.ts": ["startRaft"],

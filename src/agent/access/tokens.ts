@@ -141,7 +141,7 @@ function warnOverridden(log: Log, kind: TokenKind): void {
 }
 
 /** Throws `DecodeError`. */
-function readTokens(text: string): TokenSecrets {
+export function readTokens(text: string): TokenSecrets {
   const parsed = parseJsonDocument(text.replace(/^\ufeff/, ""));
   if (typeof parsed !== "object" || parsed === null) return {};
   const found: Partial<Record<TokenKind, string>> = {};

@@ -10,7 +10,8 @@ export const validateCommand = defineCommand({
     $ {program} validate /etc/proconsul.d
 
 Pass all of the agent's files: a fragment alone does not pass. The exit code is 0 if the configuration is
-valid and 1 if not. Certificates that expire soon, or that TLS peers would refuse, cause warnings.`,
+valid and 1 if not. Certificates that expire soon, or that TLS peers would refuse, cause warnings. So do
+settings that conflict with those from "cluster init" or "cluster join".`,
   flags: {
     "config-format": stringFlag("Read all files in this format, regardless of their extension: hcl or json."),
     quiet: boolFlag("Print nothing if the configuration is valid."),

@@ -47,7 +47,7 @@ function describeFailure(address: string, error: unknown): string {
   return `  ${address}: ${reasonOf(error)}`;
 }
 
-async function resolveServers(
+export async function resolveServers(
   addresses: readonly string[],
   failures: string[],
 ): Promise<readonly NetAddress[]> {

@@ -1,8 +1,7 @@
 /** `cluster init`: makes the first server, also from a restored configuration directory. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { join } from "node:path";
-import type { InitOptions, SetupContext } from "../../cli/host.ts";
-import { isIdle, type HostNetwork } from "../../config/address/host-network.ts";
+import type { InitOptions, SetupContext, SetupResult } from "../../cli/host.ts";
 import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
@@ -34,6 +33,7 @@ import {
   saveProgress,
 } from "./progress.ts";
 import {
+  detectAddress,
   loadWrittenConfig,
   nodeSettings,
   previewConfig,
@@ -43,21 +43,11 @@ import {
   securitySettings,
 } from "./settings.ts";
 import { hasLiveVoter, rememberedServers, requireNoSurvivor } from "./survivors.ts";
+import { checkMembership, rejoinAdvice } from "./membership.ts";
+import { updateNode } from "./update-node.ts";
 
 const caDays = 3_653;
 const hourMs = 3_600_000;
-
-/** Returns the first address on the default route's interface, or else the only address. Prefers IPv4. */
-function detectAddress(network: HostNetwork): string | undefined {
-  const running = network.interfaces().filter((one) => !isIdle(one) && !one.flags.includes("loopback"));
-  const routed = running.filter(({ name }) => name === network.defaultInterface());
-  const all = (routed.length > 0 ? routed : running)
-    .flatMap(({ addresses }) => addresses.map((cidr) => cidr.replace(/\/\d+$/u, "")))
-    .filter((address) => !/^(?:fe80:|169\.254\.)/u.test(address));
-  const ipv4 = all.filter((address) => !address.includes(":"));
-  const candidates = ipv4.length > 0 ? ipv4 : all;
-  return routed.length > 0 || candidates.length === 1 ? candidates[0] : undefined;
-}
 
 /** Returns the files of a new cluster, in the order of writing. */
 async function createSecrets(
@@ -111,7 +101,7 @@ async function createCluster(
   machine: Machine,
   options: InitOptions,
   { log, isRebuild }: { readonly log: LocalLog; readonly isRebuild: boolean },
-): Promise<void> {
+): Promise<boolean> {
   const { host, out, configDir, dataDir, securityText, previous } = machine;
   const { datacenter, restore, isEmpty } = options;
   const read = (name: string): Promise<string | undefined> => readOptional(machine, join(configDir, name));
@@ -156,11 +146,27 @@ async function createCluster(
   await bootstrap(machine, { managementToken, backup, formerServers: isRebuild ? formerServers : undefined });
   if (isRebuild && !awaitsRestore) await removeRestoreMarker(dataDir);
   await saveProgress(machine, { ...started, completedBy: "init" });
-  if (awaitsRestore) return;
+  if (awaitsRestore) return true;
   out(
     `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
   if (isRebuild) out("Keep any other old server stopped until you have moved its data aside.");
+  return true;
+}
+
+async function keepCluster(machine: Machine, log: LocalLog): Promise<boolean> {
+  const isIsolated = log.kind === "awaits-restore";
+  const membership = isIsolated ? undefined : await checkMembership(machine, log, []);
+  if (membership?.kind === "stale")
+    throw new SetupError(`the cluster already exists. ${rejoinAdvice(machine, membership.cause)}`);
+  if (!isIsolated) machine.out("The cluster already exists.");
+  const hasChanged = await updateNode(
+    machine,
+    { isServer: true, detectedAddress: detectAddress(machine.host.network) },
+    [],
+  );
+  if (!hasChanged) machine.out("No file has changed.");
+  return hasChanged;
 }
 
 /** Returns the flag that names this machine's configuration, after a space; "" with the package. */
@@ -188,8 +194,9 @@ async function printNextCommands(machine: Machine, awaitsRestore: boolean): Prom
   }
 }
 
-async function converge(machine: Machine, options: InitOptions): Promise<void> {
-  const { host, out, dataDir, securityText, previous } = machine;
+/** Returns whether it changed a file. */
+async function converge(machine: Machine, options: InitOptions): Promise<boolean> {
+  const { host, dataDir, securityText, previous } = machine;
   const [log, progress] = [await inspectLog(machine), await readProgress(machine)];
   const isOwn = await ownsData(machine, progress);
   const isInterrupted =
@@ -213,10 +220,11 @@ async function converge(machine: Machine, options: InitOptions): Promise<void> {
     case "rebuild":
       return createCluster(machine, options, { log, isRebuild: step === "rebuild" });
     case "keep":
-      return out(
-        `${log.kind === "awaits-restore" ? "" : "The cluster already exists. "}No file has changed.`,
-      );
+      return keepCluster(machine, log);
     case "refuse-foreign":
+      // A server that returned by itself from an empty disk has no record.
+      if (log.identity?.ClusterID && (await checkMembership(machine, log, [])).kind === "valid")
+        return keepCluster(machine, log);
       throw foreignData(machine, log.identity);
     case "refuse-usable":
       throw new SetupError(
@@ -233,7 +241,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<void> {
   }
 }
 
-export async function initCluster(context: SetupContext, options: InitOptions): Promise<void> {
+export async function initCluster(context: SetupContext, options: InitOptions): Promise<SetupResult> {
   requireServerSupport();
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
@@ -243,7 +251,7 @@ export async function initCluster(context: SetupContext, options: InitOptions): 
       throw new SetupError(`${configDir} configures a client of an existing cluster`);
     for (const [key, given] of [
       ["datacenter", options.datacenter?.toLowerCase()],
-      ["node_name", flags.node],
+      ["node_name", flags.node ?? machine.user.text("node_name")],
     ] as const) {
       const stored = previous.text(key) ?? given;
       if (given !== undefined && given !== stored)
@@ -252,8 +260,9 @@ export async function initCluster(context: SetupContext, options: InitOptions): 
         );
     }
   }
-  await converge(machine, options);
+  const hasChanged = await converge(machine, options);
   const awaitsRestore = (await readRestoreMarker(machine.dataDir)) !== undefined;
-  await startAgent(machine, { awaitsRestore });
+  const result = await startAgent(machine, { hasChanged, awaitsRestore });
   await printNextCommands(machine, awaitsRestore);
+  return result;
 }

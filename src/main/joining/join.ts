@@ -1,13 +1,15 @@
 /** `cluster join`: trades an invitation for a node's configuration. All local checks precede that. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { join } from "node:path";
-import type { JoinOptions, SetupContext } from "../../cli/host.ts";
+import type { JoinOptions, SetupContext, SetupResult } from "../../cli/host.ts";
+import { apiRoute } from "../../client/http/route.ts";
+import type { Config } from "../../config/config.ts";
 import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
-import { parseInvitation, type InvitationText } from "../../wire/joining/invitation-text.ts";
+import { findInvitation, type InvitationText } from "../../wire/joining/invitation-text.ts";
 import type { JoinReply } from "../../wire/joining/structs.ts";
-import { enroll, findCluster, parseServerAddress } from "./enroll.ts";
-import { isAgentRunning, startAgent, stopAgent } from "./local-agent.ts";
+import { enroll, findCluster, parseServerAddress, type FoundCluster } from "./enroll.ts";
+import { isAgentRunning, startAgent, stopAgent, tryLocalRequests } from "./local-agent.ts";
 import {
   describeIdentities,
   foreignData,
@@ -26,7 +28,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
-import { requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
+import { requireFreePorts, requireLocalAddress, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
 import {
   authoritiesByHash,
   newProgress,
@@ -36,13 +38,21 @@ import {
   saveProgress,
 } from "./progress.ts";
 import {
+  detectAddress,
+  loadWrittenConfig,
+  nodeName,
   nodeSettings,
   previewConfig,
   renderNodeFile,
   renderSecurityFile,
   requireNoConflicts,
   securitySettings,
+  type NodePlan,
+  type SecurityPlan,
 } from "./settings.ts";
+import { checkMembership, rejoinAdvice, type Membership } from "./membership.ts";
+import { dropStoredNodeTokens, staleKeyrings } from "./stored-secrets.ts";
+import { needsRestart, updateNode } from "./update-node.ts";
 
 /** Keeps DNS names and cloud auto-join beside the servers' addresses, since they outlast the servers. */
 function retryJoinOf(addresses: readonly string[], { RetryJoin }: JoinReply): readonly string[] {
@@ -89,49 +99,120 @@ async function requireSameCluster(
   );
 }
 
-/** Rejects unless the data may enter the inviting cluster, and no agent uses it. */
-async function requireJoinableData(machine: Machine, log: LocalLog, inviting: LogIdentity): Promise<void> {
-  if (log.kind === "awaits-restore") return stopAgent(machine);
-  if (!(await ownsData(machine, await readProgress(machine)))) {
-    // The agent has started on an empty disk, with this cluster's configuration.
-    const hasLostData = log.kind === "none" && machine.previous.bool("server") === true;
-    return hasLostData ? stopAgent(machine) : requireUnusedData(machine, log, inviting);
+/** Rejects unless the data may enter the inviting cluster. Returns whether it is a member's; otherwise stops the agent. */
+async function requireJoinableData(machine: Machine, log: LocalLog, inviting: LogIdentity): Promise<boolean> {
+  const [id, progress] = [log.identity?.ClusterID ?? "", await readProgress(machine)];
+  const isConfigured = machine.securityText !== undefined;
+  const hasSameId = id !== "" && id === inviting.ClusterID;
+  if (log.kind !== "awaits-restore" && ((isConfigured && hasSameId) || (await ownsData(machine, progress)))) {
+    if (id !== "" && inviting.ClusterID !== "" && !hasSameId)
+      throw foreignData(machine, log.identity, inviting);
+    return true;
   }
-  if (isAgentRunning(machine))
-    throw new SetupError("this machine has already joined. To use a new invitation, stop its agent first");
-  const ids = [log.identity?.ClusterID ?? "", inviting.ClusterID];
-  if (!ids.includes("") && ids[0] !== ids[1]) throw foreignData(machine, log.identity, inviting);
+  // The agent has started on an empty disk, with this cluster's configuration.
+  const hasLostData =
+    log.kind === "none" &&
+    (machine.previous.bool("server") === true || (isConfigured && progress === undefined));
+  await (hasLostData || log.kind === "awaits-restore"
+    ? stopAgent(machine)
+    : requireUnusedData(machine, log, inviting));
+  return false;
 }
 
-async function configure(
-  machine: Machine,
-  invitation: InvitationText,
-  { addresses, isServer }: Omit<JoinOptions, "invitation">,
-): Promise<void> {
-  const { caHash, datacenter: Datacenter, domain: Domain, id: ID, secret: Secret, role: Role } = invitation;
-  const cluster = await findCluster(addresses, invitation);
-  const [log, stored, inviting] = [await inspectLog(machine), await readProgress(machine), cluster.identity];
-  const local = log.identity ?? { ClusterID: stored?.clusterId ?? "", LastIndex: 0 };
-  await requireSameCluster(machine, invitation, { local, inviting });
-  const plan = { isServer, detectedAddress: cluster.sourceAddress, retryJoin: [] };
-  const recoveryToken = randomUUID();
-  // Random values stand in for the secrets, so that a file that sets one conflicts before the invitation is used.
-  const unknown = {
+interface Attempt extends Omit<JoinOptions, "invitation"> {
+  readonly invitation: InvitationText;
+}
+
+interface Findings {
+  readonly cluster: FoundCluster;
+  readonly log: LocalLog;
+  /** Only the tokens are known to be stale, and a running agent takes those without a restart. */
+  readonly lacksTokens: boolean;
+}
+
+/** A server that has lost its log must not vote under its old ID. The marker goes last, with the log. */
+const isolatedFiles = [
+  "node-id",
+  "node-id.copy",
+  "serf",
+  "acl-tokens.json",
+  "server_metadata.json",
+  "acl-bootstrap-reset",
+  "raft",
+];
+
+/** Ends the use of the old secrets. Leaves the agent running only if `mayRun` and its gossip key is current. */
+async function replaceStoredSecrets(machine: Machine, reply: JoinReply, mayRun: boolean): Promise<void> {
+  const keyrings = await staleKeyrings(machine, reply.GossipKey);
+  const requests = Object.entries({ agent: reply.AgentToken, dns: reply.DNSToken }).map(([kind, Token]) => ({
+    ...apiRoute("PUT /v1/agent/token/{kind}", { kind }),
+    json: { Token },
+  }));
+  if (mayRun && keyrings.length === 0 && (await tryLocalRequests(machine, requests))) return;
+  await stopAgent(machine);
+  await setDataAside(machine, keyrings);
+  await dropStoredNodeTokens(machine);
+}
+
+/** Random values stand in for the secrets, so that a file that sets one conflicts before the invitation is used. */
+async function previewJoin(machine: Machine, plan: NodePlan, known: SecurityPlan): Promise<Config> {
+  const expected = securitySettings(machine, {
+    ...known,
     GossipKey: randomBytes(32).toString("base64"),
     AgentToken: randomUUID(),
     DNSToken: randomUUID(),
-  };
-  const expected = securitySettings(machine, { isServer, recoveryToken, Datacenter, Domain, ...unknown });
+  });
   requireNoConflicts(machine, { ...nodeSettings(machine, plan), ...expected });
   const { config } = previewConfig(machine, {
     [fileNames.node]: await renderNodeFile(machine, plan),
     [fileNames.security]: renderSecurityFile(expected),
   });
-  await requireJoinableData(machine, log, inviting);
+  await requireLocalAddress(config);
+  return config;
+}
+
+async function writeReply(
+  machine: Machine,
+  { CAKey, CAs }: JoinReply,
+  files: Record<string, string>,
+): Promise<void> {
+  await moveGeneratedAside(machine);
+  await writeConfigFiles(machine, {
+    ...(CAKey === "" ? {} : { [fileNames.caKey]: CAKey }),
+    [fileNames.ca]: (CAs ?? []).map((pem) => `${pem.trim()}\n`).join(""),
+    ...files,
+  });
+}
+
+async function configure(
+  machine: Machine,
+  attempt: Attempt,
+  { cluster, log, lacksTokens }: Findings,
+): Promise<boolean> {
+  const { invitation, addresses, isServer } = attempt;
+  const { caHash, datacenter: Datacenter, domain: Domain, id: ID, secret: Secret, role: Role } = invitation;
+  const [stored, inviting] = [await readProgress(machine), cluster.identity];
+  const plan = {
+    isServer,
+    detectedAddress: cluster.sourceAddress,
+    retryJoin: [],
+    isSameMachine: stored !== undefined,
+  };
+  // A running agent knows only its present one.
+  const recoveryToken =
+    (isAgentRunning(machine) && machine.securityText && loadWrittenConfig(machine).tokens.agent_recovery) ||
+    randomUUID();
+  const config = await previewJoin(machine, plan, { isServer, recoveryToken, Datacenter, Domain });
+  const isMember = await requireJoinableData(machine, log, inviting);
+  const mayRun = isMember && lacksTokens && !needsRestart(machine, config);
+  // A member's unit runs until the invitation is accepted: the quorum may need it, and a refusal must not stop it.
+  const keepsRunning =
+    machine.hasUnit || (mayRun && (await tryLocalRequests(machine, [apiRoute("GET /v1/agent/self")])));
+  const isUnidentified = log.kind === "usable" && log.identity === undefined;
+  if (isUnidentified || !keepsRunning) await stopAgent(machine);
   // The agent may have received a log or a snapshot before it stopped.
-  if ((await inspectLog(machine)).kind !== log.kind)
-    return configure(machine, invitation, { addresses, isServer });
-  await requireFreePorts(config);
+  if (isUnidentified || (await inspectLog(machine)).kind !== log.kind) return converge(machine, attempt);
+  if (!isAgentRunning(machine)) await requireFreePorts(config);
 
   const progress = { ...(stored ?? newProgress(caHash, "join")), caHash, startedBy: "join" };
   await saveProgress(machine, progress);
@@ -148,22 +229,11 @@ async function configure(
   const settings = securitySettings(machine, { ...reply, isServer, recoveryToken });
   requireNoConflicts(machine, settings);
   if (log.kind === "awaits-restore") {
-    // A server that has lost its log must not vote under its old ID. The marker goes last, with the log.
-    await setDataAside(machine, [
-      "node-id",
-      "node-id.copy",
-      "serf",
-      "acl-tokens.json",
-      "server_metadata.json",
-      "acl-bootstrap-reset",
-      "raft",
-    ]);
+    await setDataAside(machine, isolatedFiles);
     await saveNodeId(machine, config);
   }
-  await moveGeneratedAside(machine);
-  await writeConfigFiles(machine, {
-    ...(isServer ? { [fileNames.caKey]: reply.CAKey } : {}),
-    [fileNames.ca]: (reply.CAs ?? []).map((pem) => `${pem.trim()}\n`).join(""),
+  await replaceStoredSecrets(machine, reply, mayRun);
+  await writeReply(machine, reply, {
     [fileNames.recoveryToken]: `${recoveryToken}\n`,
     [fileNames.node]: await renderNodeFile(machine, {
       ...plan,
@@ -176,14 +246,76 @@ async function configure(
   machine.out(
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
+  return true;
 }
 
-export async function joinCluster(context: SetupContext, options: JoinOptions): Promise<void> {
-  // A file may hold the whole output of `cluster invite`.
-  const invitation = options.invitation
-    .split(/\s+/u)
-    .map((word) => parseInvitation(word))
-    .findLast((one) => one !== undefined);
+/** Returns `undefined` for a machine that has not completed a join under this name, with this data. */
+async function inspectMember(
+  machine: Machine,
+  log: LocalLog,
+  addresses: readonly string[],
+): Promise<Membership | undefined> {
+  const { securityText, previous } = machine;
+  if (
+    securityText === undefined ||
+    log.kind === "awaits-restore" ||
+    previous.text("node_name") !== nodeName(machine)
+  )
+    return undefined;
+  const progress = await readProgress(machine);
+  // An agent can also return by itself from an empty disk.
+  const isMember =
+    (progress?.completedBy !== "" && (await ownsData(machine, progress))) ||
+    (await tryLocalRequests(machine, [apiRoute("GET /v1/agent/ready")]));
+  return isMember ? checkMembership(machine, log, addresses) : undefined;
+}
+
+async function keepMember(machine: Machine, attempt: Attempt, membership: Membership): Promise<boolean> {
+  const [source, servers] = membership.kind === "valid" ? [membership.sourceAddress, membership.servers] : [];
+  const plan = { isServer: attempt.isServer, detectedAddress: source ?? detectAddress(machine.host.network) };
+  const hasChanged = await updateNode(machine, plan, servers ?? []);
+  if (!hasChanged) machine.out("This machine has already joined. No file has changed.");
+  if (membership.kind === "unknown")
+    machine.out("Warning: no server has confirmed its tokens and its gossip key.");
+  return hasChanged;
+}
+
+/** Returns whether it changed a file. Uses the invitation only if the machine cannot work without it. */
+async function converge(machine: Machine, attempt: Attempt): Promise<boolean> {
+  const { invitation, addresses } = attempt;
+  const [log, stored] = [await inspectLog(machine), await readProgress(machine)];
+  const findOwnCluster = async (): Promise<FoundCluster> => {
+    const found = await findCluster(addresses, invitation);
+    const local = log.identity ?? { ClusterID: stored?.clusterId ?? "", LastIndex: 0 };
+    await requireSameCluster(machine, invitation, { local, inviting: found.identity });
+    return found;
+  };
+  // The servers and the CA of a repeated invitation may be gone.
+  const isRepeated = stored?.completedBy === invitation.id;
+  const found = isRepeated ? undefined : await findOwnCluster();
+  const membership = await inspectMember(machine, log, addresses);
+  if (
+    membership?.kind === "valid" ||
+    (membership?.kind === "unknown" && (isRepeated || isAgentRunning(machine)))
+  )
+    return keepMember(machine, attempt, membership);
+  const stale = membership?.kind === "stale" ? membership : undefined;
+  try {
+    const cluster = found ?? (await findOwnCluster());
+    return await configure(machine, attempt, { cluster, log, lacksTokens: stale?.lacksTokens === true });
+  } catch (cause) {
+    if (!(cause instanceof SetupError)) throw cause;
+    const name = machine.previous.text("node_name") ?? nodeName(machine);
+    const advice =
+      stored === undefined || name === nodeName(machine)
+        ? stale && rejoinAdvice(machine, stale.cause)
+        : `This machine has joined as "${name}". To rename it, stop the agent, move its data aside, and join with a new invitation:\n${moveAsideCommand(machine, machine.dataDir)}`;
+    throw advice === undefined ? cause : new SetupError(`${cause.message}\n${advice}`, { cause });
+  }
+}
+
+export async function joinCluster(context: SetupContext, options: JoinOptions): Promise<SetupResult> {
+  const invitation = findInvitation(options.invitation);
   if (invitation === undefined)
     throw new SetupError(
       'the invitation is incomplete, or from a newer release: it is the last word of the command that "cluster invite" prints',
@@ -196,8 +328,5 @@ export async function joinCluster(context: SetupContext, options: JoinOptions): 
   if (options.isServer) requireServerSupport();
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
-  if (machine.securityText !== undefined && (await readProgress(machine))?.completedBy === invitation.id)
-    machine.out("This machine has already joined. No file has changed.");
-  else await configure(machine, invitation, options);
-  await startAgent(machine);
+  return startAgent(machine, { hasChanged: await converge(machine, { ...options, invitation }) });
 }

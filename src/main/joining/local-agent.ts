@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { HttpClient } from "../../client/http/http-client.ts";
 import { apiRoute } from "../../client/http/route.ts";
 import { resolveClientSettings } from "../../client/http/settings.ts";
+import type { SetupResult } from "../../cli/host.ts";
 import type { ListenAddress } from "../../config/config.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { errnoOf, messageOf, ProconsulError } from "../../lib/errors.ts";
@@ -11,8 +12,13 @@ import { shellWord } from "../../lib/text/shell-word.ts";
 import { liveOwnerPid } from "../../runtime/data/lock-owner.ts";
 import { SetupError, type Machine } from "./machine.ts";
 import { loadWrittenConfig } from "./settings.ts";
+import { effectiveTokens } from "./stored-secrets.ts";
+import { readOwnToken } from "../../client/acl/tokens.ts";
 
 const startTimeoutMs = 180_000;
+/** Wait for an agent that this command has not started. */
+const runningTimeoutMs = 30_000;
+const requestTimeoutMs = 10_000;
 const pollMs = 200;
 
 export function isAgentRunning({ dataDir }: Machine): boolean {
@@ -94,36 +100,76 @@ async function requireHealthy(client: HttpClient, node: string, signal: AbortSig
     throw new SetupError("the catalog does not list it as alive");
 }
 
-/** Starts the unit and waits until the node is healthy. Without a unit, prints the agent's command. */
-export async function startAgent(machine: Machine, { awaitsRestore = false } = {}): Promise<void> {
-  const { host, out, configDir, account } = machine;
-  const { config, tokens } = loadWrittenConfig(machine);
-  if (!machine.hasUnit) {
-    const user = account === undefined ? "" : " as the user proconsul";
-    out(isAgentRunning(machine) ? "The agent is running. Its command is:" : `Start the agent${user}:`);
-    out(`  ${host.programName} agent -config-dir=${shellWord(configDir)}`);
-    return;
+/** Sends requests to the running agent with its recovery token. Returns whether all succeeded. */
+export async function tryLocalRequests(
+  machine: Machine,
+  requests: readonly Parameters<HttpClient["send"]>[0][],
+): Promise<boolean> {
+  const [listener] = loadWrittenConfig(machine).config.addresses.http;
+  if (listener === undefined || !isAgentRunning(machine)) return false;
+  using api = await openLocalApi(machine, listener, (await effectiveTokens(machine)).agent_recovery ?? "");
+  try {
+    for (const request of requests)
+      await api.client.send({ ...request, signal: AbortSignal.timeout(requestTimeoutMs) });
+    return true;
+  } catch (error) {
+    if (error instanceof ProconsulError) return false;
+    throw error;
   }
-  await systemctl(machine, "enable");
-  // The unit has no start timeout, so a blocking start could wait forever.
-  await systemctl(machine, "start", "--no-block");
+}
+
+async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<void> {
+  const { out, hasUnit } = machine;
+  const [{ config }, tokens] = [loadWrittenConfig(machine), await effectiveTokens(machine)];
   const [listener] = config.addresses.http;
   if (listener === undefined) {
-    out(
-      "Started the unit. Without a plaintext HTTP listener, its health is not checked: see /v1/agent/ready.",
-    );
+    out("Without a plaintext HTTP listener, the agent's health is not checked: see /v1/agent/ready.");
     return;
   }
-  out("Started the unit. Waiting for the agent...");
   using api = await openLocalApi(machine, listener, tokens.agent ?? "");
-  const problem = await poll(machine, async (signal) => {
+  using dns = await openLocalApi(machine, listener, tokens.dns ?? "");
+  const check = async (signal: AbortSignal): Promise<void> => {
     await api.client.send({ ...apiRoute("GET /v1/agent/ready"), signal });
-    if (!awaitsRestore) await requireHealthy(api.client, config.nodeName, signal);
-  });
+    if (awaitsRestore) return;
+    await requireHealthy(api.client, config.nodeName, signal);
+    if (tokens.dns) await readOwnToken(dns.client, { signal });
+  };
+  const problem = await poll(machine, check, hasUnit ? undefined : AbortSignal.timeout(runningTimeoutMs));
   if (problem !== undefined)
     throw new SetupError(
-      `the node is not healthy yet: ${problem}\nThe agent keeps trying. See "journalctl -u proconsul", and check the firewall in both directions. Repeat this command to wait again.`,
+      `the node is not healthy yet: ${problem}\nThe agent keeps trying. See ${hasUnit ? '"journalctl -u proconsul"' : "its log"}, and check the firewall in both directions. If its address or files have changed, restart it. Repeat this command to wait again.`,
     );
   if (!awaitsRestore)
     out(`${config.nodeName} is a healthy ${config.server ? "server" : "client"} of ${config.datacenter}.`);
+}
+
+/** Starts the unit, or else prints the agent's command. Waits until a running agent is healthy. */
+export async function startAgent(
+  machine: Machine,
+  { hasChanged, awaitsRestore = false }: { readonly hasChanged: boolean; readonly awaitsRestore?: boolean },
+): Promise<SetupResult> {
+  const { host, out, configDir, account, hasUnit } = machine;
+  const { config } = loadWrittenConfig(machine);
+  const wasRunning = isAgentRunning(machine);
+  if (hasUnit) {
+    await systemctl(machine, "enable");
+    // The unit has no start timeout, so a blocking start could wait forever.
+    await systemctl(machine, "start", "--no-block");
+    out("Started the unit. Waiting for the agent...");
+  } else {
+    const user = account === undefined ? "" : " as the user proconsul";
+    out(wasRunning ? "The agent is running. Its command is:" : `Start the agent${user}:`);
+    out(`  ${host.programName} agent -config-dir=${shellWord(configDir)}`);
+  }
+  const Running = hasUnit || wasRunning;
+  if (Running) await awaitHealth(machine, awaitsRestore);
+  return {
+    Changed: hasChanged || Running !== wasRunning,
+    Node: config.nodeName,
+    Address: config.addresses.advertiseLan,
+    Datacenter: config.datacenter,
+    Server: config.server,
+    Running,
+    AwaitsRestore: awaitsRestore,
+  };
 }

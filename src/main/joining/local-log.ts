@@ -1,8 +1,9 @@
 /** The Raft log in this machine's data directory, as `cluster init` and `cluster join` find it. */
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { apiRoute } from "../../client/http/route.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
 import { storedLogOf } from "../../raft/node/stored-log.ts";
 import { checkDataFormat } from "../../runtime/data/data-format.ts";
@@ -17,6 +18,9 @@ import { withCopiedStores, withFileErrors } from "../server/stopped-server.ts";
 import { isAgentRunning, openLocalApi } from "./local-agent.ts";
 import { SetupError, type Machine } from "./machine.ts";
 import { loadWrittenConfig } from "./settings.ts";
+import { callOnce } from "../../rpc/single-call.ts";
+import { openJoinChannel } from "../../runtime/joining/channel.ts";
+import { clusterDescribe } from "../../wire/joining/methods.ts";
 
 const statusTimeoutMs = 5_000;
 
@@ -24,21 +28,37 @@ export type LogIdentity = Pick<ClusterDescription, "ClusterID" | "LastIndex">;
 
 export interface LocalLog {
   readonly kind: "none" | "awaits-restore" | "damaged" | "usable";
-  /** Known for the usable log of a stopped server. */
+  /** Known for the usable log of a server that is stopped, or responds on its RPC port. */
   readonly identity?: LogIdentity;
+}
+
+async function describeRunning({ host }: Machine, at: NetAddress): Promise<LocalLog> {
+  const call = {
+    method: clusterDescribe,
+    request: {},
+    timeoutMs: statusTimeoutMs,
+    signal: new AbortController().signal,
+  };
+  return {
+    kind: "usable",
+    identity: await callOnce(await openJoinChannel(at, "unverified"), host.clock, call),
+  };
 }
 
 /** An agent that does not respond counts as having a log. */
 async function inspectRunning(machine: Machine): Promise<LocalLog> {
   try {
-    const [listener] = loadWrittenConfig(machine).config.addresses.http;
-    if (listener === undefined) return { kind: "usable" };
+    const { addresses } = loadWrittenConfig(machine).config;
+    const [listener] = addresses.http;
+    if (listener === undefined) return await describeRunning(machine, addresses.rpcBind);
     using api = await openLocalApi(machine, listener, "");
     const peers = await api.client.json({
       ...apiRoute("GET /v1/status/peers"),
       signal: AbortSignal.timeout(statusTimeoutMs),
     });
-    return { kind: Array.isArray(peers) && peers.length === 0 ? "none" : "usable" };
+    return Array.isArray(peers) && peers.length === 0
+      ? { kind: "none" }
+      : await describeRunning(machine, addresses.rpcBind);
   } catch (error) {
     if (error instanceof ProconsulError) return { kind: "usable" };
     throw error;
@@ -86,7 +106,7 @@ export async function setDataAside(machine: Machine, names: readonly string[]): 
   if (present.length === 0) return;
   const target = join(dataDir, asideName(machine));
   await createDirectory(target, { mode: 0o700, owner });
-  for (const name of present) await host.files.rename(join(dataDir, name), join(target, name));
+  for (const name of present) await host.files.rename(join(dataDir, name), join(target, basename(name)));
   for (const folder of [target, dataDir]) await syncDirectory(folder);
   out(`Moved ${present.join(", ")} to ${target}.`);
 }

@@ -9,6 +9,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import { fileConfigReader } from "../../runtime/data/config-reader.ts";
 import { createDirectory, writeOwned, type Access, type Account } from "../../runtime/joining/files.ts";
+import { withCurrentAddress } from "../../config/address/detected-address.ts";
 
 /** The machine cannot be set up. The message includes the remedy. */
 export class SetupError extends ProconsulError {
@@ -44,12 +45,15 @@ export interface UserFile extends ConfigSource {
   readonly tree: SettingTree;
 }
 
-export interface Machine extends SetupContext {
+export interface Machine extends SetupContext, ConfigFiles {
   readonly configDir: string;
   readonly dataDir: string;
   /** The agent's user, if the Linux package is in use. */
   readonly account: Account | undefined;
   readonly hasUnit: boolean;
+}
+
+export interface ConfigFiles {
   /** Names of the package's generated configuration files. */
   readonly generated: readonly string[];
   /** Files that neither the package nor an earlier run has generated. */
@@ -57,6 +61,7 @@ export interface Machine extends SetupContext {
   readonly user: Settings;
   /** Settings that an earlier run has written. */
   readonly previous: Settings;
+  readonly nodeText: string | undefined;
   /** Content of the security file, which a run writes last. */
   readonly securityText: string | undefined;
 }
@@ -83,7 +88,7 @@ async function packageAccount({ host }: SetupContext, configDir: string): Promis
 /** Drops the placeholders of the package's `agent.hcl`. That file stays, since an upgrade would put it back. */
 function parseFile(source: ConfigSource): UserFile {
   let { tree } = parseSource(source);
-  if (source.name === join(packageConfigDir, "agent.hcl"))
+  if (resolve(source.name) === join(packageConfigDir, "agent.hcl"))
     for (const [key, value] of Object.entries({
       server: true,
       bind_addr: "127.0.0.1",
@@ -102,6 +107,22 @@ function isGenerated({ name, text }: ConfigSource): boolean {
   return header !== undefined && text.startsWith(header);
 }
 
+export function classifyFiles(sources: readonly ConfigSource[]): ConfigFiles {
+  const files = sources.map(parseFile);
+  const own = [fileNames.node, fileNames.security].map((wanted) =>
+    files.find(({ name }) => basename(name) === wanted),
+  );
+  const userFiles = files.filter((file) => !own.includes(file) && !isGenerated(file));
+  return {
+    generated: files.filter(isGenerated).map(({ name }) => basename(name)),
+    userFiles,
+    user: merged(userFiles),
+    previous: merged(own.filter((file) => file !== undefined)),
+    nodeText: own[0]?.text,
+    securityText: own[1]?.text,
+  };
+}
+
 /** Changes nothing. */
 export async function inspectMachine(context: SetupContext): Promise<Machine> {
   const { host, flags } = context;
@@ -110,12 +131,9 @@ export async function inspectMachine(context: SetupContext): Promise<Machine> {
   const missing = new SetupError("without the Linux package, give -config-dir and -data-dir");
   if (account === undefined && !flags["config-dir"]) throw missing;
   const paths = (await host.files.exists(configDir)) ? [configDir] : [];
-  const files = findSources(fileConfigReader, paths, undefined).sources.map(parseFile);
-  const own = files.filter(
-    ({ name }) => basename(name) === fileNames.node || basename(name) === fileNames.security,
-  );
-  const userFiles = files.filter((file) => !own.includes(file) && !isGenerated(file));
-  const [user, previous] = [merged(userFiles), merged(own)];
+  const { sources } = findSources(fileConfigReader, paths, undefined);
+  const files = classifyFiles(sources.map((source) => withCurrentAddress(source, host.network)));
+  const { user, previous } = files;
   const dataDir =
     flags["data-dir"] || user.text("data_dir") || previous.text("data_dir") || (account && packageDataDir);
   if (dataDir === undefined) throw missing;
@@ -125,11 +143,7 @@ export async function inspectMachine(context: SetupContext): Promise<Machine> {
     dataDir: resolve(dataDir),
     account,
     hasUnit: account !== undefined && (await host.files.exists("/run/systemd/system")),
-    generated: files.filter(isGenerated).map(({ name }) => basename(name)),
-    userFiles,
-    user,
-    previous,
-    securityText: own.find(({ name }) => basename(name) === fileNames.security)?.text,
+    ...files,
   };
 }
 

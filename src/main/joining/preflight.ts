@@ -27,6 +27,23 @@ export async function requireFreePorts({ addresses, server }: Config): Promise<v
   }
 }
 
+/** Works beside a running agent, so that a mistyped address does not stop it. */
+export async function requireLocalAddress({
+  addresses: {
+    serfLanBind: { host },
+  },
+}: Config): Promise<void> {
+  try {
+    (await systemNet.bindUdp({ host, port: 0 }, () => undefined)).close();
+  } catch (cause) {
+    if (!(cause instanceof NetworkError)) throw cause;
+    throw new SetupError(
+      `the agent cannot listen on ${host}: ${cause.message}\nCheck -bind: it takes one of this machine's addresses.`,
+      { cause },
+    );
+  }
+}
+
 /** Only a warning, because a drop-in may already allow the directory. */
 export function warnOfReadOnlyData({ hasUnit, dataDir, out }: Machine): void {
   if (!hasUnit || `${dataDir}/`.startsWith(`${packageDataDir}/`)) return;

@@ -10,7 +10,15 @@ import { fileConfigReader } from "../../runtime/data/config-reader.ts";
 import type { JoinReply } from "../../wire/joining/structs.ts";
 import { configHost } from "../config-host.ts";
 import { nodeDefaults, type DefaultsPlan } from "./defaults.ts";
-import { fileNames, SetupError, type Machine } from "./machine.ts";
+import { fileNames, SetupError, type ConfigFiles, type Machine } from "./machine.ts";
+import {
+  detectedAddressNote,
+  givenAddressNote,
+  interfaceOf,
+  notedAddress,
+  routableAddresses,
+} from "../../config/address/detected-address.ts";
+import { isIdle, type HostNetwork } from "../../config/address/host-network.ts";
 
 /** Values by dotted key. */
 export type FlatSettings = Readonly<Record<string, SettingValue | undefined>>;
@@ -19,7 +27,11 @@ export interface NodePlan extends DefaultsPlan {
   /** The address to use unless the user has chosen one. */
   readonly detectedAddress: string | undefined;
   readonly retryJoin: readonly string[];
+  /** The data directory shows that the configuration was not restored from another machine. */
+  readonly isSameMachine?: boolean;
 }
+
+export const nodeKeys = ["node_name", "server", "data_dir", "bind_addr", "advertise_addr"] as const;
 
 /** Keys that would start a second cluster from an empty disk, or get the log or the credentials from elsewhere. */
 const forbiddenKeys = [
@@ -35,7 +47,7 @@ const certificateKeys = ["ca_path", "cert_file", "key_file"].flatMap((key) => [
   `tls.internal_rpc.${key}`,
 ]);
 
-function nodeName({ flags, user, previous }: Machine): string {
+export function nodeName({ flags, user, previous }: Machine): string {
   const name =
     flags.node ??
     user.text("node_name") ??
@@ -48,42 +60,81 @@ function nodeName({ flags, user, previous }: Machine): string {
   return name;
 }
 
-/** Ignores the addresses of a directory that was restored from another machine. */
-function previousAddresses({ host, previous }: Machine): readonly (string | undefined)[] {
+/** Returns the first address on the default route's interface, or else the only address. Prefers IPv4. */
+export function detectAddress(network: HostNetwork): string | undefined {
+  const running = network.interfaces().filter((one) => !isIdle(one) && !one.flags.includes("loopback"));
+  const routed = running.filter(({ name }) => name === network.defaultInterface());
+  const all = (routed.length > 0 ? routed : running).flatMap(routableAddresses);
+  const ipv4 = all.filter((address) => !address.includes(":"));
+  const candidates = ipv4.length > 0 ? ipv4 : all;
+  return routed.length > 0 || candidates.length === 1 ? candidates[0] : undefined;
+}
+
+/** Ignores addresses that `-bind` replaces, and those that are gone, unless they were given on this machine. */
+function previousAddresses(
+  { host, flags, user, previous, nodeText = "" }: Machine,
+  { isSameMachine = false }: NodePlan,
+): readonly (string | undefined)[] {
   const bind = previous.text("bind_addr") ?? "";
-  const isLocal = host.network
-    .interfaces()
-    .some(({ addresses }) => addresses.some((one) => one.startsWith(`${bind}/`)));
-  return isLocal || /^127\.|\{\{/u.test(bind) ? [bind, previous.text("advertise_addr")] : [];
+  const isKept =
+    interfaceOf(host.network, bind) !== undefined ||
+    /^127\.|\{\{/u.test(bind) ||
+    (isSameMachine && (nodeText.includes(givenAddressNote) || /^(?:0\.0\.0\.0|\[?::\]?)$/u.test(bind)));
+  return isKept && (flags.bind ?? user.text("bind_addr") ?? bind) === bind
+    ? [bind, previous.text("advertise_addr")]
+    : [];
+}
+
+/** Returns the addresses, and the comment that records their origin. That of an address from 0.6 is unknown. */
+function chooseAddresses(
+  machine: Machine,
+  plan: NodePlan,
+): Record<"bind" | "advertise" | "note", string | undefined> {
+  const { host, flags, user, nodeText = "" } = machine;
+  const [previousBind, previousAdvertise] = previousAddresses(machine, plan);
+  const [givenBind, givenAdvertise] = [
+    flags.bind ?? user.text("bind_addr"),
+    flags.advertise ?? user.text("advertise_addr"),
+  ];
+  const bind = givenBind ?? previousBind ?? plan.detectedAddress;
+  if (bind === undefined)
+    throw new SetupError("cannot tell which address the other machines reach: give it with -bind");
+  const isWildcard = bind === "0.0.0.0";
+  const advertise = givenAdvertise ?? previousAdvertise ?? (isWildcard ? plan.detectedAddress : undefined);
+  const [address = "", given, kept] = isWildcard
+    ? [advertise, givenAdvertise, previousAdvertise]
+    : [bind, givenBind, previousBind];
+  if (
+    given !== undefined ||
+    givenAdvertise === address ||
+    (kept !== undefined && nodeText.includes(givenAddressNote))
+  )
+    return { bind, advertise, note: givenAddressNote };
+  const isDetected = kept === undefined || kept === notedAddress(nodeText);
+  return { bind, advertise, note: isDetected ? detectedAddressNote(host.network, address) : undefined };
 }
 
 /** Returns the settings that belong to this machine, and that no user file may contradict. */
-export function nodeSettings(machine: Machine, { isServer, detectedAddress }: NodePlan): FlatSettings {
-  const { flags, user, dataDir } = machine;
-  const [previousBind, previousAdvertise] = flags.bind === undefined ? previousAddresses(machine) : [];
-  const bind = flags.bind ?? user.text("bind_addr") ?? previousBind ?? detectedAddress;
-  if (bind === undefined)
-    throw new SetupError("cannot tell which address the other machines reach: give it with -bind");
+export function nodeSettings(machine: Machine, plan: NodePlan): FlatSettings {
+  const { bind, advertise } = chooseAddresses(machine, plan);
   return {
     node_name: nodeName(machine),
-    server: isServer,
-    data_dir: dataDir,
+    server: plan.isServer,
+    data_dir: machine.dataDir,
     bind_addr: bind,
-    advertise_addr:
-      flags.advertise ??
-      user.text("advertise_addr") ??
-      previousAdvertise ??
-      (bind === "0.0.0.0" ? detectedAddress : undefined),
-  };
+    advertise_addr: advertise,
+  } satisfies Record<(typeof nodeKeys)[number], unknown>;
 }
 
 export async function renderNodeFile(machine: Machine, plan: NodePlan): Promise<string> {
   const node = nodeSettings(machine, plan);
-  return renderFile("This machine's settings", {
+  const { note } = chooseAddresses(machine, plan);
+  const text = renderFile("This machine's settings", {
     ...node,
     retry_join: plan.retryJoin.length === 0 ? undefined : plan.retryJoin,
     ...(await nodeDefaults(machine, plan, node)),
   });
+  return note === undefined ? text : `${text}${note}\n`;
 }
 
 export interface SecurityPlan extends Partial<JoinReply> {
@@ -149,23 +200,32 @@ function normalized(key: string, value: SettingValue): SettingValue {
     : value.replace(/\/$/u, "");
 }
 
-/** Throws if a user file contradicts `wanted`. Names the files and keys, but no values, which may be secrets. */
-export function requireNoConflicts({ userFiles, securityText }: Machine, wanted: FlatSettings): void {
+/** Names the user's files and keys that contradict `wanted`, but no values, which may be secrets. */
+export function findConflicts(
+  { userFiles, securityText }: ConfigFiles,
+  wanted: FlatSettings,
+): readonly string[] {
   const forbidden =
     securityText === undefined
       ? [...forbiddenKeys, ...certificateKeys, "tls.internal_rpc.ca_file"]
       : forbiddenKeys;
-  const lines = userFiles.flatMap(({ name, tree }) => {
+  return userFiles.flatMap(({ name, tree }) => {
     const differing = Object.entries(wanted).filter(
       ([key, value]) =>
-        value !== undefined && normalized(key, settingAt(tree, key) ?? value) !== normalized(key, value),
+        value !== undefined &&
+        !Array.isArray(value) &&
+        normalized(key, settingAt(tree, key) ?? value) !== normalized(key, value),
     );
     const keys = [
       ...forbidden.filter((key) => Boolean(settingAt(tree, key))),
       ...differing.map(([key]) => key),
     ];
-    return keys.length === 0 ? [] : [`  ${name}: ${keys.join(", ")}`];
+    return keys.length === 0 ? [] : [`${name}: ${keys.join(", ")}`];
   });
+}
+
+export function requireNoConflicts(machine: Machine, wanted: FlatSettings): void {
+  const lines = findConflicts(machine, wanted).map((line) => `  ${line}`);
   if (lines.length > 0)
     throw new SetupError(
       ["these settings conflict with the cluster's. Remove them, and run the command again:", ...lines].join(

@@ -10,7 +10,7 @@ import { systemNet } from "../../runtime/net/system-net.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { SetupError, type Machine } from "./machine.ts";
 
-const probeTimeoutMs = 2_000;
+export const probeTimeoutMs = 2_000;
 
 /** Leaves out the gossip snapshot, which does not tell servers from clients. */
 export async function rememberedServers({ dataDir }: Machine): Promise<readonly string[]> {

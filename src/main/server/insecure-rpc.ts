@@ -10,8 +10,9 @@ import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import type { CaSignRequest } from "../../wire/structs/connect-ca.ts";
 import type { AutoConfigHandler } from "./auto-config-authorizer.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
-import { clusterDescribe, clusterJoin } from "../../wire/joining/methods.ts";
+import { clusterDescribe, clusterJoin, clusterVerify } from "../../wire/joining/methods.ts";
 import { admitMachine, describeCluster, type JoiningDeps } from "../joining/admission.ts";
+import { verifyMember } from "../joining/verify-member.ts";
 
 type Entry = readonly [RpcMethod<unknown, unknown>, (request: never, job: Job | undefined) => unknown];
 
@@ -28,6 +29,7 @@ export function insecureRpcService(deps: JoiningDeps, introduce: AutoConfigHandl
     entry(autoEncryptSign, (request) => sign(deps, request)),
     entry(autoConfigInitial, introduce),
     entry(clusterDescribe, () => describeCluster(deps)),
+    entry(clusterVerify, (request) => verifyMember(deps, request)),
     entry(clusterJoin, (request, job) => admitMachine(deps, request, job)),
   ]);
   return {

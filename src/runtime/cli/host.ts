@@ -150,12 +150,13 @@ const files: CliFiles = {
   removeTree: (path) => named("remove", path, rm(path, { force: true, recursive: true })),
 };
 
-async function readStdin(options?: { readonly until: "line" }): Promise<Uint8Array> {
+async function readStdin(options?: Parameters<CliHost["readStdin"]>[0]): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
     const end = options?.until === "line" ? chunk.indexOf("\n") : -1;
     chunks.push(end < 0 ? chunk : chunk.subarray(0, end));
     if (end >= 0) break;
+    if (typeof options?.until === "function" && options.until(Buffer.concat(chunks).toString())) break;
   }
   return Buffer.concat(chunks);
 }

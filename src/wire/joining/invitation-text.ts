@@ -27,3 +27,11 @@ export function parseInvitation(text: string): InvitationText | undefined {
   const [, role, datacenter = "", domain = "", caHash = "", id = "", secret = ""] = match;
   return { role: role === "server" ? "server" : "client", datacenter, domain, caHash, id, secret };
 }
+
+/** Returns the last invitation in a text, such as the output of `cluster invite` in either format. */
+export function findInvitation(text: string): InvitationText | undefined {
+  return text
+    .split(/[\s"']+/u)
+    .map((word) => parseInvitation(word))
+    .findLast((one) => one !== undefined);
+}

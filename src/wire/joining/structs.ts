@@ -20,6 +20,25 @@ export const ClusterDescription = struct("ClusterDescription", {
 });
 export type ClusterDescription = Infer<typeof ClusterDescription>;
 
+export const VerifyRequest = struct("ClusterVerifyRequest", {
+  AgentToken: str,
+  DNSToken: str,
+  /** SHA-256 of the primary key's base64 text, in hex. */
+  GossipKeyHash: str,
+});
+export type VerifyRequest = Infer<typeof VerifyRequest>;
+
+export const VerifyReply = struct("ClusterVerifyReply", {
+  ClusterID: str,
+  LastIndex: uint,
+  /** Without it, the remaining fields are empty. */
+  HasAgentToken: bool,
+  HasDNSToken: bool,
+  HasGossipKey: bool,
+  RetryJoin: list(str),
+});
+export type VerifyReply = Infer<typeof VerifyReply>;
+
 export const JoinRequest = struct("ClusterJoinRequest", {
   Datacenter: str,
   ID: str,

@@ -1,6 +1,6 @@
 import { boolFlag, optionalStringFlag } from "../../../lib/go/flag-table.ts";
-import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
-import { machineFlags, machineHelp } from "./setup.ts";
+import { CommandFailure, defineCommand, takeArgument } from "../../command.ts";
+import { machineFlags, machineHelp, runSetup } from "./setup.ts";
 
 export const clusterInitCommand = defineCommand({
   usage: "cluster init [options]",
@@ -26,15 +26,13 @@ lost its log stays isolated until "snapshot restore" or "cluster join".`,
     empty: boolFlag("Rebuilds a lost cluster without its data."),
     ...machineFlags,
   },
-  run: async ({ host, flags, args, out }) => {
+  run: async ({ host, flags, args, out, err }) => {
     takeArgument(args, "none");
     const { datacenter, restore, empty: isEmpty } = flags;
     if (isEmpty && restore !== undefined) throw new CommandFailure("Give either -restore or -empty.");
     const setup = await host.loadClusterSetup();
-    await orFail(
-      setup.init({ host, flags, out }, { datacenter, restore, isEmpty }),
-      (reason) => `Error: ${reason}`,
+    return runSetup({ host, flags, out, err }, (context) =>
+      setup.init(context, { datacenter, restore, isEmpty }),
     );
-    return 0;
   },
 });

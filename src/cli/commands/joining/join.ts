@@ -1,13 +1,16 @@
 import { boolFlag, listFlag, optionalStringFlag } from "../../../lib/go/flag-table.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
-import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
+import { CommandFailure, defineCommand, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
-import { machineFlags, machineHelp } from "./setup.ts";
+import { machineFlags, machineHelp, runSetup } from "./setup.ts";
+import { findInvitation } from "../../../wire/joining/invitation-text.ts";
 
 async function readInvitation(host: CliHost, word: string, file: string | undefined): Promise<string> {
   if ((word === "") === (file === undefined))
     throw new CommandFailure('Give either an invitation from "cluster invite", or -invitation-file.');
-  if (word === "-" || file === "-") return decodeTextFile(await host.readStdin({ until: "line" }));
+  // A terminal or a pipe may stay open after the invitation.
+  const until = (text: string): boolean => findInvitation(text) !== undefined;
+  if (word === "-" || file === "-") return decodeTextFile(await host.readStdin({ until }));
   return file === undefined ? word : decodeTextFile(await host.files.read(file));
 }
 
@@ -30,17 +33,12 @@ ${machineHelp}`,
     ...machineFlags,
   },
   hasTrailingFlags: true,
-  run: async ({ host, flags, args, out }) => {
+  run: async ({ host, flags, args, out, err }) => {
     const word = takeArgument(args, "at-most-one");
-    const join = async (): Promise<void> => {
+    return runSetup({ host, flags, out, err }, async (context) => {
       const invitation = await readInvitation(host, word, flags["invitation-file"]);
       const setup = await host.loadClusterSetup();
-      await setup.join(
-        { host, flags, out },
-        { invitation, addresses: flags.address, isServer: flags.server },
-      );
-    };
-    await orFail(join(), (reason) => `Error: ${reason}`);
-    return 0;
+      return setup.join(context, { invitation, addresses: flags.address, isServer: flags.server });
+    });
   },
 });

@@ -1,0 +1,54 @@
+/**
+ * Follows the address that `cluster init` or `cluster join` detected. A comment in the node file records its interface,
+ * so that earlier releases can read the file.
+ */
+import type { ConfigSource } from "../sources.ts";
+import type { HostInterface, HostNetwork } from "./host-network.ts";
+
+const notePattern = /^# Detected (\S+) on (.+)\. If it is gone/mu;
+
+export const givenAddressNote = "# The address was given, and is never replaced.";
+
+export function interfaceOf(network: HostNetwork, address: string): HostInterface | undefined {
+  return network.interfaces().find(({ addresses }) => addresses.some((one) => one.startsWith(`${address}/`)));
+}
+
+/** Leaves out link-local addresses, and prefix lengths. */
+export function routableAddresses({ addresses }: HostInterface): readonly string[] {
+  return addresses
+    .map((cidr) => cidr.replace(/\/\d+$/u, ""))
+    .filter((one) => !/^(?:fe80:|169\.254\.)/u.test(one));
+}
+
+export function detectedAddressNote(network: HostNetwork, address: string): string | undefined {
+  const name = interfaceOf(network, address)?.name;
+  return (
+    name && `# Detected ${address} on ${name}. If it is gone at a start, the agent takes another one there.`
+  );
+}
+
+export function notedAddress(text: string): string | undefined {
+  return notePattern.exec(text)?.[1];
+}
+
+/** Replaces a detected address that no interface has with the first one of the same interface and family. */
+export function withCurrentAddress(
+  source: ConfigSource,
+  network: HostNetwork,
+  warn?: (message: string) => void,
+): ConfigSource {
+  const [, old, name] = notePattern.exec(source.text) ?? [];
+  if (old === undefined || !source.text.includes(`= "${old}"`) || interfaceOf(network, old) !== undefined)
+    return source;
+  const current = network
+    .interfaces()
+    .filter((one) => one.name === name)
+    .flatMap(routableAddresses)
+    .find((one) => one.includes(":") === old.includes(":"));
+  if (current === undefined) return source;
+  warn?.(`${source.name}: the detected address ${old} is gone: using ${current} of ${name}`);
+  const text = source.text
+    .replaceAll(`= "${old}"`, `= "${current}"`)
+    .replace(`# Detected ${old}`, `# Detected ${current}`);
+  return { ...source, text };
+}

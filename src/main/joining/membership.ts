@@ -1,0 +1,103 @@
+/** Asks the servers whether a configured machine can work with the credentials that it has. */
+import { join } from "node:path";
+import { ProconsulError } from "../../lib/errors.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
+import { callOnce } from "../../rpc/single-call.ts";
+import { openJoinChannel } from "../../runtime/joining/channel.ts";
+import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
+import { serverNameOf } from "../../runtime/tls/agent-tls.ts";
+import { hashSecret } from "../../server/joining/secrets.ts";
+import { clusterVerify } from "../../wire/joining/methods.ts";
+import type { VerifyReply } from "../../wire/joining/structs.ts";
+import { resolveServers } from "./enroll.ts";
+import { isAgentRunning } from "./local-agent.ts";
+import { foreignData, type LocalLog } from "./local-log.ts";
+import { fileNames, readOptional, type Machine } from "./machine.ts";
+import { loadWrittenConfig } from "./settings.ts";
+import { effectiveGossipKey, effectiveTokens } from "./stored-secrets.ts";
+
+const timeoutMs = 10_000;
+
+export type Membership =
+  | { readonly kind: "valid"; readonly servers: readonly string[]; readonly sourceAddress: string }
+  | { readonly kind: "stale"; readonly cause: string; readonly lacksTokens?: true }
+  /** No server responded, or only those of an earlier release. */
+  | { readonly kind: "unknown" };
+
+type Response = VerifyReply & { readonly sourceAddress: string };
+
+export function rejoinAdvice({ host, previous }: Machine, cause: string): string {
+  const flags = `${previous.bool("server") === true ? "-server " : ""}-node=${previous.text("node_name") ?? "NAME"}`;
+  return `This machine needs an invitation for its name: ${cause}.\nRun "${host.programName} cluster invite ${flags}" on a server, and the printed "cluster join" here.`;
+}
+
+function membershipOf({
+  HasAgentToken,
+  HasDNSToken,
+  HasGossipKey,
+  RetryJoin,
+  sourceAddress,
+}: Response): Membership {
+  if (HasAgentToken && !HasGossipKey)
+    return { kind: "stale", cause: "its keyring does not use the cluster's gossip key" };
+  if (HasDNSToken) return { kind: "valid", servers: RetryJoin ?? [], sourceAddress };
+  return {
+    kind: "stale",
+    cause: `the cluster does not know its ${HasAgentToken ? "DNS" : "agent"} token`,
+    lacksTokens: true,
+  };
+}
+
+/** Sends the tokens only to servers that the machine's own CA file vouches for. Rejects for another cluster's log. */
+export async function checkMembership(
+  machine: Machine,
+  log: LocalLog,
+  addresses: readonly string[],
+): Promise<Membership> {
+  const { config } = loadWrittenConfig(machine);
+  const authority = await readOptional(
+    machine,
+    config.tls.internalRpc.caFile || join(machine.configDir, fileNames.ca),
+  );
+  if (!authority) return { kind: "stale", cause: "its CA file is missing or empty" };
+  const keyFile = config.settings.text("tls.internal_rpc.ca_key_file");
+  if (keyFile && !(await machine.host.files.exists(keyFile)))
+    return { kind: "stale", cause: `${keyFile} is missing` };
+  const trust = { authority, serverName: serverNameOf(config.datacenter, config.dns.domain) };
+  const tokens = await effectiveTokens(machine);
+  const request = {
+    AgentToken: tokens.agent || (tokens.default ?? ""),
+    DNSToken: tokens.dns || (tokens.default ?? ""),
+    GossipKeyHash: hashSecret(await effectiveGossipKey(machine)),
+  };
+  const call = { method: clusterVerify, request, timeoutMs, signal: new AbortController().signal };
+  const failures: string[] = [];
+  const verify = async (server: NetAddress): Promise<readonly Response[]> => {
+    try {
+      const connection = await openJoinChannel(server, trust);
+      return [
+        { sourceAddress: connection.local.host, ...(await callOnce(connection, machine.host.clock, call)) },
+      ];
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+      failures.push(`${hostPort(server)}: ${error.message}`);
+      return [];
+    }
+  };
+  const own = hostPort(config.addresses.rpcAdvertise);
+  const known = [...addresses, ...(readKnownVoters(machine.dataDir) ?? [])];
+  const others = (await resolveServers([...new Set(known)], [])).filter((one) => hostPort(one) !== own);
+  const replies = (await Promise.all(others.map(verify))).flat();
+  // A server that is cut off still accepts its own credentials, so it comes last.
+  const distrust = failures.find((text) => text.includes("x509"));
+  if (replies.length === 0 && distrust !== undefined)
+    return { kind: "stale", cause: `its CA file does not verify the server at ${distrust}` };
+  if (replies.length === 0 && config.server && isAgentRunning(machine))
+    replies.push(...(await verify(config.addresses.rpcAdvertise)));
+  const id = log.identity?.ClusterID ?? "";
+  const verdicts = replies
+    .filter(({ ClusterID }) => id === "" || [id, ""].includes(ClusterID))
+    .map(membershipOf);
+  if (verdicts.length === 0 && replies.length > 0) throw foreignData(machine, log.identity, replies[0]);
+  return verdicts.find(({ kind }) => kind === "valid") ?? verdicts[0] ?? { kind: "unknown" };
+}
