@@ -24,6 +24,10 @@ test.each([
   [{ "eth0.7": ["10.0.0.4/8", "10.0.0.5/8"] }, "10.0.0.5"],
   [{ "eth0.7": ["10.0.0.4/8"], br0: ["10.0.0.5/8"] }, "10.0.0.5"],
   [{ "eth0.7": ["169.254.0.9/16", "fd00::1/64"], eth1: ["10.0.0.6/8"] }, "10.0.0.5"],
+  [{ "eth0.7": ["10.0.0.100/32", "192.168.1.2/24", "10.0.0.6/24"] }, "10.0.0.6"],
+  [{ "eth0.7": ["10.1.0.100/32", "10.1.0.6/24"] }, "10.1.0.6"],
+  [{ "eth0.7": ["203.1.2.3/24", "10.0.0.6/32"] }, "10.0.0.6"],
+  [{ "eth0.7": ["203.1.2.3/24"] }, "10.0.0.5"],
 ])("with %j, the detected address becomes %s", (interfaces, expected) => {
   expect(current(file("10.0.0.5"), network(interfaces))).toBe(file(expected));
 });
@@ -31,4 +35,8 @@ test.each([
 test("a given or edited address stays", () => {
   for (const text of [file("10.0.0.5", "10.0.0.7"), `${givenAddressNote}\nbind_addr = "10.0.0.5"`])
     expect(current(text, network({ "eth0.7": ["10.0.0.6/8"] }))).toBe(text);
+});
+
+test("a public address is replaced by a public one", () => {
+  expect(current(file("203.1.2.3"), network({ "eth0.7": ["203.1.9.4/24"] }))).toBe(file("203.1.9.4"));
 });

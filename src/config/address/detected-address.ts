@@ -2,8 +2,12 @@
  * Follows the address that `cluster init` or `cluster join` detected. A comment in the node file records its interface,
  * so that earlier releases can read the file.
  */
+import { networkContains, parseCidr, parseIp } from "../../lib/ip.ts";
 import type { ConfigSource } from "../sources.ts";
+import { specialRfc } from "./host-addresses.ts";
 import type { HostInterface, HostNetwork } from "./host-network.ts";
+import { isInRfc } from "./rfc-networks.ts";
+import { parseSocketAddress } from "./socket-address.ts";
 
 const notePattern = /^# Detected (\S+) on (.+)\. If it is gone/mu;
 
@@ -31,7 +35,26 @@ export function notedAddress(text: string): string | undefined {
   return notePattern.exec(text)?.[1];
 }
 
-/** Replaces a detected address that no interface has with the first one of the same interface and family. */
+function isPrivate(address: string): boolean {
+  const socket = parseSocketAddress(address);
+  return socket !== undefined && isInRfc(specialRfc, socket);
+}
+
+/** Never moves private listeners to a public address. Ranks a lone address last, since it often floats between hosts. */
+function replacementsOf(old: string, host: HostInterface): readonly string[] {
+  const ip = parseIp(old);
+  const rank = (cidr: string): number => {
+    const subnet = parseCidr(cidr);
+    if (ip === undefined || subnet === undefined || subnet.bits === 128) return 2;
+    return networkContains(subnet, ip) ? 0 : 1;
+  };
+  return routableAddresses({
+    ...host,
+    addresses: host.addresses.toSorted((a, b) => rank(a) - rank(b)),
+  }).filter((one) => one.includes(":") === old.includes(":") && (isPrivate(one) || !isPrivate(old)));
+}
+
+/** Replaces a detected address that no interface has with one of the same interface and family. */
 export function withCurrentAddress(
   source: ConfigSource,
   network: HostNetwork,
@@ -40,11 +63,10 @@ export function withCurrentAddress(
   const [, old, name] = notePattern.exec(source.text) ?? [];
   if (old === undefined || !source.text.includes(`= "${old}"`) || interfaceOf(network, old) !== undefined)
     return source;
-  const current = network
+  const [current] = network
     .interfaces()
     .filter((one) => one.name === name)
-    .flatMap(routableAddresses)
-    .find((one) => one.includes(":") === old.includes(":"));
+    .flatMap((one) => replacementsOf(old, one));
   if (current === undefined) return source;
   warn?.(`${source.name}: the detected address ${old} is gone: using ${current} of ${name}`);
   const text = source.text

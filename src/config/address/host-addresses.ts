@@ -33,7 +33,7 @@ function forwardableAddresses(host: HostNetwork): readonly IfAddr[] {
   return sortIfs("default,type,size", up, host);
 }
 
-const specialRfc = 6890;
+export const specialRfc = 6890;
 
 /** Forwardable addresses that are private according to RFC 6890. */
 export function privateInterfaces(host: HostNetwork): readonly IfAddr[] {
