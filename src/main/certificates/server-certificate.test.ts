@@ -13,6 +13,7 @@ import { createAuthority, createCertificate } from "../../runtime/cli/certificat
 import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
 import { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { signedBy } from "../../runtime/tls/testing/authority.ts";
+import { readCertificate } from "../../wire/x509/issue.ts";
 import { encodeSubject } from "../../wire/x509/names.ts";
 import { ListenerCertificate } from "./listener-certificate.ts";
 import { OwnCertificates } from "./own-certificates.ts";
@@ -182,3 +183,15 @@ test.each(["10.0.0.9", "fd00::a", "0.0.0.0"])(
     expect(await step(1)).toBe(false);
   },
 );
+
+test("a server presents the cross-signed certificate of its root until that expires", async () => {
+  const { subject, subjectKeyId } = readCertificate(nextCa.cert);
+  const { publicKey } = keyTools.open(nextCa.key);
+  const cross = await signedBy(ca, createdMs, { subject, subjectKeyId, publicKey });
+  const trusted = nextCa.cert + cross.cert + ca.cert;
+  const { tls, step } = await start({ config: configOf({ key: nextCa.key, trusted }) });
+  const sent = (): readonly string[] => splitCertificates(tls.certificate ?? "").slice(1);
+  expect(sent()).toEqual(splitCertificates(cross.cert));
+  await step(200);
+  expect(sent()).toEqual([]);
+});

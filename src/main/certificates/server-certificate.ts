@@ -183,7 +183,7 @@ const isSignedBy = (child: X509Certificate, parent: X509Certificate): boolean =>
 
 /**
  * Returns the path from `ca` to below its root in PEM, since peers may trust only the root. Of a CA's certificates, it
- * takes the one that has begun and expires last.
+ * takes the one that has begun and expires last. A valid cross-signed one outranks a self-signed one.
  */
 function intermediatesOf(
   ca: X509Certificate,
@@ -192,7 +192,8 @@ function intermediatesOf(
 ): readonly string[] {
   const endMs = (one: X509Certificate): number =>
     Date.parse(one.validFrom) <= nowMs ? Date.parse(one.validTo) : 0;
-  const ranked = chain.toSorted((a, b) => endMs(b) - endMs(a));
+  const leadsOn = (one: X509Certificate): number => Number(endMs(one) > nowMs && !isSignedBy(one, one));
+  const ranked = chain.toSorted((a, b) => leadsOn(b) - leadsOn(a) || endMs(b) - endMs(a));
   const path = new Set([ranked.find((one) => isSameAuthority(one, ca)) ?? ca]);
   for (const child of path) path.add(ranked.find((parent) => isSignedBy(child, parent)) ?? child);
   return [...path].filter((one) => !isSignedBy(one, one)).map((one) => one.toString());
