@@ -29,7 +29,10 @@ export function joiningRoutines(context: RootContext, log: Log): readonly Leader
     log.warn("failed to track joined machines", { error: messageOf(error) });
   return [
     invitationReaper(context, log),
-    leaderController(context, { settle: (scope) => markRegistrations(context, scope), failed }),
+    leaderController(context, {
+      settle: (scope, signal) => markRegistrations(context, scope, signal),
+      failed,
+    }),
     leaderController(context, { intervalMs: 60_000, settle: () => removeEphemeralMachines(context), failed }),
   ];
 }

@@ -1,4 +1,5 @@
 /** Ends the reservation of a name once its node has registered, or its machine was removed. */
+import { pause } from "../../lib/async/pause.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { getNode } from "../../state/catalog/tables.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
@@ -10,6 +11,8 @@ import type { RootContext, ScopedContext } from "../context.ts";
 import { markerPrefix, syncMarkers } from "./markers.ts";
 
 const prefix = `${markerPrefix}registered/`;
+/** A round reads every use, and each join triggers one. A pause in proportion bounds their share of the CPU. */
+const pacing = { uses: 100, pauseMs: 20 };
 
 function isMarked(scope: Scope, { Node, AgentAccessorID }: InvitationUse): boolean {
   return getSystemMetadata(scope, prefix + Node) === AgentAccessorID;
@@ -25,12 +28,19 @@ function isRegistered(scope: Scope, { Node, AgentAccessorID }: InvitationUse): b
 }
 
 /** Records the registrations, since the catalog forgets a node that leaves. */
-export function markRegistrations(context: RootContext, scope: Scope): Promise<void> {
+export async function markRegistrations(
+  context: RootContext,
+  scope: Scope,
+  signal?: AbortSignal,
+): Promise<void> {
   const nowMs = context.clock.wallMs();
-  const uses = invitationUses
-    .all(scope)
-    .filter((use) => isReserving(use, nowMs) && (isMarked(context.store, use) || isRegistered(scope, use)));
-  return syncMarkers(context, prefix, new Map(uses.map((use) => [prefix + use.Node, use.AgentAccessorID])));
+  const all = invitationUses.all(scope);
+  const uses = all.filter(
+    (use) => isReserving(use, nowMs) && (isMarked(context.store, use) || isRegistered(scope, use)),
+  );
+  await syncMarkers(context, prefix, new Map(uses.map((use) => [prefix + use.Node, use.AgentAccessorID])));
+  if (all.length >= pacing.uses)
+    await pause(context.clock, Math.floor(all.length / pacing.uses) * pacing.pauseMs, signal);
 }
 
 /** Returns the `AgentAccessorID` of a use whose reservation the attempt may override, or "". */
