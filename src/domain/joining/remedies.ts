@@ -31,7 +31,10 @@ export function agentTokenRemedy(nodeName: string, datacenter: string): string {
 }
 
 export function absentMachinesText(names: string): string {
-  return `The snapshot has valid tokens of machines that are not members now: ${names}. Run "proconsul cluster remove NODE" for each that will not return.`;
+  const former = names.includes("(token ")
+    ? ' For a "former" one, a member with newer tokens has the name: run "proconsul acl token delete -accessor-id=ID" instead.'
+    : "";
+  return `The snapshot has valid tokens of machines that are not members now: ${names}. Run "proconsul cluster remove NODE" for each that will not return.${former}`;
 }
 
 export const awaitsRestoreText = "this server has lost its data, and awaits a restore";

@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import { absentMachinesText } from "../../domain/joining/remedies.ts";
 import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -188,15 +189,19 @@ test("only ephemeral clients that have left or were reaped expire, also across a
 });
 
 test("a restore keeps later machines, but no token that was revoked before its backup", async () => {
-  const { join, count, gossip, remove, save, restore } = await open();
+  const { join, count, gossip, remove, save, restore, store } = await open();
   const joined = [await join("gone"), await join("web")];
   const older = save();
+  const former = Object.values(must(joined[1], "web has joined"))
+    .map((secret) => `former web (token ${aclTokens.byAlias(store, secret)?.AccessorID})`)
+    .sort();
   await remove("gone");
   joined.push(await join("web", { Node: "web" }));
   gossip("web", "alive");
   const newer = save();
   joined.push(await join("later"));
-  expect(await restore(older)).toEqual(["gone"]);
+  for (const backup of [older, older]) expect(await restore(backup)).toEqual([...former, "gone"]);
+  expect(absentMachinesText(former.join(", "))).toContain("acl token delete");
   expect(joined.map(count)).toEqual([2, 2, 2, 2]);
   expect(await restore(newer)).toEqual([]);
   expect(joined.map(count)).toEqual([0, 0, 2, 2]);
@@ -205,6 +210,34 @@ test("a restore keeps later machines, but no token that was revoked before its b
   expect(joined.map(count)).toEqual([0, 0, 2, 2]);
   await restore(newer, true);
   expect(joined.map(count)).toEqual([0, 0, 2, 0]);
+});
+
+test("a restore names a cloned token only if it was revoked", async () => {
+  const { world, gossip, save, restore, remove } = await open();
+  const dns = { Name: "dns-web", Description: "DNS token of web", TemplatedPolicies: [templated("dns")] };
+  const { AccessorID } = await world.token(dns);
+  const backup = save();
+  gossip("web", "alive");
+  await world.token(dns);
+  expect(await restore(backup)).toEqual([]);
+  await remove("web");
+  await world.token(dns);
+  expect(await restore(backup)).toEqual([`former web (token ${AccessorID})`]);
+});
+
+test("many uses space out the rounds that mark registrations", async () => {
+  const { join, context, store, clock } = await open();
+  for (let i = 0; i < 100; i++) await join(`web-${i}`);
+  const paused = Promise.withResolvers<number>();
+  spyOn(clock, "after").mockImplementationOnce((delayMs) => {
+    paused.resolve(delayMs);
+    return { [Symbol.dispose]: () => undefined };
+  });
+  const stop = new AbortController();
+  const round = markRegistrations(context, store, stop.signal);
+  expect(await Promise.race([paused.promise, round])).toBe(20);
+  stop.abort();
+  await round;
 });
 
 test("the diagnosis names live members without tokens, once any machine has them", async () => {

@@ -281,7 +281,7 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
       errors: [codes.invalidIndexRaise],
       details: `If the restore raises the index, \`X-Proconsul-Raised-From\` has the higher of the cluster's and the snapshot's
 index. The log continues after the index in \`X-Proconsul-Raised-To\`. \`X-Proconsul-Absent-Machines\` names
-the machines that have tokens in the snapshot but are not members.`,
+the machines that have tokens in the snapshot but are not members, and the tokens that members have replaced since.`,
       body: { media: "application/x-gzip", description: "The snapshot archive." },
       response: nothing,
       example: "curl -X PUT --data-binary @backup.snap 'http://127.0.0.1:8500/v1/snapshot'",
