@@ -57,7 +57,8 @@ function spend(
 ): Refusal | undefined {
   const invitation = invitations.get(scope, Use.InvitationID);
   if (invitation === undefined) return new Refusal(unknownInvitationText);
-  if (findRepeatedUse(scope, Use) !== undefined) return undefined;
+  const repeated = findRepeatedUse(scope, Use);
+  if (repeated !== undefined && (Replaces === "" || repeated.AgentAccessorID !== Replaces)) return undefined;
   const problem = newUseProblem(scope, invitation, { ...Use, Replaces });
   if (problem !== undefined) return new Refusal(problem);
   invitations.put(scope, index, { ...invitation, Used: invitation.Used + 1 });

@@ -7,7 +7,10 @@ import { shellWord } from "../../lib/text/shell-word.ts";
 import { classifyFiles, fileNames } from "./machine.ts";
 import { findConflicts, nodeKeys } from "./settings.ts";
 
-function flatten(tree: SettingTree, prefix = ""): readonly (readonly [string, SettingValue | undefined])[] {
+export function flatten(
+  tree: SettingTree,
+  prefix = "",
+): readonly (readonly [string, SettingValue | undefined])[] {
   return Object.entries(tree).flatMap(([key, value]) =>
     isTree(value) ? flatten(value, `${prefix}${key}.`) : [[prefix + key, value] as const],
   );

@@ -43,7 +43,7 @@ import {
   securitySettings,
 } from "./settings.ts";
 import { hasLiveVoter, rememberedServers, requireNoSurvivor } from "./survivors.ts";
-import { checkMembership, rejoinAdvice } from "./membership.ts";
+import { checkMembership, rejoinAdvice, unconfirmedWarning, type Membership } from "./membership.ts";
 import { updateNode } from "./update-node.ts";
 
 const caDays = 3_653;
@@ -154,19 +154,37 @@ async function createCluster(
   return true;
 }
 
-async function keepCluster(machine: Machine, log: LocalLog): Promise<boolean> {
-  const isIsolated = log.kind === "awaits-restore";
-  const membership = isIsolated ? undefined : await checkMembership(machine, log, []);
+/** `membership` is absent for a server that awaits its restore. */
+async function keepCluster(
+  machine: Machine,
+  membership: Membership | undefined,
+  hasOtherVoters: boolean,
+): Promise<boolean> {
   if (membership?.kind === "stale")
     throw new SetupError(`the cluster already exists. ${rejoinAdvice(machine, membership.cause)}`);
-  if (!isIsolated) machine.out("The cluster already exists.");
+  if (membership !== undefined) machine.out("The cluster already exists.");
   const hasChanged = await updateNode(
     machine,
     { isServer: true, detectedAddress: detectAddress(machine.host.network) },
     [],
   );
   if (!hasChanged) machine.out("No file has changed.");
+  if (membership?.kind === "unknown" && hasOtherVoters) machine.out(unconfirmedWarning);
   return hasChanged;
+}
+
+/** Handles a log that no setup record ties to the configuration, as after a return from an empty disk. */
+async function keepUnrecorded(machine: Machine, log: LocalLog, hasOtherVoters: boolean): Promise<boolean> {
+  if (!log.identity?.ClusterID) throw foreignData(machine, log.identity);
+  const membership = await checkMembership(machine, log, []);
+  if (membership.kind !== "valid" && (await readProgress(machine)) !== undefined)
+    throw foreignData(machine, log.identity);
+  // Other voters refuse a foreign log, but a sole voter would serve it.
+  if (membership.kind === "unknown" && !hasOtherVoters)
+    throw new SetupError(
+      `cannot tell whether the log in ${machine.dataDir} belongs to this configuration. If it does, start the agent, and repeat the command`,
+    );
+  return keepCluster(machine, membership, hasOtherVoters);
 }
 
 /** Returns the flag that names this machine's configuration, after a space; "" with the package. */
@@ -206,12 +224,13 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     (progress.startedBy === "init" || (progress.startedBy === "" && log.kind === "usable")) &&
     previous.strings("retry_join").length === 0;
   const flag = options.restore === undefined ? (options.isEmpty ? "empty" : undefined) : "restore";
+  const hasOtherVoters = (readKnownVoters(dataDir) ?? []).length > 0;
   const step = initStep({
     log: log.kind,
     configuration: securityText === undefined ? "new" : isInterrupted ? "interrupted" : "used",
     ownsData: isOwn,
     isComplete: (progress?.completedBy ?? "") !== "",
-    hasOtherVoters: (readKnownVoters(dataDir) ?? []).length > 0,
+    hasOtherVoters,
     hasLiveVoter: log.kind === "none" && (await hasLiveVoter(machine, readKnownVoters(dataDir) ?? [])),
     flag,
   });
@@ -220,12 +239,13 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     case "rebuild":
       return createCluster(machine, options, { log, isRebuild: step === "rebuild" });
     case "keep":
-      return keepCluster(machine, log);
+      return keepCluster(
+        machine,
+        log.kind === "awaits-restore" ? undefined : await checkMembership(machine, log, []),
+        hasOtherVoters,
+      );
     case "refuse-foreign":
-      // A server that returned by itself from an empty disk has no record.
-      if (log.identity?.ClusterID && (await checkMembership(machine, log, [])).kind === "valid")
-        return keepCluster(machine, log);
-      throw foreignData(machine, log.identity);
+      return keepUnrecorded(machine, log, hasOtherVoters);
     case "refuse-usable":
       throw new SetupError(
         `${dataDir} holds a usable log, which -${flag} never replaces. To start this server, repeat the command without -${flag}. A running cluster takes a backup with "${host.programName} snapshot restore FILE".\n` +

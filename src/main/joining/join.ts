@@ -50,7 +50,7 @@ import {
   type NodePlan,
   type SecurityPlan,
 } from "./settings.ts";
-import { checkMembership, rejoinAdvice, type Membership } from "./membership.ts";
+import { checkMembership, rejoinAdvice, unconfirmedWarning, type Membership } from "./membership.ts";
 import { dropStoredNodeTokens, staleKeyrings } from "./stored-secrets.ts";
 import { needsRestart, updateNode } from "./update-node.ts";
 
@@ -212,7 +212,7 @@ async function configure(
   if (isUnidentified || !keepsRunning) await stopAgent(machine);
   // The agent may have received a log or a snapshot before it stopped.
   if (isUnidentified || (await inspectLog(machine)).kind !== log.kind) return converge(machine, attempt);
-  if (!isAgentRunning(machine)) await requireFreePorts(config);
+  await requireFreePorts(config, isAgentRunning(machine) ? loadWrittenConfig(machine).config : undefined);
 
   const progress = { ...(stored ?? newProgress(caHash, "join")), caHash, startedBy: "join" };
   await saveProgress(machine, progress);
@@ -275,8 +275,7 @@ async function keepMember(machine: Machine, attempt: Attempt, membership: Member
   const plan = { isServer: attempt.isServer, detectedAddress: source ?? detectAddress(machine.host.network) };
   const hasChanged = await updateNode(machine, plan, servers ?? []);
   if (!hasChanged) machine.out("This machine has already joined. No file has changed.");
-  if (membership.kind === "unknown")
-    machine.out("Warning: no server has confirmed its tokens and its gossip key.");
+  if (membership.kind === "unknown") machine.out(unconfirmedWarning);
   return hasChanged;
 }
 

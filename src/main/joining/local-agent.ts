@@ -100,22 +100,39 @@ async function requireHealthy(client: HttpClient, node: string, signal: AbortSig
     throw new SetupError("the catalog does not list it as alive");
 }
 
-/** Sends requests to the running agent with its recovery token. Returns whether all succeeded. */
+/** Uses the running agent's API with its recovery token. Returns `undefined` after a failure. */
+async function tryLocalApi<T>(
+  machine: Machine,
+  use: (client: HttpClient) => Promise<T>,
+): Promise<T | undefined> {
+  const [listener] = loadWrittenConfig(machine).config.addresses.http;
+  if (listener === undefined || !isAgentRunning(machine)) return undefined;
+  using api = await openLocalApi(machine, listener, (await effectiveTokens(machine)).agent_recovery ?? "");
+  try {
+    return await use(api.client);
+  } catch (error) {
+    if (error instanceof ProconsulError) return undefined;
+    throw error;
+  }
+}
+
+/** Returns whether all requests to the running agent succeeded. */
 export async function tryLocalRequests(
   machine: Machine,
   requests: readonly Parameters<HttpClient["send"]>[0][],
 ): Promise<boolean> {
-  const [listener] = loadWrittenConfig(machine).config.addresses.http;
-  if (listener === undefined || !isAgentRunning(machine)) return false;
-  using api = await openLocalApi(machine, listener, (await effectiveTokens(machine)).agent_recovery ?? "");
-  try {
+  const hasSucceeded = await tryLocalApi(machine, async (client) => {
     for (const request of requests)
-      await api.client.send({ ...request, signal: AbortSignal.timeout(requestTimeoutMs) });
+      await client.send({ ...request, signal: AbortSignal.timeout(requestTimeoutMs) });
     return true;
-  } catch (error) {
-    if (error instanceof ProconsulError) return false;
-    throw error;
-  }
+  });
+  return hasSucceeded ?? false;
+}
+
+export async function advertisedAddress(machine: Machine): Promise<string | undefined> {
+  const request = { ...apiRoute("GET /v1/agent/self"), signal: AbortSignal.timeout(requestTimeoutMs) };
+  const self = await tryLocalApi(machine, (client) => client.json(request));
+  return (self as { Member?: { Addr?: string } } | undefined)?.Member?.Addr;
 }
 
 async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<void> {

@@ -6,6 +6,7 @@ import { callOnce } from "../../rpc/single-call.ts";
 import { openJoinChannel } from "../../runtime/joining/channel.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { serverNameOf } from "../../runtime/tls/agent-tls.ts";
+import { isTrustedSigner } from "../../runtime/tls/signing-authority.ts";
 import { hashSecret } from "../../server/joining/secrets.ts";
 import { clusterVerify } from "../../wire/joining/methods.ts";
 import type { VerifyReply } from "../../wire/joining/structs.ts";
@@ -24,28 +25,40 @@ export type Membership =
   /** No server responded, or only those of an earlier release. */
   | { readonly kind: "unknown" };
 
+/** Reports whether the CAs accept what the machine signs. */
+type SignerCheck = (authorities: readonly string[]) => boolean;
 type Response = VerifyReply & { readonly sourceAddress: string };
+
+export const unconfirmedWarning = "Warning: no server has confirmed its tokens and its gossip key.";
 
 export function rejoinAdvice({ host, previous }: Machine, cause: string): string {
   const flags = `${previous.bool("server") === true ? "-server " : ""}-node=${previous.text("node_name") ?? "NAME"}`;
-  return `This machine needs an invitation for its name: ${cause}.\nRun "${host.programName} cluster invite ${flags}" on a server, and the printed "cluster join" here.`;
+  const ephemeral =
+    previous.bool("server") === true ? "" : " For an ephemeral client, invite it with -ephemeral.";
+  return `This machine needs an invitation for its name: ${cause}.\nRun "${host.programName} cluster invite ${flags}" on a server, and the printed "cluster join" here.${ephemeral}`;
 }
 
-function membershipOf({
-  HasAgentToken,
-  HasDNSToken,
-  HasGossipKey,
-  RetryJoin,
-  sourceAddress,
-}: Response): Membership {
+function membershipOf(
+  { HasAgentToken, HasDNSToken, HasGossipKey, RetryJoin, CAs, sourceAddress }: Response,
+  signsFor: SignerCheck,
+): Membership {
+  if (HasAgentToken && !signsFor(CAs ?? []))
+    return { kind: "stale", cause: "the cluster does not trust its CA key" };
   if (HasAgentToken && !HasGossipKey)
     return { kind: "stale", cause: "its keyring does not use the cluster's gossip key" };
   if (HasDNSToken) return { kind: "valid", servers: RetryJoin ?? [], sourceAddress };
   return {
     kind: "stale",
-    cause: `the cluster does not know its ${HasAgentToken ? "DNS" : "agent"} token`,
+    cause: `the cluster does not know its ${HasAgentToken ? "DNS" : "agent"} token, or issued it for another use`,
     lacksTokens: true,
   };
+}
+
+/** Prefers servers with a leader, since those that are cut off together vouch for each other. */
+export function judgeReplies(replies: readonly Response[], signsFor: SignerCheck): Membership {
+  const led = replies.filter(({ HasLeader }) => HasLeader);
+  const verdicts = (led.length > 0 ? led : replies).map((reply) => membershipOf(reply, signsFor));
+  return verdicts.find(({ kind }) => kind === "valid") ?? verdicts[0] ?? { kind: "unknown" };
 }
 
 /** Sends the tokens only to servers that the machine's own CA file vouches for. Rejects for another cluster's log. */
@@ -61,11 +74,14 @@ export async function checkMembership(
   );
   if (!authority) return { kind: "stale", cause: "its CA file is missing or empty" };
   const keyFile = config.settings.text("tls.internal_rpc.ca_key_file");
-  if (keyFile && !(await machine.host.files.exists(keyFile)))
-    return { kind: "stale", cause: `${keyFile} is missing` };
+  const key = keyFile ? ((await readOptional(machine, keyFile)) ?? "") : undefined;
+  const signsFor: SignerCheck = (trusted) => key === undefined || isTrustedSigner(key, authority, trusted);
+  if (!signsFor([authority]))
+    return { kind: "stale", cause: `${keyFile} is missing, or matches no CA in its CA file` };
   const trust = { authority, serverName: serverNameOf(config.datacenter, config.dns.domain) };
   const tokens = await effectiveTokens(machine);
   const request = {
+    Node: config.nodeName,
     AgentToken: tokens.agent || (tokens.default ?? ""),
     DNSToken: tokens.dns || (tokens.default ?? ""),
     GossipKeyHash: hashSecret(await effectiveGossipKey(machine)),
@@ -95,9 +111,7 @@ export async function checkMembership(
   if (replies.length === 0 && config.server && isAgentRunning(machine))
     replies.push(...(await verify(config.addresses.rpcAdvertise)));
   const id = log.identity?.ClusterID ?? "";
-  const verdicts = replies
-    .filter(({ ClusterID }) => id === "" || [id, ""].includes(ClusterID))
-    .map(membershipOf);
-  if (verdicts.length === 0 && replies.length > 0) throw foreignData(machine, log.identity, replies[0]);
-  return verdicts.find(({ kind }) => kind === "valid") ?? verdicts[0] ?? { kind: "unknown" };
+  const ofCluster = replies.filter(({ ClusterID }) => id === "" || [id, ""].includes(ClusterID));
+  if (ofCluster.length === 0 && replies.length > 0) throw foreignData(machine, log.identity, replies[0]);
+  return judgeReplies(ofCluster, signsFor);
 }

@@ -2,17 +2,32 @@
 import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
-import { hostPort } from "../../lib/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { stopAgent } from "./local-agent.ts";
 import { foreignData, type LocalLog, type LogIdentity } from "./local-log.ts";
 import { packageDataDir, readOptional, SetupError, type Machine } from "./machine.ts";
 
-export async function requireFreePorts({ addresses, server }: Config): Promise<void> {
+function listenersOf({ addresses, server }: Config): Record<"tcp" | "udp", readonly NetAddress[]> {
   const { serfLanBind, serfWanBind, rpcBind, dns, http, https, grpc, grpcTls } = addresses;
   const udp = [serfLanBind, ...(server && serfWanBind !== undefined ? [serfWanBind] : []), ...dns];
   const apis = [...http, ...https, ...grpc, ...grpcTls].filter((one) => one.kind === "tcp");
-  for (const at of [...udp, ...(server ? [rpcBind] : []), ...apis]) {
+  return { udp, tcp: [...udp, ...(server ? [rpcBind] : []), ...apis] };
+}
+
+export function isWildcard({ host }: NetAddress): boolean {
+  return host === "0.0.0.0" || host === "::";
+}
+
+function overlaps(a: NetAddress, b: NetAddress): boolean {
+  return a.port === b.port && (a.host === b.host || isWildcard(a) || isWildcard(b));
+}
+
+/** Skips the listeners of the `running` agent, so that a taken port is found before that agent stops. */
+export async function requireFreePorts(config: Config, running?: Config): Promise<void> {
+  const { tcp, udp } = listenersOf(config);
+  const held = running === undefined ? [] : listenersOf(running).tcp;
+  for (const at of tcp.filter((one) => !held.some((other) => overlaps(one, other)))) {
     try {
       await (await systemNet.listen(at, (connection) => connection.destroy())).close();
       if (udp.includes(at)) (await systemNet.bindUdp(at, () => undefined)).close();
@@ -38,7 +53,7 @@ export async function requireLocalAddress({
   } catch (cause) {
     if (!(cause instanceof NetworkError)) throw cause;
     throw new SetupError(
-      `the agent cannot listen on ${host}: ${cause.message}\nCheck -bind: it takes one of this machine's addresses.`,
+      `the agent cannot listen on ${host}: ${cause.message}\nCheck -bind: bring that address up, or give -bind one of this machine's addresses.`,
       { cause },
     );
   }

@@ -70,16 +70,16 @@ export function detectAddress(network: HostNetwork): string | undefined {
   return routed.length > 0 || candidates.length === 1 ? candidates[0] : undefined;
 }
 
-/** Ignores addresses that `-bind` replaces, and those that are gone, unless they were given on this machine. */
+/** Ignores addresses that `-bind` replaces, and those that are gone, if the files come from another machine. */
 function previousAddresses(
-  { host, flags, user, previous, nodeText = "" }: Machine,
+  { host, flags, user, previous }: Machine,
   { isSameMachine = false }: NodePlan,
 ): readonly (string | undefined)[] {
   const bind = previous.text("bind_addr") ?? "";
   const isKept =
     interfaceOf(host.network, bind) !== undefined ||
     /^127\.|\{\{/u.test(bind) ||
-    (isSameMachine && (nodeText.includes(givenAddressNote) || /^(?:0\.0\.0\.0|\[?::\]?)$/u.test(bind)));
+    (isSameMachine && bind !== "");
   return isKept && (flags.bind ?? user.text("bind_addr") ?? bind) === bind
     ? [bind, previous.text("advertise_addr")]
     : [];

@@ -1,11 +1,13 @@
 /** Applies the flags of a repeated `cluster init` or `cluster join` to a member. Needs no invitation. */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { apiRoute } from "../../client/http/route.ts";
 import { notedAddress } from "../../config/address/detected-address.ts";
 import type { Config } from "../../config/config.ts";
-import { isAgentRunning, stopAgent } from "./local-agent.ts";
+import { flatten } from "./file-findings.ts";
+import { advertisedAddress, isAgentRunning, stopAgent, tryLocalRequests } from "./local-agent.ts";
 import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
-import { requireFreePorts, requireLocalAddress } from "./preflight.ts";
+import { isWildcard, requireFreePorts, requireLocalAddress } from "./preflight.ts";
 import {
   loadWrittenConfig,
   nodeSettings,
@@ -17,10 +19,28 @@ import {
 import { probeTimeoutMs, rememberedServers } from "./survivors.ts";
 
 export function needsRestart(machine: Machine, planned: Config): boolean {
+  // A default in the node file overrides a user's file that sorts earlier, until it is left out.
+  const contested = machine.userFiles
+    .flatMap(({ tree }) => flatten(tree).map(([key]) => key))
+    .filter((key) => key !== "retry_join" && machine.previous.at(key) !== undefined);
   const [before, after] = [loadWrittenConfig(machine).config, planned].map(
-    ({ addresses, dataDir, nodeName }) => [addresses, dataDir, nodeName],
+    ({ addresses, dataDir, nodeName, settings }) => [
+      addresses,
+      dataDir,
+      nodeName,
+      contested.map((key) => settings.at(key)),
+    ],
   );
   return !isDeepStrictEqual(before, after);
+}
+
+async function runsAt(
+  machine: Machine,
+  { serfLanBind, advertiseLan }: Config["addresses"],
+): Promise<boolean> {
+  return isWildcard(serfLanBind)
+    ? (await advertisedAddress(machine)) === advertiseLan
+    : machine.host.canConnect(serfLanBind, probeTimeoutMs);
 }
 
 /** Returns whether it changed the node file. `servers` are the gossip addresses of the live servers. */
@@ -31,7 +51,11 @@ export async function updateNode(
 ): Promise<boolean> {
   const { previous, securityText = "" } = machine;
   const known = [...previous.strings("retry_join"), ...(await rememberedServers(machine))];
-  const added = isAgentRunning(machine) || servers.some((one) => known.includes(one)) ? [] : servers;
+  const findsServers =
+    servers.length === 0 ||
+    servers.some((one) => known.includes(one)) ||
+    (await tryLocalRequests(machine, [apiRoute("GET /v1/agent/ready")]));
+  const added = findsServers ? [] : servers;
   const plan = { ...given, isSameMachine: true, retryJoin: [...previous.strings("retry_join"), ...added] };
   const node = nodeSettings(machine, plan);
   // A user's file that sorts later would override a flag.
@@ -43,12 +67,12 @@ export async function updateNode(
   // Unlike `nodeText`, the file still has a detected address that is gone.
   const stored = (await readOptional(machine, join(machine.configDir, fileNames.node))) ?? "";
   const hasMoved = notedAddress(text) !== notedAddress(stored);
-  const usesOldAddress =
-    hasMoved &&
-    isAgentRunning(machine) &&
-    !(await machine.host.canConnect(config.addresses.serfLanBind, probeTimeoutMs));
-  if (usesOldAddress || needsRestart(machine, config)) {
+  // An agent reads `retry_join` and its address only at its start.
+  const isOutdated =
+    isAgentRunning(machine) && (added.length > 0 || (hasMoved && !(await runsAt(machine, config.addresses))));
+  if (isOutdated || needsRestart(machine, config)) {
     requireNoConflicts(machine, node);
+    await requireFreePorts(config, loadWrittenConfig(machine).config);
     await stopAgent(machine);
     await requireFreePorts(config);
   } else if (added.length === 0 && !hasMoved) return false;

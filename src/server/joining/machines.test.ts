@@ -53,7 +53,10 @@ async function open() {
     { ...context, autopilot, consensus: { ...consensus, status } },
     invitationEndpoints,
   );
+  let last = JoinRequest.zero;
+  const repeat = () => server.call(invitationRedeem, last);
   return {
+    repeat,
     world,
     context,
     store,
@@ -68,10 +71,8 @@ async function open() {
         ...terms,
       });
       const { id: ID, secret: Secret, role: Role } = must(parseInvitation(issued.Invitation), "it parses");
-      return server.call(
-        invitationRedeem,
-        JoinRequest.make({ Datacenter: "dc1", ID, Secret, Role, Node, MachineKey: Secret }),
-      );
+      last = JoinRequest.make({ Datacenter: "dc1", ID, Secret, Role, Node, MachineKey: Secret });
+      return repeat();
     },
     remove: (Node: string) => server.call(machineRemove, { ...root, Node }),
     gossip: (name: string, status: MemberStatus, tags: Member["tags"] = { role: "node" }) =>
@@ -270,4 +271,18 @@ test("a restore skips the records that are not tokens", async () => {
   const { AgentToken } = await join("web");
   const plan = completeWork(withLaterMachines(context, { state, index: 0 }, {}));
   expect(Buffer.from(plan.state).includes(AgentToken)).toBe(true);
+});
+
+test("only an ephemeral client returns after its removal, and spends a use", async () => {
+  const { join, repeat, remove, count } = await open();
+  await join("lasting", { Uses: 2 });
+  await remove("lasting");
+  expect(await rejection(repeat())).toThrow("was deleted");
+  await join("web", { Ephemeral: true, Uses: 2 });
+  await remove("web");
+  const tokens = await repeat();
+  expect(await repeat()).toEqual(tokens);
+  expect(count(tokens)).toBe(2);
+  await remove("web");
+  expect(await rejection(repeat())).toThrow("used up");
 });

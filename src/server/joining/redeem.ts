@@ -18,6 +18,7 @@ import {
 } from "../../state/joining/invitations.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { Refusal } from "../../state/store/refusal.ts";
+import { features } from "../../wire/gossip/features.ts";
 import {
   InvitationCommand,
   invitationRedeem,
@@ -115,8 +116,14 @@ async function redeem(context: ScopedContext, request: JoinRequest): Promise<Nod
     KeyHash: hashSecret(MachineKey),
     Time: Math.round(server.clock.wallMs()),
   };
-  if (findRepeatedUse(scope, attempt) === undefined) {
-    const claim = { ...attempt, Replaces: invitation.Node === "" ? endedReservation(context, attempt) : "" };
+  const earlier = findRepeatedUse(scope, attempt)?.AgentAccessorID;
+  // A removed ephemeral client returns like a new one.
+  const mayReturn = invitation.Ephemeral && server.consensus.gate.has(features.nameReuse);
+  if (earlier === undefined || (mayReturn && !aclTokens.table.has(scope, earlier))) {
+    const claim = {
+      ...attempt,
+      Replaces: earlier ?? (invitation.Node === "" ? endedReservation(context, attempt) : ""),
+    };
     const problem = newUseProblem(scope, invitation, claim) ?? memberProblem(context, invitation, request);
     if (problem !== undefined) throw joinRefusal(problem);
     await spend(context, invitation, claim);

@@ -39,8 +39,8 @@ export type JoinAttempt = Pick<InvitationUse, "InvitationID" | "Node" | "KeyHash
 
 export const unknownInvitationText = "the invitation is unknown, revoked or expired";
 
-export function takenNameText(node: string, { Role }: StoredInvitation): string {
-  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite ${Role === "server" ? "-server " : ""}-node=${node}"`;
+export function takenNameText(node: string, { Role, Ephemeral }: StoredInvitation): string {
+  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite ${Role === "server" ? "-server " : ""}${Ephemeral ? "-ephemeral " : ""}-node=${node}"`;
 }
 
 /** Returns the stored use that an attempt repeats. */

@@ -21,6 +21,7 @@ export const ClusterDescription = struct("ClusterDescription", {
 export type ClusterDescription = Infer<typeof ClusterDescription>;
 
 export const VerifyRequest = struct("ClusterVerifyRequest", {
+  Node: str,
   AgentToken: str,
   DNSToken: str,
   /** SHA-256 of the primary key's base64 text, in hex. */
@@ -31,10 +32,12 @@ export type VerifyRequest = Infer<typeof VerifyRequest>;
 export const VerifyReply = struct("ClusterVerifyReply", {
   ClusterID: str,
   LastIndex: uint,
+  HasLeader: bool,
   /** Without it, the remaining fields are empty. */
   HasAgentToken: bool,
   HasDNSToken: bool,
   HasGossipKey: bool,
+  CAs: list(str),
   RetryJoin: list(str),
 });
 export type VerifyReply = Infer<typeof VerifyReply>;
