@@ -16,7 +16,7 @@ retry_interval = "500ms"
 ports { serf_wan = -1 }
 performance { raft_multiplier = 1, rpc_hold_timeout = "2s" }
 autopilot { server_stabilization_time = "100ms" }
-gossip_lan { gossip_interval = "100ms", probe_interval = "400ms", probe_timeout = "250ms", suspicion_mult = 3 }
+gossip_lan { probe_interval = "500ms", probe_timeout = "300ms", suspicion_mult = 3 }
 `;
 
 interface MachineDeps {
@@ -115,7 +115,8 @@ export class Machine {
 
   #launch(argv: readonly string[], token = ""): LaunchedAgent {
     this.#deps.log(`${this.name}$ ${argv.join(" ")}`);
-    const env = { CONSUL_HTTP_ADDR: "127.0.0.1:8500", CONSUL_HTTP_TOKEN: token };
+    // The optimizing compilers cost short-lived processes more than they save.
+    const env = { BUN_JSC_useDFGJIT: "0", CONSUL_HTTP_ADDR: "127.0.0.1:8500", CONSUL_HTTP_TOKEN: token };
     return new LaunchedAgent(this.#deps.network.on(this.#host, [this.program, ...argv]), { env });
   }
 

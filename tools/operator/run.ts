@@ -24,6 +24,11 @@ export interface RunResult {
   readonly violations: readonly string[];
 }
 
+function leastUsed(names: readonly string[], begun: readonly string[]): readonly string[] {
+  const counts = names.map((name) => begun.filter((one) => one === name).length);
+  return names.filter((_, at) => counts[at] === Math.min(...counts));
+}
+
 export async function runSeed({
   seed,
   count,
@@ -36,16 +41,19 @@ export async function runSeed({
   const { violations } = site.ledger;
   const begun: string[] = [];
   try {
-    for (const [at, machine] of site.machines.entries()) {
-      await setUp(site, machine, at === 0 ? init : await invite(site, machine, false));
-      // This backup lacks the other machines.
-      if (at === 0) await site.saveBackup();
-    }
+    for (const first of site.machines.slice(0, 1)) await setUp(site, first, init);
+    // This backup lacks the other machines.
+    await site.saveBackup();
+    const joins = site.machines.slice(1).map(async (one) => setUp(site, one, await invite(site, one, false)));
+    // After a failure, no join may start an agent later than the cleanup.
+    await Promise.allSettled(joins);
+    await Promise.all(joins);
     await settle(site);
     while (begun.length < count && violations.length === 0 && signal?.aborted !== true) {
       const rng = seededRng(seed).fork(`action ${begun.length}`);
       if (rng.chance(1, 3)) await site.saveBackup();
-      const name = begun.length === 0 && oldProgram !== undefined ? "upgrade" : pick(rng, names);
+      const name =
+        begun.length === 0 && oldProgram !== undefined ? "upgrade" : pick(rng, leastUsed(names, begun));
       site.log(`ACTION ${begun.push(name)}: ${name}`);
       await (actions[name] ?? upgrade)(site, rng);
       await settle(site);

@@ -8,7 +8,7 @@ import { Ledger } from "./ledger.ts";
 import { Machine, machineCount } from "./machine.ts";
 
 export const timeoutMs = 60_000;
-const writeIntervalMs = 300;
+const writeIntervalMs = 1_000;
 
 export class Site implements AsyncDisposable {
   readonly machines: readonly Machine[];
