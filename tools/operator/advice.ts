@@ -95,13 +95,17 @@ async function readAdvice(machine: Machine): Promise<readonly string[]> {
   );
 }
 
-/** Returns whether there was advice to follow. */
-async function followDiagnosis(site: Site, machine: Machine): Promise<boolean> {
-  const others = site.servers.filter((one) => one !== machine);
-  const [own = [], ...remote] = await Promise.all([machine, ...others].map(readAdvice));
-  const advice = [...own, ...remote.flat()]
-    .filter((line, at) =>
-      line.includes("lack their tokens") ? line.includes(machine.name) : at < own.length,
+/** Returns whether there was advice to follow. `findings` has an entry for each machine. */
+async function followDiagnosis(
+  site: Site,
+  machine: Machine,
+  findings: readonly (readonly string[])[],
+): Promise<boolean> {
+  const advice = findings
+    .flatMap((lines, at) =>
+      lines.filter((line) =>
+        line.includes("lack their tokens") ? line.includes(machine.name) : site.machines[at] === machine,
+      ),
     )
     .join("\n");
   site.log(`advice for ${machine.name}: ${advice}`);
@@ -163,7 +167,8 @@ export async function settle(site: Site): Promise<void> {
     await sleep(200);
     if (performance.now() < diagnosedMs + diagnosisIntervalMs) continue;
     site.log(problems);
-    for (const { machine } of pending) if (await followDiagnosis(site, machine)) break;
+    const findings = await Promise.all(machines.map(readAdvice));
+    for (const { machine } of pending) if (await followDiagnosis(site, machine, findings)) break;
     diagnosedMs = performance.now();
   }
   for (const server of site.servers)
