@@ -14,7 +14,7 @@ const commandTimeoutMs = 90_000;
 const userSettings = `client_addr = "0.0.0.0"
 retry_interval = "500ms"
 ports { serf_wan = -1 }
-performance { raft_multiplier = 1, rpc_hold_timeout = "2s" }
+performance { raft_multiplier = 2, rpc_hold_timeout = "2s" }
 autopilot { server_stabilization_time = "100ms" }
 gossip_lan { probe_interval = "500ms", probe_timeout = "300ms", suspicion_mult = 3 }
 `;

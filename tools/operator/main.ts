@@ -49,7 +49,7 @@ for (let seed = firstSeed; all.length < total && !stop.signal.aborted; seed += 1
     failedCount += 1;
     console.log(`VIOLATION ${violations[0]}\nThe logs and files are in ${folder}`);
   }
-  if (begun.length === 0) break;
+  if (failedCount > all.length) break;
 }
 for (const name of [...names, "upgrade"]) console.log(`${name}: ${all.filter((one) => one === name).length}`);
 console.log(`${all.length} actions, ${failedCount} failed seeds`);
