@@ -18,6 +18,7 @@ import type { QuorumService } from "../../server/quorum/server-quorum.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
 import type { AgentCore } from "../agent-core.ts";
+import { withRejoinAdvice } from "./rejoin-findings.ts";
 
 const tokenTimeoutMs = 2_000;
 const retryMs = 50;
@@ -28,7 +29,14 @@ const conflictAgeMaxMs = 120_000;
 export function withOwnFindings(agent: Agent, core: AgentCore): QuorumService {
   const { quorum } = core;
   return {
-    diagnose: async () => addOwnFindings(await quorum.diagnose(), agent, core),
+    diagnose: async () => {
+      const diagnosis = await addOwnFindings(await quorum.diagnose(), agent, core);
+      const { nodeName } = agent.settings;
+      const isAlone = core.pools.lan
+        .members()
+        .every(({ name, status }) => name === nodeName || status !== "alive");
+      return withRejoinAdvice(diagnosis, { nodeName, isAlone });
+    },
     // Stays ready while it awaits its restore, because scripts wait for that before they restore.
     readiness: async () => ({
       ...(await quorum.readiness()),

@@ -1,0 +1,26 @@
+import { expect, test } from "bun:test";
+import { finding } from "../../server/quorum/finding.ts";
+import { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+import { withRejoinAdvice } from "./rejoin-findings.ts";
+
+test.each([
+  { kind: "agent-token", responds: true, isAlone: false, advised: ["agent-token"] },
+  { kind: "tls", responds: false, isAlone: false, advised: ["tls"] },
+  { kind: "tls", responds: true, isAlone: false, advised: [] },
+  { kind: "down", responds: true, isAlone: true, advised: ["no-gossip"] },
+  { kind: "down", responds: false, isAlone: true, advised: [] },
+])(
+  "advises an invitation only for this agent's own stale secrets: %j",
+  ({ kind, responds, isAlone, advised }) => {
+    const diagnosis = QuorumDiagnosis.make({
+      Servers: [
+        { Name: "own", Report: {} },
+        { Name: "other", Report: responds ? {} : null },
+      ] as unknown as QuorumDiagnosis["Servers"],
+      Findings: [finding("warning", kind, { fact: "" })],
+    });
+    const { Findings } = withRejoinAdvice(diagnosis, { nodeName: "own", isAlone });
+    const found = Findings?.filter(({ Remedy }) => Remedy.includes("cluster invite -server -node=own"));
+    expect(found?.map(({ Kind }) => Kind)).toEqual([...advised]);
+  },
+);

@@ -1,0 +1,34 @@
+/** Adds to a diagnosis the repair of an agent whose gossip key, CA or tokens are stale. */
+import { withWarning } from "../../http/operator/denied-registrations.ts";
+import { finding } from "../../server/quorum/finding.ts";
+import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+
+interface OwnMembership {
+  readonly nodeName: string;
+  /** Gossip lists no other live member. */
+  readonly isAlone: boolean;
+}
+
+export function withRejoinAdvice(
+  diagnosis: QuorumDiagnosis,
+  { nodeName, isAlone }: OwnMembership,
+): QuorumDiagnosis {
+  const servers = diagnosis.Servers ?? [];
+  const flags = `${servers.some(({ Name }) => Name === nodeName) ? "-server " : ""}-node=${nodeName}`;
+  const advice = `If "cluster init" or "cluster join" set up this machine, run "proconsul cluster invite ${flags}" on a working server instead, and the printed command here.`;
+  const reachesServer = servers.some(({ Name, Report }) => Name !== nodeName && Report !== null);
+  const Findings =
+    diagnosis.Findings?.map((one) =>
+      one.Kind === "agent-token" || (one.Kind === "tls" && !reachesServer)
+        ? { ...one, Remedy: `${one.Remedy} ${advice}` }
+        : one,
+    ) ?? null;
+  if (!isAlone || !reachesServer) return { ...diagnosis, Findings };
+  return withWarning(
+    { ...diagnosis, Findings },
+    finding("warning", "no-gossip", {
+      fact: "This agent reaches other servers over RPC, but gossips with no member.",
+      remedy: `Check the gossip port. After a missed key rotation, set encrypt to the current key, move serf/*.keyring out of the data directory, and restart. ${advice}`,
+    }),
+  );
+}
