@@ -7,7 +7,7 @@ import { namespaceNetwork } from "../harness/test-network.ts";
 import { Ledger } from "./ledger.ts";
 import { Machine, machineCount } from "./machine.ts";
 
-export const timeoutMs = 60_000;
+export const timeoutMs = 120_000;
 const writeIntervalMs = 1_000;
 
 export class Site implements AsyncDisposable {
