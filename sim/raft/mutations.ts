@@ -103,6 +103,10 @@ export const mutations: readonly Mutation[] = [
     harm: "a leader that is cut off never notices",
     rules: { leaderLeaseHolds: () => true },
   }),
+  mutation("does not wait for the lease of a leader that refuses connections", {
+    harm: "a leader behind a firewall serves stale reads",
+    rules: { leaseWaitMs: () => 0 },
+  }),
   mutation("loses the term of a snapshot", {
     harm: "entries after a snapshot attach to nothing",
     rules: { snapshotTerm: () => term(0) },

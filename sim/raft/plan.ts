@@ -44,6 +44,8 @@ export interface Plan {
   readonly storageLossRate: number;
   /** The loss is damage, after which the server still knows where its log ended. */
   readonly knowsLostEnd: boolean;
+  /** Chance per millisecond that a leader which is down or cut off refuses a follower's connection. */
+  readonly refusalRate: number;
 }
 
 export function drawPlan(rng: Rng): Plan {
@@ -53,7 +55,7 @@ export function drawPlan(rng: Rng): Plan {
   const membershipRate = some(1, 3, 300);
   // Timeouts close to the network latency cause frequent split votes.
   const isTight = rng.chance(1, 4);
-  return {
+  const plan = {
     serverCount,
     spareCount: membershipRate > 0 ? 1 + rng.below(2) : 0,
     options: drawOptions(rng, isTight),
@@ -81,7 +83,27 @@ export function drawPlan(rng: Rng): Plan {
     diskFullMs: [10, 100, 400][rng.below(3)] ?? 100,
     storageLossRate: some(1, 3, 400),
     knowsLostEnd: rng.chance(1, 2),
+    refusalRate: some(1, 3, 500),
   };
+  if (plan.refusalRate === 0) return plan;
+  // A refusal shortens the wait only with pre-votes, and with a lease below the timeout.
+  const timeoutMs = 2 * plan.options.leaderLeaseTimeoutMs;
+  const options = {
+    ...plan.options,
+    preVote: true,
+    heartbeatTimeoutMs: timeoutMs,
+    electionTimeoutMs: timeoutMs,
+  };
+  // Most of these plans have the partitions that endanger a lease, and no fault that suspends its check.
+  const forLeases = {
+    cutRate: 300,
+    skew: plan.skew % 25,
+    transferRate: 0,
+    diskFullRate: 0,
+    delayMs: 2,
+    syncMs: 2,
+  };
+  return { ...plan, options, ...(rng.chance(2, 3) && forLeases) };
 }
 
 function drawOptions(rng: Rng, isTight: boolean): RaftOptions {

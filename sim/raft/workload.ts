@@ -8,6 +8,7 @@ import type { Plan } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";
 import { rollStorageLoss } from "./storage-loss.ts";
 import type { World } from "./world.ts";
+import { injectRefusals } from "./refusals.ts";
 
 /** Drives one world by one plan until `stopFaults`. */
 export class Workload {
@@ -25,6 +26,7 @@ export class Workload {
     this.#rng = rng;
     this.#lossRng = rng.fork("storage loss");
     this.#bootstrap();
+    injectRefusals(world, plan, rng.fork("refusals"));
     world.later(plan.proposeMs, () => this.#proposeForEver());
     world.later(plan.readMs, () => this.#readForEver());
     world.later(plan.rollMs, () => this.#rollForEver());

@@ -74,7 +74,7 @@ export interface ConsensusStatus {
   readonly repairFromIndex?: number | undefined;
   /** The latest damage of stored data that this process has found. */
   readonly damage?: FoundDamage | undefined;
-  /** Milliseconds until the leader lease expires unless renewed. Positive only on a leader. */
+  /** Milliseconds until the read lease expires unless renewed. Positive only on a leader. */
   readonly leaseMs?: number;
   /** Absent if the servers hold the log themselves. */
   readonly externalLog?: ExternalLog;

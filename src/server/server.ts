@@ -34,6 +34,7 @@ import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 import { endEndpoint, identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
+import { ReadLease } from "./leader/read-lease.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -67,6 +68,7 @@ export class Server implements RpcService {
   readonly #replies: RetainedReplies;
   readonly #namespaces: NamespaceDispatcher;
   readonly #writes: WriteQueue;
+  readonly #lease: ReadLease;
   readonly #hasCaughtUp: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
@@ -84,6 +86,7 @@ export class Server implements RpcService {
     this.#replies = new RetainedReplies(context);
     this.#namespaces = new NamespaceDispatcher(context);
     this.#writes = new WriteQueue({ place: "leader", clock: context.clock, timeouts: context.settings });
+    this.#lease = new ReadLease(context);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -238,7 +241,7 @@ export class Server implements RpcService {
     const { MaxStaleDuration: maxStaleNs = 0 } = request as CommonRequest;
     return () => {
       if (this.#isLeaving) return undefined;
-      if (this.#isReady) return 0;
+      if (this.#isReady) return this.#lease.holds() ? 0 : undefined;
       if (!this.#canServeLocally(endpoint, request)) return undefined;
       const { KnownLeader, LastContact } = contactMeta(this.#context);
       const isTooStale = maxStaleNs > 0 && LastContact > maxStaleNs;
@@ -293,12 +296,17 @@ export class Server implements RpcService {
     );
   }
 
-  /** A write waits before its endpoint, whose checks must see the current state. */
+  /** A write waits before its endpoint, whose checks must see the current state. So does a read without a lease. */
   #handle(
     endpoint: Endpoint<unknown, unknown>,
     call: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
   ): Promise<unknown> {
+    if (endpoint.method.kind === "read" && needsLeader(endpoint.method, call.request) && !this.#lease.holds())
+      return this.#context.consensus
+        .verifyLeader()
+        .then(() => caller.refresh())
+        .then(() => this.#dispatch(endpoint, call, caller));
     if (!this.#writes.mayHold(call.method, call.request)) return this.#dispatch(endpoint, call, caller);
     return this.#writes.run({
       ...call,

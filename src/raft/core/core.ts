@@ -41,6 +41,7 @@ import {
   toCandidacy,
   voteOf,
 } from "./votes.ts";
+import { ElectionTimer } from "./failover/election-timer.ts";
 
 /** Error message of hashicorp/raft. */
 const versionError = "operation not supported with current protocol version";
@@ -62,7 +63,7 @@ export class RaftCore {
   #voteRequests: ReadonlyMap<number, ServerId> = new Map();
   /** Requests of the previous pre-vote round for the same term. Late grants from slow peers still count. */
   #previousPreVotes: ReadonlyMap<number, ServerId> = new Map();
-  #electionDeadlineMs: MonotonicMs;
+  readonly #timer: ElectionTimer;
   readonly #receiving = new Map<number, Receiving>();
   #writeToken = 0;
   /** Token of the write that persists the latest vote. A candidate counts its own vote only once it is durable (R3). */
@@ -73,8 +74,7 @@ export class RaftCore {
   /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */
   constructor(start: RaftStart) {
     this.#state = new RaftState(start);
-    this.#electionDeadlineMs = start.nowMs;
-    this.#resetElectionTimer(start.options.heartbeatTimeoutMs);
+    this.#timer = new ElectionTimer(this.#state);
     if (start.options.soleVoterCampaignsAtOnce) this.campaignIfAlone();
     this.#reported = this.#leadership();
   }
@@ -86,7 +86,7 @@ export class RaftCore {
 
   /** Ends a sole voter's wait for its election timeout. */
   campaignIfAlone(): void {
-    if (this.isAlone && this.#role() === "follower") this.#electionDeadlineMs = this.#state.nowMs;
+    if (this.isAlone && this.#role() === "follower") this.#timer.expire();
   }
 
   /** Applies a batch of inputs in order and returns the effects. Larger batches amortize writes and messages. */
@@ -158,6 +158,8 @@ export class RaftCore {
         return this.#response(input);
       case "failed":
         return this.#failed(input.requestId, input.remoteError);
+      case "connectionRefused":
+        return this.#timer.recordRefusal(input.by);
       case "propose":
       case "changeConfiguration":
       case "transferLeadership":
@@ -290,7 +292,7 @@ export class RaftCore {
       state.outbox.dropSnapshot({ index: message.lastLogIndex, term: message.lastLogTerm });
     if (problem !== undefined) return state.outbox.refuseRequest(inboundId, { message, from, problem });
     if (ok && this.#leading === undefined && !isStaleSnapshot(state, message)) acceptSnapshot(state, message);
-    if (message.term === state.term && this.#leading === undefined) this.#recordContact();
+    if (message.term === state.term && this.#leading === undefined) this.#timer.recordContact();
     const response = {
       kind: "installSnapshotResponse",
       header: state.header,
@@ -311,7 +313,7 @@ export class RaftCore {
     if (granted) {
       if (!isProvisional(state, candidacy)) state.endRepair();
       state.vote(message.candidate);
-      this.#recordContact();
+      this.#timer.recordContact();
     }
     const response = {
       kind: "requestVoteResponse",
@@ -332,7 +334,7 @@ export class RaftCore {
     const id = message.header.id ?? state.membership.findByAddress(message.leader)?.id;
     if (state.leader?.id !== id || state.leader?.address !== message.leader)
       state.leader = { id, address: message.leader };
-    this.#recordContact();
+    this.#timer.recordContact(message.kind === "appendEntries" ? message.leaseMs : undefined);
   }
 
   /** Dispatches a response. A higher term forces a step-down, except in a pre-vote, whose term is only proposed. */
@@ -389,17 +391,16 @@ export class RaftCore {
       this.#recordVote(this.#state.id, this.#state.repair !== undefined);
   }
 
-  /** Campaigns once the election timeout expires. Uses `lastHeardMs`: unread heartbeats trigger no election. */
+  /** Campaigns once the election timeout expires. */
   #fireTimers(): void {
     const state = this.#state;
-    if (this.#leading !== undefined || state.lastHeardMs < this.#electionDeadlineMs) return;
-    state.leader = undefined;
+    if (this.#leading !== undefined || !this.#timer.fire()) return;
     if (!state.membership.mayCampaign(state.id)) {
       this.#stopCampaign();
-      return this.#resetElectionTimer(state.options.heartbeatTimeoutMs);
+      return this.#timer.restart(state.options.heartbeatTimeoutMs);
     }
     // The self-vote could not be persisted. A campaign in progress resumes once the disk recovers.
-    if (state.isDiskStuck) return this.#resetElectionTimer(state.options.electionTimeoutMs);
+    if (state.isDiskStuck) return this.#timer.restart(state.options.electionTimeoutMs);
     this.#campaign(state.options.preVote ? "preVote" : "vote", false);
   }
 
@@ -408,12 +409,12 @@ export class RaftCore {
     const state = this.#state;
     state.leader = undefined;
     if (state.term >= termMax || hasShortLog(state))
-      return this.#resetElectionTimer(state.options.electionTimeoutMs);
+      return this.#timer.restart(state.options.electionTimeoutMs);
     const election = new Election(kind, leadershipTransfer);
     this.#previousPreVotes =
       kind === "preVote" && this.#election?.kind === "preVote" ? this.#voteRequests : new Map();
     this.#election = election;
-    this.#resetElectionTimer(state.options.electionTimeoutMs);
+    this.#timer.restart(state.options.electionTimeoutMs);
     if (kind === "vote") {
       state.enterTerm(toTerm(state.term + 1));
       state.vote(state.address);
@@ -446,7 +447,7 @@ export class RaftCore {
     this.#state.leader = undefined;
     this.#state.enterTerm(term);
     // A deposed leader's election timer is stale. Reset it, or it would campaign immediately.
-    if (wasLeading !== undefined) this.#recordContact();
+    if (wasLeading !== undefined) this.#timer.recordContact();
   }
 
   /** Steps down without changing the term. */
@@ -455,16 +456,7 @@ export class RaftCore {
     this.#leading = undefined;
     wasLeading?.end(false);
     this.#state.leader = undefined;
-    this.#recordContact();
-  }
-
-  #recordContact(): void {
-    this.#state.lastContactMs = this.#state.nowMs;
-    this.#resetElectionTimer(this.#state.options.heartbeatTimeoutMs);
-  }
-
-  #resetElectionTimer(timeoutMs: number): void {
-    this.#electionDeadlineMs = (this.#state.nowMs + this.#state.jitteredMs(timeoutMs)) as MonotonicMs;
+    this.#timer.recordContact();
   }
 
   /** Combines hard state and log changes in one atomic write, so that no entry is durable before its term (R1). */
@@ -494,7 +486,7 @@ export class RaftCore {
   }
 
   #wakeAtMs(): MonotonicMs | undefined {
-    const atMs = this.#leading?.wakeAtMs() ?? this.#electionDeadlineMs;
+    const atMs = this.#leading?.wakeAtMs() ?? this.#timer.wakeAtMs;
     return atMs === Infinity ? undefined : (atMs as MonotonicMs);
   }
 }

@@ -71,6 +71,8 @@ export type Input =
     }
   /** The request got no response, or only an error (`remoteError`, such as "unexpected command"). */
   | { readonly kind: "failed"; readonly requestId: number; readonly remoteError?: string }
+  /** A server has closed its connections, and refused a new one. Only a hint: it may be false or outdated. */
+  | { readonly kind: "connectionRefused"; readonly by: ServerId }
   /** Appends the entries in order, all or none. Yields a `proposed` or `refused` outcome. */
   | { readonly kind: "propose"; readonly proposalId: number; readonly entries: readonly Proposal[] }
   /** Same outcomes as `propose`. With `prevIndex`, refused unless the latest configuration is at that index. */

@@ -5,7 +5,7 @@
  * term.
  *
  * The leader lease is etcd/raft's CheckQuorum: it makes a partitioned leader step down, so that clients can retry
- * elsewhere (R12). Reads never rely on it, so their safety does not depend on clocks (R8).
+ * elsewhere (R12). Consistent reads never rely on it, so their safety does not depend on clocks (R8).
  *
  * Source: Ongaro 2014, §3.5–3.6, §3.10, §4, §6.2, §6.4.
  */
@@ -225,9 +225,14 @@ export class LeaderState {
     return Math.min(this.#replicator.wakeAtMs(), this.#transfer.deadlineMs, this.#leaderLeaseEndMs());
   }
 
-  /** Returns the time until which this server expects to lead. A transfer may end its term at any moment. */
+  /**
+   * Returns the end of the read lease, before which a quorum elects no other leader (R22). It counts from the sending
+   * of requests, since a response may have been delayed (§6.4.1). A transfer may end the term at any moment.
+   */
   leadsUntilMs(): number {
-    return this.#transfer.isInProgress ? -Infinity : this.#leaderLeaseEndMs();
+    if (this.#transfer.isInProgress) return -Infinity;
+    const sentMs = this.#replicator.perVoter(Infinity, (progress) => progress.ackedSentMs);
+    return reachedByMajority(sentMs) + this.#state.options.leaderLeaseTimeoutMs;
   }
 
   /** See `RaftCore.lacksRoom`. During a transfer, proposals are refused anyway, and retried at the successor. */

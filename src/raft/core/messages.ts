@@ -39,6 +39,8 @@ export interface AppendEntriesRequest {
   readonly leaderCommit: LogIndex;
   /** The follower's repair that the leader has confirmed, or 0. Absent from leaders that know no repairs. */
   readonly repairId?: number;
+  /** Time after sending for which a response lets the leader serve reads. Absent from Consul and earlier releases. */
+  readonly leaseMs?: number;
 }
 
 export interface AppendEntriesResponse {

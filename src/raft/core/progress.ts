@@ -31,6 +31,8 @@ export class Progress {
   #sentCommit: LogIndex = logIndex(0);
   /** Time of the follower's last response in this term. Feeds the leader lease. */
   lastContactMs: MonotonicMs;
+  /** Send time of the latest request that it has responded to. Feeds the read lease. */
+  ackedSentMs = -Infinity;
   /** Latest ReadIndex round that the follower has acknowledged. */
   ackedRound = 0;
   heartbeatsInflight = 0;

@@ -29,6 +29,7 @@ type Sent = {
   readonly progress: Progress;
   readonly epoch: number;
   readonly round: number;
+  readonly sentMs: MonotonicMs;
 } & (
   | { readonly kind: "append"; readonly previous: LogIndex; readonly count: number }
   | { readonly kind: "heartbeat" }
@@ -130,7 +131,7 @@ export class Replicator {
    */
   sendHeartbeats(round: number, isForced: boolean): void {
     if (!isForced && !this.#isHeartbeatDue()) return;
-    const { options } = this.#state;
+    const { options, nowMs: sentMs } = this.#state;
     const dueMs = this.#nextHeartbeatMs();
     for (const [id, progress] of this.#progress) {
       progress.heartbeatDueMs = dueMs;
@@ -142,7 +143,14 @@ export class Replicator {
         timeoutMs: rpcTimeoutMs(options, options.heartbeatTimeoutMs),
         message: this.#appendRequest(progress, { previous: logIndex(0), entries: [], isHeartbeat: true }),
       });
-      this.#sent.set(requestId, { kind: "heartbeat", to: id, progress, epoch: progress.epoch, round });
+      this.#sent.set(requestId, {
+        kind: "heartbeat",
+        to: id,
+        progress,
+        epoch: progress.epoch,
+        round,
+        sentMs,
+      });
     }
   }
 
@@ -265,6 +273,7 @@ export class Replicator {
     // The repair is over. Followers without one get identical requests, which are encoded once.
     if (message.repairId === undefined) progress.repairId = 0;
     progress.lastContactMs = nowMs;
+    progress.ackedSentMs = Math.max(progress.ackedSentMs, sent.sentMs);
     if (sent.round > progress.ackedRound) progress.ackedRound = sent.round;
     if (sent.kind === "heartbeat") return progress.reachable(nowMs);
     if (sent.kind !== "append") return;
@@ -349,6 +358,7 @@ export class Replicator {
       progress,
       epoch,
       round,
+      sentMs: nowMs,
       previous,
       count: entries.length,
     });
@@ -377,6 +387,7 @@ export class Replicator {
       entries: o.entries,
       leaderCommit: o.isHeartbeat ? logIndex(0) : commitIndex,
       repairId: progress.unconfirmedAfter === undefined ? progress.repairId : 0,
+      leaseMs: this.#state.options.leaderLeaseTimeoutMs,
     };
   }
 
@@ -407,6 +418,7 @@ export class Replicator {
       progress,
       epoch: progress.epoch,
       round: 0,
+      sentMs: this.#state.nowMs,
       index: snapshot.index,
     });
     return undefined;

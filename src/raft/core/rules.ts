@@ -95,6 +95,8 @@ export interface Rules {
   readIsConfirmed(ackedRounds: readonly number[], round: number): boolean;
   /** §6.2: a leader steps down unless a quorum responded within the leader lease, or it could stall clients. */
   leaderLeaseHolds(o: { contacts: readonly number[]; nowMs: MonotonicMs; leaseMs: number }): boolean;
+  /** §6.4.1: time after a leader's message at which its lease has ended, also by a clock that is 5 % slower (R22). */
+  leaseWaitMs(leaseMs: number): number;
   /** §5.1: a snapshot retains its last included term for the consistency check of the next entry. */
   snapshotTerm(term: Term): Term;
 }
@@ -131,5 +133,6 @@ export const defaultRules: Rules = Object.freeze({
   mayChangeConfiguration: (o) => o.commitIndex >= o.configurationIndex && o.commitIndex >= o.termStart,
   readIsConfirmed: (ackedRounds, round) => reachedByMajority(ackedRounds) >= round,
   leaderLeaseHolds: (o) => o.nowMs - reachedByMajority(o.contacts) <= o.leaseMs,
+  leaseWaitMs: (leaseMs) => Math.ceil(leaseMs * 1.05) + 1,
   snapshotTerm: (term) => term,
 } satisfies Rules);

@@ -71,6 +71,6 @@ export interface RaftStatus {
   readonly repair: LogEnd | undefined;
   /** On a leader only. */
   readonly followers: readonly FollowerStatus[];
-  /** Expiry time of the leader lease; `-Infinity` without one. */
+  /** Expiry time of the read lease; `-Infinity` without one. */
   readonly leadsUntilMs: number;
 }

@@ -223,7 +223,10 @@ export class Driver {
 
   /** Starts serving peers and runs the first step. */
   start(): void {
-    this.#serving = this.#deps.transport.serve(this.#inbound);
+    this.#serving = this.#deps.transport.serve(this.#inbound, {
+      status: () => this.#deps.core.status(),
+      refused: (by) => this.input({ kind: "connectionRefused", by }),
+    });
     this.#sampling = this.#deps.metrics.addCollector?.(() => this.#meter.sample());
     this.compactor.start();
     this.scrubber.start();

@@ -29,11 +29,14 @@ export function interceptedTransport(
     send: (to, message) => inner.send(to, message),
     flush: () => inner.flush(),
     sendSnapshot: (to, transfer) => inner.sendSnapshot(to, transfer),
-    serve: (handler) =>
-      inner.serve({
-        request: (message, from) => intercept(message, () => handler.request(message, from)),
-        snapshot: (transfer, from) => intercept(transfer.message, () => handler.snapshot(transfer, from)),
-      }),
+    serve: (handler, watch) =>
+      inner.serve(
+        {
+          request: (message, from) => intercept(message, () => handler.request(message, from)),
+          snapshot: (transfer, from) => intercept(transfer.message, () => handler.snapshot(transfer, from)),
+        },
+        watch,
+      ),
   };
 }
 

@@ -20,6 +20,7 @@ import { ChunkPipe } from "./chunk-pipe.ts";
 import { decodeRequest, encodeReply, requestKindOf } from "./message-codec.ts";
 import type { TransportHandler, TransportReply } from "./transport.ts";
 import { ValueScanner } from "./value-scanner.ts";
+import type { ServerId } from "../../core/entry.ts";
 
 /** Maximum in-flight requests per connection. Reading pauses at this limit. */
 const inFlightMax = 128;
@@ -54,6 +55,8 @@ interface Body {
 }
 
 export class InboundConnection {
+  /** The sender of its AppendEntries requests. */
+  leaderId: ServerId | undefined;
   readonly #deps: InboundDeps;
   readonly #received = new ByteQueue();
   readonly #scanner = new ValueScanner();
@@ -148,6 +151,7 @@ export class InboundConnection {
     }
     this.#isScanning = false;
     const message = decodeRequest(kind, owned(this.#received.take(end).subarray(1), kind));
+    if (message.kind === "appendEntries") this.leaderId = message.header.id;
     if (message.kind === "installSnapshot") this.#beginBody(message);
     else this.#send(message);
     return true;

@@ -5,7 +5,7 @@
  * Peers before raft 1.3.7 do not know `ID` and `Addr`. Both are omitted when empty, and messages that those peers need
  * also carry `Leader` or `Candidate`.
  *
- * `ClusterID`, `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum
+ * `ClusterID`, `LeaseMs`, `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum
  * (`message-checksum.ts`) are additions, which Consul ignores.
  *
  * Source: protocol/raft.md §1, §2.
@@ -97,6 +97,7 @@ const appendRequest = struct("AppendEntriesRequest", {
   Entries: entriesCodec,
   Leader: byteText,
   LeaderCommitIndex: counter,
+  LeaseMs: field(counter, { omitEmptyWire: true }),
   PrevLogEntry: counter,
   PrevLogTerm: counter,
   RepairID: repairIdField,
@@ -254,6 +255,7 @@ function toAppend(message: AppendEntriesRequest, head: HeaderStruct): Infer<type
     Entries: isHeartbeat ? null : message.entries,
     Leader: message.leader,
     LeaderCommitIndex: message.leaderCommit,
+    LeaseMs: Math.ceil(message.leaseMs ?? 0),
     PrevLogEntry: message.prevLogIndex,
     PrevLogTerm: message.prevLogTerm,
     RepairID: message.repairId ?? null,
@@ -326,7 +328,9 @@ function fromAppend(value: Infer<typeof appendRequest>): AppendEntriesRequest {
     entries: value.Entries ?? [],
     leaderCommit: logIndex(value.LeaderCommitIndex),
   };
-  return value.RepairID === null ? request : { ...request, repairId: value.RepairID };
+  const { RepairID: repairId, LeaseMs: leaseMs } = value;
+  if (repairId === null) return request;
+  return leaseMs === 0 ? { ...request, repairId } : { ...request, repairId, leaseMs };
 }
 
 function fromSnapshot(value: Infer<typeof snapshotRequest>): InstallSnapshotRequest {

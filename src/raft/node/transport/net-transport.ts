@@ -24,11 +24,13 @@ import { ResponseTimeoutError, RequestLane, toTransportResult, type LaneRequest 
 import { sendSnapshot, snapshotDeadlineMs } from "../snapshot-sender.ts";
 import type {
   Destination,
+  LeaderWatch,
   SnapshotTransfer,
   Transport,
   TransportResult,
   TransportHandler,
 } from "./transport.ts";
+import { probeLeader } from "./leader-probe.ts";
 
 /** First byte that selects Raft on the multiplexed RPC port. */
 export const raftLeadingByte = 1;
@@ -89,6 +91,8 @@ export class NetTransport implements Transport {
   readonly #inbound = new Set<InboundConnection>();
   readonly #snapshots = new Set<Connection>();
   #handler: TransportHandler | undefined;
+  #watch: LeaderWatch | undefined;
+  #probing: AbortController | undefined;
   #sweep: Disposable | undefined;
 
   constructor(deps: NetTransportDeps) {
@@ -139,7 +143,8 @@ export class NetTransport implements Transport {
   }
 
   /** Disposing closes every connection. */
-  serve(handler: TransportHandler): Disposable {
+  serve(handler: TransportHandler, watch?: LeaderWatch): Disposable {
+    this.#watch = watch;
     this.#handler = handler;
     return {
       [Symbol.dispose]: () => {
@@ -167,7 +172,7 @@ export class NetTransport implements Transport {
       requestBytesMax,
       ioTimeoutMs,
       mayHold: () => this.#inboundBytes() <= this.#settings.inboundBytesMax,
-      closed: () => this.#inbound.delete(inbound),
+      closed: () => this.#inboundClosed(inbound),
     });
     this.#inbound.add(inbound);
     inbound.start(rest);
@@ -176,6 +181,8 @@ export class NetTransport implements Transport {
   /** Closes all connections, fails in-flight requests and stops serving. A later send reconnects. */
   close(): void {
     this.#handler = undefined;
+    this.#watch = undefined;
+    this.#probing?.abort();
     this.#sweep?.[Symbol.dispose]();
     this.#sweep = undefined;
     this.#unflushed = [];
@@ -185,12 +192,26 @@ export class NetTransport implements Transport {
     for (const inbound of this.#inbound) inbound.destroy();
   }
 
+  #inboundClosed(inbound: InboundConnection): void {
+    this.#inbound.delete(inbound);
+    const [id, watch] = [inbound.leaderId, this.#watch];
+    if (id === undefined || watch?.status().leader?.id !== id) return;
+    this.#probing?.abort();
+    this.#probing = new AbortController();
+    const isConnected = (): boolean => [...this.#inbound].some(({ leaderId }) => leaderId === id);
+    void probeLeader(
+      { ...this.#deps, watch, isConnected, dial: (to) => this.#dial(this.#addressOf(to)) },
+      id,
+      this.#probing.signal,
+    );
+  }
+
   #sendOn(lane: RequestLane, request: LaneRequest): Promise<TransportResult> {
     this.#unflushed.push(lane);
     return lane.send(request).then(toTransportResult);
   }
 
-  #addressOf(to: Destination): string {
+  #addressOf(to: Pick<Destination, "id" | "address">): string {
     return this.#deps.resolveAddress?.(to.id) ?? to.address;
   }
 

@@ -2,6 +2,7 @@
 import type { Lane } from "../../core/effects.ts";
 import type { ServerId } from "../../core/entry.ts";
 import type { InstallSnapshotRequest, RaftRequest, RaftResponse } from "../../core/messages.ts";
+import type { RaftStatus } from "../../core/status.ts";
 
 /** Recipient, lane and timeout of a request. */
 export interface Destination {
@@ -21,6 +22,12 @@ export type TransportResult =
 export interface SnapshotTransfer {
   readonly message: InstallSnapshotRequest;
   readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+/** Lets a transport report a leader whose process seems dead. */
+export interface LeaderWatch {
+  status(): Pick<RaftStatus, "leader" | "configuration">;
+  refused(by: ServerId): void;
 }
 
 /** Handles inbound RPCs. `from` is the peer's host, for logging. */
@@ -48,5 +55,5 @@ export interface Transport {
   /** Sends a snapshot. Never rejects; fails if `chunks` does. */
   sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportResult>;
   /** Dispatches inbound requests to `handler` until disposed. Allows one handler at a time. */
-  serve(handler: TransportHandler): Disposable;
+  serve(handler: TransportHandler, watch?: LeaderWatch): Disposable;
 }

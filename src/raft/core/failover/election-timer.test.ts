@@ -1,0 +1,76 @@
+import { expect, test } from "bun:test";
+import { serverId } from "../entry.ts";
+import type { AppendEntriesRequest } from "../messages.ts";
+import { appendFrom, preVoteFrom, TestServer, type TestStart } from "../testing/cluster.ts";
+
+const options = { heartbeatTimeoutMs: 1_000, electionTimeoutMs: 1_000, leaderLeaseTimeoutMs: 500 };
+const older = appendFrom({ term: 2 }) as AppendEntriesRequest;
+const heartbeat = { ...older, leaseMs: 500 };
+
+function refused({
+  message = heartbeat as AppendEntriesRequest,
+  by = "n2",
+  start = {} as TestStart,
+} = {}): TestServer {
+  const server = new TestServer({ ...start, options: { ...options, ...start.options } });
+  server.send(message);
+  server.step({ kind: "connectionRefused", by: serverId(by) });
+  return server;
+}
+
+/** Returns the time until the next round. */
+function nextRoundMs(server: TestServer): number {
+  const startMs = server.nowMs;
+  while (server.takeRequests().length === 0) {
+    server.pass(server.effects.wakeAtMs! - server.nowMs);
+    server.sync();
+  }
+  return server.nowMs - startMs;
+}
+
+test.each<[string, Parameters<typeof refused>[0], number, number]>([
+  ["the first voter", {}, 546, 566],
+  ["the second voter", { start: { id: "n3" } }, 606, 626],
+  ["a leader with a longer lease", { message: { ...older, leaseMs: 800 } }, 861, 881],
+  ["a lease beyond the timeout", { message: { ...older, leaseMs: 2_500 } }, 1_000, 2_000],
+  ["an older leader", { message: older }, 1_000, 2_000],
+  ["another server's refusal", { by: "n3" }, 1_000, 2_000],
+  ["no pre-votes", { start: { options: { preVote: false } } }, 1_000, 2_000],
+])("the wait after a refusal: %s", (_, scene, fromMs, toMs) => {
+  expect(nextRoundMs(refused(scene))).toBeWithin(fromMs, toMs);
+});
+
+test("a pre-vote is granted only after the lease", () => {
+  const server = refused();
+  const request = preVoteFrom({ term: 3, from: "n3", last: [1, 1] });
+  server.pass(525);
+  expect(server.send(request)).toMatchObject({ granted: false });
+  server.pass(1);
+  expect(server.send(request)).toMatchObject({ granted: true });
+});
+
+test("failed rounds back off to the election timeout", () => {
+  const server = refused();
+  nextRoundMs(server);
+  for (const ms of [100, 200, 400, 800, 1_000, 1_000]) expect(nextRoundMs(server)).toBeWithin(ms, 2 * ms);
+});
+
+test("a heartbeat outdates a refusal", () => {
+  const server = refused();
+  server.send(heartbeat);
+  server.pass(999);
+  expect(server.core.status().leader?.id).toBe(serverId("n2"));
+});
+
+test("a delayed response extends the read lease only from its request", () => {
+  const server = new TestServer({ options });
+  server.elect();
+  server.takeRequests();
+  server.pass(100);
+  const sentMs = server.nowMs;
+  const requests = server.takeRequests();
+  expect(server.core.status().leadsUntilMs).toBe(-Infinity);
+  server.pass(300);
+  for (const { requestId, to } of requests) server.respond(requestId, { to, success: true });
+  expect(server.core.status().leadsUntilMs).toBe(sentMs + 500);
+});
