@@ -25,7 +25,7 @@ import { SnapshotWriter } from "./snapshot-writer.ts";
 const renewalsPerTtl = 5;
 /** Share of the TTL by which the leader steps down early, to allow for clock drift and late timers. */
 const safetyShare = 0.1;
-const restoringText = "a snapshot is being restored";
+const restoringText = codes.restoreInProgress.text;
 
 export class Leadership {
   /** Settles when the leadership is over. Rejects with the error that ended it, if any. */

@@ -4,6 +4,7 @@ import { NoLeaderError, type ConsensusStatus } from "../ports/consensus.ts";
 import { byteString } from "../lib/bytes/byte-string.ts";
 import { silentLog } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
+import { fillProposals } from "../lib/testing/backlog.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { refusalError } from "../raft/node/refusal.ts";
 import { LeaderForwarder } from "../rpc/leader-forwarder.ts";
@@ -252,6 +253,54 @@ describe("without a leader", () => {
     expect(await call).toBe(true);
     expect((await next.server.call(kvsGet, read())).Entries).toHaveLength(1);
   });
+
+  test.each([
+    ["transferInProgress", "before"],
+    ["transferInProgress", "after"],
+    ["restoreInProgress", "before"],
+  ] as const)("writes keep their order through %s, with memory %s its end", async (reason, freed) => {
+    const cluster = new Cluster();
+    let delayMs = 400;
+    cluster.random = () => Math.max(50, (delayMs -= 30));
+    const next = await cluster.add("10.0.0.1", leaderless);
+    const { server, consensus } = await cluster.add("10.0.0.2", leaderStatus);
+    const backlog = fillProposals(cluster.clock.slicer.startJob(""));
+    const put = (bytes: number) => server.call(kvsApply, { ...write("x".repeat(bytes)), ReturnsIndex: true });
+    consensus.failure = refusalError(reason);
+    const calls = [1, 1, 10_000, 1, 200_000, 1].map(put);
+    if (freed === "before") backlog[Symbol.dispose]();
+    await cluster.clock.pass(100);
+    consensus.failure = undefined;
+    if (reason === "transferInProgress") {
+      next.consensus.become(leaderStatus);
+      consensus.become(followerStatus);
+    }
+    calls.push(put(1));
+    expect(server.isHoldingWrites).toBe(true);
+    backlog[Symbol.dispose]();
+    await cluster.clock.pass(1_000);
+    expect(await Promise.all(calls)).toEqual([1, 2, 3, 4, 5, 6, 7]);
+    expect([server.isHoldingWrites, cluster.clock.slicer.claimCount]).toEqual([false, 0]);
+  });
+
+  test.each([leaderStatus, leaderless])(
+    "writes to one key share the hold timeout at a $role",
+    async (role) => {
+      const cluster = new Cluster();
+      cluster.random = (limit) => limit - 1;
+      const { server, consensus } = await cluster.add("10.0.0.2", role);
+      consensus.failure = refusalError("restoreInProgress");
+      let failedCount = 0;
+      for (const value of "abc") {
+        server.call(kvsApply, write(value)).catch(() => (failedCount += 1));
+        await cluster.clock.pass(1);
+      }
+      await cluster.clock.pass(6_900);
+      expect(failedCount).toBe(0);
+      await cluster.clock.pass(1_000);
+      expect([failedCount, server.isHoldingWrites]).toEqual([3, false]);
+    },
+  );
 
   test("a follower retries a write over the leader's rate limit, up to the hold timeout", async () => {
     const cluster = new Cluster();

@@ -47,7 +47,7 @@ export class HoldTime {
   }
 
   /** Restarts the timeout. */
-  renew(): void {
-    this.#endMs = this.#clock.monotonicMs() + this.#ms;
+  renew(sinceMs: number = this.#clock.monotonicMs()): void {
+    this.#endMs = sinceMs + this.#ms;
   }
 }

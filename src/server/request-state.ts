@@ -1,7 +1,6 @@
 /** The mutable state that all requests to one server share. */
 import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
-import { AcquisitionGate } from "./locks/acquisition-gate.ts";
 import { ClaimGate } from "./queues/claim-gate.ts";
 import { IdleWorkers } from "./queues/idle-workers.ts";
 import { IdempotencyGate } from "./txn/idempotency-gate.ts";
@@ -15,7 +14,6 @@ import { PendingWrites } from "./kv/pending-writes.ts";
 
 export interface RequestState {
   readonly waitingQueries: WaitingQueries;
-  readonly acquisitionGate: AcquisitionGate;
   readonly claimGate: ClaimGate;
   readonly idleWorkers: IdleWorkers;
   readonly idempotencyGate: IdempotencyGate;
@@ -32,7 +30,6 @@ export function newRequestState(): RequestState {
   const writeWaits = new WriteWaits();
   return {
     waitingQueries: new WaitingQueries(),
-    acquisitionGate: new AcquisitionGate(),
     claimGate: new ClaimGate(),
     idleWorkers: new IdleWorkers(),
     idempotencyGate: new IdempotencyGate(),

@@ -8,54 +8,46 @@
  */
 import { assert } from "../lib/assert.ts";
 import * as codes from "../domain/errors/codes.ts";
-import { hasCode, isBareCode } from "../domain/errors/match.ts";
 import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
-import { messageOf, ProconsulError } from "../lib/errors.ts";
+import { messageOf } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
-import { mayRetry, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
+import { RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
-import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { withWaitSpent } from "../domain/wait-spent.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
 import { contactMeta } from "./blocking.ts";
-import { TokenCaller } from "./caller.ts";
+import type { TokenCaller } from "./caller.ts";
 import { trackCatchUp } from "./catching-up.ts";
 import { NamespaceDispatcher } from "./namespaces/dispatch.ts";
 import { RetainedReplies } from "./retained-replies.ts";
-import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from "./forward.ts";
+import { HoldTime, type Forwarder, type LeaderAddress } from "./forward.ts";
 import { forOlderLeader } from "./older-consul.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 import { endEndpoint, identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
+import { acquisitionsOf } from "./kv/acquisitions.ts";
+import {
+  callerOf,
+  type CommonRequest,
+  datacenterOf,
+  isRefusedEarly,
+  isRetryable,
+  type RoutedCall,
+  withinMaxStale,
+} from "./routing.ts";
 import { ReadLease } from "./leader/read-lease.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
-
-interface CommonRequest {
-  readonly Datacenter?: string;
-  /** The destination, for requests whose `Datacenter` is their subject. */
-  readonly TargetDatacenter?: string;
-  readonly PeerName?: string;
-  readonly MinQueryIndex?: number;
-  readonly RequireConsistent?: boolean;
-  /** Nanoseconds; 0 for no limit. */
-  readonly MaxStaleDuration?: number;
-}
-
-function datacenterOf(request: unknown): string | undefined {
-  const { Datacenter, TargetDatacenter = Datacenter } = request as CommonRequest;
-  return TargetDatacenter;
-}
 
 export class Server implements RpcService {
   readonly #context: RootContext;
@@ -85,7 +77,12 @@ export class Server implements RpcService {
     this.#forwarder = forwarder;
     this.#replies = new RetainedReplies(context);
     this.#namespaces = new NamespaceDispatcher(context);
-    this.#writes = new WriteQueue({ place: "leader", clock: context.clock, timeouts: context.settings });
+    this.#writes = new WriteQueue({
+      place: "leader",
+      clock: context.clock,
+      timeouts: context.settings,
+      isForwarding: () => !this.#isReady,
+    });
     this.#lease = new ReadLease(context);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
@@ -150,6 +147,10 @@ export class Server implements RpcService {
     return this.#context;
   }
 
+  get isHoldingWrites(): boolean {
+    return this.#writes.isHolding;
+  }
+
   methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {
     return this.#endpoints.get(name)?.method;
   }
@@ -182,15 +183,8 @@ export class Server implements RpcService {
       const reply = remoteDatacenter(datacenter).call(method, request, signal);
       return traceRemote(method.job?.trace, { method, request }, reply);
     }
-    const caller = this.#callerOf(method, request, { signal });
-    const call = { method, request: this.#withinMaxStale(request) } as ForwardedCall<unknown, unknown>;
-    return this.#serve(endpoint, call, caller) as Promise<R>;
-  }
-
-  /** Agents check the `LastContact` of a reply, but some reads that cannot block have none. */
-  #withinMaxStale<Q>(request: Q): Q {
-    if (!hasMaxStale(request) || ((request as CommonRequest).MinQueryIndex ?? 0) > 0) return request;
-    return exceedsMaxStale(request, contactMeta(this.#context)) ? toLeaderRead(request) : request;
+    const call = { method, request: withinMaxStale(this.#context, request), ticket: undefined } as RoutedCall;
+    return this.#serve(endpoint, call, callerOf(this.#context, call, { endpoint, signal })) as Promise<R>;
   }
 
   /** Neither blocking nor consistent reads are retained, nor those of another datacenter. */
@@ -204,17 +198,13 @@ export class Server implements RpcService {
     if (endpoint?.method.isRetainable !== true || !isPlain)
       return { reply: await this.call(method, request, signal), dependency: undefined };
     const watch = new WatchSet("content and indexes");
-    const caller = this.#callerOf(method, request, { signal, watch });
+    const caller = callerOf(this.#context, { method, request } as RoutedCall, { endpoint, signal, watch });
     using reading = this.#replies.follow(watch);
     const resolution = caller.resolve();
     const leader = this.#otherLeader()?.id;
     let forwarded: Dependency | undefined;
     const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
-    const reply = (await this.#serve(
-      endpoint,
-      { method, request, onDependency } as ForwardedCall<unknown, unknown>,
-      caller,
-    )) as R;
+    const reply = (await this.#serve(endpoint, { method, request, onDependency } as RoutedCall, caller)) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
     if (reading.isOvertaken()) return { reply, dependency: undefined };
     const freshness = this.#freshnessOf(
@@ -249,20 +239,12 @@ export class Server implements RpcService {
     };
   }
 
-  #serve(
-    endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
-    caller: TokenCaller,
-  ): Promise<unknown> {
+  #serve(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     if (caller.job.trace !== undefined) return this.#route(endpoint, call, caller);
     return traceOwnCall(caller.job, call.method.name, () => this.#route(endpoint, call, caller));
   }
 
-  #route(
-    endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
-    caller: TokenCaller,
-  ): Promise<unknown> {
+  #route(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     if (caller.resolve().kind !== "pending" || endpoint.ignoresToken?.(call.request) === true)
       return this.#routeResolved(endpoint, call, caller);
     return this.#context.pendingWrites.during(call, caller, () =>
@@ -272,58 +254,62 @@ export class Server implements RpcService {
 
   async #routeResolved(
     endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
+    call: RoutedCall,
     caller: TokenCaller,
   ): Promise<unknown> {
     identify(caller, call);
-    if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
-      try {
-        return await this.#handle(endpoint, call, caller);
-      } catch (error) {
-        // A request that had no effect, or is idempotent, can be retried at the next leader.
-        const isEarly = error instanceof NotLeaderError || error instanceof NoLeaderError;
-        const isRepeatable = error instanceof LeadershipLostError && isIdempotent(endpoint.method);
-        if (!isEarly && !isRepeatable && !isTransferring(error)) throw error;
-        this.#isReady &&= this.#context.consensus.status().role === "leader";
-      } finally {
-        endEndpoint(caller);
+    const ticket = (call.ticket = this.#writes.issueTicket(call, caller.job));
+    try {
+      if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
+        try {
+          return await this.#handle(endpoint, call, caller);
+        } catch (error) {
+          // A request that had no effect, or is idempotent, can be retried at the next leader.
+          const isRepeatable = error instanceof LeadershipLostError && isIdempotent(endpoint.method);
+          if (!isRefusedEarly(error) && !isRepeatable) throw error;
+          this.#isReady &&= this.#context.consensus.status().role === "leader";
+          ticket?.requeue();
+        } finally {
+          endEndpoint(caller);
+        }
       }
+      const method = addressedLike(endpoint.method, call.method);
+      return await this.#callLeader(endpoint, { ...call, method }, caller);
+    } finally {
+      ticket?.leave();
     }
-    return this.#callLeader(
-      endpoint,
-      { ...call, method: addressedLike(endpoint.method, call.method) },
-      caller,
-    );
   }
 
   /** A write waits before its endpoint, whose checks must see the current state. So does a read without a lease. */
-  #handle(
-    endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
-    caller: TokenCaller,
-  ): Promise<unknown> {
+  #handle(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     if (endpoint.method.kind === "read" && needsLeader(endpoint.method, call.request) && !this.#lease.holds())
       return this.#context.consensus
         .verifyLeader()
         .then(() => caller.refresh())
         .then(() => this.#dispatch(endpoint, call, caller));
-    if (!this.#writes.mayHold(call.method, call.request)) return this.#dispatch(endpoint, call, caller);
+    if (call.ticket === undefined) return this.#dispatch(endpoint, call, caller);
+    return this.#inOrder(call, caller, () =>
+      this.#isReady ? this.#dispatch(endpoint, call, caller) : Promise.reject(new NoLeaderError()),
+    );
+  }
+
+  #inOrder(call: RoutedCall, caller: TokenCaller, send: () => Promise<unknown>): Promise<unknown> {
+    const { method, request, ticket } = call;
+    if (ticket === undefined || !this.#writes.mayHold(method, request)) return send();
     return this.#writes.run({
-      ...call,
+      method,
+      request,
+      ticket,
       job: caller.job,
       signal: caller.signal,
       whileHeld: (run) => this.#context.pendingWrites.during(call, caller, run),
-      resume: () => caller.job.checkpoint("transactions").then(() => caller.refresh()),
-      send: () =>
-        this.#isReady ? this.#dispatch(endpoint, call, caller) : Promise.reject(new NoLeaderError()),
+      resume: () => caller.refresh(),
+      acquisitions: () => acquisitionsOf(ticket.targets, caller, method.namespace),
+      send,
     });
   }
 
-  #dispatch(
-    endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
-    caller: TokenCaller,
-  ): Promise<unknown> {
+  #dispatch(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     const { method, request } = call;
     assert(method.name === endpoint.method.name, "a call runs at the endpoint of its method");
     assert(caller.scope.namespace === "", "only the dispatcher binds a caller to a namespace");
@@ -334,32 +320,6 @@ export class Server implements RpcService {
     return traceEndpoint(caller, call, () =>
       this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
     );
-  }
-
-  #callerOf(
-    {
-      name,
-      sequence,
-      job,
-      isPrioritized,
-    }: Pick<RpcMethod<unknown, unknown>, "name" | "sequence" | "job" | "isPrioritized">,
-    request: unknown,
-    { signal, watch }: { readonly signal?: AbortSignal | undefined; readonly watch?: WatchSet },
-  ): TokenCaller {
-    const { access, store, clock } = this.#context;
-    const readsPeers = this.#endpoints.get(name)?.readsPeers === true;
-    const scope = store.peer(readsPeers ? ((request as CommonRequest).PeerName ?? "") : "");
-    // The agent's own calls, such as cache refreshes, need no memory and are never abandoned.
-    const ownJob = job === undefined || isPrioritized === true ? clock.slicer.startJob("") : job;
-    ownJob.trace = job?.trace;
-    if (isPrioritized === true) ownJob.prioritize();
-    return new TokenCaller(request, {
-      job: ownJob,
-      access,
-      signal,
-      sequence,
-      scope: watch === undefined ? scope : scope.recording(watch),
-    });
   }
 
   /** Holds requests past their hold timeout until this server is ready or leaving, or `limit` resolves. */
@@ -399,11 +359,12 @@ export class Server implements RpcService {
 
   async #callLeader(
     endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
+    call: RoutedCall,
     caller: TokenCaller,
   ): Promise<unknown> {
     const { clock, settings } = this.#context;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
+    hold.renew(call.ticket?.heldSinceMs);
     for (let firstMs: number | undefined; ;) {
       if (this.#isLeaving) throw new NoLeaderError();
       const startMs = clock.monotonicMs();
@@ -418,6 +379,7 @@ export class Server implements RpcService {
         if (!isRetryable(error, isIdempotent(endpoint.method)) || caller.signal?.aborted === true)
           throw error;
         failure = error;
+        call.ticket?.requeue();
         setForwarded(caller.job, false);
       } finally {
         endEndpoint(caller);
@@ -429,7 +391,7 @@ export class Server implements RpcService {
       }
       // Restart the hold timeout for a long blocking query whose leader went away.
       const tookMs = clock.monotonicMs() - startMs;
-      if (wasInFlight(failure) && tookMs > settings.rpcHoldTimeoutMs) hold.renew();
+      if (wasInFlight(failure) && tookMs > settings.rpcHoldTimeoutMs) hold.renew(call.ticket?.heldSinceMs);
       if (hold.isOver && !this.#isHoldSuspended)
         throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
       // Skip the pause if this server became ready during the attempt; that wake-up was missed.
@@ -437,15 +399,17 @@ export class Server implements RpcService {
     }
   }
 
-  #attempt(
-    endpoint: Endpoint<unknown, unknown>,
-    call: ForwardedCall<unknown, unknown>,
-    caller: TokenCaller,
-  ): Promise<unknown> {
+  #attempt(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
       const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
       return caller.refresh()?.then(handle) ?? handle();
     }
+    return this.#inOrder(call, caller, () =>
+      this.#isReady ? this.#dispatch(endpoint, call, caller) : this.#forward(call, caller),
+    );
+  }
+
+  #forward(call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     assert(call.method.kind !== "local", "a local method is never forwarded");
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
@@ -478,17 +442,4 @@ export class Server implements RpcService {
   #wakeAll(): void {
     for (const wake of this.#waiting) wake();
   }
-}
-
-/** Matches the error of a leadership transfer in progress. */
-function isTransferring(error: unknown): boolean {
-  return error instanceof ProconsulError && isBareCode(error.message, codes.transferInProgress);
-}
-
-/** Returns true if the failed request had no effect and can be retried. */
-function isRetryable(error: unknown, isRead: boolean): boolean {
-  if (error instanceof NotLeaderError || error instanceof NoLeaderError) return true;
-  // As in Consul, a follower waits out the leader's write limit, and a client agent does not.
-  if (error instanceof RpcError && hasCode(error, codes.tryLater)) return true;
-  return mayRetry(error, isRead) || (isRead && error instanceof LeadershipLostError);
 }

@@ -31,6 +31,7 @@ export const additionImports: AdditionImports = {
   "server/catalog/health.ts": ["server/catalog/health-history.ts"],
   "server/catalog/node-services.ts": ["state/overrides/table.ts"],
   "server/exact-writes.ts": ["state/overrides/table.ts", "wire/structs/activity/records.ts"],
+  "server/kv/acquisitions.ts": ["server/locks/held-locks.ts"],
   "server/kv/key-write.ts": ["server/mirrors/local-writes.ts"],
   "server/kv/kv-batch.ts": ["server/mirrors/local-writes.ts"],
   "server/kv/kv-range.ts": ["state/kv/revisions.ts"],
@@ -48,7 +49,6 @@ export const additionImports: AdditionImports = {
   "server/leases/catalog-ops.ts": ["domain/overrides/drain-check.ts", "state/overrides/table.ts"],
   "server/mesh/virtual-ip-release.ts": ["state/overrides/table.ts"],
   "server/request-state.ts": [
-    "server/locks/acquisition-gate.ts",
     "server/mirrors/status.ts",
     "server/queues/claim-gate.ts",
     "server/queues/idle-workers.ts",

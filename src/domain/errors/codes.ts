@@ -9,6 +9,7 @@ import type { ErrorCode, StatusCode } from "./code.ts";
 // Availability
 export const noLeader: ErrorCode = { text: "No cluster leader" };
 export const transferInProgress: ErrorCode = { text: "leadership transfer in progress" };
+export const restoreInProgress: ErrorCode = { text: "a snapshot is being restored" };
 export const leadershipLost: ErrorCode = { text: "leadership lost while committing log" };
 export const leaderNotTracked: ErrorCode = { text: "Raft leader not found in server lookup mapping" };
 export const notReady: ErrorCode = { text: "Not ready to serve consistent reads" };

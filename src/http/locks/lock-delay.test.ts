@@ -63,6 +63,27 @@ test.each([
   },
 );
 
+test.each([
+  ["acquire=a acquire=a release=a", 3, "true true true", undefined],
+  ["acquire=a release=a acquire=b release=b", 2, "true true true true", undefined],
+  ["acquire=a acquire=b acquire=a", 1, "true false true", "a"],
+])("during a stalled commit, %s proposes %d and keeps its order", async (queries, ...expected) => {
+  const world = await CoordinationWorld.open({ LockDelay: "15s" });
+  const { consensus } = world.context;
+  const propose = consensus.propose.bind(consensus);
+  const quorum = Promise.withResolvers<void>();
+  const proposing = spyOn(consensus, "propose").mockImplementation((...command) =>
+    quorum.promise.then(() => propose(...command)),
+  );
+  const requests = [];
+  for (const query of queries.split(" ")) requests.push(await world.start(`PUT kv/k?${query}`));
+  const proposedCount = proposing.mock.calls.length;
+  quorum.resolve();
+  await world.clock.pass(10);
+  const replies = requests.map(({ text }) => text).join(" ");
+  expect([proposedCount, replies, (await world.entry())?.["Session"]]).toEqual(expected);
+});
+
 test("a transaction may hand a lock over, or acquire it in a branch that does not run", async () => {
   const world = await openHeld();
   const unused = { If: [op("check-not-exists", "")], Then: [op("lock", "b")], Else: [op("get", "")] };

@@ -70,7 +70,7 @@ export function refusalError(reason: RefusalReason): ProconsulError {
     case "transferInProgress":
       return new RaftRefusedError(reason, codes.transferInProgress.text);
     case "restoreInProgress":
-      return new RaftRefusedError(reason, "a snapshot is being restored");
+      return new RaftRefusedError(reason, codes.restoreInProgress.text);
     case "diskFull":
       return new RaftRefusedError(
         reason,

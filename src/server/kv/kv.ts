@@ -29,14 +29,7 @@ import { followList } from "../checked-lists.ts";
 import { entryKey } from "../../wire/rpc/patches/row-keys.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
-function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
-  if (request.Op !== "lock") return write(server, request, caller);
-  return server.acquisitionGate.apply([{ scope: caller.scope, entry: request.DirEnt }], () =>
-    write(server, request, caller),
-  );
-}
-
-async function write(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
   const startMs = server.clock.monotonicMs();
   const { Op, DirEnt, ReturnsIndex } = request;
   const isPossible = kvPreApply(server, caller, { verb: Op, entry: DirEnt });

@@ -5,7 +5,11 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { handOver } from "./hand-over.ts";
 
 /** Returns the order of shutdown events, with in-flight writes finishing after 300 ms. */
-async function stopping(role: "leader" | "follower", serverCount: number): Promise<readonly string[]> {
+async function stopping(
+  role: "leader" | "follower",
+  serverCount: number,
+  holdsMs = 0,
+): Promise<readonly string[]> {
   const clock = new ManualClock();
   const startMs = clock.monotonicMs();
   const happened: string[] = [];
@@ -27,13 +31,16 @@ async function stopping(role: "leader" | "follower", serverCount: number): Promi
     },
   };
   const server = {
+    get isHoldingWrites() {
+      return clock.monotonicMs() - startMs < holdsMs;
+    },
     leave: () => void happened.push("refuses"),
     releaseQueries: () => happened.push("answers"),
   };
   const done = handOver({ consensus, clock, log: silentLog, server, service }).then(() =>
     happened.push(`over after ${clock.monotonicMs() - startMs} ms`),
   );
-  await clock.pass(5_000);
+  await clock.pass(6_000);
   await done;
   return happened;
 }
@@ -44,4 +51,9 @@ test.each([
   { role: "leader", serverCount: 1, order: ["answers", "over after 250 ms"] },
 ] as const)("a $role of $serverCount", async ({ role, serverCount, order }) => {
   expect(await stopping(role, serverCount)).toEqual([...order]);
+});
+
+test("a leader forwards its waiting writes first, for a limited time", async () => {
+  expect(await stopping("leader", 3, 1_000)).toContain("over after 1250 ms");
+  expect(await stopping("leader", 3, Infinity)).toContain("over after 5250 ms");
 });

@@ -21,6 +21,7 @@ export interface HandOverDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly server: {
+    readonly isHoldingWrites: boolean;
     /** Starts rejecting requests, so that clients fail over. */
     leave(): void;
     /** Ends the waiting blocking queries, and returns their number. */
@@ -42,6 +43,9 @@ export async function handOver({ consensus, clock, log, server, service }: HandO
       log.warn("failed to transfer leadership", { error: String(error) });
     });
     await Promise.race([transfer, pause(clock, transferMs)]);
+    // The waiting writes go to the successor from here, since their senders would retry them in any order.
+    const limitMs = clock.monotonicMs() + writesMs;
+    while (server.isHoldingWrites && clock.monotonicMs() < limitMs) await pause(clock, pollMs);
   }
   server.leave();
   const endMs = clock.monotonicMs() + writesMs;

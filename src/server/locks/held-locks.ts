@@ -13,7 +13,7 @@ import type { TxnOp, TxnResponse, TxnOperations } from "../../wire/txn/structs.t
 import { namedScope } from "../../state/txn/txn.ts";
 
 /** Tests whether another session with a lock delay holds the key. An unknown session is left to the state machine. */
-export function isHeldWithDelay(scope: Scope, { Key, Session }: DirEntry): boolean {
+export function isHeldWithDelay(scope: Scope, { Key, Session }: Pick<DirEntry, "Key" | "Session">): boolean {
   const holder = kvs.get(scope, Key)?.Session ?? "";
   if (holder === "" || holder === Session || sessionGet(scope, Session) === undefined) return false;
   return (sessionGet(scope, holder)?.LockDelay ?? 0) > 0;

@@ -29,11 +29,7 @@ import { afterWork } from "../../lib/async/sliced-work.ts";
 const longReadKeysMin = 4_096;
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
-  const txn = bindTxn({ server, caller }, request);
-  const locks = (txn.request.Ops ?? []).flatMap((op) =>
-    op.KV?.Verb === "lock" ? { scope: txn.tenantOf(op).caller.scope, entry: op.KV.DirEnt } : [],
-  );
-  return locks.length === 0 ? write(txn) : server.acquisitionGate.apply(locks, () => write(txn));
+  return write(bindTxn({ server, caller }, request));
 }
 
 async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {

@@ -103,6 +103,8 @@ export interface WriteTarget {
   readonly renewal?: Renewal | undefined;
   /** The endpoint proposes the operation without a pause, in which a later one could overtake it. */
   readonly isDirect?: boolean;
+  /** The session for which the operation locks the key. */
+  readonly acquires?: string | undefined;
   /** Marks `?renew`, which changes no value and never waits. */
   readonly skipsQueue?: true;
 }

@@ -11,7 +11,8 @@ export function verbTarget(op: KeyOperation): WriteTarget {
     extent,
     name: op.DirEnt.Key,
     renewal: renewalOf(op),
-    isDirect: extent === "key" && op.Verb !== "lock",
+    isDirect: extent === "key",
+    acquires: op.Verb === "lock" ? op.DirEnt.Session : undefined,
   };
 }
 

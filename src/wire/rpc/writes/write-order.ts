@@ -1,48 +1,83 @@
 /** One caller's waiting writes, by the rows that they write. Namespaces are not told apart, which only adds order. */
+import { assert } from "../../../lib/assert.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import type { WriteTarget } from "../method.ts";
 
+interface OrderedWrite {
+  /** Rises in the order of arrival. */
+  readonly serial: number;
+  readonly targets: readonly WriteTarget[];
+}
+
+interface Entry {
+  readonly serial: number;
+  readonly end: Promise<void>;
+}
+
 export class WriteOrder {
-  /** A write has found the servers unavailable, so none waits for another's reply. */
+  /** A client agent's write has found the servers unavailable, so none waits for another's reply. */
   isSuspended = false;
-  /** The last write to each target. It ends after the ones before it. */
-  readonly #last: Readonly<Record<WriteTarget["extent"], Map<string, Promise<void>>>> = {
+  /** Monotonic time of the first refusal since the last reply. */
+  refusedSinceMs: number | undefined;
+  /** The writes to each target, sorted by serial. */
+  readonly #lines: Readonly<Record<WriteTarget["extent"], Map<string, Entry[]>>> = {
     key: new Map(),
     tree: new Map(),
     node: new Map(),
   };
   readonly #onEmpty: () => void;
-  readonly #ends = new Set<Promise<void>>();
+  #count = 0;
 
   constructor(onEmpty: () => void) {
     this.#onEmpty = onEmpty;
   }
 
-  /** Returns the ends of the writes that overlap the targets. They never reject. */
-  findEarlier(targets: readonly WriteTarget[]): Promise<void>[] {
+  /** Returns the ends of the nearest earlier writes that overlap. They never reject. Others may remain after them. */
+  findEarlier({ serial, targets }: OrderedWrite): Promise<void>[] {
     const found = new Set<Promise<void>>();
+    const search = (line: readonly Entry[] = []): void => {
+      const previous = line[countBefore(line, serial) - 1];
+      if (previous !== undefined) found.add(previous.end);
+    };
     for (const { extent, name } of targets) {
-      const same = this.#last[extent].get(name);
-      if (same !== undefined) found.add(same);
+      search(this.#lines[extent].get(name));
       if (extent === "node") continue;
-      for (const [prefix, end] of this.#last.tree)
-        if (name.startsWith(prefix) || (extent === "tree" && prefix.startsWith(name))) found.add(end);
+      for (const [prefix, line] of this.#lines.tree)
+        if (name.startsWith(prefix) || (extent === "tree" && prefix.startsWith(name))) search(line);
       if (extent === "tree")
-        for (const [key, end] of this.#last.key) if (key.startsWith(name)) found.add(end);
+        for (const [key, line] of this.#lines.key) if (key.startsWith(name)) search(line);
     }
     return [...found];
   }
 
-  /** Returns an idempotent function that lets the later writes go. Call it only after the earlier ones have ended. */
-  append(targets: readonly Pick<WriteTarget, "extent" | "name">[]): () => void {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    for (const { extent, name } of targets) this.#last[extent].set(name, promise);
-    this.#ends.add(promise);
+  /** Returns a function that removes the write. Call it once. */
+  insert({ serial, targets }: OrderedWrite): () => void {
+    const { promise: end, resolve } = Promise.withResolvers<void>();
+    for (const { extent, name } of targets) {
+      const line = getOrCreate(this.#lines[extent], name, (): Entry[] => []);
+      line.splice(countBefore(line, serial), 0, { serial, end });
+    }
+    this.#count += 1;
     return () => {
-      if (!this.#ends.delete(promise)) return;
-      for (const { extent, name } of targets)
-        if (this.#last[extent].get(name) === promise) this.#last[extent].delete(name);
-      if (this.#ends.size === 0) this.#onEmpty();
+      for (const { extent, name } of targets) {
+        const line = this.#lines[extent].get(name) ?? [];
+        const [removed] = line.splice(countBefore(line, serial), 1);
+        assert(removed?.end === end, "a write leaves its order once");
+        if (line.length === 0) this.#lines[extent].delete(name);
+      }
+      this.#count -= 1;
+      if (this.#count === 0) this.#onEmpty();
       resolve();
     };
   }
+}
+
+function countBefore(line: readonly Entry[], serial: number): number {
+  let [low, high] = [0, line.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((line[middle]?.serial ?? serial) < serial) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

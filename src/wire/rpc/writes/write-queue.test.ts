@@ -56,7 +56,14 @@ describe.each(["client", "leader"] as const)("at the %s", (place) => {
 
   test("plain writes follow each other at once, and wait for the reply to one that may pause", async () => {
     const { clock, sent, write, free } = open(place);
-    for (const line of ["set k 200", "set k 1", "set k 100", "lock k 1", "set k 2"]) void write(line);
+    for (const line of [
+      "set k 200",
+      "set k 1",
+      "set k 100",
+      place === "client" ? "lock k 1" : "delete-tree k 1",
+      "set k 2",
+    ])
+      void write(line);
     await free();
     if (place === "client") {
       expect(sent).toHaveLength(1);

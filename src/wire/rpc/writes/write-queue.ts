@@ -1,14 +1,14 @@
 /**
- * Holds large writes until they have memory, and their caller's later writes to the same keys behind them.
- * See docs/internals/write-order.md.
+ * Holds the writes that wait for memory, for another session's acquisition or for a leader, and their caller's later
+ * writes to the same keys behind them. See docs/internals/write-order.md.
  */
 import type { Clock } from "../../../lib/clock.ts";
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { AbandonedError } from "../../../lib/scheduling/callers.ts";
 import type { Claim, Job } from "../../../lib/scheduling/slicer.ts";
 import { isUnavailable } from "../error-text.ts";
-import type { RpcMethod, WriteTarget } from "../method.ts";
-import { WriteOrder } from "./write-order.ts";
+import type { WriteTarget } from "../method.ts";
+import { type Acquisition, Acquisitions } from "./acquisitions.ts";
+import { type Tickets, type WriteCall, WriteTicket } from "./write-ticket.ts";
 
 /** A write up to this size needs no memory. */
 const smallBytesMax = { leader: 8 * 1024, client: 64 * 1024 } as const;
@@ -19,132 +19,195 @@ interface WriteQueueDeps {
   readonly place: keyof typeof smallBytesMax;
   readonly clock: Clock;
   readonly timeouts: { readonly rpcHoldTimeoutMs: number };
+  /** Returns true while this server does not run writes itself. They then wait only for their order. */
+  readonly isForwarding?: () => boolean;
 }
 
-export interface QueuedWrite<R> {
-  readonly method: Pick<RpcMethod<unknown, unknown>, "proposalBytes" | "writeTargets" | "job">;
-  readonly request: unknown;
+export interface QueuedWrite<R> extends WriteCall {
   readonly job: Job;
   readonly signal: AbortSignal | undefined;
+  /** Keeps the write's position after this attempt, until its owner calls `leave`. */
+  readonly ticket?: WriteTicket;
   /** Wraps the wait and the sending of a write that must wait. */
   readonly whileHeld?: (run: () => Promise<R>) => Promise<R>;
-  /** Runs after a wait, while the later writes still wait. */
-  readonly resume?: () => Promise<void>;
+  /** Runs after each wait, while the later writes still wait. */
+  readonly resume?: () => Promise<void> | undefined;
+  /** Reads the current state. `send` must check and propose the acquisitions synchronously. */
+  readonly acquisitions?: () => readonly Acquisition[];
   send(): Promise<R>;
 }
 
-interface Wait {
-  readonly targets: readonly WriteTarget[];
-  /** Resolves when the earlier writes have ended. */
-  readonly turn: Promise<unknown> | undefined;
+interface Attempt<R> {
+  readonly write: QueuedWrite<R>;
+  readonly ticket: WriteTicket;
+  /** 0 for a small write. */
   readonly bytes: number;
-  /** Absent for a small write. */
-  readonly claim: Claim | undefined;
-  acquire(): Promise<void> | undefined;
+  claim?: Claim | undefined;
+  /** A client agent's write has waited for the hold timeout. */
+  isOverdue?: true;
 }
 
 export class WriteQueue {
   readonly #deps: WriteQueueDeps;
-  /** Has only the callers with waiting writes. */
-  readonly #orders = new Map<string, WriteOrder>();
+  readonly #tickets: Tickets;
+  readonly #acquisitions = new Acquisitions();
+  #heldCount = 0;
 
   constructor(deps: WriteQueueDeps) {
     this.#deps = deps;
+    this.#tickets = { clock: deps.clock, orders: new Map(), lastSerial: 0 };
+  }
+
+  /** True while a write waits, or has waited and lacks its reply. */
+  get isHolding(): boolean {
+    return this.#heldCount > 0 || this.#tickets.orders.size > 0;
+  }
+
+  /** Returns `undefined` for a method whose calls keep no order. */
+  issueTicket(call: WriteCall, job: Job): WriteTicket | undefined {
+    return call.method.writeTargets && new WriteTicket(this.#tickets, call, job);
   }
 
   /** Returns false for a call that may skip `run`. */
-  mayHold(method: QueuedWrite<unknown>["method"], request: unknown): boolean {
-    return method.writeTargets !== undefined && (this.#orders.size > 0 || this.#bytesOf(method, request) > 0);
+  mayHold(method: WriteCall["method"], request: unknown): boolean {
+    if (method.writeTargets === undefined) return false;
+    if (this.#tickets.orders.size > 0 || this.#bytesOf(method, request) > 0) return true;
+    return this.#isLocal() && method.writeTargets(request as never).some(isAcquisition);
   }
 
   /** Sends synchronously unless the write must wait. Rejects like `send`, or with `AbandonedError` if it is dropped. */
   async run<R>(write: QueuedWrite<R>): Promise<R> {
     const { method, request, job, whileHeld = (run) => run() } = write;
-    const targets = method.writeTargets?.(request as never) ?? [];
-    if (targets[0]?.skipsQueue === true) return await write.send();
-    const bytes = this.#bytesOf(method, request);
-    using claim = bytes === 0 ? undefined : job.claimProposal();
-    const earlier = this.#orders.get(callerOf(write))?.findEarlier(targets) ?? [];
-    const turn = earlier.length === 0 ? undefined : Promise.all(earlier);
-    const admission = turn === undefined ? claim?.acquire(bytes) : undefined;
-    if (turn === undefined && admission === undefined) return await write.send();
-    const acquire = (): Promise<void> | undefined => admission ?? claim?.acquire(bytes);
-    return await whileHeld(() => this.#sendInOrder(write, { targets, turn, bytes, claim, acquire }));
+    const ticket = write.ticket ?? new WriteTicket(this.#tickets, write, job);
+    if (ticket.skipsQueue) return await write.send();
+    const attempt: Attempt<R> = { write, ticket, bytes: this.#bytesOf(method, request) };
+    try {
+      // Writes that were refused together must all be back in their order before one is sent again.
+      const wait = ticket.heldSinceMs === undefined ? this.#nextWait(attempt) : this.#yield(job);
+      return await (wait === undefined
+        ? this.#send(write)
+        : whileHeld(() => this.#sendInOrder(attempt, wait)));
+    } finally {
+      releaseMemory(attempt);
+      if (write.ticket === undefined) ticket.leave();
+    }
   }
 
-  #bytesOf({ proposalBytes }: QueuedWrite<unknown>["method"], request: unknown): number {
+  #isLocal(): boolean {
+    return this.#deps.place === "leader" && this.#deps.isForwarding?.() !== true;
+  }
+
+  #bytesOf({ proposalBytes }: WriteCall["method"], request: unknown): number {
     const bytes = proposalBytes?.(request as never) ?? 0;
     return bytes > smallBytesMax[this.#deps.place] ? bytes : 0;
   }
 
-  async #sendInOrder<R>(write: QueuedWrite<R>, wait: Wait): Promise<R> {
-    const { targets, turn, bytes } = wait;
-    const order = this.#orderOf(callerOf(write));
-    const end = order.append(targets);
-    const isRemote = this.#deps.place === "client";
-    const mayPause =
-      (isRemote && bytes > unsplitBytesMax) || targets.some(({ isDirect }) => isDirect !== true);
+  /** Spreads the endpoints of writes that wake together over time slices. */
+  #yield(job: Job): Promise<void> {
+    return this.#deps.place === "leader" ? job.checkpoint("transactions") : Promise.resolve();
+  }
+
+  /** Returns `undefined` if the write may be sent now. The promise never rejects. */
+  #nextWait<R>(attempt: Attempt<R>): Promise<unknown> | undefined {
+    const { write, ticket, bytes } = attempt;
+    const { job } = write;
+    const earlier = ticket.findEarlier();
+    if (earlier.length > 0) {
+      // An earlier write that has returned to the queue may need this memory.
+      releaseMemory(attempt);
+      const turn = Promise.all(earlier);
+      job.trace?.during("room", turn);
+      return turn.then(() => this.#yield(job));
+    }
+    if (this.#deps.isForwarding?.() === true) {
+      releaseMemory(attempt);
+      return undefined;
+    }
+    if (bytes > 0 && attempt.claim === undefined && attempt.isOverdue !== true) {
+      attempt.claim = job.claimProposal();
+      const admission = attempt.claim.acquire(bytes);
+      if (admission !== undefined) return Promise.allSettled([admission]).then(() => this.#yield(job));
+    }
+    // No yield follows, in which the session in flight could start again.
+    const contended = this.#acquisitions.contend(write.acquisitions?.() ?? []);
+    return contended.length === 0 ? undefined : Promise.all(contended);
+  }
+
+  #send<R>(write: QueuedWrite<R>): Promise<R> {
+    const acquisitions = this.#isLocal() ? write.acquisitions?.() : undefined;
+    const outcome = write.send();
+    if (acquisitions !== undefined) this.#acquisitions.track(acquisitions, outcome);
+    return outcome;
+  }
+
+  async #sendInOrder<R>(attempt: Attempt<R>, first: Promise<unknown>): Promise<R> {
+    const { write, ticket } = attempt;
+    const order = ticket.enter();
+    const wasLocal = this.#isLocal();
+    this.#heldCount += 1;
     try {
-      await this.#wait(write, wait);
-      await write.resume?.();
-      const sending = write.send();
-      if (!mayPause || order.isSuspended) end();
+      {
+        using sender = this.#watchSender(attempt);
+        for (let wait: typeof first | undefined = first; wait !== undefined; wait = this.#nextWait(attempt)) {
+          if ((await Promise.race([sender.dropped, wait])) === true) throw new AbandonedError();
+          await write.resume?.();
+        }
+      }
+      const sending = this.#send(write);
+      const awaitsReply = order.refusedSinceMs !== undefined || this.#mayBeOvertaken(attempt, wasLocal);
+      if (order.isSuspended || !awaitsReply) ticket.leave();
       const reply = await sending;
       order.isSuspended = false;
+      order.refusedSinceMs = undefined;
       return reply;
     } catch (error) {
-      if (isRemote && !(error instanceof AbandonedError)) order.isSuspended = isUnavailable(error);
+      if (this.#deps.place === "client" && !(error instanceof AbandonedError))
+        order.isSuspended = isUnavailable(error);
       throw error;
     } finally {
-      // A dropped write still links the later ones to the earlier ones.
-      if (turn === undefined) end();
-      else void turn.then(end);
+      this.#heldCount -= 1;
     }
   }
 
-  #orderOf(caller: string): WriteOrder {
-    return getOrCreate(this.#orders, caller, () => new WriteOrder(() => this.#orders.delete(caller)));
+  #mayBeOvertaken<R>({ ticket: { targets, heldSinceMs }, bytes }: Attempt<R>, wasLocal: boolean): boolean {
+    if (heldSinceMs !== undefined || targets.some(({ isDirect }) => isDirect !== true)) return true;
+    // A successor may not be ready yet, and a leader of an earlier release holds acquisitions outside its queue.
+    return !this.#isLocal() && (wasLocal || bytes > unsplitBytesMax || targets.some(isAcquisition));
   }
 
   /**
    * After the hold timeout, a write without its HTTP client is dropped, or an application's retries would pile up.
    * A client agent then stops waiting for memory, or without a leader each write would add its timeout to the next.
    */
-  async #wait({ job, signal }: Pick<QueuedWrite<unknown>, "job" | "signal">, wait: Wait): Promise<void> {
+  #watchSender<R>(attempt: Attempt<R>): Disposable & { readonly dropped: Promise<true> } {
     const { clock, place, timeouts } = this.#deps;
-    const dropped = Promise.withResolvers<true>();
-    const overdue = Promise.withResolvers<void>();
-    const drop = (): void => dropped.resolve(true);
+    const { job, signal } = attempt.write;
+    const { promise: dropped, resolve } = Promise.withResolvers<true>();
+    const drop = (): void => resolve(true);
     const dropAt = (gone: AbortSignal | undefined): void =>
       gone?.aborted === true ? drop() : gone?.addEventListener("abort", drop);
-    const waitFor = async (event: Promise<unknown>): Promise<void> => {
-      if ((await Promise.race([dropped.promise, event])) === true) throw new AbandonedError();
-    };
     dropAt(signal);
-    using _deadline = clock.after(timeouts.rpcHoldTimeoutMs, () => {
+    const deadline = clock.after(timeouts.rpcHoldTimeoutMs, () => {
       dropAt(job.sender?.signal);
-      if (place === "client") overdue.resolve();
+      if (place !== "client") return;
+      attempt.isOverdue = true;
+      releaseMemory(attempt);
     });
-    try {
-      const turn = wait.turn && waitFor(wait.turn);
-      job.trace?.during("room", turn);
-      await turn;
-      const admission = wait.acquire();
-      if (admission === undefined) return;
-      void overdue.promise.then(() => wait.claim?.[Symbol.dispose]());
-      await waitFor(Promise.allSettled([admission]));
-    } finally {
-      for (const gone of [signal, job.sender?.signal]) gone?.removeEventListener("abort", drop);
-    }
+    return {
+      dropped,
+      [Symbol.dispose]: () => {
+        deadline[Symbol.dispose]();
+        for (const gone of [signal, job.sender?.signal]) gone?.removeEventListener("abort", drop);
+      },
+    };
   }
 }
 
-/** A prioritized call runs in a job of its own, which lacks the address. */
-function callerOf({
-  job,
-  method,
-  request,
-}: Pick<QueuedWrite<unknown>, "job" | "method" | "request">): string {
-  const { Datacenter = "" } = request as { readonly Datacenter?: string };
-  return `${Datacenter} ${job.principal} ${(method.job ?? job).address}`;
+function releaseMemory<R>(attempt: Attempt<R>): void {
+  attempt.claim?.[Symbol.dispose]();
+  attempt.claim = undefined;
+}
+
+function isAcquisition({ acquires }: WriteTarget): boolean {
+  return acquires !== undefined;
 }

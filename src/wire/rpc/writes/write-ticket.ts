@@ -1,0 +1,81 @@
+/** A write's position among its caller's writes. It lasts through all attempts, and blocks others only while entered. */
+import type { Clock } from "../../../lib/clock.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import type { Job } from "../../../lib/scheduling/slicer.ts";
+import type { RpcMethod, WriteTarget } from "../method.ts";
+import { WriteOrder } from "./write-order.ts";
+
+export interface WriteCall {
+  readonly method: Pick<RpcMethod<unknown, unknown>, "proposalBytes" | "writeTargets" | "job">;
+  readonly request: unknown;
+}
+
+/** The state that the tickets of one queue share. */
+export interface Tickets {
+  readonly clock: Clock;
+  /** Has only the callers with waiting writes. */
+  readonly orders: Map<string, WriteOrder>;
+  lastSerial: number;
+}
+
+export class WriteTicket {
+  readonly serial: number;
+  /** Start of the hold timeout; set by a refusal. Writes that wait for each other share it, or theirs would add up. */
+  heldSinceMs: number | undefined;
+  readonly #shared: Tickets;
+  readonly #call: WriteCall;
+  readonly #job: Job;
+  #targets: readonly WriteTarget[] | undefined;
+  #caller: string | undefined;
+  #enteredMs = Infinity;
+  #remove: (() => void) | undefined;
+
+  constructor(shared: Tickets, call: WriteCall, job: Job) {
+    this.serial = shared.lastSerial += 1;
+    this.#shared = shared;
+    this.#call = call;
+    this.#job = job;
+  }
+
+  get targets(): readonly WriteTarget[] {
+    return (this.#targets ??= this.#call.method.writeTargets?.(this.#call.request as never) ?? []);
+  }
+
+  get skipsQueue(): boolean {
+    return this.targets[0]?.skipsQueue === true;
+  }
+
+  findEarlier(): Promise<void>[] {
+    return this.#shared.orders.get(this.#callerName())?.findEarlier(this) ?? [];
+  }
+
+  /** Makes the caller's later writes to the same rows wait until `leave`. Idempotent. */
+  enter(): WriteOrder {
+    const { orders, clock } = this.#shared;
+    const caller = this.#callerName();
+    const order = getOrCreate(orders, caller, () => new WriteOrder(() => orders.delete(caller)));
+    this.#enteredMs = Math.min(this.#enteredMs, clock.monotonicMs());
+    this.#remove ??= order.insert(this);
+    return order;
+  }
+
+  /** Returns the write to its position after an attempt without effect. */
+  requeue(): void {
+    if (this.skipsQueue || this.targets.length === 0) return;
+    const order = this.enter();
+    order.refusedSinceMs ??= this.#shared.clock.monotonicMs();
+    this.heldSinceMs = Math.max(this.#enteredMs, order.refusedSinceMs);
+  }
+
+  leave(): void {
+    this.#remove?.();
+    this.#remove = undefined;
+  }
+
+  /** A prioritized call runs in a job of its own, which lacks the address. */
+  #callerName(): string {
+    const { method, request } = this.#call;
+    const { Datacenter = "" } = request as { readonly Datacenter?: string };
+    return (this.#caller ??= `${Datacenter} ${this.#job.principal} ${(method.job ?? this.#job).address}`);
+  }
+}
