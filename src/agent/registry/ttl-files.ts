@@ -21,6 +21,10 @@ export class TtlFiles {
     this.#last.set(localCheckId(state), state);
   }
 
+  last(checkId: string): PersistedCheckState | undefined {
+    return this.#last.get(checkId);
+  }
+
   /** Skips an identical renewal within the same second. */
   write(state: PersistedCheckState): void {
     const id = localCheckId(state);

@@ -119,6 +119,8 @@ export class Writer {
     } else this.#startRunner({ checkId: id, type, token, isRequested: source === "api" });
     const isReplaced = last !== undefined && (last.Type !== given.Type || last.ServiceID !== given.ServiceID);
     if (isReplaced) this.ttlFiles.remove(id);
+    // A registration starts the TTL as an update does. Damping may hold back the status of the last update.
+    if (source === "api" && Status !== "critical") this.#saveTtl(id, this.ttlFiles.last(id) ?? check);
     if (last === undefined || isReplaced) this.#awaitTtlFile(id);
     this.identify(id, owner);
     if (source === "config") this.removeCheckFile(id, owner);
@@ -188,14 +190,21 @@ export class Writer {
   /** Applies a TTL update. Throws `RpcError`, changing nothing, for another kind of check. */
   reportTtl(checkId: QualifiedId, status: string, output: string): void {
     const runner = this.runners.ttl(checkId);
-    const { Namespace, Name: CheckID } = splitQualifiedId(checkId);
+    const { Name: CheckID } = splitQualifiedId(checkId);
     // Consul accepts updates after a TTL check was replaced by another kind. They must not override its probe.
     if (runner === undefined && this.runners.hadTtl(checkId)) return;
     if (runner === undefined)
       throw new RpcError(`CheckID ${JSON.stringify(CheckID)} does not have associated TTL`);
-    const storedOutput = runner.report(status, output);
+    this.#saveTtl(checkId, { Status: status, Output: runner.report(status, output) });
+  }
+
+  /** Persists a result for one TTL from now. Ignores other kinds of check. */
+  #saveTtl(checkId: QualifiedId, { Status, Output }: Pick<HealthCheck, "Status" | "Output">): void {
+    const runner = this.runners.ttl(checkId);
+    if (runner === undefined) return;
+    const { Namespace, Name: CheckID } = splitQualifiedId(checkId);
     const Expires = Math.floor((this.#deps.clock.wallMs() + runner.ttlMs) / 1000);
-    this.ttlFiles.write({ CheckID, Namespace, Output: storedOutput, Status: status, Expires });
+    this.ttlFiles.write({ CheckID, Namespace, Output, Status, Expires });
   }
 
   /** Resumes a TTL check with its remaining time. Removes the file of a check that no longer exists. */
