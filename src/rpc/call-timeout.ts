@@ -1,5 +1,5 @@
 import { waitJitterShare } from "../domain/wait-jitter.ts";
-import { millisecondNs } from "../lib/duration.ts";
+import { queryWaitMs } from "../domain/wait-spent.ts";
 /** Computes RPC timeouts. Source: Consul 1.16's RPC pool. */
 
 export interface CallTimeouts {
@@ -20,7 +20,6 @@ interface BlockingRequest {
 export function callTimeoutMs(request: unknown, timeouts: CallTimeouts): number {
   const { MinQueryIndex = 0, MaxQueryTime = 0 } = request as BlockingRequest;
   if (MinQueryIndex <= 0) return timeouts.rpcClientTimeoutMs;
-  const requestedMs = MaxQueryTime <= 0 ? timeouts.defaultQueryTimeMs : MaxQueryTime / millisecondNs;
-  const waitMs = Math.min(requestedMs, timeouts.maxQueryTimeMs);
+  const waitMs = queryWaitMs({ MaxQueryTime }, timeouts);
   return waitMs + waitMs * waitJitterShare + timeouts.rpcHoldTimeoutMs;
 }

@@ -90,7 +90,7 @@ export class ClientRpc implements Rpc {
   constructor(deps: ClientRpcDeps) {
     this.#deps = deps;
     this.#writes = new WriteQueue({ place: "client", clock: deps.clock, timeouts: deps.timeouts });
-    this.#indexes = new IndexVerifier(deps.clock);
+    this.#indexes = new IndexVerifier(deps.clock, deps.timeouts);
     this.#monitor = new ServerMonitor({
       ...deps,
       alternatives: () => deps.servers.servers,
@@ -199,7 +199,7 @@ export class ClientRpc implements Rpc {
           this.#monitor.call(server, { method, request: variant, signal, timeoutMs, onDependency });
         const isInDoubt =
           method.kind === "read" && this.#indexes.isInDoubt(request, { isRetry: attempt > 1 });
-        const rest = attempt === 1 ? request : withWaitSpent(request, startMs - firstMs);
+        const rest = attempt === 1 ? request : withWaitSpent(request, startMs - firstMs, timeouts);
         const reply = await (isInDoubt ? this.#indexes.query(rest, send) : send(rest));
         return withConsistency(reply, request);
       } catch (error) {

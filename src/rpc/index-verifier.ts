@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { secondNs } from "../lib/duration.ts";
-import { withWaitSpent } from "../domain/wait-spent.ts";
+import { withWaitSpent, type WaitLimits } from "../domain/wait-spent.ts";
 import type { ReadRequest } from "./replica-reads.ts";
 
 /** Not 0, so that a caller that never lowers its index does not spin. */
@@ -16,12 +16,14 @@ const windowMs = 300_000;
 
 export class IndexVerifier {
   readonly #clock: Clock;
+  readonly #limits: WaitLimits;
   #untilMs = -Infinity;
   /** Highest index since the last lost connection, by datacenter. */
   #verified = new Map<string, number>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, limits: WaitLimits) {
     this.#clock = clock;
+    this.#limits = limits;
   }
 
   connectionLost(): void {
@@ -61,6 +63,6 @@ export class IndexVerifier {
         ? await send({ ...request, AllowStale: false, MaxQueryTime: 1 }).catch(() => undefined)
         : reply;
     if (current !== undefined && indexOf(current) !== MinQueryIndex) return current;
-    return send(withWaitSpent(request, this.#clock.monotonicMs() - startMs));
+    return send(withWaitSpent(request, this.#clock.monotonicMs() - startMs, this.#limits));
   }
 }

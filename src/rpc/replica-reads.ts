@@ -71,7 +71,7 @@ export async function readStale<Q, R>(deps: ReplicaReadDeps, read: StaleRead<Q, 
   const { request, sendToVoters } = read;
   const startMs = clock.monotonicMs();
   const { reply } = (await sendToReplica(deps, read)) ?? {
-    reply: await sendToVoters(withWaitSpent(request, clock.monotonicMs() - startMs)),
+    reply: await sendToVoters(withWaitSpent(request, clock.monotonicMs() - startMs, deps.timeouts)),
   };
   const { MinQueryIndex = 0 } = request as ReadRequest;
   const { Index = MinQueryIndex } = (reply ?? {}) as ReadReply;

@@ -6,6 +6,7 @@
  * before a rebuild, waits for the next change.
  */
 import { waitJitterShare } from "../domain/wait-jitter.ts";
+import { queryWaitMs } from "../domain/wait-spent.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
@@ -202,9 +203,7 @@ function deadlineOf({ server, scope }: ScopedContext, options: ReadOptions): num
 }
 
 function waitMs(server: ServerContext, options: ReadOptions): number {
-  const { defaultQueryTimeMs, maxQueryTimeMs } = server.settings;
-  const requestedMs = options.MaxQueryTime <= 0 ? defaultQueryTimeMs : options.MaxQueryTime / millisecondNs;
-  const wait = Math.min(requestedMs, maxQueryTimeMs);
+  const wait = queryWaitMs(options, server.settings);
   return wait + server.random(Math.max(1, Math.floor(wait * waitJitterShare)));
 }
 

@@ -5,6 +5,7 @@
  */
 import type { Authorizer } from "../acl/authorizer.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
+import { queryWaitMs } from "../domain/wait-spent.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import type { ReadOptions } from "./blocking.ts";
@@ -38,9 +39,7 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
   const { clock, settings } = server;
   const { endpoint, caller } = call;
   let request = call.request as ReadOptions;
-  const requestedWaitMs =
-    request.MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : request.MaxQueryTime / millisecondNs;
-  const deadlineMs = clock.monotonicMs() + Math.min(requestedWaitMs, settings.maxQueryTimeMs);
+  const deadlineMs = clock.monotonicMs() + queryWaitMs(request, settings);
   for (;;) {
     try {
       return await endpoint.handle(server, request, caller);

@@ -369,7 +369,9 @@ export class Server implements RpcService {
       if (this.#isLeaving) throw new NoLeaderError();
       const startMs = clock.monotonicMs();
       const rest =
-        firstMs === undefined ? call : { ...call, request: withWaitSpent(call.request, startMs - firstMs) };
+        firstMs === undefined
+          ? call
+          : { ...call, request: withWaitSpent(call.request, startMs - firstMs, settings) };
       firstMs ??= startMs;
       const wasReady = this.#isReady;
       let failure: unknown;

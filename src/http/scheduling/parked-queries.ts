@@ -5,7 +5,7 @@
  * shared reply, and the others copy its response if that is small.
  */
 import type { Clock } from "../../lib/clock.ts";
-import { millisecondNs } from "../../lib/duration.ts";
+import { queryWaitMs } from "../../domain/wait-spent.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import { RecordedReads } from "../../wire/rpc/retained.ts";
 import type { Recording } from "../request-context.ts";
@@ -170,6 +170,5 @@ function blockingCall(
   if (method.isRetainable !== true) return undefined;
   const request = args as BlockingCall["request"] & { readonly RequireConsistent: boolean };
   if (request.MinQueryIndex === 0 || request.RequireConsistent) return undefined;
-  const wantedMs = request.MaxQueryTime > 0 ? request.MaxQueryTime / millisecondNs : times.defaultQueryTimeMs;
-  return { method, request, waitMs: Math.min(wantedMs, times.maxQueryTimeMs) };
+  return { method, request, waitMs: queryWaitMs(request, times) };
 }

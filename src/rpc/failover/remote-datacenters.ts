@@ -81,7 +81,7 @@ export class RemoteDatacenters {
           isIdempotent: isIdempotent(method),
           signal,
           send: (server, spentMs) => {
-            const request = withWaitSpent(original, spentMs);
+            const request = withWaitSpent(original, spentMs, this.#deps.timeouts);
             const timeoutMs = timeoutOf(request, this.#deps.timeouts);
             return this.#monitor.call(server, { method, request, signal, timeoutMs });
           },
