@@ -37,3 +37,14 @@ test("a registration survives a crash, and a reload applies a new file", () => {
   const { text } = cluster.run(() => http(client, "GET /v1/agent/services"));
   expect(Object.keys(JSON.parse(text) as object)).toEqual(["db", "web"]);
 });
+
+test("a write outlasts a stall in which the only server is declared dead, and a read fails early", () => {
+  const cluster = new SimCluster().start();
+  const { client, leader } = cluster;
+  cluster.run(() => http(client, "PUT /v1/kv/a"));
+  leader.stall(9_000);
+  const replies = cluster.run(() =>
+    Promise.all([http(client, "PUT /v1/kv/a"), http(client, "GET /v1/kv/a")]),
+  );
+  expect(replies.map(({ text }) => text)).toEqual(["true", "No known Consul servers"]);
+});

@@ -31,7 +31,9 @@ export function trackServerFailures(
     const isInUse = (at: NetAddress): boolean =>
       [...addresses.values()].some((one) => one && hostPort(one) === hostPort(at));
     if (kind === "update" && before !== undefined && !isInUse(before)) lose(before);
-    if (kind === "failed") lose(server.rpc);
-    else pool.found(server.rpc);
+    if (kind !== "failed") pool.found(server.rpc);
+    else if (addresses.size > 1) lose(server.rpc);
+    // The only server may just be starved, and no other could take its writes. `ServerMonitor` ends the reads.
+    else grpc.lost(server.rpc);
   });
 }

@@ -26,6 +26,13 @@ const abandonAfterMsMin = {
   gone: { read: timeoutMsMin, blocking: timeoutMsMin, write: 2_000, save: 2_000, restore: 30_000 },
   otherLeads: { read: timeoutMsMin, blocking: 1_000, write: 5_000, save: 3_000, restore: 30_000 },
   otherResponds: { read: timeoutMsMin, blocking: 1_000, write: Infinity, save: 15_000, restore: Infinity },
+  noneAlive: {
+    read: timeoutMsMin,
+    blocking: timeoutMsMin,
+    write: Infinity,
+    save: Infinity,
+    restore: Infinity,
+  },
 } as const satisfies Record<string, Record<CallKind, number>>;
 const checkIntervalMs = 1_000;
 const checkTimeoutMsMin = 2_000;
@@ -166,8 +173,10 @@ export class ServerMonitor {
     const { server } = watch;
     this.#recordFailure(server);
     if (this.#deps.isGone?.(server) === true) watch.abandon(abandonAfterMsMin.gone);
+    const alternatives = this.#deps.alternatives?.(server);
+    if (alternatives?.length === 0) watch.abandon(abandonAfterMsMin.noneAlive);
     if (!isRepeatDue) return;
-    for (const other of this.#deps.alternatives?.(server) ?? [])
+    for (const other of alternatives ?? [])
       if (other.name !== server.name) void this.#abandonIfResponds(watch, other);
   }
 
