@@ -142,6 +142,8 @@ export interface Consensus {
   verifyLeader(): Promise<void>;
   /** Calls `listener` immediately and on each change. Dispose to unsubscribe. */
   onLeadership(listener: (leading: boolean, term: number) => void): Disposable;
+  /** Calls `listener` when this server begins to follow a leader. Dispose to unsubscribe. */
+  onFollowing?(listener: () => void): Disposable | undefined;
   addServer(server: ConsensusServer): Promise<void>;
   removeServer(id: string): Promise<void>;
   /** Makes a voter a non-voter, which follows the log but is no candidate. `addServer` never does that. */

@@ -2,8 +2,8 @@
  * RPC client of a client agent, with failover between servers.
  *
  * `agent/servers/router.ts` owns the server list. Failed servers are reported to it, so the next attempt uses another.
- * RPCs that are safe to repeat are retried with jittered exponential backoff for up to the hold timeout. Source: Consul
- * 1.16's client; protocol reference, RPC section 5.
+ * RPCs that are safe to repeat go to each untried server at once, and are then retried with jittered exponential
+ * backoff for up to the hold timeout. Source: Consul 1.16's client; protocol reference, RPC section 5.
  */
 import { backoffMs, fullJitter } from "../lib/async/backoff.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -38,6 +38,8 @@ import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
+import { noLeader } from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -181,10 +183,10 @@ export class ClientRpc implements Rpc {
     const firstMs = clock.monotonicMs();
     let sinceMs = firstMs;
     let tried: Set<string> | undefined;
-    let newer: RpcServer | undefined;
+    let next: RpcServer | undefined;
     for (let attempt = 1; ; attempt += 1) {
       const server =
-        newer ?? (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
+        next ?? (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
       if (server === undefined) {
         metrics.count("client.rpc.failed");
         metrics.count("client.rpc.unavailable");
@@ -214,8 +216,8 @@ export class ClientRpc implements Rpc {
         tried ??= new Set();
         const isFirst = !tried.has(server.name);
         tried.add(server.name);
-        newer = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
-        if (newer !== undefined) continue;
+        next = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
+        if (next !== undefined) continue;
         const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);
         if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) sinceMs = nowMs;
         const fields = { method: method.name, server: server.name, error: messageOf(error) };
@@ -233,8 +235,10 @@ export class ClientRpc implements Rpc {
         log.warn("Retrying RPC to server", fields);
         // Another server has just responded.
         if (error instanceof RpcAbandonedError) continue;
+        if (failsOverAtOnce(error, request))
+          next = withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
       }
-      await this.#pause(attempt, signal);
+      if (next === undefined) await this.#pause(attempt, signal);
     }
   }
 
@@ -269,6 +273,12 @@ export class ClientRpc implements Rpc {
     const policy = { firstMs: holdMs / firstPauseFraction, maxMs: holdMs };
     return pause(clock, backoffMs(policy, attempt - 1, fullJitter(random)), signal);
   }
+}
+
+/** Matches a dead or stopping server. Blocking queries keep their jitter, or all would reach the next one at once. */
+function failsOverAtOnce(error: unknown, request: unknown): boolean {
+  const { MinQueryIndex = 0 } = (request ?? {}) as ReadRequest;
+  return MinQueryIndex === 0 && (error instanceof RpcConnectionError || hasCode(error, noLeader));
 }
 
 /** Takes a rate limit token, or throws `RateExceededError`. */

@@ -58,6 +58,7 @@ export function delegateConsensus(consensus: Consensus): Consensus {
     barrier: () => consensus.barrier(),
     verifyLeader: () => consensus.verifyLeader(),
     onLeadership: (listener) => consensus.onLeadership(listener),
+    onFollowing: (listener) => consensus.onFollowing?.(listener),
     addServer: (server) => consensus.addServer(server),
     removeServer: (id) => consensus.removeServer(id),
     demoteServer: (id) => consensus.demoteServer(id),

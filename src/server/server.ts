@@ -373,7 +373,7 @@ export class Server implements RpcService {
           ? call
           : { ...call, request: withWaitSpent(call.request, startMs - firstMs, settings) };
       firstMs ??= startMs;
-      const wasReady = this.#isReady;
+      const [wasReady, leader] = [this.#isReady, this.#otherLeader()?.id];
       let failure: unknown;
       try {
         return await this.#attempt(endpoint, rest, caller);
@@ -396,8 +396,11 @@ export class Server implements RpcService {
       if (wasInFlight(failure) && tookMs > settings.rpcHoldTimeoutMs) hold.renew(call.ticket?.heldSinceMs);
       if (hold.isOver && !this.#isHoldSuspended)
         throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
-      // Skip the pause if this server became ready during the attempt; that wake-up was missed.
-      if (wasReady || !this.#isReady) await this.#pause(caller);
+      // Blocking queries keep their jitter, or all would reach a new leader at once.
+      const isUrgent = ((call.request as CommonRequest).MinQueryIndex ?? 0) === 0;
+      // Skip the pause if its wake-up was missed during the attempt.
+      const hasNewLeader = isUrgent && (this.#otherLeader()?.id ?? leader) !== leader;
+      if (!hasNewLeader && (wasReady || !this.#isReady)) await this.#pause(caller, isUrgent);
     }
   }
 
@@ -427,11 +430,20 @@ export class Server implements RpcService {
     return { id: leaderId, address: leaderAddress };
   }
 
-  /** Sleeps until this server is ready as leader, the retry is due, or the caller cancels. */
-  #pause({ signal, job }: TokenCaller): Promise<void> {
+  /**
+   * Sleeps until this server is ready as leader, the retry is due, or the caller cancels. An urgent call also wakes
+   * when another leader is known.
+   */
+  #pause({ signal, job }: TokenCaller, isUrgent: boolean): Promise<void> {
     const { clock, settings, random } = this.#context;
     const delayMs = 1 + random(Math.max(1, Math.floor(settings.rpcHoldTimeoutMs / retryFraction)));
-    const paused = pauseOrChange((wake) => this.#onWake(wake), { clock, delayMs, signal });
+    const subscribe = (wake: () => void): Disposable => {
+      const all = new DisposableStack();
+      all.use(this.#onWake(wake));
+      if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
+      return all;
+    };
+    const paused = pauseOrChange(subscribe, { clock, delayMs, signal });
     job.trace?.during("leader", paused);
     return paused;
   }

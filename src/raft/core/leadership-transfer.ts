@@ -76,6 +76,8 @@ export class LeadershipTransfer {
     const target = membership.find(transfer.target);
     if (nowMs >= transfer.deadlineMs || target === undefined) return this.#end("transferTimedOut");
     if (transfer.requestId !== undefined || this.#replicator.matchIndex(target.id) < log.lastIndex) return;
+    // The outcome of an uncommitted write would be unknown to its caller. A stuck disk may never let it commit.
+    if (this.#state.commitIndex < log.lastIndex && !this.#state.isDiskStuck) return;
     transfer.requestId = outbox.request({
       to: target,
       lane: "control",

@@ -75,6 +75,7 @@ export class RaftNode implements Consensus {
   readonly #servers = new CurrentServers();
   readonly #headroom: Headroom;
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
+  readonly #followListeners = new Set<() => void>();
   readonly #damageAtStart: string | undefined;
   #leading = false;
   #isDecoding = false;
@@ -214,6 +215,11 @@ export class RaftNode implements Consensus {
     this.#listeners.add(wrapper);
     wrapper(this.#leading, this.#term);
     return { [Symbol.dispose]: () => this.#listeners.delete(wrapper) };
+  }
+
+  onFollowing(listener: () => void): Disposable {
+    this.#followListeners.add(listener);
+    return { [Symbol.dispose]: () => this.#followListeners.delete(listener) };
   }
 
   /** Adds a voter or nonvoter, promotes, or moves to a new address; `voter: false` never demotes. */
@@ -427,6 +433,7 @@ export class RaftNode implements Consensus {
     // Becoming a candidate counts as a heartbeat timeout.
     if (role === "candidate") metrics.count("raft.transition.heartbeat_timeout");
     this.#report(role === "leader", newTerm);
+    if (role === "follower" && leader !== undefined) for (const listener of this.#followListeners) listener();
   }
 
   #report(leading: boolean, newTerm: number): void {
