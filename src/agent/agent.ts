@@ -67,6 +67,8 @@ export interface AgentDeps {
   readonly onFullSync?: () => void;
   /** See `DeniedRowsDeps`. */
   readonly onDenied?: ((isDenied: boolean) => void) | undefined;
+  /** Reports after each comparison with the catalog whether the servers lack the agent token. */
+  readonly onTokenUnknown?: ((isUnknown: boolean) => void) | undefined;
   /** Tests whether a server would revive this node before its first sync. Default: none would. */
   readonly ignoresUnsynced?: (() => boolean) | undefined;
   /** The agent's budget. Defaults to a separate one. */
@@ -143,6 +145,7 @@ export class Agent {
       tokens: this.tokens,
       onFullSync: deps.onFullSync,
       onDenied: deps.onDenied,
+      onTokenUnknown: (isUnknown) => deps.onTokenUnknown?.(isUnknown && this.tokens.of("agent") !== ""),
       access: deps.access,
       ignoresUnsynced: deps.ignoresUnsynced ?? (() => false),
       resume: (checks, held) => this.registrar.resume(checks, held),

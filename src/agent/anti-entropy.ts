@@ -47,12 +47,15 @@ import { markSynced, selectRows, sendEach, type Selection } from "./sync-rows.ts
 import { deregisterRow } from "./deregister-row.ts";
 import { isDrainCheck } from "../domain/overrides/drain-check.ts";
 import { agentTokenRemedy } from "../domain/joining/remedies.ts";
+import { aclNotFound } from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
 
 export interface AntiEntropyDeps extends DeniedRowsDeps {
+  readonly onTokenUnknown?: (isUnknown: boolean) => void;
   readonly rpc: Rpc;
   readonly clock: Clock;
   readonly random: (limit: number) => number;
@@ -220,7 +223,9 @@ export class AntiEntropy {
     this.#denied.retry();
     try {
       await this.#compare();
+      this.#deps.onTokenUnknown?.(false);
     } catch (error) {
+      if (hasCode(error, aclNotFound)) this.#deps.onTokenUnknown?.(true);
       this.#deps.log.error("failed to sync remote state", { error: messageOf(error) });
       this.#isRefused = !isTransient(error);
       // Pending changes were merged into this pass, so they must still be sent.

@@ -73,3 +73,18 @@ test.each([
   await clock.pass(2_000);
   expect(catalog.reports).toHaveLength(2);
 });
+
+test.each(["node", ""])("an agent reports while the servers lack its token %j", async (token) => {
+  const reports: boolean[] = [];
+  const { agent, clock, catalog } = testAgent({
+    onTokenUnknown: (isUnknown) => void reports.push(isUnknown),
+  });
+  await agent.tokens.set("agent", token);
+  await agent.start();
+  catalog.failure = PermissionDeniedError.relayed("ACL not found");
+  await clock.pass(150_000);
+  expect(reports.at(-1)).toBe(token !== "");
+  catalog.failure = undefined;
+  await clock.pass(150_000);
+  expect(reports.at(-1)).toBe(false);
+});

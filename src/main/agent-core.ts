@@ -6,7 +6,7 @@ import type { ReadyServers } from "../grpc/server-discovery.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { XdsStreamLimiter } from "../mesh/xds-stream-limiter.ts";
 import type { SnapshotService } from "../rpc/service.ts";
-import type { QuorumService } from "../server/quorum/server-quorum.ts";
+import type { NodeFilter, QuorumService } from "../server/quorum/server-quorum.ts";
 import type { OutageSource } from "../ports/server-outage.ts";
 import type { AdmitRequest, Rpc } from "../wire/rpc/method.ts";
 import type { AgentPools } from "./agent-host.ts";
@@ -50,7 +50,7 @@ export interface AgentCore {
   /** Returns a promise of the restore while this server is isolated until one. */
   readonly pendingRestore?: () => Promise<void> | undefined;
   /** Names the live members without tokens. Servers only. */
-  readonly findMissingTokens?: () => Promise<QuorumFinding | undefined>;
+  readonly findMissingTokens?: (readable?: NodeFilter) => Promise<QuorumFinding | undefined>;
   /** Lets a server audit the uses of invitations. */
   readonly attachAudit?: (audit: AuditLog) => void;
   /** Returns the number of servers available for RPCs. */

@@ -171,6 +171,7 @@ export interface TestAgentOptions {
   readonly host?: Partial<AgentHost>;
   readonly log?: Log;
   readonly onFullSync?: () => void;
+  readonly onTokenUnknown?: (isUnknown: boolean) => void;
   readonly ignoresUnsynced?: () => boolean;
   /** Default: always 0. */
   readonly random?: (limit: number) => number;
@@ -197,6 +198,7 @@ export function testAgent(options: TestAgentOptions = {}): TestAgent {
     metrics: options.metrics ?? noMetrics,
     registry: new MetricsRegistry(clock),
     onFullSync: () => options.onFullSync?.(),
+    onTokenUnknown: options.onTokenUnknown,
     ignoresUnsynced: options.ignoresUnsynced,
     files: options.files ?? noFiles,
     ...(options.access === undefined ? {} : { access: options.access }),

@@ -26,7 +26,10 @@ const namedObjectsMax = 40;
 export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonly Route[] {
   const diagnose = async (request: RoutedRequest, context: HttpContext): Promise<HttpResponse> => {
     const [found, callers] = await Promise.all([
-      quorum.diagnose(),
+      quorum.diagnose(async (names) => {
+        const authorizer = await requestAuthorizer(agent, request);
+        return names.filter((name) => authorizer.may("node:read", name));
+      }),
       findDominantCallers(request, context, agent.clock),
     ]);
     const withCallers = callers.reduce((all, finding) => withWarning(all, finding), found);

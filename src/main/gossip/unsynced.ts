@@ -1,10 +1,10 @@
-/** Advertises `unsyncedTag` from the first gossip message until the first sync, and `syncDeniedTag` during denials. */
+/** Advertises `unsyncedTag` from the first gossip message until the first sync, and two others during denials. */
 import type { AgentDeps } from "../../agent/agent.ts";
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { syncDeniedTag, unsyncedTag } from "../../wire/gossip/agent-tags.ts";
+import { syncDeniedTag, tokenUnknownTag, unsyncedTag } from "../../wire/gossip/agent-tags.ts";
 import type { JournaledAgentFiles } from "../../runtime/data/agent-files.ts";
 
 /** Agents without registrations spare the pool the update of their tags. */
@@ -19,7 +19,7 @@ export async function startsUnsynced(
 export function syncAnnouncers(
   lan: GossipNode,
   log: Log,
-): Required<Pick<AgentDeps, "onFullSync" | "onDenied">> {
+): Required<Pick<AgentDeps, "onFullSync" | "onDenied" | "onTokenUnknown">> {
   const announce = (tag: string, isSet: boolean): void => {
     const { [tag]: mark, ...others } = lan.localMember().tags;
     if (isSet === (mark !== undefined)) return;
@@ -33,5 +33,6 @@ export function syncAnnouncers(
   return {
     onFullSync: () => announce(unsyncedTag, false),
     onDenied: (isDenied) => announce(syncDeniedTag, isDenied),
+    onTokenUnknown: (isUnknown) => announce(tokenUnknownTag, isUnknown),
   };
 }

@@ -14,7 +14,7 @@ import {
 import { withWarning } from "../../http/operator/denied-registrations.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { finding } from "../../server/quorum/finding.ts";
-import type { QuorumService } from "../../server/quorum/server-quorum.ts";
+import type { NodeFilter, QuorumService } from "../../server/quorum/server-quorum.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
 import type { AgentCore } from "../agent-core.ts";
@@ -29,8 +29,8 @@ const conflictAgeMaxMs = 120_000;
 export function withOwnFindings(agent: Agent, core: AgentCore): QuorumService {
   const { quorum } = core;
   return {
-    diagnose: async () => {
-      const diagnosis = await addOwnFindings(await quorum.diagnose(), agent, core);
+    diagnose: async (readable) => {
+      const diagnosis = await diagnose(agent, core, readable);
       const { nodeName } = agent.settings;
       const isAlone = core.pools.lan
         .members()
@@ -46,11 +46,8 @@ export function withOwnFindings(agent: Agent, core: AgentCore): QuorumService {
   };
 }
 
-async function addOwnFindings(
-  surveyed: QuorumDiagnosis,
-  agent: Agent,
-  core: AgentCore,
-): Promise<QuorumDiagnosis> {
+async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): Promise<QuorumDiagnosis> {
+  const surveyed = await core.quorum.diagnose();
   const { nodeName } = agent.settings;
   if (core.pendingRestore?.() !== undefined) {
     const fact = `Reads, writes and other agents are refused: ${awaitsRestoreText}.`;
@@ -74,7 +71,7 @@ async function addOwnFindings(
     );
   }
   if (diagnosis.Leader !== "") {
-    const missing = await core.findMissingTokens?.();
+    const missing = await core.findMissingTokens?.(readable);
     if (missing?.Severity === "warning") diagnosis = withWarning(diagnosis, missing);
     else if (missing !== undefined)
       diagnosis = { ...diagnosis, Findings: [...(diagnosis.Findings ?? []), missing] };
@@ -83,7 +80,10 @@ async function addOwnFindings(
     const fact = `On this agent, ${token.fact}.`;
     return withWarning(
       diagnosis,
-      finding("warning", "agent-token", { fact, remedy: `Run ${token.remedy}.` }),
+      finding("warning", "agent-token", {
+        fact,
+        remedy: `Run ${token.remedy}.`,
+      }),
     );
   }
   if (joinProblems.length === 0 || diagnosis.Servers?.some(({ Name }) => Name !== nodeName)) return diagnosis;

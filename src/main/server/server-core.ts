@@ -161,7 +161,7 @@ async function assemble(
     admission: { admit: limiter.admit, rpc: service },
     ...(access === undefined ? {} : { access }),
     ownSecret: secret,
-    findMissingTokens: () => findMissingTokens(running.context),
+    findMissingTokens: (readable) => findMissingTokens(running.context, readable),
     attachAudit: joining.attachAudit,
     snapshots,
     pools: { lan, wan },

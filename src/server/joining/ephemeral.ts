@@ -10,8 +10,8 @@ import { listMachineTokens, revokeTokens } from "./tokens.ts";
 
 const prefix = `${markerPrefix}absent/`;
 const absenceMs = 3_600_000;
-/** Bounds a log entry. The next round takes the rest. */
-const revokedMax = 4_096;
+/** Bounds a log entry, and the gossip about pruned members. The next round takes the rest. */
+const revokedMax = 512;
 
 export async function removeEphemeralMachines(context: RootContext): Promise<void> {
   const { store, clock, pool, settings, log } = context;

@@ -247,12 +247,19 @@ test("the diagnosis names live members without tokens, once any machine has them
   gossip("db", "failed");
   expect(await findMissingTokens(context)).toBeUndefined();
   await join(own.name, { Node: own.name });
-  expect(await findMissingTokens(context)).toMatchObject({
+  expect(await findMissingTokens(context, async (names) => names)).toMatchObject({
     Severity: "warning",
     Fact: expect.stringMatching(/: web\.$/u),
   });
   await join("web", { Node: "web" });
   expect(await findMissingTokens(context)).toBeUndefined();
+  Object.assign(
+    context.pool.members().find(({ name }) => name === "web")!,
+    { tags: { token_unknown: "1" } },
+  );
+  expect((await findMissingTokens(context, async () => []))?.Fact).toEndWith(
+    ": 1 that your token may not read.",
+  );
 });
 
 test("a snapshot that has all tokens, or is truncated, stays as it is", async () => {

@@ -38,9 +38,13 @@ import type { ReplicationGuard } from "../federation/guard/guard.ts";
 import type { JoiningHost } from "../../ports/joining.ts";
 import { withoutOtherClusters } from "./other-clusters.ts";
 
+/** Returns the nodes that a caller may read. */
+export type NodeFilter = (names: readonly string[]) => Promise<readonly string[]>;
+
 /** Quorum operations of an agent. They need no leader, and never reject. */
 export interface QuorumService {
-  diagnose(): Promise<QuorumDiagnosis>;
+  /** Names no client without `readable`. */
+  diagnose(readable?: NodeFilter): Promise<QuorumDiagnosis>;
   readiness(): Promise<ReadyVerdict>;
   requestStop(request: StopRequest): Promise<StopVerdict>;
 }

@@ -10,6 +10,8 @@ export const unsyncedTag = "unsynced";
 
 /** Marks an agent while the servers refuse the token of one of its services or checks. */
 export const syncDeniedTag = "sync_denied";
+/** Set while the servers do not know the agent token. */
+export const tokenUnknownTag = "token_unknown";
 
 /** Returns the feature level that a member advertises; 0 for Consul. */
 export function featureLevelOf({ tags }: Pick<Member, "tags">): number {

@@ -6,12 +6,12 @@ import { connectAsManager, managerFlags } from "./manager.ts";
 export const clusterRemoveCommand = defineCommand({
   usage: "cluster remove [options] NODE",
   about: `Retires a stopped or lost machine: revokes its tokens from "cluster init" or "cluster join", removes it from
-the catalog, gossip and Raft, and frees its name. It is safe to repeat.
+the catalog, gossip and Raft, and frees its name.
 
     $ {program} cluster remove web-7
 
 For a live member, it only revokes the tokens, and fails. Needs acl:write and operator:write, and finds the
-management token as "cluster invite" does.`,
+management token as "cluster invite" does. It is safe to repeat.`,
   flags: managerFlags,
   run: async (context) => {
     const node = takeArgument(context.args, "one", "NODE");
