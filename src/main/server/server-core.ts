@@ -174,9 +174,7 @@ async function assemble(
     reload: (next) => reload(next, { limiter, rpcListener, timeouts, running }),
     leave: () => leave(deps, running, { lan, wan }),
     close: async () => {
-      // Close the listener first, so that new callers fail fast and try another server.
-      await listener.close();
-      await handOver({ ...running, service, clock, log: log.named("server") });
+      await handOver({ ...running, service, listener, clock, log: log.named("server") });
       await opened.closeAll();
     },
   };

@@ -37,7 +37,8 @@ async function stopping(
     leave: () => void happened.push("refuses"),
     releaseQueries: () => happened.push("answers"),
   };
-  const done = handOver({ consensus, clock, log: silentLog, server, service }).then(() =>
+  const listener = { close: async () => void happened.push("closed") };
+  const done = handOver({ consensus, clock, log: silentLog, server, service, listener }).then(() =>
     happened.push(`over after ${clock.monotonicMs() - startMs} ms`),
   );
   await clock.pass(6_000);
@@ -46,9 +47,9 @@ async function stopping(
 }
 
 test.each([
-  { role: "leader", serverCount: 3, order: ["transferred", "refuses", "over after 550 ms"] },
-  { role: "follower", serverCount: 3, order: ["refuses", "over after 550 ms"] },
-  { role: "leader", serverCount: 1, order: ["answers", "over after 250 ms"] },
+  { role: "leader", serverCount: 3, order: ["transferred", "closed", "refuses", "over after 550 ms"] },
+  { role: "follower", serverCount: 3, order: ["closed", "refuses", "over after 550 ms"] },
+  { role: "leader", serverCount: 1, order: ["closed", "answers", "over after 250 ms"] },
 ] as const)("a $role of $serverCount", async ({ role, serverCount, order }) => {
   expect(await stopping(role, serverCount)).toEqual([...order]);
 });

@@ -27,6 +27,8 @@ export interface HandOverDeps {
     /** Ends the waiting blocking queries, and returns their number. */
     releaseQueries(): number;
   };
+  /** The RPC port. Once it is closed, new callers fail fast and try another server. */
+  readonly listener: { close(): Promise<void> };
   readonly service: {
     /** Number of in-flight writes. */
     readonly writeCount: number;
@@ -34,10 +36,20 @@ export interface HandOverDeps {
 }
 
 /** Never rejects; afterwards the server can be closed. */
-export async function handOver({ consensus, clock, log, server, service }: HandOverDeps): Promise<void> {
+export async function handOver({
+  consensus,
+  clock,
+  log,
+  server,
+  service,
+  listener,
+}: HandOverDeps): Promise<void> {
   const { role, servers } = consensus.status();
   // A single server has no one to hand over to, so a retry of its waiting queries would fail.
-  if (servers.length < 2) return server.releaseQueries() > 0 ? pause(clock, drainMs) : undefined;
+  if (servers.length < 2) {
+    await listener.close();
+    return server.releaseQueries() > 0 ? pause(clock, drainMs) : undefined;
+  }
   if (role === "leader") {
     const transfer = consensus.transferLeadership().catch((error: unknown) => {
       log.warn("failed to transfer leadership", { error: String(error) });
@@ -47,6 +59,8 @@ export async function handOver({ consensus, clock, log, server, service }: HandO
     const limitMs = clock.monotonicMs() + writesMs;
     while (server.isHoldingWrites && clock.monotonicMs() < limitMs) await pause(clock, pollMs);
   }
+  // Not earlier: this server learns of its successor only when that one connects.
+  await listener.close();
   server.leave();
   const endMs = clock.monotonicMs() + writesMs;
   while (service.writeCount > 0 && clock.monotonicMs() < endMs) await pause(clock, pollMs);
