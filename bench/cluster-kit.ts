@@ -17,7 +17,7 @@ const readyDeadlineMs = 120_000;
 const waveAgents = 5;
 
 const duration = { table: "Milliseconds", lessIsBetter: true };
-export const failOverRow = { ...duration, name: "from killing the leader to the next write" };
+const failOverRow = { ...duration, name: "from killing the leader to the next write" };
 export const catchUpRow = { ...duration, name: "a restarted server catches up on 100,000 entries" };
 
 /** Cumulative CPU time and current memory of a process. */

@@ -11,17 +11,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import {
-  BenchCluster,
-  catchUp,
-  catchUpRow,
-  failOver,
-  failOverRow,
-  rates,
-  serverCount,
-  until,
-  type Usage,
-} from "./cluster-kit.ts";
+import { BenchCluster, catchUp, catchUpRow, rates, serverCount, until, type Usage } from "./cluster-kit.ts";
 import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({
@@ -71,20 +61,14 @@ async function measure(program: string): Promise<readonly Figure[]> {
   await cluster.start();
   // Must be awaited: the cluster is disposed when this function returns.
   if (options.agents !== undefined) return await idle(cluster);
-  const figures: Figure[] = [...(await rates(cluster, options))];
-  for (const [name, figure, row] of [
-    ["fail-over", failOver, failOverRow],
-    ["catch-up", catchUp, catchUpRow],
-  ] as const) {
-    if (!name.includes(options.only)) continue;
-    try {
-      figures.push(await figure(cluster));
-    } catch (error) {
-      console.error(`  no figure for ${name} of ${program}: ${String(error)}`);
-      figures.push({ ...row, value: Number.NaN });
-    }
+  const figures = await rates(cluster, options);
+  if (!"catch-up".includes(options.only)) return figures;
+  try {
+    return [...figures, await catchUp(cluster)];
+  } catch (error) {
+    console.error(`  no figure for catch-up of ${program}: ${String(error)}`);
+    return [...figures, { ...catchUpRow, value: Number.NaN }];
   }
-  return figures;
 }
 
 const programs = [options.program, options.peer ?? []].flat();

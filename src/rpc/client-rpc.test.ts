@@ -106,6 +106,21 @@ test("fails over from an unreachable server and keeps using the new one", async 
   expect(calls).toHaveLength(1);
 });
 
+test.each([
+  [0, 1],
+  [2, 0],
+])(
+  "with the index %d, the next server gets %d call at once, and the rest after a backoff",
+  async (MinQueryIndex, count) => {
+    const { rpcListener: opened, calls } = await rpcServer(1);
+    const reply = client(opened, [gone, opened.server]).call(kvsGet, { ...KeyRequest.zero, MinQueryIndex });
+    await opened.clock.pass(100);
+    expect(calls).toHaveLength(count);
+    await opened.clock.pass(7_000);
+    expect(await reply).toMatchObject({ Index: 3 });
+  },
+);
+
 const callers = {
   "a client agent": client,
   "another datacenter": ({ pool, clock }: TestRpcServer, servers: RpcServer[]) =>

@@ -14,6 +14,7 @@ import { statusEndpoints } from "./endpoints/status.ts";
 import { InstantConsensus, testContext } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
 import type { GatedConsensus } from "../fsm/propose.ts";
+import { ManualClock } from "../lib/testing/manual-clock.ts";
 
 /** Is the leader from the start, but its barrier blocks until `open`. */
 class LateConsensus extends InstantConsensus {
@@ -159,4 +160,44 @@ test("a follower leaves a read beyond its max_stale to the leader", async () => 
     server.call(catalogNodeServices, { ...readNode, MaxStaleDuration }).catch((error: unknown) => error);
   expect(await read(40e6)).toMatchObject({ LastContact: 40e6 });
   expect(await read(39e6)).toBeInstanceOf(NoLeaderError);
+});
+
+test("a leader without a lease asks its quorum before a default read, and repeats no retained reply", async () => {
+  const [store, clock] = [new StateStore(), new ManualClock()];
+  const consensus = new InstantConsensus(stateMachine(store));
+  const server = new Server({ ...testContext(store, consensus), clock }, catalogEndpoints);
+  const checks = spyOn(consensus, "verifyLeader");
+  await server.call(catalogNodes, request);
+  const { dependency } = await server.retain(catalogNodes, { ...request, Datacenter: "dc1" });
+  expect([dependency?.confirm(), checks.mock.calls.length]).toEqual([0, 0]);
+  const status = { ...consensus.status(), leaseMs: 0 };
+  spyOn(consensus, "status").mockReturnValue(status);
+  await clock.pass(20);
+  await server.call(catalogNodes, { ...request, AllowStale: true });
+  await server.call(catalogNodes, request);
+  expect([dependency?.confirm(), checks.mock.calls.length]).toEqual([undefined, 1]);
+});
+
+test("a held request goes on when a leader is known, and a blocking query after its jitter", async () => {
+  const [store, clock] = [new StateStore(), new ManualClock()];
+  const listeners: (() => void)[] = [];
+  const base = new LateConsensus(stateMachine(store));
+  const consensus = Object.assign(base, {
+    onFollowing: (listener: () => void) => void listeners.push(listener),
+  });
+  const forwarded: unknown[] = [];
+  const server = new Server(
+    { ...testContext(store, consensus), clock, random: (limit) => limit - 1 },
+    catalogEndpoints,
+    { forward: async (_leader, call) => forwarded.push(call.request) as never },
+  );
+  for (const MinQueryIndex of [5, 0]) void server.call(catalogNodes, { ...request, MinQueryIndex });
+  await clock.pass(1);
+  const status = { ...consensus.status(), role: "follower", leaderId: "b", leaderAddress: "b:8300" } as const;
+  spyOn(consensus, "status").mockReturnValue(status);
+  for (const listener of listeners) listener();
+  await clock.pass(1);
+  expect(forwarded).toMatchObject([{ MinQueryIndex: 0 }]);
+  await clock.pass(1_000);
+  expect(forwarded).toHaveLength(2);
 });

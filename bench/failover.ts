@@ -1,0 +1,132 @@
+/**
+ * Measures how long writes stop when the leader of three servers is killed, frozen or stopped:
+ *
+ *     bun bench/failover.ts [--program PROGRAM] [--multiplier N] [--only PATTERN] [--rounds N]
+ *
+ * The program is Proconsul or Consul, written to through a client agent, or one named `etcd`, through a follower. A
+ * write starts every 25 ms. Prints one JSON line for each event: every round's longest gap between two
+ * acknowledgements, and the number of failed writes.
+ */
+import { basename } from "node:path";
+import { parseArgs } from "node:util";
+import { must } from "../src/lib/assert.ts";
+import { openTempDirectory } from "../src/runtime/data/scratch-folder.ts";
+import { LaunchedAgent } from "../tools/harness/launch.ts";
+import { program } from "../tools/harness/program.ts";
+import { until } from "./cluster-kit.ts";
+
+const { values: options } = parseArgs({
+  options: {
+    program: { type: "string", default: program },
+    multiplier: { type: "string", default: "5" },
+    only: { type: "string", default: "" },
+    rounds: { type: "string", default: "20" },
+  },
+});
+
+const events = { killed: "SIGKILL", frozen: "SIGSTOP", stopped: "SIGTERM" } as const;
+const [servers, client] = [[1, 2, 3], 4];
+const isEtcd = basename(options.program) === "etcd";
+const subnet = `127.9.${process.pid % 250}`;
+const processes = new Map<number, LaunchedAgent>();
+using folder = openTempDirectory("proconsul-bench-");
+
+const url = (node: number, port: number): string => `http://${subnet}.${node}:${port}`;
+
+function start(node: number): void {
+  const args = isEtcd
+    ? [
+        `--name=n${node}`,
+        ...["listen", "advertise"].map((kind) => `--${kind}-client-urls=${url(node, 2379)}`),
+        ...["listen", "initial-advertise"].map((kind) => `--${kind}-peer-urls=${url(node, 2380)}`),
+        `--initial-cluster=${servers.map((one) => `n${one}=${url(one, 2380)}`).join()}`,
+      ]
+    : [
+        "agent",
+        `-node=n${node}`,
+        ...["bind", "client"].map((flag) => `-${flag}=${subnet}.${node}`),
+        ...servers.map((one) => `-retry-join=${subnet}.${one}`),
+        `-hcl=limits { http_max_conns_per_client = 2000 } performance { raft_multiplier = ${options.multiplier} }`,
+        "-hcl=disable_update_check = true",
+        ...(node === client ? [] : ["-server", "-bootstrap-expect=3"]),
+      ];
+  processes.set(
+    node,
+    new LaunchedAgent([options.program, ...args, `-data-dir=${folder.path}/${node}`], { output: "discard" }),
+  );
+}
+
+/** Resolves with "" on any failure. */
+function request(address: string, init: RequestInit = {}): Promise<string> {
+  return fetch(address, { ...init, signal: AbortSignal.timeout(30_000) })
+    .then(async (response) => ({ isOk: response.ok, text: await response.text() }))
+    .then(
+      ({ isOk, text }) => (isOk ? text : ""),
+      () => "",
+    );
+}
+
+/** Returns the leader once all servers are healthy voters. */
+async function findLeader(): Promise<number | undefined> {
+  await Bun.sleep(250);
+  if (isEtcd) {
+    const metrics = await Promise.all(servers.map((one) => request(`${url(one, 2379)}/metrics`)));
+    const isSettled = metrics.every((lines) => /^etcd_server_has_leader 1/mu.test(lines));
+    return isSettled
+      ? servers[metrics.findIndex((lines) => /^etcd_server_is_leader 1/mu.test(lines))]
+      : undefined;
+  }
+  const health = JSON.parse((await request(`${url(client, 8500)}/v1/operator/autopilot/health`)) || "{}") as {
+    readonly FailureTolerance?: number;
+    readonly Servers: readonly { readonly Leader: boolean; readonly Name: string }[];
+  };
+  const leader = health.FailureTolerance === 1 ? health.Servers.find(({ Leader }) => Leader) : undefined;
+  return leader && Number(leader.Name.slice(1));
+}
+
+async function measure(signal: NodeJS.Signals): Promise<{ gapMs: number; failed: number }> {
+  await until("a healthy cluster", findLeader);
+  await Bun.sleep(3_000);
+  const leader = await until("a healthy cluster", findLeader);
+  const victim = must(processes.get(leader), "the leader runs");
+  let [lastMs, gapMs, failed] = [performance.now(), 0, 0];
+  const write = async (): Promise<void> => {
+    const reply = await (isEtcd
+      ? request(`${url((leader % 3) + 1, 2379)}/v3/kv/put`, {
+          method: "POST",
+          body: '{"key":"YQ==","value":"Yg=="}',
+        })
+      : request(`${url(client, 8500)}/v1/kv/a`, { method: "PUT", body: "b" }));
+    if (reply === "") failed += 1;
+    else [gapMs, lastMs] = [Math.max(gapMs, performance.now() - lastMs), performance.now()];
+  };
+  const writes: Promise<void>[] = [];
+  const timer = setInterval(() => writes.push(write()), 25);
+  await Bun.sleep(1_000);
+  if (signal === "SIGSTOP") process.kill(victim.pid, signal);
+  else await victim.end(signal);
+  const sinceMs = performance.now();
+  await until("writes resume", async () => lastMs > sinceMs + 1_000 || undefined).finally(() =>
+    clearInterval(timer),
+  );
+  const measuredMs = Math.round(gapMs);
+  await victim.end("SIGKILL");
+  await Promise.all(writes);
+  start(leader);
+  await Bun.sleep(3_000);
+  return { gapMs: measuredMs, failed };
+}
+
+try {
+  for (const node of isEtcd ? servers : [...servers, client]) start(node);
+  for (const [event, signal] of Object.entries(events)) {
+    if (!new RegExp(options.only, "u").test(event)) continue;
+    const runs = [];
+    for (let round = 0; round < Number(options.rounds); round += 1) runs.push(await measure(signal));
+    const gapsMs = runs.map(({ gapMs }) => gapMs).toSorted((a, b) => a - b);
+    const failed = runs.reduce((sum, run) => sum + run.failed, 0);
+    console.log(JSON.stringify({ event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, failed }));
+  }
+} finally {
+  await Promise.all(Array.from(processes.values(), (one) => one.end("SIGKILL")));
+}
