@@ -48,3 +48,20 @@ test("a write outlasts a stall in which the only server is declared dead, and a 
   );
   expect(replies.map(({ text }) => text)).toEqual(["true", "No known Consul servers"]);
 });
+
+test.each([
+  { stallMs: 500, text: "true" },
+  { stallMs: 3_000, text: "No known Consul servers" },
+])(
+  "a starting client agent holds a request briefly, while its join takes $stallMs ms",
+  ({ stallMs, text }) => {
+    const cluster = new SimCluster().start();
+    const { client, leader } = cluster;
+    client.crash(false);
+    cluster.pass(10);
+    leader.stall(stallMs);
+    client.start();
+    cluster.until(() => (client.agent === undefined ? "the agent starts" : undefined));
+    expect(cluster.run(() => http(client, "PUT /v1/kv/a")).text).toBe(text);
+  },
+);

@@ -39,6 +39,8 @@ export interface AgentCore {
   readonly quorum: QuorumService;
   /** Asks each server directly, since a client's own server may be frozen or older. Clients only. */
   readonly gatherLoad?: GatherLoad | undefined;
+  /** Holds RPCs briefly, until the first join finds a server. Clients only. */
+  readonly expectServers?: () => void;
   /** Servers that clients can be directed to. Servers only. */
   readonly readyServers: ReadyServers | undefined;
   /** Limits the xDS sessions of proxies that can use any server. Servers only. */

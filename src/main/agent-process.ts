@@ -268,6 +268,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     using _ = agent.registrar.pauseProbes();
     // Restore persisted registrations before the listeners open.
     await agent.start();
+    if (config.join.retryLan.length > 0) core.expectServers?.();
     clientListeners = await openClientListeners({
       ...assembly,
       host,

@@ -44,6 +44,8 @@ import { hasCode } from "../domain/errors/match.ts";
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
   readonly servers: readonly RpcServer[];
+  /** Set while a starting agent waits for its first server. Never rejects. */
+  readonly joining?: Promise<void> | undefined;
   /** The server to ask next, or `undefined` if none is known. */
   findServer(): RpcServer | undefined;
   /** The first server that is neither a read replica nor named in `except`. */
@@ -180,6 +182,7 @@ export class ClientRpc implements Rpc {
     const { method, request, signal } = call;
     const { servers, clock, log, metrics, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
+    if (servers.joining !== undefined) await servers.joining.then(() => signal?.throwIfAborted());
     const firstMs = clock.monotonicMs();
     let sinceMs = firstMs;
     let tried: Set<string> | undefined;

@@ -5,6 +5,7 @@
  * to three minutes, or less often in large clusters where the reconnects would be costly. Source: Consul 1.16's router
  * manager.
  */
+import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { shuffled } from "../../lib/collections/shuffled.ts";
 import type { Log } from "../../lib/log.ts";
@@ -16,6 +17,8 @@ const rebalanceMinMs = 120_000;
 const rebalanceJitterMs = 60_000;
 /** Rebalance interval per node and server, which applies once it exceeds the minimum. */
 const rebalanceMsPerNode = 15.625;
+/** Enough for a join, and short for an agent that starts during an outage. */
+const firstJoinMs = 2_000;
 
 export interface RouterDeps {
   readonly members: MemberPool;
@@ -36,6 +39,7 @@ export class Router implements Disposable {
   #servers: readonly ServerInfo[] = [];
   #timer: Disposable;
   #isStopped = false;
+  #joining: Promise<void> | undefined;
 
   constructor(deps: RouterDeps) {
     this.#deps = deps;
@@ -47,6 +51,19 @@ export class Router implements Disposable {
   /** Servers in order of preference. */
   get servers(): readonly ServerInfo[] {
     return this.#servers;
+  }
+
+  /** Set from `expectServers` until a server is known, or the time for a join is over. */
+  get joining(): Promise<void> | undefined {
+    return this.#joining;
+  }
+
+  expectServers(): void {
+    if (this.#servers.length > 0) return;
+    const limit = { clock: this.#deps.clock, delayMs: firstJoinMs, signal: undefined };
+    this.#joining = pauseOrChange((wake) => this.onServer(wake), limit).then(
+      () => (this.#joining = undefined),
+    );
   }
 
   /** Returns the preferred server, if any is known. */

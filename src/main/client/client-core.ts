@@ -96,6 +96,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     gatherLoad: loadGatherer(deps, lan, pool),
     readyServers: undefined,
     knownServers: () => router.servers.length,
+    expectServers: () => router.expectServers(),
     reload: (next) => {
       limit.configure(callLimit(next));
       timeouts.reload(next);
