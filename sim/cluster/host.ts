@@ -72,7 +72,8 @@ export interface HostWorld {
 export class SimHost {
   readonly index: number;
   readonly name: string;
-  readonly id: string;
+  /** The node ID. A scenario changes it to replace the machine. */
+  id: string;
   readonly address: string;
   readonly isServer: boolean;
   readonly disk: SimDisk;
@@ -209,20 +210,28 @@ export class SimHost {
 
   /** Leaves the cluster gracefully, then shuts down. */
   leave(): void {
+    this.#shutDown((agent) => {
+      this.hasLeft = true;
+      return agent.leave().then(() => agent.stop());
+    });
+  }
+
+  /** Shuts down for a restart, and stays a member. */
+  stop(): void {
+    this.#shutDown((agent) => agent.stop());
+  }
+
+  #shutDown(end: (agent: AgentProcess) => Promise<void>): void {
     const process = this.#process;
     const agent = process?.agent;
     if (process === undefined || agent === undefined) return;
-    this.hasLeft = true;
-    agent
-      .leave()
-      .then(() => agent.stop())
-      .then(
-        () => {
-          process.end();
-          if (this.#process === process) this.#process = undefined;
-        },
-        (error: unknown) => this.#world.failed(this, error),
-      );
+    end(agent).then(
+      () => {
+        process.end();
+        if (this.#process === process) this.#process = undefined;
+      },
+      (error: unknown) => this.#world.failed(this, error),
+    );
   }
 
   #load(): LoadedConfig {
