@@ -48,7 +48,6 @@ import { deregisterRow } from "./deregister-row.ts";
 import { isDrainCheck } from "../domain/overrides/drain-check.ts";
 import { agentTokenRemedy } from "../domain/joining/remedies.ts";
 import { aclNotFound } from "../domain/errors/codes.ts";
-import { hasCode } from "../domain/errors/match.ts";
 
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
