@@ -26,7 +26,7 @@ export function injectRefusals(world: World, plan: Plan, rng: Rng): void {
       world.record(server, () => `refused by ${leader.id}`);
       world.input(server, { kind: "connectionRefused", by: leader.id });
     }
-    // A restarted server has forgotten its leader, with or without refusals.
+    // A restarted server has forgotten its leader, and helps a candidate whose normal timeout has expired.
     const crashes = servers.reduce((sum, { incarnation }) => sum + incarnation, 0);
     if (crashes > crashCount) uncheckedUntilMs = world.nowMs + plan.options.leaderLeaseTimeoutMs + 2;
     crashCount = crashes;

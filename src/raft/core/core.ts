@@ -292,7 +292,7 @@ export class RaftCore {
       state.outbox.dropSnapshot({ index: message.lastLogIndex, term: message.lastLogTerm });
     if (problem !== undefined) return state.outbox.refuseRequest(inboundId, { message, from, problem });
     if (ok && this.#leading === undefined && !isStaleSnapshot(state, message)) acceptSnapshot(state, message);
-    if (message.term === state.term && this.#leading === undefined) this.#timer.recordContact();
+    if (ok && message.term === state.term && this.#leading === undefined) this.#timer.recordContact();
     const response = {
       kind: "installSnapshotResponse",
       header: state.header,
@@ -410,7 +410,7 @@ export class RaftCore {
     state.leader = undefined;
     if (state.term >= termMax || hasShortLog(state))
       return this.#timer.restart(state.options.electionTimeoutMs);
-    const election = new Election(kind, leadershipTransfer);
+    const election = new Election(kind, leadershipTransfer, this.#timer.earlyLeaseMs);
     this.#previousPreVotes =
       kind === "preVote" && this.#election?.kind === "preVote" ? this.#voteRequests : new Map();
     this.#election = election;

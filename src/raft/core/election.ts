@@ -26,11 +26,14 @@ export function lacksPreVote(remoteError: string | undefined): boolean {
 export class Election {
   readonly kind: ElectionKind;
   readonly leadershipTransfer: boolean;
+  /** See `RequestPreVoteRequest`. */
+  readonly leaseMs: number | undefined;
   readonly #granted = new Set<ServerId>();
   /** Grants of servers under repair. */
   readonly #provisional = new Set<ServerId>();
 
-  constructor(kind: ElectionKind, leadershipTransfer: boolean) {
+  constructor(kind: ElectionKind, leadershipTransfer: boolean, leaseMs?: number) {
+    this.leaseMs = leaseMs;
     this.kind = kind;
     this.leadershipTransfer = leadershipTransfer;
   }
@@ -72,7 +75,7 @@ export function requestVotes(
       to,
       lane: "control",
       timeoutMs: rpcTimeoutMs(state.options, state.options.electionTimeoutMs),
-      message: election.kind === "preVote" ? preVoteRequest(state) : voteRequest(state, election),
+      message: election.kind === "preVote" ? preVoteRequest(state, election) : voteRequest(state, election),
     } as const;
     const requestId =
       election.kind === "preVote" ? state.outbox.request(draft) : state.outbox.requestAfterWrite(draft);
@@ -82,13 +85,14 @@ export function requestVotes(
 }
 
 /** Proposes the next term without entering it, so that a failed pre-vote leaves no trace. */
-function preVoteRequest(state: RaftState): RequestPreVoteRequest {
+function preVoteRequest(state: RaftState, { leaseMs }: Election): RequestPreVoteRequest {
   return {
     kind: "requestPreVote",
     header: state.header,
     term: term(state.term + 1),
     lastLogIndex: state.log.lastIndex,
     lastLogTerm: state.log.lastTerm,
+    ...(leaseMs !== undefined && { leaseMs }),
   };
 }
 

@@ -89,6 +89,8 @@ export interface RequestPreVoteRequest {
   readonly term: Term;
   readonly lastLogIndex: LogIndex;
   readonly lastLogTerm: Term;
+  /** The leader's lease, if a refused connection has started this round before the timeout. */
+  readonly leaseMs?: number;
 }
 
 export interface RequestPreVoteResponse {

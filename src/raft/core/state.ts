@@ -49,6 +49,7 @@ export class RaftState {
   readonly log: RaftLog;
   readonly membership: Membership;
   readonly outbox = new Outbox();
+  readonly startedMs: MonotonicMs;
   nowMs: MonotonicMs;
   /** Time through which all arrived messages have been read; at most `nowMs`. See the "clock" input. */
   lastHeardMs: MonotonicMs;
@@ -86,6 +87,7 @@ export class RaftState {
     this.newClusterId = start.newClusterId;
     const { clusterId } = start.hardState;
     this.#header = { protocolVersion, id: start.id, address: start.address, ...(clusterId && { clusterId }) };
+    this.startedMs = start.nowMs;
     this.nowMs = start.nowMs;
     this.lastHeardMs = start.nowMs;
     this.trailingLogs = start.options.trailingLogs;

@@ -65,11 +65,23 @@ export function decidePreVote(state: RaftState, message: RequestPreVoteRequest):
   const granted =
     !state.isDiskStuck &&
     message.term >= state.term &&
+    !isPremature(state, message) &&
     !hasOtherLeader(state, candidacy) &&
     isUpToDate(state, candidacy);
   // Like hashicorp/raft, a grant echoes the proposed term.
   const term = granted ? message.term : state.term;
   return { kind: "requestPreVoteResponse", header: state.header, term, ...voteOf(state, candidacy, granted) };
+}
+
+/**
+ * Reports whether an early pre-vote must wait. This server may have extended the lease before it restarted (R22), or the
+ * term may already have a candidate, whose disk is slow.
+ */
+function isPremature({ nowMs, startedMs, rules, term }: RaftState, message: RequestPreVoteRequest): boolean {
+  return (
+    message.leaseMs !== undefined &&
+    (nowMs < startedMs + rules.leaseWaitMs(message.leaseMs) || message.term === term)
+  );
 }
 
 /** Returns the fields of a response. A provisional vote looks like a denial to a candidate that knows no repairs. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { serverId } from "../entry.ts";
 import type { AppendEntriesRequest } from "../messages.ts";
-import { appendFrom, preVoteFrom, TestServer, type TestStart } from "../testing/cluster.ts";
+import { appendFrom, preVoteFrom, TestServer, voteFrom, type TestStart } from "../testing/cluster.ts";
 
 const options = { heartbeatTimeoutMs: 1_000, electionTimeoutMs: 1_000, leaderLeaseTimeoutMs: 500 };
 const older = appendFrom({ term: 2 }) as AppendEntriesRequest;
@@ -73,4 +73,18 @@ test("a delayed response extends the read lease only from its request", () => {
   server.pass(300);
   for (const { requestId, to } of requests) server.respond(requestId, { to, success: true });
   expect(server.core.status().leadsUntilMs).toBe(sentMs + 500);
+});
+
+test("an early pre-vote is denied within a lease of the voter's start, and for a contested term", () => {
+  const candidate = refused();
+  candidate.pass(600);
+  const early = candidate.takeRequests()[0]!.message;
+  const voter = new TestServer({ id: "n3", options });
+  expect(voter.send(early)).toMatchObject({ granted: false });
+  voter.pass(526);
+  expect(voter.send(early)).toMatchObject({ granted: true });
+  voter.send(voteFrom({ term: 3, last: [1, 1] }));
+  expect(voter.send(early)).toMatchObject({ granted: false });
+  candidate.pass(400);
+  expect(candidate.takeRequests()[0]!.message).not.toHaveProperty("leaseMs");
 });

@@ -34,6 +34,12 @@ export class ElectionTimer {
     return Math.min(this.#campaignMs, this.#releaseMs);
   }
 
+  /** The leader's lease, until the normal timeout could have expired. */
+  get earlyLeaseMs(): number | undefined {
+    const { nowMs, lastContactMs = -Infinity, options } = this.#state;
+    return nowMs < lastContactMs + options.heartbeatTimeoutMs ? this.#leaseMs : undefined;
+  }
+
   /** Records a message from the leader, or a granted vote. Either outdates a refusal. */
   recordContact(leaseMs?: number): void {
     this.#state.lastContactMs = this.#state.nowMs;

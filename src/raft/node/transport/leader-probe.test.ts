@@ -2,9 +2,10 @@ import { expect, test } from "bun:test";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { serverId } from "../../core/entry.ts";
-import { appendFrom, configurationOf } from "../../core/testing/cluster.ts";
+import { appendFrom, configurationOf, preVoteFrom } from "../../core/testing/cluster.ts";
 import { openNetEnd } from "../testing/net-end.ts";
 import { probeLeader, type LeaderProbeDeps } from "./leader-probe.ts";
+import { decodeRequest, encodeRequest } from "./message-codec.ts";
 
 const id = serverId("n2");
 const status = { leader: { id, address: "n2:8300" }, configuration: configurationOf("n1", "n2", "n3") };
@@ -57,3 +58,11 @@ test("a transport reports a leader whose sockets have closed", async () => {
   await leader[Symbol.asyncDispose]();
   expect(await refusal.promise).toBe(id);
 });
+
+test.each([{ ...appendFrom({ term: 2 }), repairId: 0 }, preVoteFrom({ term: 2, last: [1, 1] })])(
+  "$kind carries the lease",
+  (plain) => {
+    const message = { ...plain, leaseMs: 500 };
+    expect(decodeRequest(message.kind, encodeRequest(message).subarray(1))).toEqual(message);
+  },
+);

@@ -1,8 +1,8 @@
 /**
- * Dials the leader once all its connections have closed, and reports a refusal: nothing listens at its port.
+ * Dials the leader when a connection from it has closed, and reports a refusal: nothing listens at its port.
  *
  * A reset, a timeout or a failed handshake is no evidence. A dying process may close its listener last, so the dial is
- * repeated until the leader connects again or the election timeout has replaced it.
+ * repeated until the leader is heard again or the election timeout has replaced it.
  */
 import { pause } from "../../../lib/async/pause.ts";
 import type { Clock } from "../../../lib/clock.ts";

@@ -90,6 +90,7 @@ const header = {
 } as const;
 
 const repairIdField = field(ptr(counter), { omitEmptyWire: true });
+const leaseField = field(counter, { omitEmptyWire: true });
 const provisionalField = field(bool, { omitEmptyWire: true });
 
 const appendRequest = struct("AppendEntriesRequest", {
@@ -97,7 +98,7 @@ const appendRequest = struct("AppendEntriesRequest", {
   Entries: entriesCodec,
   Leader: byteText,
   LeaderCommitIndex: counter,
-  LeaseMs: field(counter, { omitEmptyWire: true }),
+  LeaseMs: leaseField,
   PrevLogEntry: counter,
   PrevLogTerm: counter,
   RepairID: repairIdField,
@@ -147,6 +148,7 @@ const preVoteRequest = struct("RequestPreVoteRequest", {
   ...header,
   LastLogIndex: counter,
   LastLogTerm: counter,
+  LeaseMs: leaseField,
   Term: counter,
 });
 const preVoteResponse = struct("RequestPreVoteResponse", {
@@ -193,6 +195,7 @@ export function encodeRequest(message: RaftRequest): Uint8Array {
         ...head,
         LastLogIndex: message.lastLogIndex,
         LastLogTerm: message.lastLogTerm,
+        LeaseMs: message.leaseMs ?? 0,
         Term: message.term,
       });
       break;
@@ -303,13 +306,14 @@ function readRequest(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRequ
     case "timeoutNow":
       return { kind, header: fromHeader(timeoutNow.decode(reader)) };
     case "requestPreVote": {
-      const { LastLogIndex, LastLogTerm, Term, ...head } = preVoteRequest.decode(reader);
+      const { LastLogIndex, LastLogTerm, LeaseMs, Term, ...head } = preVoteRequest.decode(reader);
       return {
         kind,
         header: fromHeader(head),
         term: term(Term),
         lastLogIndex: logIndex(LastLogIndex),
         lastLogTerm: term(LastLogTerm),
+        ...(LeaseMs > 0 && { leaseMs: LeaseMs }),
       };
     }
     default:

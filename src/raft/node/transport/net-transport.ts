@@ -198,7 +198,10 @@ export class NetTransport implements Transport {
     if (id === undefined || watch?.status().leader?.id !== id) return;
     this.#probing?.abort();
     this.#probing = new AbortController();
-    const isConnected = (): boolean => [...this.#inbound].some(({ leaderId }) => leaderId === id);
+    // A connection from before a partition may be half open.
+    const closedMs = this.#deps.clock.monotonicMs();
+    const isConnected = (): boolean =>
+      [...this.#inbound].some((one) => one.leaderId === id && one.lastReceivedMs > closedMs);
     void probeLeader(
       { ...this.#deps, watch, isConnected, dial: (to) => this.#dial(this.#addressOf(to)) },
       id,
