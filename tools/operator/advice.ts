@@ -31,6 +31,8 @@ async function followRefusal(
     for (const command of moves) execSync(command);
     return argv;
   }
+  if (output.includes("give -bind"))
+    return argv.filter((word) => !word.startsWith("-bind=")).toSpliced(2, 0, `-bind=${machine.address}`);
   // An old command may fail for many reasons, each of which a new invitation mends.
   if (argv === machine.lastJoin || /cluster invite|-node|configures a client/u.test(output))
     return invite(site, machine);

@@ -145,7 +145,7 @@ export class LeadershipTransfer {
     this.#transfer = undefined;
   }
 
-  /** Returns the other voters: those with room first, then by descending match index. */
+  /** Returns the other voters: those with room first, then by descending match index, then those that respond. */
   #others(): readonly ServerId[] {
     const { membership, id } = this.#state;
     const others = membership.voters.filter((voter) => voter !== id);
@@ -153,7 +153,8 @@ export class LeadershipTransfer {
     return others.toSorted(
       (a, b) =>
         Number(replicator.lacksRoom(a)) - Number(replicator.lacksRoom(b)) ||
-        replicator.matchIndex(b) - replicator.matchIndex(a),
+        replicator.matchIndex(b) - replicator.matchIndex(a) ||
+        Number(replicator.isReplicating(b)) - Number(replicator.isReplicating(a)),
     );
   }
 }

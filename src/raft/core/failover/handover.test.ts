@@ -16,3 +16,15 @@ test("a transfer waits until the writes in flight are committed", () => {
   server.sync();
   expect(hasSent()).toBe(true);
 });
+
+test("of two followers with the whole log, the one that responds takes over", () => {
+  const server = new TestServer({});
+  server.elect();
+  server.sync();
+  for (let round = 0; round < 10; round += 1) {
+    server.pass(100);
+    server.acknowledge(...(round < 2 ? [] : ["n3"]));
+  }
+  server.step({ kind: "transferLeadership", proposalId: 9 });
+  expect(server.takeRequests().find(({ message }) => message.kind === "timeoutNow")?.to).toBe(serverId("n3"));
+});
