@@ -121,6 +121,18 @@ test.each([
   },
 );
 
+test("an immediate try neither lengthens the first backoff nor counts against the rate", async () => {
+  const { rpcListener: opened, calls } = await rpcServer(1);
+  const limit = new TokenBucket({ rate: 0.001, burst: 1 });
+  const failed = failure(client(opened, [gone, opened.server], { limit }).call(kvsGet, KeyRequest.zero));
+  await opened.clock.pass(700);
+  expect(calls).toHaveLength(1);
+  // The retry after the pause does count.
+  expect(String(await Promise.race([failed, Promise.resolve("pausing")]))).toContain(
+    "RPC rate limit exceeded",
+  );
+});
+
 const callers = {
   "a client agent": client,
   "another datacenter": ({ pool, clock }: TestRpcServer, servers: RpcServer[]) =>

@@ -76,7 +76,7 @@ export interface ClientRpcDeps extends ServerCaller {
   random(limit: number): number;
 }
 
-/** The first backoff is at most 1/16 of the hold timeout; the bound doubles with each attempt. */
+/** The first backoff is at most 1/16 of the hold timeout; the bound doubles with each pause. */
 const firstPauseFraction = 16;
 
 interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "signal"> {
@@ -187,7 +187,7 @@ export class ClientRpc implements Rpc {
     let sinceMs = firstMs;
     let tried: Set<string> | undefined;
     let next: RpcServer | undefined;
-    for (let attempt = 1; ; attempt += 1) {
+    for (let attempt = 1, pauseCount = 0; ; attempt += 1) {
       const server =
         next ?? (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
       if (server === undefined) {
@@ -196,7 +196,7 @@ export class ClientRpc implements Rpc {
         throw new NoServersError();
       }
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
-      if (to === "any" || attempt > 1) admit(this.#deps, startMs);
+      if (next === undefined && (to === "any" || attempt > 1)) admit(this.#deps, startMs);
       try {
         const onDependency =
           call.onDependency && ((issued: Dependency) => call.onDependency?.(issued, server));
@@ -241,7 +241,7 @@ export class ClientRpc implements Rpc {
         if (failsOverAtOnce(error, request))
           next = withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
       }
-      if (next === undefined) await this.#pause(attempt, signal);
+      if (next === undefined) await this.#pause((pauseCount += 1), signal);
     }
   }
 
@@ -270,11 +270,11 @@ export class ClientRpc implements Rpc {
     );
   }
 
-  #pause(attempt: number, signal: AbortSignal | undefined): Promise<void> {
+  #pause(pauseCount: number, signal: AbortSignal | undefined): Promise<void> {
     const { clock, random, timeouts } = this.#deps;
     const holdMs = timeouts.rpcHoldTimeoutMs;
     const policy = { firstMs: holdMs / firstPauseFraction, maxMs: holdMs };
-    return pause(clock, backoffMs(policy, attempt - 1, fullJitter(random)), signal);
+    return pause(clock, backoffMs(policy, pauseCount - 1, fullJitter(random)), signal);
   }
 }
 

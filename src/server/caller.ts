@@ -67,6 +67,8 @@ export class TokenCaller implements Caller {
   readonly sequence: UpdateSequence | undefined;
   /** The request counted against a rate, so its reply must not be served again. */
   isMetered = false;
+  /** The namespaces whose rate has admitted the request. A retry is not counted again. */
+  admittedIn: Set<string> | undefined;
   readonly #access: Access | undefined;
   /** The last authorizer, used while an expired one is resolved again; `#refusal` is the resolution error. */
   #lastAuthorizer: Authorizer | undefined;

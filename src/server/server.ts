@@ -103,6 +103,7 @@ export class Server implements RpcService {
     };
     const changing = context.consensus.onLeadership((leading) => {
       isLeading = leading;
+      if (leading) this.#writes.closeForwardedOrders();
       begin();
     });
     // A restored state may lack what this leader has written.

@@ -101,7 +101,8 @@ export class NamespaceDispatcher {
     const rate = row.Quota?.RequestsPerSecond ?? 0;
     let context = this.#contexts.get(row);
     if (context === undefined) this.#contexts.set(row, (context = contextIn(root, namespace)));
-    if (rate === 0 || this.#claimExemption(call, context.store)) return context;
+    if (rate === 0 || caller.admittedIn?.has(namespace) === true) return context;
+    if (this.#claimExemption(call, context.store)) return context;
     // A stranger must not use up the rate.
     if (isStranger(caller.authorizer, namespace)) return context;
     caller.isMetered = true;
@@ -112,7 +113,10 @@ export class NamespaceDispatcher {
       isFollowUp === true
         ? this.#bucketOf(row.Name, `${rateClass} follow-up`, followUpsMax * rate)
         : this.#bucketOf(row.Name, rateClass, rate);
-    if (bucket.take(root.clock.monotonicMs())) return context;
+    if (bucket.take(root.clock.monotonicMs())) {
+      (caller.admittedIn ??= new Set()).add(namespace);
+      return context;
+    }
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(errorText(codes.namespaceRateExceeded, namespace, rate));
   }

@@ -19,6 +19,8 @@ export class WriteOrder {
   isSuspended = false;
   /** Monotonic time of the first refusal since the last reply. */
   refusedSinceMs: number | undefined;
+  /** The writes from RPCs that keep their position until another server replies. */
+  readonly forwarded = new Set<OrderedWrite>();
   /** The writes to each target, sorted by serial. */
   readonly #lines: Readonly<Record<WriteTarget["extent"], Map<string, Entry[]>>> = {
     key: new Map(),

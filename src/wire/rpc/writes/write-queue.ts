@@ -68,6 +68,19 @@ export class WriteQueue {
     return call.method.writeTargets && new WriteTicket(this.#tickets, call, job);
   }
 
+  /**
+   * Call when this server is elected. A write that it has forwarded may now come back, or wait at the former leader for
+   * one that comes here. Neither can be told from a new write, so the caller's new writes start another order.
+   */
+  closeForwardedOrders(): void {
+    const { orders } = this.#tickets;
+    for (const [key, order] of orders) {
+      if (key === order || order.forwarded.size === 0) continue;
+      orders.delete(key);
+      orders.set(order, order);
+    }
+  }
+
   /** Returns false for a call that may skip `run`. */
   mayHold(method: WriteCall["method"], request: unknown): boolean {
     if (method.writeTargets === undefined) return false;
@@ -156,6 +169,7 @@ export class WriteQueue {
       const sending = this.#send(write);
       const awaitsReply = order.refusedSinceMs !== undefined || this.#mayBeOvertaken(attempt, wasLocal);
       if (order.isSuspended || !awaitsReply) ticket.leave();
+      else if (!this.#isLocal() && ticket.isRemote) order.forwarded.add(ticket);
       const reply = await sending;
       order.isSuspended = false;
       order.refusedSinceMs = undefined;
@@ -165,6 +179,7 @@ export class WriteQueue {
         order.isSuspended = isUnavailable(error);
       throw error;
     } finally {
+      order.forwarded.delete(ticket);
       this.#heldCount -= 1;
     }
   }

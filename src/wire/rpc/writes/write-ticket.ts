@@ -1,6 +1,7 @@
 /** A write's position among its caller's writes. It lasts through all attempts, and blocks others only while entered. */
 import type { Clock } from "../../../lib/clock.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { parseOrigin } from "../../../lib/load/origin.ts";
 import type { Job } from "../../../lib/scheduling/slicer.ts";
 import type { RpcMethod, WriteTarget } from "../method.ts";
 import { WriteOrder } from "./write-order.ts";
@@ -13,8 +14,8 @@ export interface WriteCall {
 /** The state that the tickets of one queue share. */
 export interface Tickets {
   readonly clock: Clock;
-  /** Has only the callers with waiting writes. */
-  readonly orders: Map<string, WriteOrder>;
+  /** Has only the callers with waiting writes. An order that is closed to new writes is its own key. */
+  readonly orders: Map<string | WriteOrder, WriteOrder>;
   lastSerial: number;
 }
 
@@ -28,6 +29,8 @@ export class WriteTicket {
   #targets: readonly WriteTarget[] | undefined;
   #caller: string | undefined;
   #enteredMs = Infinity;
+  /** Set while entered. */
+  #order: WriteOrder | undefined;
   #remove: (() => void) | undefined;
 
   constructor(shared: Tickets, call: WriteCall, job: Job) {
@@ -45,15 +48,21 @@ export class WriteTicket {
     return this.targets[0]?.skipsQueue === true;
   }
 
+  /** True if the write arrived by RPC. */
+  get isRemote(): boolean {
+    return parseOrigin(this.#address()).node !== undefined;
+  }
+
   findEarlier(): Promise<void>[] {
-    return this.#shared.orders.get(this.#callerName())?.findEarlier(this) ?? [];
+    return (this.#order ?? this.#shared.orders.get(this.#callerName()))?.findEarlier(this) ?? [];
   }
 
   /** Makes the caller's later writes to the same rows wait until `leave`. Idempotent. */
   enter(): WriteOrder {
     const { orders, clock } = this.#shared;
     const caller = this.#callerName();
-    const order = getOrCreate(orders, caller, () => new WriteOrder(() => orders.delete(caller)));
+    const onEmpty = (): void => void orders.delete(orders.has(order) ? order : caller);
+    const order: WriteOrder = (this.#order ??= getOrCreate(orders, caller, () => new WriteOrder(onEmpty)));
     this.#enteredMs = Math.min(this.#enteredMs, clock.monotonicMs());
     this.#remove ??= order.insert(this);
     return order;
@@ -70,12 +79,17 @@ export class WriteTicket {
   leave(): void {
     this.#remove?.();
     this.#remove = undefined;
+    this.#order = undefined;
   }
 
   /** A prioritized call runs in a job of its own, which lacks the address. */
+  #address(): string {
+    return (this.#call.method.job ?? this.#job).address;
+  }
+
   #callerName(): string {
-    const { method, request } = this.#call;
+    const { request } = this.#call;
     const { Datacenter = "" } = request as { readonly Datacenter?: string };
-    return (this.#caller ??= `${Datacenter} ${this.#job.principal} ${(method.job ?? this.#job).address}`);
+    return (this.#caller ??= `${Datacenter} ${this.#job.principal} ${this.#address()}`);
   }
 }
