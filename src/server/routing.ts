@@ -66,7 +66,9 @@ export function callerOf(
   });
 }
 
-/** Matches this server's refusal of a request before any effect: it does not lead, hands over, or restores a snapshot. */
+/**
+ * Matches this server's refusal of a request before any effect: it does not lead, hands over, or restores a snapshot.
+ */
 export function isRefusedEarly(error: unknown): boolean {
   if (error instanceof NotLeaderError || error instanceof NoLeaderError) return true;
   return (

@@ -283,7 +283,13 @@ export class Server implements RpcService {
 
   /** A write waits before its endpoint, whose checks must see the current state. So does a read without a lease. */
   #handle(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    if (endpoint.method.kind === "read" && needsLeader(endpoint.method, call.request) && !this.#lease.holds())
+    // A session's renewal counts as a read: it answers from the state, without the log.
+    if (
+      call.ticket === undefined &&
+      isIdempotent(endpoint.method) &&
+      needsLeader(endpoint.method, call.request) &&
+      !this.#lease.holds()
+    )
       return this.#context.consensus
         .verifyLeader()
         .then(() => caller.refresh())

@@ -14,8 +14,8 @@ const network = (byName: Readonly<Record<string, readonly string[]>>): HostNetwo
     })),
   defaultInterface: () => undefined,
 });
-const file = (noted: string, bind = noted): string =>
-  `${detectedAddressNote(network({ "eth0.7": [`${noted}/8`] }), noted)}\nbind_addr = "${bind}"\naddresses { https = "${bind}" }`;
+const file = (recorded: string, bind = recorded): string =>
+  `${detectedAddressNote(network({ "eth0.7": [`${recorded}/8`] }), recorded)}\nbind_addr = "${bind}"\naddresses { https = "${bind}" }`;
 const current = (text: string, host: HostNetwork): string =>
   withCurrentAddress({ name: "a.hcl", format: "hcl", text }, host).text;
 

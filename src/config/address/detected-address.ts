@@ -40,7 +40,9 @@ function isPrivate(address: string): boolean {
   return socket !== undefined && isInRfc(specialRfc, socket);
 }
 
-/** Never moves private listeners to a public address. Ranks a lone address last, since it often floats between hosts. */
+/**
+ * Never moves private listeners to a public address. Ranks a lone address last, since it often floats between hosts.
+ */
 function replacementsOf(old: string, host: HostInterface): readonly string[] {
   const ip = parseIp(old);
   const rank = (cidr: string): number => {

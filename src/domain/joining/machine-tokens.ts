@@ -1,4 +1,7 @@
-/** Labels of the tokens that `cluster init` and `cluster join` create. They identify stored tokens, so they never change. */
+/**
+ * Labels of the tokens that `cluster init` and `cluster join` create. They identify stored tokens, so they never
+ * change.
+ */
 
 export type TokenPurpose = "Agent" | "DNS";
 

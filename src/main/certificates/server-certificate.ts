@@ -154,7 +154,9 @@ function httpsAddresses({ addresses, tls }: Config): readonly string[] {
   return [...hosts, addresses.advertiseLan].filter((host) => host !== "0.0.0.0" && host !== "::");
 }
 
-/** Returns the names of `cert_file`, or else those of `tls cert create -server -node` and of HTTPS that the CAs permit. */
+/**
+ * Returns the names of `cert_file`, or else those of `tls cert create -server -node` and of HTTPS that the CAs permit.
+ */
 function wantedNames(
   serverName: string,
   config: Config,

@@ -99,7 +99,9 @@ async function requireSameCluster(
   );
 }
 
-/** Rejects unless the data may enter the inviting cluster. Returns whether it is a member's; otherwise stops the agent. */
+/**
+ * Rejects unless the data may enter the inviting cluster. Returns whether it is a member's; otherwise stops the agent.
+ */
 async function requireJoinableData(machine: Machine, log: LocalLog, inviting: LogIdentity): Promise<boolean> {
   const [id, progress] = [log.identity?.ClusterID ?? "", await readProgress(machine)];
   const isConfigured = machine.securityText !== undefined;

@@ -74,8 +74,8 @@ export function decidePreVote(state: RaftState, message: RequestPreVoteRequest):
 }
 
 /**
- * Reports whether an early pre-vote must wait. This server may have extended the lease before it restarted (R22), or the
- * term may already have a candidate, whose disk is slow.
+ * Reports whether an early pre-vote must wait. This server may have extended the lease before it restarted (R22), or
+ * the term may already have a candidate, whose disk is slow.
  */
 function isPremature({ nowMs, startedMs, rules, term }: RaftState, message: RequestPreVoteRequest): boolean {
   return (

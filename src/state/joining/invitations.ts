@@ -7,7 +7,9 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 
-/** A use reserves its name for at most this long, so that the agent can start. Afterwards the catalog and gossip decide. */
+/**
+ * A use reserves its name for at most this long, so that the agent can start. Afterwards the catalog and gossip decide.
+ */
 const reservationMs = 3_600_000;
 
 const added = {

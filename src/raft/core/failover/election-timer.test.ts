@@ -28,15 +28,15 @@ function nextRoundMs(server: TestServer): number {
   return server.nowMs - startMs;
 }
 
-test.each<[string, Parameters<typeof refused>[0], number, number]>([
-  ["the first voter", {}, 546, 566],
-  ["the second voter", { start: { id: "n3" } }, 606, 626],
-  ["a leader with a longer lease", { message: { ...older, leaseMs: 800 } }, 861, 881],
-  ["a lease beyond the timeout", { message: { ...older, leaseMs: 2_500 } }, 1_000, 2_000],
-  ["an older leader", { message: older }, 1_000, 2_000],
-  ["another server's refusal", { by: "n3" }, 1_000, 2_000],
-  ["no pre-votes", { start: { options: { preVote: false } } }, 1_000, 2_000],
-])("the wait after a refusal: %s", (_, scene, fromMs, toMs) => {
+test.each<[string, Parameters<typeof refused>[0], [number, number]]>([
+  ["the first voter", {}, [546, 566]],
+  ["the second voter", { start: { id: "n3" } }, [606, 626]],
+  ["a leader with a longer lease", { message: { ...older, leaseMs: 800 } }, [861, 881]],
+  ["a lease beyond the timeout", { message: { ...older, leaseMs: 2_500 } }, [1_000, 2_000]],
+  ["an older leader", { message: older }, [1_000, 2_000]],
+  ["another server's refusal", { by: "n3" }, [1_000, 2_000]],
+  ["no pre-votes", { start: { options: { preVote: false } } }, [1_000, 2_000]],
+])("the wait after a refusal: %s", (_, scene, [fromMs, toMs]) => {
   expect(nextRoundMs(refused(scene))).toBeWithin(fromMs, toMs);
 });
 

@@ -1,4 +1,6 @@
-/** A write's position among its caller's writes. It lasts through all attempts, and blocks others only while entered. */
+/**
+ * A write's position among its caller's writes. It lasts through all attempts, and blocks others only while entered.
+ */
 import type { Clock } from "../../../lib/clock.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { parseOrigin } from "../../../lib/load/origin.ts";
