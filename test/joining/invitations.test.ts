@@ -9,7 +9,7 @@ import { callOnce } from "../../src/rpc/single-call.ts";
 import { systemClock } from "../../src/runtime/clock.ts";
 import { openJoinChannel } from "../../src/runtime/joining/channel.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { parseInvitation, type InvitationText } from "../../src/wire/joining/invitation-text.ts";
+import { parseInvitation, type InvitationText } from "../../src/domain/joining/invitation-text.ts";
 import { clusterJoin } from "../../src/wire/joining/methods.ts";
 import { JoinRequest, type JoinReply } from "../../src/wire/joining/structs.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";

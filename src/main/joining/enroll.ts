@@ -12,7 +12,7 @@ import { systemClock as clock } from "../../runtime/clock.ts";
 import { openJoinChannel, type ServerTrust } from "../../runtime/joining/channel.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { serverNameOf } from "../../runtime/tls/agent-tls.ts";
-import type { InvitationText } from "../../wire/joining/invitation-text.ts";
+import type { InvitationText } from "../../domain/joining/invitation-text.ts";
 import { clusterDescribe, clusterJoin } from "../../wire/joining/methods.ts";
 import type { JoinReply, JoinRequest } from "../../wire/joining/structs.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";

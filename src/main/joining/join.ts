@@ -6,7 +6,7 @@ import { apiRoute } from "../../client/http/route.ts";
 import type { Config } from "../../config/config.ts";
 import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
-import { findInvitation, type InvitationText } from "../../wire/joining/invitation-text.ts";
+import { findInvitation, type InvitationText } from "../../domain/joining/invitation-text.ts";
 import type { JoinReply } from "../../wire/joining/structs.ts";
 import { enroll, findCluster, parseServerAddress, type FoundCluster } from "./enroll.ts";
 import { isAgentRunning, startAgent, stopAgent, tryLocalRequests } from "./local-agent.ts";

@@ -5,7 +5,7 @@ import { propose } from "../../fsm/propose.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { invitations } from "../../state/joining/invitations.ts";
 import { Refusal } from "../../state/store/refusal.ts";
-import { renderInvitation, type InvitationText } from "../../wire/joining/invitation-text.ts";
+import { renderInvitation, type InvitationText } from "../../domain/joining/invitation-text.ts";
 import {
   InvitationCommand,
   invitationCreate,

@@ -8,7 +8,7 @@ import type { JoiningHost } from "../../ports/joining.ts";
 import { until } from "../../runtime/testing/until.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { invitations, invitationUses } from "../../state/joining/invitations.ts";
-import { parseInvitation } from "../../wire/joining/invitation-text.ts";
+import { parseInvitation } from "../../domain/joining/invitation-text.ts";
 import { invitationCreate, invitationRedeem, invitationRevoke } from "../../wire/joining/invitations.ts";
 import { JoinRequest } from "../../wire/joining/structs.ts";
 import { AclWorld, rootSecret } from "../acl/testing/kit.ts";

@@ -10,7 +10,7 @@ import type { ConsensusServer } from "../../ports/consensus.ts";
 import type { Member, MemberStatus } from "../../ports/members.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { getNode } from "../../state/catalog/tables.ts";
-import { parseInvitation } from "../../wire/joining/invitation-text.ts";
+import { parseInvitation } from "../../domain/joining/invitation-text.ts";
 import { invitationCreate, invitationRedeem, type NodeTokens } from "../../wire/joining/invitations.ts";
 import { machineRemove } from "../../wire/joining/removal.ts";
 import { JoinRequest } from "../../wire/joining/structs.ts";

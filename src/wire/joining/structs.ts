@@ -3,8 +3,9 @@ import type { Codec, Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
+import type { JoinRole as Role } from "../../domain/joining/invitation-text.ts";
 
-export type JoinRole = "client" | "server";
+export type JoinRole = Role;
 export const JoinRole = str as Codec<JoinRole>;
 
 export const DescribeRequest = struct("ClusterDescribeRequest", {});

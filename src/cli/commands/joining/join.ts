@@ -3,7 +3,7 @@ import { decodeTextFile } from "../../../lib/text/text-file.ts";
 import { CommandFailure, defineCommand, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import { machineFlags, machineHelp, runSetup } from "./setup.ts";
-import { findInvitation } from "../../../wire/joining/invitation-text.ts";
+import { findInvitation } from "../../../domain/joining/invitation-text.ts";
 
 async function readInvitation(host: CliHost, word: string, file: string | undefined): Promise<string> {
   if ((word === "") === (file === undefined))

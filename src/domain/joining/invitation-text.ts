@@ -1,5 +1,6 @@
 /** An invitation as one shell-safe word: `pci1:ROLE:DATACENTER:DOMAIN:CA_HASH:ID:SECRET`. */
-import type { JoinRole } from "./structs.ts";
+
+export type JoinRole = "client" | "server";
 
 export interface InvitationText {
   readonly role: JoinRole;
