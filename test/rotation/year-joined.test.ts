@@ -86,7 +86,7 @@ test.skipIf(!isReady)(
     for (const { agent } of servers) await agent?.end("SIGKILL");
     cluster.setDay(1_110);
     cluster.start(client);
-    await cluster.until("a failed join", () => client.agent?.output.includes("Failed to re-join") === true);
+    await cluster.until("a failed join", () => client.agent?.output.includes("Join cluster failed") === true);
     for (const server of servers) cluster.start(server);
     await verify(cluster, client, "returned");
     for (const server of servers) {
