@@ -98,19 +98,19 @@ function* nodesOfChanges(changes: readonly RowChange[]): Reused["changed"] {
   return changed;
 }
 
-/**
- * Returns a service's checks, filtered by node metadata. Scans all checks, because a check keeps the service name that
- * it had when it was last written.
- */
+/** Returns the checks that carry a service's name, filtered by node metadata. */
 export function serviceChecks(
   scope: Scope,
   { service, meta }: { readonly service: string; readonly meta: MetaFilters },
 ): SlicedWork<HealthCheck[]> {
-  const wanted = foldName(service);
-  const isNamed = ({ ServiceName }: HealthCheck): boolean =>
-    ServiceName !== "" && foldName(ServiceName) === wanted;
-  const all = checks.walk(scope.coveredBy(catalogTopics.checksOf(service)));
-  return selectChecks(all, onNodes(scope, meta, isNamed));
+  const view = scope.coveredBy(catalogTopics.checksOf(service));
+  return selectChecks(checks.walkGroup(view, "byServiceName", foldName(service)), onNodes(scope, meta));
+}
+
+/** Like `walkChecks`, for a status in any letter case. For "passing" and `any`, it yields all checks. */
+export function candidatesInState(scope: Scope, state: string): Iterable<HealthCheck> {
+  const folded = foldName(state);
+  return walkChecks(scope, state === anyState || folded === "passing" ? undefined : folded);
 }
 
 /** Returns the checks in a state (or `any`), filtered by node metadata. */
@@ -118,14 +118,10 @@ export function checksInState(
   scope: Scope,
   { state, meta }: { readonly state: string; readonly meta: MetaFilters },
 ): SlicedWork<HealthCheck[]> {
-  if (state === anyState)
-    return selectChecks(
-      walkChecks(scope),
-      onNodes(scope, meta, () => true),
-    );
+  if (state === anyState) return selectChecks(walkChecks(scope), onNodes(scope, meta));
   const wanted = foldName(state);
   if (scope.namespace !== "") scope.dependOn(catalogTopics.nodeChecks);
-  const all = walkChecks(scope.coveredBy(catalogTopics.checksIn(state)));
+  const all = candidatesInState(scope.coveredBy(catalogTopics.checksIn(state)), state);
   return selectChecks(
     all,
     onNodes(scope, meta, ({ Status }) => foldName(Status) === wanted),
@@ -135,15 +131,12 @@ export function checksInState(
 type CheckTest = (check: HealthCheck) => boolean;
 
 /** Narrows a test to the checks on nodes with this metadata. */
-function onNodes(scope: Scope, meta: MetaFilters, matches: CheckTest): CheckTest {
+function onNodes(scope: Scope, meta: MetaFilters, matches: CheckTest = () => true): CheckTest {
   const isOnNode = nodeMatcher(scope, meta);
   return meta === null ? matches : (check) => matches(check) && isOnNode(foldName(check.Node));
 }
 
-function* selectChecks(
-  all: Iterable<HealthCheck | undefined>,
-  matches: CheckTest,
-): SlicedWork<HealthCheck[]> {
+function* selectChecks(all: Iterable<HealthCheck>, matches: CheckTest): SlicedWork<HealthCheck[]> {
   const found: HealthCheck[] = [];
   yield* forEachSliced(all, (check) => matches(check) && found.push(check));
   return found;

@@ -19,13 +19,7 @@ import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
 import { countInstance } from "./service-counts.ts";
 import { LastIndex } from "../store/last-index.ts";
-import {
-  collectSliced,
-  completeWork,
-  stepsPerYield,
-  type SlicedItems,
-  type SlicedWork,
-} from "../../lib/async/sliced-work.ts";
+import { collectSliced, completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 
 export const missingCheckIdText = "index error: object is missing a value for this index";
@@ -118,8 +112,25 @@ export const services: Table<ServiceRow, "byName" | "byTarget" | "byTargetAndNam
   },
 );
 
+/** Selects the checks whose status is not exactly "passing". No folded name equals it. */
+export const anyFailure = "ANY";
+
+/** Most checks pass, so they have no entry to store and to rewrite. */
+function failuresOf({ Status }: HealthCheck): readonly string[] | undefined {
+  return Status === "passing" ? undefined : [anyFailure, foldName(Status)];
+}
+
+type CheckGroup =
+  | "byService"
+  | "byServiceName"
+  | "failing"
+  | "ofNodes"
+  | "failingOfNodes"
+  | "leases"
+  | "drains";
+
 /** In `byService`, the checks of a node itself have the service ID "". */
-export const checks: Table<HealthCheck, "byService" | "leases" | "drains"> = new Table({
+export const checks: Table<HealthCheck, CheckGroup> = new Table({
   name: "checks",
   level: "scope",
   quota: { Checks: "rows" },
@@ -128,6 +139,12 @@ export const checks: Table<HealthCheck, "byService" | "leases" | "drains"> = new
   hasOwners: true,
   groups: {
     byService: ({ Node, ServiceID }) => ownerKey(Node, ServiceID),
+    // A check keeps the service name that it had when it was last written.
+    byServiceName: ({ ServiceName }) => (ServiceName === "" ? undefined : foldName(ServiceName)),
+    failing: failuresOf,
+    // Other namespaces read these two.
+    ofNodes: ({ ServiceID }) => (ServiceID === "" ? "" : undefined),
+    failingOfNodes: (check) => (check.ServiceID === "" ? failuresOf(check) : undefined),
     drains: (check) => (isDrainCheck(check) ? "" : undefined),
     leases: (check) => (isLeaseCheck(check) ? "" : undefined),
   },
@@ -208,22 +225,22 @@ export function scopeOfCheck(scope: Scope, { ServiceID }: Pick<HealthCheck, "Ser
 }
 
 /**
- * Walks the checks of all nodes and of the namespace's services, in node order, as they are at the call. `undefined`
- * stands for a skipped row.
+ * Walks the checks of all nodes and of the namespace's services, in node order, as they are at the call. `failure`
+ * narrows them to a folded status other than "passing", or to `anyFailure`.
  */
-export function walkChecks(scope: Scope): Iterable<HealthCheck | undefined> {
-  if (scope.namespace === "") return checks.walk(scope);
-  return mergeChecks(checks.walk(scope.coveredBy(catalogTopics.nodeChecks).partition), checks.walk(scope));
+export function walkChecks(scope: Scope, failure?: string): Iterable<HealthCheck> {
+  const own = failure === undefined ? checks.walk(scope) : checks.walkGroup(scope, "failing", failure);
+  if (scope.namespace === "") return own;
+  const { partition } = scope.coveredBy(catalogTopics.nodeChecks);
+  const group = failure === undefined ? "ofNodes" : "failingOfNodes";
+  return mergeChecks(checks.walkGroup(partition, group, failure ?? ""), own);
 }
 
 /** Inserts the node checks of `shared` before the `own` checks of the same node. */
-function* mergeChecks(shared: Iterable<HealthCheck>, own: Iterable<HealthCheck>): SlicedItems<HealthCheck> {
+function* mergeChecks(shared: Iterable<HealthCheck>, own: Iterable<HealthCheck>): Iterable<HealthCheck> {
   const rest = own[Symbol.iterator]();
   let next = rest.next();
-  let count = 0;
   for (const check of shared) {
-    if ((count += 1) % stepsPerYield === 0) yield;
-    if (check.ServiceID !== "") continue;
     const node = foldName(check.Node);
     for (; next.done !== true && foldName(next.value.Node) < node; next = rest.next()) yield next.value;
     yield check;

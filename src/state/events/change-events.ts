@@ -15,10 +15,10 @@ import {
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
-import { nodeOfRowKey, nodes, services, walkChecks } from "../catalog/tables.ts";
+import { anyFailure, nodeOfRowKey, nodes, services, walkChecks } from "../catalog/tables.ts";
 import type { Commit, RowChange } from "../store/change-log.ts";
 import { notPassing, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
-import { anyState, joinHealth } from "../catalog/health.ts";
+import { anyState, candidatesInState, joinHealth } from "../catalog/health.ts";
 import { healthEvents } from "./health-events.ts";
 import { transitionsOf, transitionsSince, type TransitionQuery } from "../catalog/health-history.ts";
 import { folderEvents, folderRows, lockEvents, lockRows } from "./key-events.ts";
@@ -54,8 +54,11 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
       node: row.Node,
       row,
     }));
-  if (topic.kind === "checks")
-    return collectRows(walkChecks(scope), (row) => (isIn(topic.state, row) ? checkRow(row, row) : undefined));
+  if (topic.kind === "checks") {
+    const { state } = topic;
+    const rows = state === notPassing ? walkChecks(scope, anyFailure) : candidatesInState(scope, state);
+    return collectRows(rows, (row) => (isIn(state, row) ? checkRow(row, row) : undefined));
+  }
   if (topic.kind !== "catalog") return mapSliced(listedRows(scope, topic), (row) => row);
   const hosts = nodes.scan(scope).clone();
   return concatSliced([
@@ -78,7 +81,7 @@ function instanceRows(scope: Scope, service: string): SlicedWork<TopicRow[]> {
 }
 
 function* collectRows<Row>(
-  rows: Iterable<Row | undefined>,
+  rows: Iterable<Row>,
   convert: (row: Row) => TopicRow | undefined,
 ): SlicedWork<TopicRow[]> {
   const collected: TopicRow[] = [];
