@@ -49,6 +49,19 @@ test("a pre-vote is granted only after the lease", () => {
   expect(server.send(request)).toMatchObject({ granted: true });
 });
 
+test.each([
+  [500, 1_000],
+  [1_000, 1_051],
+])("a silent leader with a lease of %d ms is given up after %d ms", (leaseMs, waitMs) => {
+  const server = new TestServer({ options });
+  server.send({ ...older, leaseMs });
+  const request = preVoteFrom({ term: 3, from: "n3", last: [1, 1] });
+  server.pass(waitMs - 1);
+  expect(server.send(request)).toMatchObject({ granted: false });
+  server.pass(1);
+  expect(server.send(request)).toMatchObject({ granted: true });
+});
+
 test("failed rounds back off to the election timeout", () => {
   const server = refused();
   nextRoundMs(server);

@@ -1,8 +1,9 @@
 /**
  * Decides when a server gives up its leader, and when it campaigns.
  *
- * Both normally happen at the randomized timeout (§3.4). Once the leader has refused a connection, its process is
- * probably dead, and the server waits only for the lease that its last response may have extended (R22):
+ * It campaigns at the randomized timeout (§3.4), and grants votes from the least timeout on (§4.2.3), so the first
+ * candidate need not wait for the others' timers. Once the leader has refused a connection, its process is probably
+ * dead, and the server waits only for the lease that its last response may have extended (R22):
  *
  *     last contact ──── the leader's lease + 5 % ────▶ grants votes ── 20 ms or more ──▶ pre-vote ── 100, 200, … ms ──▶
  *
@@ -18,7 +19,7 @@ const firstRetrySlots = 5;
 export class ElectionTimer {
   readonly #state: RaftState;
   #campaignMs = 0;
-  /** Time at which a leader that refuses connections is given up. */
+  /** Time at which the leader is given up. */
   #releaseMs = Infinity;
   /** Limits the next round after a refusal. */
   #roundMs = Infinity;
@@ -42,11 +43,12 @@ export class ElectionTimer {
 
   /** Records a message from the leader, or a granted vote. Either outdates a refusal. */
   recordContact(leaseMs?: number): void {
-    this.#state.lastContactMs = this.#state.nowMs;
+    const { nowMs, options, rules } = this.#state;
+    this.#state.lastContactMs = nowMs;
     this.#leaseMs = leaseMs;
-    this.#releaseMs = Infinity;
+    this.#releaseMs = nowMs + Math.max(options.heartbeatTimeoutMs, rules.leaseWaitMs(leaseMs ?? 0));
     this.#roundMs = Infinity;
-    this.restart(this.#state.options.heartbeatTimeoutMs);
+    this.restart(options.heartbeatTimeoutMs);
   }
 
   /** Shortens the wait if `id` is the leader. Voters take turns, since two at once would split the vote. */
