@@ -50,16 +50,16 @@ test("a pre-vote is granted only after the lease", () => {
 });
 
 test.each([
-  [500, 1_000],
-  [1_000, 1_051],
-])("a silent leader with a lease of %d ms is given up after %d ms", (leaseMs, waitMs) => {
+  [500, true],
+  [2_500, false],
+])("a silent leader with a lease of %d ms is given up at the least timeout: %p", (leaseMs, granted) => {
   const server = new TestServer({ options });
   server.send({ ...older, leaseMs });
   const request = preVoteFrom({ term: 3, from: "n3", last: [1, 1] });
-  server.pass(waitMs - 1);
+  server.pass(999);
   expect(server.send(request)).toMatchObject({ granted: false });
   server.pass(1);
-  expect(server.send(request)).toMatchObject({ granted: true });
+  expect(server.send(request)).toMatchObject({ granted });
 });
 
 test("failed rounds back off to the election timeout", () => {
