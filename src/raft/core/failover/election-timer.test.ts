@@ -53,7 +53,7 @@ test.each([
   [500, true],
   [2_500, false],
 ])("a silent leader with a lease of %d ms is given up at the least timeout: %p", (leaseMs, granted) => {
-  const server = new TestServer({ options });
+  const server = new TestServer({ options, seed: 2 });
   server.send({ ...older, leaseMs });
   const request = preVoteFrom({ term: 3, from: "n3", last: [1, 1] });
   server.pass(999);
