@@ -11,13 +11,19 @@ export interface Reply {
 }
 
 export class HttpClient implements Disposable {
-  readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 10_000 });
+  readonly #agent: Agent;
   readonly #url: string;
   readonly #headers: Readonly<Record<string, string>>;
 
-  constructor(url: string, headers: Readonly<Record<string, string>> = {}) {
+  constructor(url: string, headers: Readonly<Record<string, string>> = {}, agent?: Agent) {
+    this.#agent = agent ?? new Agent({ keepAlive: true, maxFreeSockets: 10_000 });
     this.#url = url;
     this.#headers = headers;
+  }
+
+  /** Returns a client that shares this one's connections. */
+  withToken(token: string): HttpClient {
+    return new HttpClient(this.#url, { ...this.#headers, "X-Consul-Token": token }, this.#agent);
   }
 
   /** Rejects unless the status is 200. */
@@ -28,6 +34,11 @@ export class HttpClient implements Disposable {
   /** Sends `value` as JSON. Rejects unless the status is 200. */
   put(path: string, value?: unknown): Promise<Reply> {
     return this.#send(path, { method: "PUT" }, JSON.stringify(value));
+  }
+
+  /** Sends `value` as JSON. Rejects unless the status is 200. */
+  post(path: string, value?: unknown): Promise<Reply> {
+    return this.#send(path, { method: "POST" }, JSON.stringify(value));
   }
 
   /** Rejects unless the status is 200. */

@@ -85,20 +85,43 @@ function renderCells(row: readonly Sample[], names: readonly string[]): readonly
   ];
 }
 
+function headsOf(names: readonly string[]): readonly string[] {
+  return [...names, ...names.slice(1).map((name) => (names.length > 2 ? `Ratio to ${name}` : "Ratio"))];
+}
+
+function renderTable(
+  heads: readonly string[],
+  samples: readonly Sample[],
+  cellsOf: (row: readonly Sample[]) => readonly string[],
+): string {
+  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |\n`;
+  const rows = [...groupBy(samples, ({ name }) => name)].map(([name, row]) => line([name, ...cellsOf(row)]));
+  return `${line(heads)}|${"---|".repeat(heads.length)}\n${rows.join("")}`;
+}
+
 /** `names` head the columns. A ratio above 1 favours the first. */
 export function renderTables(names: readonly string[], samples: readonly Sample[]): string {
-  const heads = [
-    ...names,
-    ...names.slice(1).map((name) => (names.length > 2 ? `Ratio to ${name}` : "Ratio")),
-  ];
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |\n`;
-  const tables = [...groupBy(samples, ({ table }) => table)].map(([title, all]) => {
-    const rows = [...groupBy(all, ({ name }) => name)].map(([name, row]) =>
-      line([name, ...renderCells(row, names)]),
-    );
-    return `${line([title, ...heads])}|${"---|".repeat(heads.length + 1)}\n${rows.join("")}`;
-  });
-  return tables.join("\n");
+  return [...groupBy(samples, ({ table }) => table)]
+    .map(([title, all]) => renderTable([title, ...headsOf(names)], all, (row) => renderCells(row, names)))
+    .join("\n");
+}
+
+/** Renders tables with the same rows as one, side by side. */
+export function renderTablesAbreast(
+  title: string,
+  names: readonly string[],
+  samples: readonly Sample[],
+): string {
+  const tables = [...new Set(samples.map(({ table }) => table))];
+  const heads = tables.flatMap((table) => headsOf(names).map((head) => `${head}, ${table}`));
+  return renderTable([title, ...heads], samples, (row) =>
+    tables.flatMap((table) =>
+      renderCells(
+        row.filter((one) => one.table === table),
+        names,
+      ),
+    ),
+  );
 }
 
 /** Returns the names of the columns for the options `--peer` and `--floor`. */

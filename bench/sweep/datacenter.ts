@@ -1,0 +1,115 @@
+/** One server, one client agent, their catalog, and a meter of their CPU time. Disposing kills them. */
+import { threadSecondsOf } from "../../tools/harness/process-usage.ts";
+import { forEachConcurrently, type HttpClient } from "../support/http-client.ts";
+import { LoopbackCluster, type Member } from "../support/loopback-cluster.ts";
+
+const rootToken = "11111111-1111-4111-8111-111111111111";
+export const appToken = "22222222-2222-4222-8222-222222222222";
+const appRules = [
+  ...["node", "key", "session", "query", "event", "agent"].map(
+    (kind) => `${kind}_prefix "" { policy = "write" }`,
+  ),
+  'service_prefix "" { policy = "write" intentions = "write" }',
+].join("\n");
+
+/** With the idle samples, this outlasts the 10 s after which an idle agent drops its compiled code. */
+const settleMs = 5_000;
+const idleSampleCount = 7;
+const threadPollMs = 2_000;
+
+export const hostOf = (at: number): { readonly Node: string; readonly Address: string } => ({
+  Node: `host-${at}`,
+  Address: `198.18.${at >> 8}.${at & 255}`,
+});
+
+export class Datacenter implements AsyncDisposable {
+  readonly #program: string;
+  readonly #cluster = new LoopbackCluster();
+  /** The last reading of each thread, since one that has ended can no longer be read. */
+  readonly #threadSeconds = new Map<string, number>();
+  #idleCores = 0;
+  #largeCatalog: Promise<void> | undefined;
+
+  constructor(program: string) {
+    this.#program = program;
+  }
+
+  get server(): Member {
+    return this.#cluster.servers[0] as Member;
+  }
+
+  get client(): Member {
+    return this.#cluster.clients[0] as Member;
+  }
+
+  /** Sends the application's token to the client agent. */
+  get app(): HttpClient {
+    return this.client.http.withToken(appToken);
+  }
+
+  /** Registers ten instances of `web`, and measures the idle cost. */
+  async start(): Promise<void> {
+    const tokens = { initial_management: rootToken, agent: rootToken };
+    const config = {
+      log_level: "info",
+      acl: { enabled: true, default_policy: "deny", tokens },
+      connect: { enabled: true, ca_config: { csr_max_per_second: 0 } },
+    };
+    await this.#cluster.start({
+      program: this.#program,
+      serverCount: 1,
+      clientCount: 1,
+      config,
+      token: rootToken,
+    });
+    await this.server.http.put("/v1/acl/policy", { Name: "app", Rules: appRules });
+    await this.server.http.put("/v1/acl/token", { SecretID: appToken, Policies: [{ Name: "app" }] });
+    await this.client.http.put("/v1/agent/token/default", { Token: appToken });
+    for (let at = 0; at < 10; at += 1) await this.#register(at, ["web"]);
+    await Bun.sleep(settleMs);
+    const samples: number[] = [];
+    while (samples.length < idleSampleCount) samples.push(await this.cpuSecondsOf(() => Bun.sleep(1_000)));
+    // A low quantile, because an agent collects and compiles once in a while.
+    this.#idleCores = samples.toSorted((a, b) => a - b)[Math.floor(idleSampleCount / 3)] ?? 0;
+  }
+
+  /** Adds 5,000 services on 250 nodes, once. */
+  growCatalog(): Promise<void> {
+    return (this.#largeCatalog ??= forEachConcurrently({ count: 250, concurrency: 4 }, (node) =>
+      this.#register(
+        node + 10,
+        Array.from({ length: 20 }, (_, at) => `svc-${node * 20 + at}`),
+      ),
+    ));
+  }
+
+  /** Returns the CPU time of all threads of both agents during `work`, less their idle cost. */
+  async cpuSecondsOf(work: () => Promise<void>): Promise<number> {
+    const before = this.#readCpuSeconds();
+    const startMs = performance.now();
+    const poll = setInterval(() => this.#readCpuSeconds(), threadPollMs);
+    await work().finally(() => clearInterval(poll));
+    return this.#readCpuSeconds() - before - (this.#idleCores * (performance.now() - startMs)) / 1_000;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#cluster[Symbol.asyncDispose]();
+  }
+
+  #readCpuSeconds(): number {
+    for (const { agent } of [this.server, this.client].filter((one) => one.agent.isRunning))
+      for (const [id, seconds] of threadSecondsOf(agent.pid)) this.#threadSeconds.set(id, seconds);
+    return this.#threadSeconds.values().reduce((sum, seconds) => sum + seconds, 0);
+  }
+
+  async #register(host: number, services: readonly string[]): Promise<void> {
+    const { Node } = hostOf(host);
+    await this.server.http.put("/v1/txn", [
+      { Node: { Verb: "set", Node: hostOf(host) } },
+      ...services.flatMap((ID) => [
+        { Service: { Verb: "set", Node, Service: { ID, Service: ID, Port: 8080, Tags: ["blue"] } } },
+        { Check: { Verb: "set", Check: { Node, CheckID: ID, Name: ID, ServiceID: ID, Status: "passing" } } },
+      ]),
+    ]);
+  }
+}

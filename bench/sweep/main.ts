@@ -1,0 +1,74 @@
+/**
+ * Measures the CPU time of ordinary operations in new processes: one server and one client agent, with ACLs, without TLS.
+ *
+ *     bun bench/sweep/main.ts [--program PROGRAM] [--peer PROGRAM] [--rounds N] [--only PATTERN]
+ *
+ * Earlier rows warm up the code of later ones, so compare only runs with the same `--only`.
+ */
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { messageOf } from "../../src/lib/errors.ts";
+import { program } from "../../tools/harness/program.ts";
+import { forEachConcurrently } from "../support/http-client.ts";
+import { columnNames, renderTablesAbreast, roundOptions, takeTurns, type Figure } from "../support/rounds.ts";
+import { Datacenter } from "./datacenter.ts";
+import { clientCount, rows, type Row } from "./rows.ts";
+
+const { values: options } = parseArgs({
+  options: {
+    program: { type: "string", default: program },
+    peer: { type: "string" },
+    only: { type: "string", default: "" },
+    rounds: roundOptions.rounds,
+  },
+});
+const programs = [options.program, options.peer].filter((one) => one !== undefined);
+const selected = rows.filter(({ name }) => new RegExp(options.only, "u").test(name));
+if (selected.length === 0) throw new Error("--only selects no row");
+
+const rowTimeoutMs = 120_000;
+
+/** Returns the microseconds per operation. */
+async function measureRow(datacenter: Datacenter, row: Row): Promise<Record<"warm" | "cold", number>> {
+  const { count, concurrency = clientCount } = row;
+  await using cleanup = new AsyncDisposableStack();
+  // Killing the agents fails the operation that hangs.
+  const timeout = setTimeout(() => void datacenter[Symbol.asyncDispose](), rowTimeoutMs);
+  cleanup.defer(() => clearTimeout(timeout));
+  if (row.needsLargeCatalog === true) await datacenter.growCatalog();
+  const operate = await row.prepare(datacenter, cleanup);
+  const run = async (first: number): Promise<number> => {
+    const work = (): Promise<void> =>
+      forEachConcurrently({ count, concurrency }, (at) => operate(first + at));
+    return ((await datacenter.cpuSecondsOf(work)) * 1e6) / count;
+  };
+  const cold = await run(0);
+  return { warm: await run(count), cold };
+}
+
+await using stack = new AsyncDisposableStack();
+/** The round's datacenters that await their turn, by column. They start together, because settling takes long. */
+const waiting = new Map<number, Datacenter>();
+
+async function measure(_: string, column: number): Promise<readonly Figure[]> {
+  if (waiting.size === 0) {
+    for (const [at, one] of programs.entries()) waiting.set(at, stack.use(new Datacenter(resolve(one))));
+    await Promise.all(waiting.values().map((one) => one.start()));
+  }
+  await using datacenter = waiting.get(column) as Datacenter;
+  waiting.delete(column);
+  const figures: Figure[] = [];
+  for (const row of selected) {
+    const costs = await measureRow(datacenter, row).catch((error: unknown) => {
+      console.error(`${row.name}: ${messageOf(error)}`);
+      process.exitCode = 1;
+      return { warm: Number.NaN, cold: Number.NaN };
+    });
+    for (const [table, value] of Object.entries(costs))
+      figures.push({ table, name: row.name, value, lessIsBetter: true });
+  }
+  return figures;
+}
+
+const samples = await takeTurns(programs, options, measure);
+console.log(renderTablesAbreast("CPU µs per operation", columnNames(options), samples));
