@@ -76,7 +76,7 @@ function* select(
   const nodes = meta === null ? all : yield* filterSliced(all, ({ Node: node }) => matches(node?.Meta));
   if (percent === 0) return { all, isInNodeOrder, nodes, rule: undefined };
   const drained = new Set<string>();
-  yield* forEachSliced(nodes, (one) => proxiesMaintenance(view, one) && drained.add(instanceId(one)));
+  yield* forEachSliced(nodes, (one) => proxiesMaintenance(view(), one) && drained.add(instanceId(one)));
   return {
     all,
     isInNodeOrder,

@@ -101,8 +101,7 @@ function collectByNode<T>(
       }
       for (; check.done !== true; check = checkRows.next()) {
         const one = check.value;
-        if (one === undefined || (count += 1) % stepsPerYield === 0) yield;
-        if (one === undefined) continue;
+        if ((count += 1) % stepsPerYield === 0) yield;
         const owner = one.Node === node.Node ? name : foldName(one.Node);
         if (owner === name) rows.checks.push(one);
         else if (owner > name) break;

@@ -47,9 +47,9 @@ export function* joinHealth(lookup: ServiceLookup): SlicedWork<CheckServiceNode[
     | undefined;
   yield* forEachRow(lookup, ({ node: name, row }) => {
     if (last?.name !== name)
-      last = { name, node: nodes.get(view, name), checks: checksOfService(view, name, "") };
+      last = { name, node: nodes.get(view(), name), checks: checksOfService(view(), name, "") };
     if (last.node === undefined) return;
-    const own = row.ID === "" ? [] : checksOfService(view.in(row.Namespace ?? ""), name, row.ID);
+    const own = row.ID === "" ? [] : checksOfService(view().in(row.Namespace ?? ""), name, row.ID);
     found.push({
       Node: last.node,
       Service: row,

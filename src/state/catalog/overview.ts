@@ -35,7 +35,7 @@ interface Found {
 interface Catalog {
   readonly nodes: Iterable<Node>;
   readonly services: Iterable<ServiceRow>;
-  readonly checks: Iterable<HealthCheck | undefined>;
+  readonly checks: Iterable<HealthCheck>;
 }
 
 function* count(found: Found, catalog: Catalog): SlicedWork<void> {

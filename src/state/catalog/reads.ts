@@ -137,12 +137,11 @@ export function findInstances(scope: Scope, query: InstanceQuery & { readonly he
 
 /** Joins the rows of a lookup with their nodes. */
 export function* joinNodes(lookup: ServiceLookup): SlicedWork<Instance[]> {
-  const all = nodes.scan(lookup.view);
   const found: Instance[] = [];
   let lastName: string | undefined;
   let node: Node | undefined;
   yield* forEachRow(lookup, ({ node: name, row }) => {
-    if (name !== lastName) node = all.get((lastName = name));
+    if (name !== lastName) node = nodes.get(lookup.view(), (lastName = name));
     if (node !== undefined) found.push({ node, row });
   });
   return found;

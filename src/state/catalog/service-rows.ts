@@ -3,6 +3,8 @@ import {
   forEachSliced,
   type SlicedWork,
   completeWork,
+  isSliced,
+  startWork,
   type MaybeSliced,
 } from "../../lib/async/sliced-work.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
@@ -23,8 +25,8 @@ export interface InstanceQuery {
 }
 
 export interface ServiceLookup {
-  /** Records nothing. The lookup's dependencies cover its rows and their nodes. */
-  readonly view: Scope;
+  /** Records nothing. The lookup's dependencies cover its rows and their nodes. Call it again after a yield. */
+  readonly view: () => Scope;
   readonly groups: readonly RowGroup[];
   readonly tags: InstanceQuery["tags"];
   /** Number of rows before the filter on tags. */
@@ -70,7 +72,7 @@ export function lookUpService(
     const first = connect ? services.first(owner, ["byName", foldName(name)]) : undefined;
     if (first !== undefined) samples.push(first);
   }
-  return { view, groups, tags, count, samples };
+  return { view: () => view, groups, tags, count, samples };
 }
 
 /** Narrows a lookup to one node, given by its folded name. The entries of a group continue with the row's key. */
@@ -98,14 +100,16 @@ function proxySamples(scope: Scope, service: string): ServiceRow[] {
 /** Up to this many instances are read without a pause, which saves freezing the state. */
 const unslicedRowsMax = 512;
 
-/** Reads a service as it is at the call: a small one at once, a large one in slices of a frozen state. */
+/** Reads a service as it is at the call: a small one at once. A large one is frozen if its read pauses. */
 export function readService<T>(
   lookup: ServiceLookup,
   read: (lookup: ServiceLookup) => SlicedWork<T>,
 ): MaybeSliced<T> {
-  return lookup.count > unslicedRowsMax
-    ? read({ ...lookup, view: lookup.view.frozen() })
-    : completeWork(read(lookup));
+  if (lookup.count <= unslicedRowsMax) return completeWork(read(lookup));
+  let view = lookup.view();
+  const outcome = startWork(read({ ...lookup, view: () => view }));
+  if (isSliced(outcome)) view = view.frozen(lookup.groups.flatMap(({ namespace }) => namespace ?? []));
+  return outcome;
 }
 
 /** Visits the matching rows in node order, those of gateways last. */
@@ -115,7 +119,7 @@ export function* forEachRow(
 ): SlicedWork<void> {
   const visitTagged = tags && ((one: ServiceRow): void => void (hasTags(one.row, tags) && visit(one)));
   for (const { namespace, group, value } of groups) {
-    const owner = namespace === undefined ? view : view.in(namespace);
+    const owner = namespace === undefined ? view() : view().in(namespace);
     if (count > unslicedRowsMax)
       yield* forEachSliced(services.walkGroup(owner, group, value), visitTagged ?? visit);
     else services.list(owner, group, value).forEach(visitTagged ?? visit);

@@ -364,7 +364,7 @@ function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
   countInstance(scope, before?.row, -1);
   countInstance(scope, after?.row, 1);
   trackTenant(scope, change, ({ node }) => node);
-  if (changesServiceNames(scope, change)) scope.fire(catalogTopics.serviceNames);
+  scope.fireIf(catalogTopics.serviceNames, () => changesServiceNames(scope, change));
   if (before !== undefined && before.row.Kind !== "") scope.fire(catalogTopics.kind(before.row.Kind));
   if (before !== undefined && before.row.Service !== after?.row.Service) {
     touchService(scope, index, before.row);
@@ -390,7 +390,10 @@ function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
   scope.raiseIndex(meshExtinctionIndex, index);
 }
 
-/** Tests if a change affects the set of service names, or a service's tags or kind. */
+/**
+ * Tests if a change affects the set of service names, or a service's tags or kind. A new tag visits the service's
+ * instances, which the reader that it wakes does anyway.
+ */
 function changesServiceNames(scope: Scope, { before, after }: Change<ServiceRow>): boolean {
   /** Tests that other instances have the same spelling and kind, and that together they carry all the tags. */
   const isRedundant = ({ Service, Kind, Tags }: NodeService, tags = Tags ?? []): boolean => {

@@ -136,10 +136,13 @@ export class Scope implements ScopeName {
    * Returns this scope as it is now, for a read that pauses. Later commits do not affect it, and it records nothing, so
    * call it on the result of `coveredBy` or `unwatched`. O(scopes × tables), and the next write of each table copies a
    * path of its trees, so a read of a few rows does without.
+   *
+   * With `others`, the copy has only this namespace, the default one and those named, all of the same peer.
    */
-  frozen(): Scope {
+  frozen(others?: readonly string[]): Scope {
     assert(this.#watch === undefined, "a read that pauses declares its dependencies first");
-    return new Scope(this.#storage.frozen(), this);
+    const scopes = others && [this, this.partition, ...others.map((name) => this.in(name))];
+    return new Scope(this.#storage.frozen(scopes?.flatMap((one) => [one.#localId, one.#prefix])), this);
   }
 
   /** Returns this scope without recording. The reason says why a change need not wake the reader. */
@@ -342,6 +345,11 @@ export class Scope implements ScopeName {
   /** Fires a topic at the commit. */
   fire(topic: WatchTopic): void {
     this.#storage.pending?.topics.add(this.#qualify(topic));
+  }
+
+  /** Like `fire`, with a costly test that spares readers a wake-up. Without a reader, it skips the test. */
+  fireIf(topic: WatchTopic, hasChanged: () => boolean): void {
+    if (!this.watches.hasTopic(this.#qualify(topic)) || hasChanged()) this.fire(topic);
   }
 
   /** Outdates the retained reads of a KV key at the commit, and wakes no reader. Only `Table` calls it. */

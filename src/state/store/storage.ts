@@ -123,15 +123,19 @@ export class Storage {
     this.pending = new PendingChanges();
   }
 
-  /** Returns a copy of the data that nothing writes. Readers share it until the data changes. */
-  frozen(): Storage {
+  /**
+   * Returns a copy of the data that nothing writes. Readers share it until the data changes. With `ids`, it may lack
+   * all other scopes but the cluster's.
+   */
+  frozen(ids?: readonly string[]): Storage {
     if (this.#isFrozen) return this;
-    if (this.#frozenCopy === undefined) {
-      this.#frozenCopy = new Storage(this.lockDelays, new ChangeLog(), new Retention());
-      this.#frozenCopy.copyFrom(this);
-      this.#frozenCopy.#isFrozen = true;
-    }
-    return this.#frozenCopy;
+    if (this.#frozenCopy !== undefined) return this.#frozenCopy;
+    const copy = new Storage(this.lockDelays, new ChangeLog(), new Retention());
+    copy.copyFrom(this, ids);
+    copy.#isFrozen = true;
+    if (copy.peers.size + copy.namespaces.size === this.peers.size + this.namespaces.size)
+      this.#frozenCopy = copy;
+    return copy;
   }
 
   /** Ends the writes of a command. */
@@ -142,10 +146,17 @@ export class Storage {
   }
 
   /** Takes a copy of the data of `other`. O(scopes × tables). */
-  copyFrom(other: Storage): void {
+  copyFrom(other: Storage, ids?: readonly string[]): void {
+    const cloneScopes = (scopes: Map<string, Slots>): Map<string, Slots> =>
+      new Map(
+        Array.from(new Set(ids?.filter((id) => scopes.has(id)) ?? scopes.keys()), (id) => [
+          id,
+          cloneSlots(scopes.get(id) as Slots),
+        ]),
+      );
     this.cluster = cloneSlots(other.cluster);
-    this.peers = new Map(Array.from(other.peers, ([peer, slots]) => [peer, cloneSlots(slots)]));
-    this.namespaces = new Map(Array.from(other.namespaces, ([id, slots]) => [id, cloneSlots(slots)]));
+    this.peers = cloneScopes(other.peers);
+    this.namespaces = cloneScopes(other.namespaces);
     this.cache.clear();
     this.index = other.index;
     this.endCommand();

@@ -161,6 +161,10 @@ export class WatchRegistry {
     if (this.#renewals.size > 0) for (const renew of this.#renewals) renew();
   }
 
+  hasTopic(name: string): boolean {
+    return this.#topics.has(name) || this.#first?.hasTopic(name) === true;
+  }
+
   /** Calls `fire` once, at the next commit that touches the set. Disposing cancels the watch. */
   watch(set: WatchSet, fire: Fire): Disposable {
     const once = (): void => {
