@@ -108,8 +108,13 @@ export function readService<T>(
   if (lookup.count <= unslicedRowsMax) return completeWork(read(lookup));
   let view = lookup.view();
   const outcome = startWork(read({ ...lookup, view: () => view }));
-  if (isSliced(outcome)) view = view.frozen(lookup.groups.flatMap(({ namespace }) => namespace ?? []));
-  return outcome;
+  if (!isSliced(outcome)) return outcome;
+  view = view.frozen(lookup.groups.flatMap(({ namespace }) => namespace ?? []));
+  return (function* resume() {
+    // The caller starts the work too, which must not take a second step.
+    yield;
+    return yield* outcome;
+  })();
 }
 
 /** Visits the matching rows in node order, those of gateways last. */
