@@ -26,7 +26,7 @@ import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
 import { prepareLongReply, type LongReply } from "./replies/long-lists.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
-import type { Job } from "../lib/scheduling/slicer.ts";
+import { writingCaller, type Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import type { ConnectionBudget } from "./connection-budget.ts";
 import { originOf } from "./origins.ts";
@@ -49,6 +49,8 @@ const requestContentLimits = { valuesMax: 4_000_000, mapsMax: 250_000 };
  * and each would wait for the other to read.
  */
 const unreadReplyMsMax = 15_000;
+/** The connection cannot bound the reply to a write without losing it. */
+const unreadResultsMsMax = 300_000;
 
 /** A request whose header is read. `reader` is at its argument. */
 interface Received {
@@ -103,6 +105,7 @@ export class RequestStream {
   readonly #gone = new AbortController();
   #unconsumedBytes = 0;
   #isBusy = false;
+  #isReadingWrite = false;
   /** The request in progress, if it is a read and small enough to wait outside the budget. */
   #repeatable: Uint8Array | undefined;
   /** Backpressure: the next request waits until the peer has read the last response. */
@@ -234,6 +237,8 @@ export class RequestStream {
       if (!(error instanceof DecodeError)) throw error;
       return this.#refuse(header, error.message);
     }
+    this.#isReadingWrite = (method.readTargets?.(request as never).length ?? 0) > 0;
+    if (this.#isReadingWrite) job.startRead(writingCaller);
     if (run === "repeated") request = withoutWait(request);
     if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
@@ -337,7 +342,9 @@ export class RequestStream {
     try {
       const reply = await preparing;
       if (this.#isClosed) return this.#done();
-      if (job.holdsMemory || reply.heldBytes > smallReplyBytesMax) job.hold(reply.heldBytes);
+      // The estimate stays, and covers the rows that a write's reply is encoded from.
+      if (this.#isReadingWrite && job.holdsMemory) job.source = undefined;
+      else if (job.holdsMemory || reply.heldBytes > smallReplyBytesMax) job.hold(reply.heldBytes);
       if (!this.#admit(reply.heldBytes + (job.source?.bytes ?? 0))) return;
       for (;;) {
         const frame = await job.run(reply.nextFrame(), "renderings");
@@ -420,8 +427,9 @@ export class RequestStream {
     if (isTaken) this.#frameRead?.resolve();
     else if (this.#frameRead === undefined) this.#trace?.open("sending");
     else this.#trace?.during("sending", this.#frameRead.promise);
+    const unreadMsMax = this.#isReadingWrite ? unreadResultsMsMax : unreadReplyMsMax;
     if (!isTaken && this.#job?.holdsMemory === true)
-      this.#unreadTimer ??= clock.after(unreadReplyMsMax, () => this.#endJob());
+      this.#unreadTimer ??= clock.after(unreadMsMax, () => this.#endJob());
     if (this.#frameRead !== undefined) return;
     this.#isStalled = !isTaken;
     if (!isTaken) return;

@@ -32,7 +32,7 @@ import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 import { endEndpoint, identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
-import { acquisitionsOf } from "./kv/acquisitions.ts";
+import { acquisitionsOf, hasLongReply } from "./kv/acquisitions.ts";
 import {
   callerOf,
   type CommonRequest,
@@ -312,6 +312,7 @@ export class Server implements RpcService {
       whileHeld: (run) => this.#context.pendingWrites.during(call, caller, run),
       resume: () => caller.refresh(),
       acquisitions: () => acquisitionsOf(ticket.targets, caller, method.namespace),
+      hasLongReply: () => hasLongReply(call, caller),
       send,
     });
   }

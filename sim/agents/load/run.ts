@@ -27,6 +27,10 @@ const requestCount = 40;
 /** Gives a caller room for two replies, and the log room for 14 small writes. */
 const memoryLimitBytes = 64 * 1024 * 1024;
 const valueBytes = 500_000;
+const readingWrite = JSON.stringify([
+  { KV: { Verb: "set", Key: "polled" } },
+  { KV: { Verb: "get", Key: "large" } },
+]);
 const flood = { writerCount: 40, callerCount: 10, writesEach: 4, smallBytes: 8_200, largeBytes: 30_000 };
 
 export function runLoadSeed(seed: number, { log }: RunOptions = {}): Verdict {
@@ -68,6 +72,7 @@ class World {
     for (const server of cluster.servers)
       cluster.run(() => this.#context.require(server, "PUT /v1/kv/large", { body: "l".repeat(valueBytes) }));
     cluster.run(() => this.#checkOrigins());
+    cluster.run(() => this.#checkReadingWrite());
     using _gets = this.#recordOrigins(kvsGet.name);
     using _lists = this.#recordOrigins(kvsList.name);
     let openCount = requestCount;
@@ -122,6 +127,22 @@ class World {
     }
   }
 
+  /** The results of a write wait for memory at each agent on their way: the client, a forwarder and the leader. */
+  async #checkReadingWrite(): Promise<void> {
+    const cluster = this.#cluster;
+    for (const host of [cluster.client, ...cluster.servers.slice(0, 2)]) {
+      const { slicer } = must(host.life, "the agent runs");
+      const holders = Array.from({ length: 8 }, (_, at) => slicer.startJob(`203.0.113.${at}`));
+      for (const holder of holders) holder.hold(Infinity);
+      const writing = this.#context.require(cluster.client, "PUT /v1/txn?dc=dc2", { body: readingWrite });
+      await cluster.sleep(2_000);
+      if (slicer.budgets().transfers.waitingCount !== 1)
+        throw new Violation(`the results of a write take no memory at ${host.name}`);
+      for (const holder of holders) holder[Symbol.dispose]();
+      await writing;
+    }
+  }
+
   async #read(): Promise<void> {
     const cluster = this.#cluster;
     const { rng } = cluster;
@@ -136,14 +157,15 @@ class World {
       idleMs = 0;
     };
     const [form, datacenter] = [pick(rng, ["raw", "raw", "recurse"]), pick(rng, datacenters)];
-    const line = `GET /v1/kv/large?${form}&dc=${datacenter}`;
+    const body = rng.chance(1, 4) ? readingWrite : "";
+    const line = `${body === "" ? `GET /v1/kv/large?${form}&` : "PUT /v1/txn?"}dc=${datacenter}`;
     const origin = this.#expectOrigin(host, from, datacenter);
-    const { status, text } = await this.#context.send(host, line, { from, signal, read });
+    const { status, text } = await this.#context.send(host, line, { from, signal, read, body });
     if (signal?.aborted === true) return this.#context.count("abandoned");
     if (status !== 200 || length < valueBytes)
       throw new Violation(`${line} at ${host.name} ends with ${status} after ${length} bytes: ${text}`);
     // A server may answer its own callers from an earlier reply.
-    if (datacenters[host.index] !== datacenter) this.#origins.answered.add(origin);
+    if (body === "" && datacenters[host.index] !== datacenter) this.#origins.answered.add(origin);
     return this.#context.count("answered");
   }
 

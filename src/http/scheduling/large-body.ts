@@ -12,7 +12,7 @@ const partBytesMax = 160 * 1024;
 
 type Parts = SlicedItems<Uint8Array>;
 
-/** Waits for memory, and then for the caller's turn. The reply to a write waits only for the turn. */
+/** Waits for memory, and then for the caller's turn. The reply to a plain write waits only for the turn. */
 export async function admitLarge(job: Job, bytes = wholeBodyBytesMax): Promise<void> {
   await job.reserve(bytes);
   await job.checkpoint("renderings");

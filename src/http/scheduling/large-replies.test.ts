@@ -58,16 +58,38 @@ test.each(["GET kv/t/?recurse", "GET kv/t/?recurse&limit=2", "GET kv/t/0", "GET 
 );
 
 test.each([false, true])(
-  "a write's large reply never waits for room (half-closed: %p)",
+  "a committed write's large reply waits for room, and is never refused (half-closed: %p)",
   async (isHalfClosed) => {
     const world = worldWith(5, 300_000);
-    fillShare(world);
+    const holders = fillShare(world);
     const send = clientOf(world.rpc, isHalfClosed ? AbortSignal.abort() : undefined);
-    const answer = await send("PUT txn", [{ KV: { Verb: "set", Key: "k" } }, getTree]);
-    expect(world.clock.slicer.claimCount > 2).toBe(!isHalfClosed);
-    expect(JSON.parse(await textOf(answer))).toHaveProperty("Results.length", 6);
+    const answering = send("PUT txn", [{ KV: { Verb: "set", Key: "k" } }, getTree]);
+    await world.clock.pass(100);
+    expect(world.clock.slicer.budgets().transfers.waitingCount).toBe(1);
+    expect((await world.send("GET kv/k")).status).toBe(200);
+    for (const holder of holders) holder[Symbol.dispose]();
+    expect(JSON.parse(await textOf(await answering))).toHaveProperty("Results.length", 6);
+    expect(world.clock.slicer.claimCount).toBe(0);
   },
 );
+
+test("a write that reads a large tree waits for room before the log, and keeps its order", async () => {
+  const world = worldWith(4_096, 1);
+  const holders = fillShare(world);
+  const writeAndRead = (Key: string, tree: string): Promise<Answer> =>
+    world.send("PUT txn", [{ KV: { Verb: "set", Key } }, { KV: { Verb: "get-tree", Key: tree } }]);
+  const answering = writeAndRead("k", "t/").then(textOf);
+  await world.clock.pass(100);
+  const later = world.send("PUT kv/k", "later");
+  expect((await writeAndRead("other", "t/99")).status).toBe(200);
+  expect((await world.send("GET kv/k")).status).toBe(404);
+  for (const holder of holders) holder[Symbol.dispose]();
+  await world.clock.pass(100);
+  expect(JSON.parse(await answering)).toHaveProperty("Results.length", 4_097);
+  await later;
+  expect((await world.send("GET kv/k?raw")).text).toBe("later");
+  expect(world.clock.slicer.claimCount).toBe(0);
+});
 
 test.each(["recurse", "recurse&limit=9"])("the parts of ?%s join to the indented text", async (query) => {
   const { send } = worldWith(9, 100_000);

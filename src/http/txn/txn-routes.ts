@@ -25,7 +25,8 @@ import { callTxn } from "../namespaces/txn-namespaces.ts";
 import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
 import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
-import type { SlicerQueue } from "../../lib/scheduling/slicer.ts";
+import { txnReads } from "../../wire/txn/write-targets.ts";
+import { writingCaller, type SlicerQueue } from "../../lib/scheduling/slicer.ts";
 import { startRead } from "../scheduling/request-job.ts";
 import { estimateBytes } from "../../lib/retention/reply-size.ts";
 import { bytesPerYield } from "../../lib/async/sliced-work.ts";
@@ -59,6 +60,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
     await nextStep("renderings");
     return respond(request, { reply, json: readJson, headers: contactHeaders(reply) });
   }
+  if (txnReads(value).length > 0) request.job.startRead(writingCaller);
   const Datacenter = datacenterOf(request, context);
   const reply = await callTxn(request, {
     within: isExtended ? txnApplyExtended : txnApply,

@@ -58,7 +58,7 @@ export class LongReply {
 
 /**
  * `outline.message` starts with headroom. Large rows are encoded as the peer reads them. So is the reply to a write,
- * which cannot wait for memory.
+ * which nobody shares.
  */
 export async function prepareLongReply(
   retention: Retention,

@@ -1,4 +1,4 @@
-/** Resolves the lock acquisitions of a write for the write queue, before its endpoint enters their namespaces. */
+/** Resolves the acquisitions and reads of a write for the write queue, before its endpoint enters their namespaces. */
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -9,6 +9,20 @@ import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
 import type { Acquisition } from "../../wire/rpc/writes/acquisitions.ts";
 import type { TokenCaller } from "../caller.ts";
 import { isHeldWithDelay } from "../locks/held-locks.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import type { RoutedCall } from "../routing.ts";
+import { isLongRead } from "../txn/txn-trees.ts";
+
+function scopeOf(caller: TokenCaller, given: string): Scope | undefined {
+  const namespace = given === tokenNamespace ? caller.tokenNamespace : foldNamespace(given);
+  const exists = namespace === "" || getNamespace(caller.scope, namespace) !== undefined;
+  return exists ? caller.scope.in(namespace) : undefined;
+}
+
+export function hasLongReply({ method, request }: RoutedCall, caller: TokenCaller): boolean {
+  const reads = method.readTargets?.(request as never) ?? [];
+  return isLongRead(reads, ({ Namespace = method.namespace ?? "" }) => scopeOf(caller, Namespace));
+}
 
 export function acquisitionsOf(
   targets: readonly WriteTarget[],
@@ -17,13 +31,12 @@ export function acquisitionsOf(
 ): Acquisition[] {
   return targets.flatMap(({ name, acquires: session, Namespace = callNamespace }) => {
     if (session === undefined) return [];
-    const namespace = Namespace === tokenNamespace ? caller.tokenNamespace : foldNamespace(Namespace);
-    if (namespace !== "" && getNamespace(caller.scope, namespace) === undefined) return [];
-    const scope = caller.scope.in(namespace);
+    const scope = scopeOf(caller, Namespace);
+    if (scope === undefined) return [];
     // Another operation of the same write could release the key first.
     const isRefused =
       targets.length === 1 && isHeldWithDelay(scope, { Key: name as ByteString, Session: session });
     const mayStartDelay = !isRefused && (sessionGet(scope, session)?.LockDelay ?? 0) > 0;
-    return { key: qualifiedId(namespace, name), session, mayStartDelay };
+    return { key: qualifiedId(scope.namespace, name), session, mayStartDelay };
   });
 }

@@ -15,12 +15,14 @@ import type { Tenant } from "../context.ts";
 /** Bounds the nested checks of quotas, whatever the limit on operations. */
 const namespacesMax = 128;
 
+type Named = { readonly Namespace?: string | undefined };
+
 /** Its own context and caller are those of the first write, whose namespace keeps the receipt. */
 export interface BoundTxn<Request extends TxnOperations = TxnOperations> extends Tenant {
   /** With several tenants all operations name their namespace, and otherwise none does. */
   readonly request: Request;
   readonly tenants: readonly Tenant[];
-  readonly tenantOf: (op: TxnOp) => Tenant;
+  readonly tenantOf: (op: Named) => Tenant;
 }
 
 /** Throws like `Caller.enter`. */
@@ -44,7 +46,7 @@ export function bindTxn<Request extends TxnOperations>(given: Tenant, request: R
   if (first === undefined || names.length === 1)
     return bindToOne(enter(foldNamespace(names[0] ?? scope.namespace)), withoutNamespaces(request));
   const byName = new Map(names.map((name) => [name, enter(foldNamespace(name))]));
-  const tenantOf = ({ Namespace = "" }: TxnOp): Tenant => {
+  const tenantOf = ({ Namespace = "" }: Named): Tenant => {
     const tenant = byName.get(Namespace);
     assert(tenant !== undefined, "an operation keeps its namespace");
     return tenant;

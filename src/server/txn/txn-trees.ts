@@ -5,7 +5,10 @@ import { kvs } from "../../state/kv/tables.ts";
 import type { Caller } from "../context.ts";
 import { limitError } from "../namespaces/row-limits.ts";
 import { atomicKeysMax, limitedEntries } from "../namespaces/tree-deletion.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import type { WriteTarget } from "../../wire/rpc/method.ts";
 
+const longReadKeysMin = 4_096;
 const repeatedBytesMax = 16 * 1024 * 1024;
 /** Cost of a result, without its key and value. */
 const rowBytes = 320;
@@ -24,12 +27,17 @@ export function treesError(txn: BoundTxn, ops: readonly TxnOp[]): TxnError | und
   return sizeError(listTrees(txn, ops, "delete-tree")) ?? sizeError(read) ?? overlapError(read);
 }
 
-/** Counts the keys that the `get-tree` operations would list. */
-export function countTreeKeys(txn: BoundTxn): number {
-  return listTrees(txn, txn.request.Ops ?? [], "get-tree").reduce(
-    (sum, { caller, prefix }) => sum + kvs.scan(caller.scope, prefix).countWithPrefix(prefix),
-    0,
-  );
+/** Tests if the trees among `reads` have so many keys that their transaction waits for memory before it starts. */
+export function isLongRead(
+  reads: readonly WriteTarget[],
+  scopeOf: (read: WriteTarget) => Scope | undefined,
+): boolean {
+  let count = 0;
+  for (const read of reads) {
+    const scope = read.extent === "tree" ? scopeOf(read) : undefined;
+    if (scope !== undefined) count += kvs.scan(scope, read.name).countWithPrefix(read.name);
+  }
+  return count >= longReadKeysMin;
 }
 
 function listTrees({ tenantOf }: BoundTxn, ops: readonly TxnOp[], verb: string): readonly Tree[] {

@@ -21,12 +21,10 @@ import type { Scope } from "../../state/store/scope.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeTxn } from "./propose-txn.ts";
 import { txnIdempotency } from "./idempotency-gate.ts";
-import { countTreeKeys } from "./txn-trees.ts";
+import { txnReads } from "../../wire/txn/write-targets.ts";
+import { isLongRead } from "./txn-trees.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
 import { afterWork } from "../../lib/async/sliced-work.ts";
-
-/** No other request shares the results of a read, so one of this size waits for memory before it starts. */
-const longReadKeysMin = 4_096;
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   return write(bindTxn({ server, caller }, request));
@@ -58,7 +56,7 @@ async function read(
   caller: Caller,
 ): Promise<TxnReadResponse> {
   const txn = bindTxn({ server, caller }, request);
-  if (countTreeKeys(txn) >= longReadKeysMin) {
+  if (isLongRead(txnReads(txn.request), (tree) => txn.tenantOf(tree).caller.scope)) {
     await caller.job.reserve();
     await caller.refresh?.();
   }

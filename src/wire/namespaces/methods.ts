@@ -14,7 +14,7 @@ import {
 import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../txn/structs.ts";
 import { serviceRead, txnAccess } from "../acl/row-checks.ts";
 import { txnBytes } from "../txn/proposal-bytes.ts";
-import { txnTargets } from "../txn/write-targets.ts";
+import { txnReads, txnTargets } from "../txn/write-targets.ts";
 
 export const namespaceWrite = write("Namespace.Write", {
   addsData: "endpoint decides",
@@ -64,6 +64,7 @@ export const namespaceAdmit = read("Namespace.Admit", {
 /** The operations name their namespaces. An older server would skip the names, but refuses the methods. */
 export const txnApplyAcross = write("Txn.ApplyAcrossNamespaces", {
   writeTargets: txnTargets,
+  readTargets: txnReads,
   proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: TxnRequest,

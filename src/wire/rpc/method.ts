@@ -64,6 +64,8 @@ interface Declaration<Q, R> extends Traits<Q, R> {
   readonly encodedBytesMax?: (request: NoInfer<Q>) => number;
   /** Estimates the memory of a write that may be large. It then waits for that memory. */
   readonly proposalBytes?: (request: NoInfer<Q>) => number;
+  /** Lists the rows that a write also reads. Its reply then waits for memory, like that of a read. */
+  readonly readTargets?: (request: NoInfer<Q>) => readonly WriteTarget[];
   /** Lists the rows for which the write keeps its order behind waiting ones. */
   readonly writeTargets?: (request: NoInfer<Q>) => readonly WriteTarget[];
   readonly access: DeclaredAccess<NoInfer<Q>>;
@@ -83,6 +85,7 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly access: Access<never>;
   readonly encodedBytesMax?: (request: never) => number;
   readonly proposalBytes?: (request: never) => number;
+  readonly readTargets?: (request: never) => readonly WriteTarget[];
   readonly writeTargets?: (request: never) => readonly WriteTarget[];
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;

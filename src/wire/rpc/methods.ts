@@ -23,7 +23,7 @@ import {
   txnAccess,
 } from "../acl/row-checks.ts";
 import { keyWriteBytes, txnBytes } from "../txn/proposal-bytes.ts";
-import { nodeTargets, txnTargets, verbTarget } from "../txn/write-targets.ts";
+import { nodeTargets, txnReads, txnTargets, verbTarget } from "../txn/write-targets.ts";
 import { inNodeServices, listIn } from "./patches/reply-list.ts";
 import {
   checkKey,
@@ -75,6 +75,7 @@ export const kvsListKeys = read("KVS.ListKeys", {
 });
 export const txnApply = write("Txn.Apply", {
   writeTargets: txnTargets,
+  readTargets: txnReads,
   proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: txn.TxnRequest,

@@ -12,10 +12,11 @@ import {
   type KVBatchOp,
 } from "./structs.ts";
 import { txnBytes } from "./proposal-bytes.ts";
-import { commonTree, txnTargets } from "./write-targets.ts";
+import { commonTree, txnReads, txnTargets } from "./write-targets.ts";
 
 export const txnApplyExtended = write("Txn.ApplyExtended", {
   writeTargets: txnTargets,
+  readTargets: txnReads,
   proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: TxnRequest,

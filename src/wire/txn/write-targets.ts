@@ -34,6 +34,15 @@ export function txnTargets({ Ops }: Pick<TxnRequest, "Ops">): WriteTarget[] {
   return [...targets.filter(({ extent }) => extent !== "tree"), ...commonTree(trees)];
 }
 
+/** Lists the rows that the `get` operations return. */
+export function txnReads({ Ops }: Pick<TxnRequest, "Ops">): WriteTarget[] {
+  return (Ops ?? [])
+    .filter(({ KV, Node, Service, Check }) => (KV ?? Node ?? Service ?? Check)?.Verb.startsWith("get"))
+    .flatMap((op) =>
+      op.KV === null ? operationTargets(op) : { ...verbTarget(op.KV), Namespace: op.Namespace },
+    );
+}
+
 function operationTargets({ KV, Node, Service, Check, Namespace }: TxnOp): WriteTarget[] {
   if (KV !== null) return kvVerb(KV.Verb).writes ? [{ ...verbTarget(KV), Namespace }] : [];
   const row = Node?.Node ?? Service ?? Check?.Check;

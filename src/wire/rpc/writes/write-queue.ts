@@ -34,6 +34,8 @@ export interface QueuedWrite<R> extends WriteCall {
   readonly resume?: () => Promise<void> | undefined;
   /** Reads the current state. `send` must check and propose the acquisitions synchronously. */
   readonly acquisitions?: () => readonly Acquisition[];
+  /** Reads the current state. Returns true if the reply needs its memory before the log builds it. */
+  readonly hasLongReply?: () => boolean;
   send(): Promise<R>;
 }
 
@@ -85,7 +87,9 @@ export class WriteQueue {
   mayHold(method: WriteCall["method"], request: unknown): boolean {
     if (method.writeTargets === undefined) return false;
     if (this.#tickets.orders.size > 0 || this.#bytesOf(method, request) > 0) return true;
-    return this.#isLocal() && method.writeTargets(request as never).some(isAcquisition);
+    if (!this.#isLocal()) return false;
+    const readsTree = method.readTargets?.(request as never).some(({ extent }) => extent === "tree");
+    return readsTree === true || method.writeTargets(request as never).some(isAcquisition);
   }
 
   /** Sends synchronously unless the write must wait. Rejects like `send`, or with `AbandonedError` if it is dropped. */
@@ -128,6 +132,7 @@ export class WriteQueue {
     if (earlier.length > 0) {
       // An earlier write that has returned to the queue may need this memory.
       releaseMemory(attempt);
+      job.release();
       const turn = Promise.all(earlier);
       job.trace?.during("room", turn);
       return turn.then(() => this.#yield(job));
@@ -135,6 +140,12 @@ export class WriteQueue {
     if (this.#deps.isForwarding?.() === true) {
       releaseMemory(attempt);
       return undefined;
+    }
+    const room = write.hasLongReply?.() === true ? job.reserve() : undefined;
+    if (room !== undefined) {
+      // A write with a reply's memory may wait for a proposal's, so the reverse would deadlock.
+      releaseMemory(attempt);
+      return room.then(() => this.#yield(job));
     }
     if (bytes > 0 && attempt.claim === undefined && attempt.isOverdue !== true) {
       attempt.claim = job.claimProposal();

@@ -9,7 +9,10 @@ import type { RpcMethod, WriteTarget } from "../method.ts";
 import { WriteOrder } from "./write-order.ts";
 
 export interface WriteCall {
-  readonly method: Pick<RpcMethod<unknown, unknown>, "proposalBytes" | "writeTargets" | "job">;
+  readonly method: Pick<
+    RpcMethod<unknown, unknown>,
+    "proposalBytes" | "writeTargets" | "readTargets" | "job"
+  >;
   readonly request: unknown;
 }
 
