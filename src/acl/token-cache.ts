@@ -1,6 +1,7 @@
 import { must } from "../lib/assert.ts";
 import { getOrCreate } from "../lib/collections/get-or-create.ts";
-import type { Reservation, Retention } from "../lib/retention/retention.ts";
+import type { Reservation } from "../lib/retention/budget.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import type { Authorizer } from "./authorizer.ts";
 
 const tokensMax = 10_000;

@@ -18,7 +18,7 @@ export const piecedRowsMin = 256;
 /** Lists of this length are streamed without an attempt to render them whole. */
 const streamedRowsMin = 5_000;
 /** An element of a list whose rows belong to the state store or a cache. */
-const referenceBytes = 64;
+const elementBytes = 64;
 /** Parameters that differ between the requests of one watcher. */
 const waitParameters = /(?:^|&)(?:index|wait)=[^&]*/gu;
 
@@ -145,7 +145,7 @@ async function piecedResponse<T>(
   const small = await attempt(smallReplyBytesMax);
   if (small !== undefined) return { status: 200, headers, body: small };
   await admitLarge(job);
-  job.source ??= { bytes: rows.length * referenceBytes };
+  job.source ??= { bytes: rows.length * elementBytes };
   return { status: 200, headers, body: (await attempt(wholeBodyBytesMax)) ?? streamBody(job, render()) };
 }
 
@@ -170,7 +170,7 @@ export async function enclosedListResponse<T>(
   const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
   const parts = pieces.render({ ...list, key: list.isShuffled ? undefined : key, isPretty, deflate });
   const { job } = request;
-  job.source ??= { bytes: list.rows.length * referenceBytes };
+  job.source ??= { bytes: list.rows.length * elementBytes };
   if (list.rows.length < streamedRowsMin) return { status: 200, headers, body: await buildBody(job, parts) };
   await admitLarge(job);
   return { status: 200, headers, body: streamBody(job, parts) };

@@ -56,9 +56,9 @@ export class ConnectionServers {
 
   /** Serves requests on as many streams as the peer opens. */
   serveMultiplex(service: RpcService, connection: Connection, rest: Uint8Array): void {
-    const { clock, log, retention } = this.#deps;
+    const { clock, log, metrics, retention } = this.#deps;
     const tickets = retention && new IssuedTickets(retention);
-    const lists = retention && new SentLists(retention);
+    const lists = retention && new SentLists(retention, retention.listBases, metrics);
     const shared = { ...this.#streamDeps(service, connection), tickets, lists };
     const from = hostPort(connection.remote);
     new YamuxConnection(

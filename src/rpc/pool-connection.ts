@@ -7,13 +7,12 @@ import { confirmTickets, HeldTickets } from "./tickets.ts";
 import { ClientStream, type ClientStreamDeps } from "./client-stream.ts";
 import { RoundTripEstimator, timeoutMsMin, type RoundTrip } from "./failover/round-trip.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
-import type { Retention } from "../lib/retention/retention.ts";
-import { HeldLists } from "./patches/held-lists.ts";
+import { HeldLists, type HeldListsDeps } from "./patches/held-lists.ts";
 
 export interface PoolConnectionDeps extends ClientStreamDeps {
   readonly connection: Connection;
   readonly clock: Clock;
-  readonly retention: Retention;
+  readonly lists: HeldListsDeps;
   readonly yamux: YamuxOptions;
   /** See `YamuxConnectionDeps`. */
   readonly defer: ((run: () => void) => void) | undefined;
@@ -52,7 +51,7 @@ export class PoolConnection {
   constructor(deps: PoolConnectionDeps) {
     this.#deps = deps;
     const { connection, clock, yamux } = deps;
-    this.lists = new HeldLists(clock, deps.retention);
+    this.lists = new HeldLists(deps.lists);
     this.#usedMs = clock.monotonicMs();
     this.#yamux = new YamuxConnection({
       connection,

@@ -25,7 +25,7 @@ import { PoolConnection } from "./pool-connection.ts";
 import { ReplyDecoder } from "./replies/reply-decoder.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
 import type { RpcServer } from "./service.ts";
-import type { ListCall } from "./patches/held-lists.ts";
+import type { HeldListsDeps, ListCall } from "./patches/held-lists.ts";
 import type { ListRequest } from "./patches/rows.ts";
 import { makingCallPrefix } from "../domain/errors/code.ts";
 
@@ -123,15 +123,16 @@ export class RpcPool {
   readonly #lost = new Set<string>();
   readonly #writer = new MsgpackWriter();
   readonly #replies: ReplyDecoder;
-  readonly #retention: Retention;
+  readonly #lists: HeldListsDeps;
   #seq = 0;
   #isClosed = false;
 
   constructor(deps: RpcPoolDeps, options: RpcPoolOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.#retention = deps.retention ?? new Retention();
-    this.#replies = new ReplyDecoder(deps.clock, this.#retention);
+    const { clock, retention = new Retention() } = deps;
+    this.#lists = { clock, retention, bases: retention.listBases, siblings: new Set() };
+    this.#replies = new ReplyDecoder(clock, retention);
   }
 
   get connectionCount(): number {
@@ -328,7 +329,7 @@ export class RpcPool {
       idleTimeoutMs,
       responseBytesMax,
       writer: this.#writer,
-      retention: this.#retention,
+      lists: this.#lists,
       replies: this.#replies,
       closed: (self) => this.#forget(server, self),
     });

@@ -4,7 +4,7 @@ import { must } from "../lib/assert.ts";
 import { asSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { sameBytes } from "../lib/bytes/same-bytes.ts";
 import type { KeyOf, ListEdits } from "../lib/collections/list-edits.ts";
-import { ListBases, referenceBytes, sharedEdits, type Base } from "../lib/retention/list-bases.ts";
+import { referenceBytes, sharedEdits, type Base, type ListBases } from "../lib/retention/list-bases.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 import type { Caller } from "./context.ts";
 
@@ -64,7 +64,7 @@ export class CheckedLists {
 
   private constructor(retention: Retention) {
     this.#retention = retention;
-    this.#bases = ListBases.of(retention);
+    this.#bases = retention.listBases;
     this.#verdicts = retention.map(({ base }) => this.#bases.release(base));
   }
 

@@ -75,8 +75,7 @@ export class Oracle {
         (sweepWith) =>
           function (this: Retention, clock) {
             const host = context.cluster.hosts.find(({ life }) => life?.clock === clock);
-            if (host !== undefined)
-              owners.set(ListBases.of(this), { host, life: host.life, bases: new Set() });
+            if (host !== undefined) owners.set(this.listBases, { host, life: host.life, bases: new Set() });
             return sweepWith.call(this, clock);
           },
       ),

@@ -2,9 +2,8 @@
 import { assert } from "../assert.ts";
 import type { MaybeSliced } from "../async/sliced-work.ts";
 import { diffLists, type KeyOf, type ListEdits } from "../collections/list-edits.ts";
-import type { Reservation, Retention } from "./retention.ts";
+import type { Derivations, Reservation } from "./budget.ts";
 
-const budgetShare = 1 / 2;
 /** An element of a list, without its row. */
 export const referenceBytes = 8;
 
@@ -30,13 +29,8 @@ export class ListBases {
   readonly #unproven = new Set<Base>();
   #bytes = 0;
 
-  private constructor(reservation: Reservation) {
+  constructor(reservation: Reservation) {
     this.#reservation = reservation;
-  }
-
-  /** Returns the one instance under this budget. */
-  static of(retention: Retention): ListBases {
-    return retention.derive(retention, ListBases, () => new ListBases(retention.reserve(budgetShare)));
   }
 
   /** Returns the base of a list, which the caller must release. Returns `undefined` if it does not fit. */
@@ -61,6 +55,7 @@ export class ListBases {
   /** Adds a user, who must release the base. Returns `undefined` if it is gone. */
   use(base: Base | undefined): Base | undefined {
     if (base?.rows === undefined) return undefined;
+    assert(base.userCount > 0, "a base without a user has no rows");
     base.userCount += 1;
     this.#unproven.delete(base);
     return base;
@@ -73,8 +68,8 @@ export class ListBases {
     if (base.userCount === 0) this.#drop(base);
   }
 
-  /** Charges a base only for the rows that its successor lacks, and evicts it if they do not fit. */
-  supersede(base: Base, rowBytes: number): void {
+  /** Charges a base anew, such as only for the rows that its successor lacks. Evicts it if they do not fit. */
+  recharge(base: Base, rowBytes: number): void {
     if (base.rows === undefined) return;
     this.#charge(base, base.rows.length * referenceBytes + rowBytes);
     if (this.#bytes > this.#reservation.bytesMax) this.#drop(base);
@@ -82,6 +77,7 @@ export class ListBases {
 
   #drop(base: Base): void {
     if (base.rows === undefined) return;
+    assert(this.#byRows.get(base.rows) === base, "a list has one base");
     this.#byRows.delete(base.rows);
     this.#unproven.delete(base);
     base.rows = undefined;
@@ -97,7 +93,7 @@ export class ListBases {
 
 /** Compares two lists once for all callers. The result lives as long as `after`, and does not keep `before` alive. */
 export function sharedEdits<T>(
-  retention: Retention,
+  retention: Derivations,
   [before, after]: readonly [before: readonly T[], after: readonly T[]],
   keyOf: KeyOf<T>,
 ): MaybeSliced<ListEdits<T>> {

@@ -10,6 +10,8 @@ import { SharedWork, joinWork, shareWork } from "../async/shared-work.ts";
 import { assert } from "../assert.ts";
 import type { Clock } from "../clock.ts";
 import type { MaybeSliced } from "../async/sliced-work.ts";
+import type { Reservation } from "./budget.ts";
+import { ListBases } from "./list-bases.ts";
 
 export const retainedBytesDefault = 128 * 1024 * 1024;
 /** An entry, its key, its watch and their closures. */
@@ -18,6 +20,7 @@ const entryBytes = 1024;
 const elementBytes = 64;
 /** Leaves room for the maps when all reservations are full. */
 const reservedShareMax = 7 / 8;
+const listBasesShare = 1 / 2;
 const evictionSampleCount = 3;
 const sweepIntervalMs = 10_000;
 /** An entry ends at its third sweep without a use, so that an idle agent can release its memory. */
@@ -58,14 +61,8 @@ export interface RetainedMap<K, V> {
   clear(): void;
 }
 
-/** A part of the budget for a cache that evicts by its own rules, such as one that must outlast an outage. */
-export interface Reservation {
-  readonly bytesMax: number;
-  /** Reports the cache's size. The maps use whatever it leaves, so this may evict their entries. */
-  resize(bytes: number): void;
-}
-
 export class Retention {
+  readonly listBases: ListBases;
   readonly #bytesMax: number;
   readonly #entries: Entry[] = [];
   readonly #sources = new WeakMap<object, Source>();
@@ -79,6 +76,7 @@ export class Retention {
 
   constructor(bytesMax: number = retainedBytesDefault) {
     this.#bytesMax = bytesMax;
+    this.listBases = new ListBases(this.reserve(listBasesShare));
   }
 
   /** Exceeds the budget only while a single entry does. */

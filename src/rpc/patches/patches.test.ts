@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { noMetrics } from "../../lib/metrics.ts";
 import { estimateOwnBytes } from "../../lib/retention/reply-size.ts";
 import { Retention } from "../../lib/retention/retention.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
@@ -18,17 +19,27 @@ async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
   const state = {
     rows: Array.from({ length: 100 }, (_, at) => entry(at)),
     services: Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`service-${at}`, ["v1"]])),
+    /** Position of the row that a token may not read. */
+    hidden: new Map<string, number>(),
+    wholeReasons: [] as unknown[],
     changed: Promise.withResolvers<void>(),
   };
   const replyFor = (token: string) =>
     IndexedDirEntries.make(
       token === "half" && state.rows.length > 50
         ? { Entries: state.rows.slice(0, 50), ResultsFilteredByACLs: true }
-        : { Entries: state.rows },
+        : state.hidden.has(token)
+          ? { Entries: state.rows.toSpliced(state.hidden.get(token) ?? 0, 1), ResultsFilteredByACLs: true }
+          : { Entries: state.rows },
     );
   const budgets = [new Retention(serverBytes), new Retention(callerBytes)] as const;
   const { net, clock, server } = await startTestRpcServer({
     retention: budgets[0],
+    metrics: {
+      ...noMetrics,
+      count: (name, _by, labels) =>
+        void (name === "rpc.whole_lists" && state.wholeReasons.push(labels?.[0]?.value)),
+    },
     dependencyOf: () => ({ confirm: () => 0, [Symbol.dispose]: () => undefined }),
     methods: [
       testMethod(kvsList, async ({ Token, MinQueryIndex }) => {
@@ -40,7 +51,6 @@ async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
   });
   const options = { ...serverPoolOptions, callTimeoutMs: 600_000 };
   const pool = new RpcPool({ net, clock, retention: budgets[1] }, options);
-  const other = new RpcPool({ net, clock, retention: budgets[1] }, options);
   for (const budget of budgets) budget.sweepWith(clock);
   const read = async (fields: Partial<KeyRequest> = {}, onDependency?: (dependency: Dependency) => void) => {
     const request = KeyRequest.make({ Token: "all", ...fields });
@@ -61,15 +71,18 @@ async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
     }
   };
   const readElsewhere = () =>
-    other.call(server, { method: kvsList, request: KeyRequest.make({ Token: "all" }) });
+    pool.call({ ...server, name: "s2" }, { method: kvsList, request: KeyRequest.make({ Token: "all" }) });
   return { readElsewhere, state, budgets, pool, server, read, change, pass };
 }
 
-/** Tells by the received bytes how the replies have come. */
-async function formOf(run: () => Promise<unknown>): Promise<"patch" | "whole"> {
+async function receivedBytes(run: () => Promise<unknown>): Promise<number> {
   using spy = spyOn(ClientStream.prototype, "data");
   await run();
-  return spy.mock.calls.reduce((sum, [bytes]) => sum + bytes.length, 0) < 1_000 ? "patch" : "whole";
+  return spy.mock.calls.reduce((sum, [bytes]) => sum + bytes.length, 0);
+}
+
+async function formOf(run: () => Promise<unknown>): Promise<"patch" | "whole"> {
+  return (await receivedBytes(run)) < 1_000 ? "patch" : "whole";
 }
 
 test("a change comes as a patch, and an unchanged list stays the same object", async () => {
@@ -112,6 +125,49 @@ test("tokens that see all rows share one list, and another token has its own", a
   for (let round = 0; round < 3; round += 1)
     expect(await formOf(async () => [await read({ Token: "half" }), await read()])).toBe("patch");
   for (let round = 0; round < 3; round += 1) await readAll();
+});
+
+test("200 tokens with the same hidden row share one list, and a change costs each a patch", async () => {
+  const { state, read, change } = await start({ callerBytes: 1_000_000 });
+  const tokens = Array.from({ length: 200 }, (_, at) => `token-${at}`);
+  for (const token of tokens) state.hidden.set(token, 3);
+  const readAll = async () =>
+    expect(new Set(await Promise.all(tokens.map((Token) => read({ Token })))).size).toBe(1);
+  await readAll();
+  for (const edit of [change, () => (state.rows = [...state.rows.slice(1), entry(100)])]) {
+    edit();
+    expect((await receivedBytes(readAll)) / tokens.length).toBeLessThan(2_000);
+  }
+});
+
+test("tokens share a list only while they get the same rows", async () => {
+  const { state, read, change } = await start();
+  state.hidden.set("a", 3).set("b", 3).set("c", 3);
+  for (const hiddenFromB of [3, 4, 7, 3]) {
+    state.hidden.set("b", hiddenFromB);
+    change();
+    const [a, b, c] = [await read({ Token: "a" }), await read({ Token: "b" }), await read({ Token: "c" })];
+    expect([a === b, a === c]).toEqual([hiddenFromB === 3, true]);
+  }
+  expect(state.wholeReasons).toEqual(["no_base"]);
+});
+
+test("a shared list outlasts the token that has left it, and is still charged", async () => {
+  const { state, budgets, read, pass } = await start();
+  state.hidden.set("a", 3).set("b", 3).set("c", 3);
+  const shared = await read({ Token: "a" });
+  await pass(5);
+  const { bytes } = budgets[1];
+  await read({ Token: "b" });
+  const waiting = read({ Token: "a", MinQueryIndex: 1 });
+  state.hidden.set("b", 4);
+  await read({ Token: "b" });
+  await pass(60);
+  expect(await read({ Token: "c" })).toBe(shared);
+  expect(budgets[1].bytes).toBeGreaterThan(bytes);
+  expect(state.wholeReasons).toEqual(["no_base"]);
+  state.changed.resolve();
+  await waiting;
 });
 
 test("a base lasts while a query waits or a ticket is used, and no longer", async () => {

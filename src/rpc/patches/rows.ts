@@ -1,11 +1,21 @@
 /** Rules and conversions that both ends of a patch share. */
-import { forEachSliced, mapSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  forEachSliced,
+  mapSliced,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
+import { hashText } from "../../lib/retention/recurrence.ts";
 import { estimateOwnBytes } from "../../lib/retention/reply-size.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Dependency } from "../../wire/rpc/dependency.ts";
+import type { RpcMethod } from "../../wire/rpc/method.ts";
 import type { Collection, MapEntry, ReplyList } from "../../wire/rpc/patches/reply-list.ts";
 import { emptyRecord } from "../../wire/schema/codec.ts";
 import { sortKeys } from "../../wire/schema/json-sliced.ts";
+import { queryOptions } from "../../wire/structs/common.ts";
 
 export type Rows = readonly unknown[];
 
@@ -14,10 +24,17 @@ export interface ListRequest {
   readonly Source?: { readonly Node: string };
 }
 
+/** A shorter list always goes whole. */
+const rowsMin = 16;
+
 const noRows: Rows = [];
 
 function isMap(collection: Collection): collection is Readonly<Record<string, unknown>> {
   return collection !== null && !Array.isArray(collection);
+}
+
+export function isLong(collection: Collection): boolean {
+  return (isMap(collection) ? Object.keys(collection) : (collection ?? noRows)).length >= rowsMin;
 }
 
 /** Returns the same list for each use of a collection. */
@@ -34,6 +51,23 @@ export function* bytesOf(list: ReplyList, rows: Rows): SlicedWork<number> {
   let bytes = 0;
   yield* forEachSliced(rows, (row) => (bytes += estimateOwnBytes(row)));
   return bytes;
+}
+
+/** Adds up the hashes of the rows' keys. Equal lists have equal sums, and a patch updates a sum from its own rows. */
+export function* sumOfKeys(list: ReplyList, rows: Rows): SlicedWork<number> {
+  let sum = 0;
+  yield* forEachSliced(rows, (row) => (sum += hashText(list.keyOf(row))));
+  return sum;
+}
+
+export function* isSameRows(one: Rows, other: Rows): SlicedWork<boolean> {
+  if (one === other || one.length !== other.length) return one === other;
+  for (let at = 0, steps = 0; at < one.length; at += 1) {
+    if (one[at] === other[at]) continue;
+    if (!isSameValue(one[at], other[at])) return false;
+    if ((steps += 1) % stepsPerYield === 0) yield;
+  }
+  return true;
 }
 
 /** Converts rows back into a collection of the same kind as `like`. */
@@ -54,6 +88,18 @@ function* mapOf(entries: readonly MapEntry[]): SlicedWork<Collection> {
 export function audienceOf({ Token = "" }: ListRequest, reply: unknown): string | undefined {
   const { ResultsFilteredByACLs } = reply as { readonly ResultsFilteredByACLs?: boolean };
   return Token === "" || ResultsFilteredByACLs === true ? Token : undefined;
+}
+
+/** Names the rows that a request selects. Two queries with one name would get longer patches, but right ones. */
+export function queryOf({ name, namespace = "" }: RpcMethod<unknown, unknown>, request: ListRequest): string {
+  const fields = request as Readonly<Record<string, unknown>>;
+  let query = `${name} ${namespace} ${request.Source?.Node ?? ""}`;
+  for (const field in fields) {
+    const value = fields[field];
+    if (!value || field === "Source" || (field in queryOptions && field !== "Filter")) continue;
+    query += ` ${field}=${JSON.stringify(value)}`;
+  }
+  return query;
 }
 
 /** Calls `use` for each confirmation of a ticket, which keeps the base of a retained reply from going idle. */

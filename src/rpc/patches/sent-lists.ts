@@ -4,9 +4,11 @@
  * A patch is the difference between the endpoint's full reply and a list that this connection has received. The peer
  * could compute it from two full replies, so it reveals nothing more, whatever has happened in between.
  */
+import { assert } from "../../lib/assert.ts";
 import { asSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { removedRows, type ListEdits } from "../../lib/collections/list-edits.ts";
-import { ListBases, sharedEdits, type Base } from "../../lib/retention/list-bases.ts";
+import type { Metrics } from "../../lib/metrics.ts";
+import { sharedEdits, type Base, type ListBases } from "../../lib/retention/list-bases.ts";
 import { estimateBytes } from "../../lib/retention/reply-size.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import { features } from "../../wire/gossip/features.ts";
@@ -15,14 +17,15 @@ import type { RequestHeader } from "../../wire/rpc/framing.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import type { ListHeader, ListId } from "../../wire/rpc/patches/headers.ts";
 import type { ReplyList } from "../../wire/rpc/patches/reply-list.ts";
-import { audienceOf, collectionOf, onEachUse, rowsOf, type ListRequest, type Rows } from "./rows.ts";
+import { audienceOf, collectionOf, isLong, onEachUse, rowsOf, type ListRequest, type Rows } from "./rows.ts";
 
-/** A shorter list always goes whole. */
-const rowsMin = 16;
 /** A header is encoded at once, and for each caller. */
 const splicesMax = 4_096;
 /** Versions of a series that the peer may yet name. */
 const versionsMax = 16;
+
+/** Labels `rpc.whole_lists`; see `docs/internals/patches.md`. */
+type WholeReason = "older_agent" | "near" | "no_base" | "base_lost" | "budget" | "large_change";
 
 interface Series {
   readonly id: number;
@@ -38,6 +41,8 @@ export interface ListRead {
   readonly method: RpcMethod<unknown, unknown>;
   readonly list: ReplyList;
   readonly request: ListRequest;
+  /** Set if the reply always goes whole. */
+  readonly exclusion: WholeReason | undefined;
   readonly baseId: ListId | null;
   readonly base: Base | undefined;
   readonly holding: Disposable | undefined;
@@ -53,37 +58,43 @@ export interface Outgoing {
 export class SentLists {
   readonly #retention: Retention;
   readonly #bases: ListBases;
+  readonly #metrics: Metrics;
   readonly #series: RetainedMap<number, Series>;
   #lastId = 0;
   #isClosed = false;
 
-  constructor(retention: Retention) {
+  constructor(retention: Retention, bases: ListBases, metrics: Metrics) {
     this.#retention = retention;
-    this.#bases = ListBases.of(retention);
+    this.#bases = bases;
+    this.#metrics = metrics;
     this.#series = retention.map((series) => this.#releaseBefore(series, Infinity));
   }
 
-  /** Returns `undefined` if the reply always goes whole. */
+  /** Returns `undefined` if the method has no list. */
   begin(header: RequestHeader, method: RpcMethod<unknown, unknown>, given: unknown): ListRead | undefined {
     const { list } = method;
-    if (list === undefined || header.FeatureLevel < features.patches.level) return undefined;
+    if (list === undefined) return undefined;
     const request = given as ListRequest;
-    // Each caller has an order of its own, which follows the coordinates.
-    if ((request.Source?.Node ?? "") !== "") return undefined;
+    const exclusion = exclusionOf(header, request);
     const { Base: baseId } = header;
     const series = baseId && this.#series.get(baseId.Series);
     if (baseId === null || series?.method !== method.name)
-      return { method, list, request, baseId: null, base: undefined, holding: undefined };
+      return { method, list, request, exclusion, baseId, base: undefined, holding: undefined };
     // A peer always names its newest version, and its requests arrive in order.
     this.#releaseBefore(series, baseId.Version);
     const base = this.#bases.use(series.versions.get(baseId.Version));
-    return { method, list, request, baseId, base, holding: this.#series.hold(series.id) };
+    return { method, list, request, exclusion, baseId, base, holding: this.#series.hold(series.id) };
   }
 
   /** Names the list of a full reply, and replaces it by a patch if that is shorter. */
   patch(read: ListRead, full: Outgoing): MaybeSliced<Outgoing> {
-    const rows = rowsOf(this.#retention, read.list.get(full.reply));
-    return "length" in rows && rows.length < rowsMin ? full : this.#patch(read, full, rows);
+    const collection = read.list.get(full.reply);
+    if (read.exclusion !== undefined) {
+      if (isLong(collection)) this.#countWhole(read.exclusion);
+      return full;
+    }
+    const rows = rowsOf(this.#retention, collection);
+    return "length" in rows && !isLong(rows) ? full : this.#patch(read, full, rows);
   }
 
   end({ base, holding }: ListRead): void {
@@ -99,7 +110,7 @@ export class SentLists {
   *#patch(read: ListRead, full: Outgoing, found: MaybeSliced<Rows>): SlicedWork<Outgoing> {
     const { list } = read;
     const rows = yield* asSliced(found);
-    if (rows.length < rowsMin) return full;
+    if (!isLong(rows)) return full;
     const before = read.base?.rows;
     const edits =
       before && (yield* asSliced(sharedEdits(this.#retention, [before, rows], (row) => list.keyOf(row))));
@@ -111,6 +122,7 @@ export class SentLists {
     if (edits !== undefined) this.#chargeRemoved(read.base, edits);
     const kept = before !== undefined && edits?.splices.length === 0 ? before : rows;
     const ID = this.#add(read, kept, audienceOf(read.request, full.reply));
+    if (!isShorter) this.#countWhole(edits === undefined ? missingBaseReason(read, ID) : "large_change");
     return {
       reply: added === undefined ? full.reply : list.with(full.reply, added),
       list: {
@@ -123,6 +135,10 @@ export class SentLists {
     };
   }
 
+  #countWhole(reason: WholeReason): void {
+    this.#metrics.count("rpc.whole_lists", 1, [{ name: "reason", value: reason }]);
+  }
+
   #keptBy(dependency: Dependency, series: number): Dependency {
     return onEachUse(dependency, () => this.#series.get(series));
   }
@@ -132,7 +148,7 @@ export class SentLists {
     const rows = base?.rows;
     if (base === undefined || rows === undefined || edits.splices.length === 0) return;
     const bytes = this.#retention.derive(edits, "removed", () => estimateBytes(removedRows(rows, edits)));
-    if (bytes > base.bytes) this.#bases.supersede(base, bytes);
+    if (bytes > base.bytes) this.#bases.recharge(base, bytes);
   }
 
   #add({ method, baseId }: ListRead, rows: Rows, audience: string | undefined): ListId | null {
@@ -142,13 +158,14 @@ export class SentLists {
     const base = this.#bases.retain(rows, { rowBytes, isFollowed: baseId !== null });
     if (base === undefined) return null;
     let series = baseId === null ? undefined : this.#series.get(baseId.Series);
-    if (series === undefined || series.audience !== audience) {
+    if (series?.method !== method.name || series.audience !== audience) {
       series = { id: (this.#lastId += 1), method: method.name, audience, versions: new Map(), latest: 0 };
       this.#series.set(series.id, series, audience?.length);
     }
     if (series.versions.get(series.latest) === base) this.#bases.release(base);
     else series.versions.set((series.latest += 1), base);
     this.#releaseBefore(series, series.latest - versionsMax + 1);
+    assert(series.versions.size <= versionsMax, "a series releases its versions in order");
     return { Series: series.id, Version: series.latest };
   }
 
@@ -159,4 +176,15 @@ export class SentLists {
       this.#bases.release(base);
     }
   }
+}
+
+function exclusionOf({ FeatureLevel }: RequestHeader, { Source }: ListRequest): WholeReason | undefined {
+  if (FeatureLevel < features.patches.level) return "older_agent";
+  // Each caller has an order of its own, which follows the coordinates.
+  return (Source?.Node ?? "") === "" ? undefined : "near";
+}
+
+function missingBaseReason({ baseId }: ListRead, keptAs: ListId | null): WholeReason {
+  if (keptAs === null) return "budget";
+  return baseId === null ? "no_base" : "base_lost";
 }

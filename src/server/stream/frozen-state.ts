@@ -14,7 +14,7 @@ import type { NamedTopic } from "./stream-topics.ts";
 
 const pageRowsMax = 64;
 /** Size of a reference to a stored row, and of a row that joins several. */
-const referenceBytes = 64;
+const elementBytes = 64;
 const joinedBytes = 256;
 
 /** Consecutive rows of one topic. Their rendering is retained and evicted together. */
@@ -139,7 +139,7 @@ function mayBePurged(scope: Scope, { kind, row }: TopicRow): boolean {
 
 function bytesOf({ kind, row }: TopicRow): number {
   if (kind === "service-state") return joinedBytes * (row?.length ?? 1);
-  return kind === "key" ? referenceBytes : joinedBytes;
+  return kind === "key" ? elementBytes : joinedBytes;
 }
 
 function* sharedEvents({ text, rows }: Page): SlicedWork<SharedEvent[]> {
