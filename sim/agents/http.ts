@@ -22,6 +22,7 @@ export interface Reply {
   readonly text: string;
   /** `X-Consul-Index`, or 0. */
   readonly index: number;
+  readonly headers?: Readonly<Record<string, unknown>>;
   /** True if the connection was refused, so that the request has had no effect. */
   readonly isUnsent?: boolean;
 }
@@ -57,7 +58,7 @@ export function http({ life: process }: SimHost, line: string, sending: Sending 
       if (closing.signal.aborted) break;
     }
     sent?.();
-    return { status, text, index: Number(headers["X-Consul-Index"] ?? 0) };
+    return { status, text, headers, index: Number(headers["X-Consul-Index"] ?? 0) };
   };
   process.connections.add(reset);
   process.deliver(() => (process.app === undefined ? reset() : void exchange().then(resolve, reject)));

@@ -139,7 +139,7 @@ function rowRendering(
   const { flag, codec } =
     variant !== undefined && query.has(variant.flag) ? variant : { flag: "", codec: form.item };
   return {
-    variant: `declared ${flag}`,
+    variant: `declared ${flag} ${isWan}`,
     write: (writer, row) => writeJson(writer, codec, show(isWan ? translate(row) : row)),
     cursorOf: (row) => cursorOf(...cursor(row)),
   };

@@ -16,6 +16,7 @@ import { checkMethods, checkQuietMinutes } from "./calm.ts";
 import { Data } from "./data.ts";
 import { Oracle } from "./oracle.ts";
 import { routes, startReaders, type Route } from "./readers.ts";
+import { checkResponses } from "./responses.ts";
 
 const datacenters = ["dc1", "dc1", "dc1", "dc2"];
 /** One in this many seeds starts with the calm checks. */
@@ -98,6 +99,7 @@ class World {
     if (this.#isCalm) {
       cluster.run(() => checkMethods({ context, oracle, data }));
       cluster.run(() => checkQuietMinutes({ context, oracle, data }), "the calm change");
+      cluster.run(() => checkResponses(context, data), "the responses");
     }
     network.plan = plan.network;
     oracle.damagesPatches = true;

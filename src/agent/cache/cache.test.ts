@@ -463,6 +463,20 @@ describe("a cached prepared query", () => {
   });
 });
 
+test("lookups of a missing name leave the fetch rate to its changes", async () => {
+  const world = new World({ burst: 2, rate: 0.01 });
+  const type = lookupTypes.get(healthServicesCache.method.name)!;
+  for (const Nodes of [[], [], [], [], [{}]]) {
+    const result = world.cache.getRecent(type, ServiceSpecificRequest.make({ ServiceName: "web" }));
+    await settled();
+    await world.answer({ Index: 5, Nodes });
+    await world.clock.pass(1_500);
+    expect(await result).toMatchObject({ Nodes });
+  }
+  for (const Index of [6, 7, 8]) await world.answer({ Index, Nodes: [{}] });
+  expect(world.calls).toHaveLength(7);
+});
+
 test("missing DNS names evict only each other", async () => {
   const { cache, calls } = new World();
   const type = lookupTypes.get(healthServicesCache.method.name)!;

@@ -230,7 +230,9 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     const { rpc, clock, metrics } = this.#deps;
     const { method, name, isRefreshed } = this.#type;
     this.#limit.configure(this.#deps.rate());
-    const waitMs = this.#limit.reserve(clock.monotonicMs());
+    // The polls of a missing name replace one blocking query, which would cost nothing until the name appears.
+    const isPoll = this.isMissing && this.#error === undefined;
+    const waitMs = isPoll ? 0 : this.#limit.reserve(clock.monotonicMs());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
     if (this.#ended.signal.aborted) return "done";
     const { signal } = (this.#fetching = new AbortController());

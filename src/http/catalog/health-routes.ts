@@ -6,7 +6,7 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { CheckServiceNode, TimedCheckServiceNode } from "../../wire/structs/catalog.ts";
 import { callCached, serviceArgs } from "./discovery.ts";
 import { withLists } from "../../wire/summaries/lists.ts";
-import { isHealthy, selectUsable } from "../../wire/summaries/healthy.ts";
+import { isActive, isHealthy, selectUsable, type FlooredInstances } from "../../wire/summaries/healthy.ts";
 import { floorHeader } from "./floor-header.ts";
 import { cursorOf } from "../paging.ts";
 import { listResponse } from "../list-response.ts";
@@ -16,6 +16,7 @@ import { HttpError, type HttpContext, type HttpResponse, type Route, type Routed
 import { renderOnce } from "../rendering.ts";
 import { translateInstance, usesWan } from "../../wire/summaries/addresses.ts";
 
+type Instances = readonly CheckServiceNode[];
 type InstanceKind = "service" | "connect" | "ingress";
 
 /** `?timestamps`, a Proconsul extension, shows when each check's status last changed. */
@@ -38,23 +39,24 @@ async function instances(
     args,
   }).catch(withoutHeaders);
   const passing = passingOnly(request, reply);
-  const shared = reply.Nodes ?? [];
   const codec = request.query.has("timestamps") ? TimedCheckServiceNode : CheckServiceNode;
   const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};
-  const usable = passing
-    ? await renderOnce(context, [shared, "passing instances"], () =>
-        selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
-      )
-    : undefined;
   const isWan = usesWan(context, args.Datacenter);
   return listResponse(request, context, {
-    shared,
-    variant: (passing ? "passing" : "all") + timedVariant(request),
+    shared: passing ? await usableInstances(context, reply) : (reply.Nodes ?? []),
+    variant: (isWan ? "wan" : "lan") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
-    rows: () => usable ?? shared,
     write: (writer, row) => codec.writeJson(writer, withLists(isWan ? translateInstance(row) : row)),
     cursorOf: instanceCursor,
   });
+}
+
+/** A patch that changes only the healthy share leaves `Nodes` the same array. */
+function usableInstances(context: HttpContext, reply: FlooredInstances): Instances | Promise<Instances> {
+  const { Nodes, HealthFloor } = reply;
+  return renderOnce(context, [Nodes ?? [], isActive(HealthFloor) ? HealthFloor : "passing instances"], () =>
+    selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
+  );
 }
 
 function instanceCursor({ Node: owner, Service: service }: CheckServiceNode): ByteString {

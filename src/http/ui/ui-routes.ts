@@ -175,7 +175,7 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   const codec = isShort ? ServiceState : ServiceSummary;
   // Stream rows have no gateway data, so summary rows omit it too.
   const instances = joined(context, reply.Nodes ?? [], reply.ImportedNodes ?? []);
-  const links = isShort ? noLinks : (reply.Gateways ?? noLinks);
+  const links = isShort || !reply.Gateways?.length ? noLinks : reply.Gateways;
   const key = `services ${isShort} ${request.namespace} ${args.PeerName} ${args.Token} ${args.Filter}`;
   const shared = await renderOnce(context, [instances, links], () =>
     summarizeServices(instances, links, context.renderings.memoOf(key, instances.length * summaryBytes)),

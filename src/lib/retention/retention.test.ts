@@ -92,3 +92,13 @@ test("full reservations leave an eighth of the budget to the maps", () => {
   for (const reservation of all) reservation.resize(0);
   expect(retention.bytes).toBe(0);
 });
+
+test("a value that derives from two objects ends with either", async () => {
+  const [retention, list] = [new Retention(), {}];
+  const values = Array.from({ length: 200 }, () => new WeakRef(retention.derive(list, [], () => ({}))));
+  const kept = retention.derive(list, values, () => ({}));
+  await Bun.sleep(0);
+  Bun.gc(true);
+  expect(values.filter((one) => one.deref() !== undefined).length).toBeLessThan(100);
+  expect(retention.derive(list, values, () => ({}))).toBe(kept);
+});

@@ -44,6 +44,8 @@ interface Entry {
 interface Source {
   owner: Entry | undefined;
   derived: Map<unknown, unknown> | undefined;
+  /** Values that also derive from a second object. */
+  paired: WeakMap<object, unknown> | undefined;
 }
 
 export interface RetainedMap<K, V> {
@@ -154,12 +156,16 @@ export class Retention {
   }
 
   /**
-   * Computes a value once for each immutable `source` and `variant`. It lives as long as the source, and counts
-   * against the entry that has adopted the source. Without one, only requests in progress hold the source.
+   * Computes a value once for each immutable `source` and `variant`, which together must determine all that `compute`
+   * reads: a patched list outlives its reply. The value lives as long as both, and counts against the entry that has
+   * adopted the source, if any.
    */
   derive<T>(source: object, variant: unknown, compute: () => T): T {
     const known = this.#sourceOf(source);
-    const derived = (known.derived ??= new Map<unknown, unknown>());
+    const derived: Pick<Map<unknown, unknown>, "has" | "get"> & { set(variant: unknown, value: T): unknown } =
+      typeof variant === "object" && variant !== null
+        ? (known.paired ??= new WeakMap())
+        : (known.derived ??= new Map());
     if (derived.has(variant)) return derived.get(variant) as T;
     const value = compute();
     derived.set(variant, value);
@@ -199,7 +205,8 @@ export class Retention {
 
   #sourceOf(object: object): Source {
     let source = this.#sources.get(object);
-    if (source === undefined) this.#sources.set(object, (source = { owner: undefined, derived: undefined }));
+    if (source === undefined)
+      this.#sources.set(object, (source = { owner: undefined, derived: undefined, paired: undefined }));
     return source;
   }
 
