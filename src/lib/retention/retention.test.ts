@@ -102,3 +102,12 @@ test("a value that derives from two objects ends with either", async () => {
   expect(values.filter((one) => one.deref() !== undefined).length).toBeLessThan(100);
   expect(retention.derive(list, values, () => ({}))).toBe(kept);
 });
+
+test("large entries evict protected ones only beyond their share", () => {
+  const retention = new Retention(160 * 1024);
+  const small = retention.map<number, number>(undefined, { isProtected: true });
+  const large = retention.map<number, number>();
+  for (let at = 0; at < 50; at += 1) small.set(at, at);
+  for (let at = 0; at < 50; at += 1) large.set(at, at, 200_000);
+  expect([small.size, large.size]).toEqual([10, 1]);
+});

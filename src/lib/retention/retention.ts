@@ -21,6 +21,8 @@ const elementBytes = 64;
 /** Leaves room for the maps when all reservations are full. */
 const reservedShareMax = 7 / 8;
 const listBasesShare = 1 / 2;
+/** Protected entries are evicted like others while they exceed this share together. */
+const protectedShareMax = 1 / 16;
 const evictionSampleCount = 3;
 const sweepIntervalMs = 10_000;
 /** An entry ends at its third sweep without a use, so that an idle agent can release its memory. */
@@ -33,6 +35,7 @@ interface Entry {
   /** Cleared at removal, since a source may outlive its owner. */
   value: unknown;
   readonly remove: () => void;
+  readonly isProtected: boolean;
   bytes: number;
   usedAt: number;
   holdCount: number;
@@ -73,6 +76,7 @@ export class Retention {
   /** The entries and `#reservedCharge`. */
   #bytes = 0;
   #reservedBytes = 0;
+  readonly #protected = { count: 0, bytes: 0 };
   #useCount = 0;
   #seed = 1;
 
@@ -81,13 +85,16 @@ export class Retention {
     this.listBases = new ListBases(this.reserve(listBasesShare));
   }
 
-  /** Exceeds the budget only while a single entry does. */
+  /** Exceeds the budget only while a single entry does, beside the protected ones. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Returns a new map under this budget. Calls `released` for each value that leaves it, for whatever reason. */
-  map<K, V>(released?: (value: V) => void): RetainedMap<K, V> {
+  /**
+   * Returns a new map under this budget. Calls `released` for each value that leaves it, for whatever reason.
+   * `isProtected` suits small entries that are costly to lose: a run of large entries would evict them all.
+   */
+  map<K, V>(released?: (value: V) => void, { isProtected = false } = {}): RetainedMap<K, V> {
     const entries = new Map<K, Entry>();
     const remove = (key: K, value?: V): void => {
       const entry = entries.get(key);
@@ -116,6 +123,7 @@ export class Retention {
         const entry = {
           value,
           remove: remove.bind(undefined, key),
+          isProtected,
           bytes: 0,
           usedAt,
           holdCount: 0,
@@ -123,6 +131,7 @@ export class Retention {
         };
         entries.set(key, entry);
         this.#entries.push(entry);
+        if (isProtected) this.#protected.count += 1;
         this.#charge(entry, entryBytes + bytes);
       },
       adopt: (key, value, part) => {
@@ -247,17 +256,21 @@ export class Retention {
     assert(entry.at >= 0, "only a retained entry is charged");
     assert(bytes >= 0, "an entry only grows");
     entry.bytes += bytes;
+    if (entry.isProtected) this.#protected.bytes += bytes;
     this.#bytes += bytes;
     this.#evict(entry);
   }
 
   #evict(spared: Entry | undefined): void {
-    while (this.#bytes > this.#bytesMax && this.#entries.length > 1) {
+    while (this.#bytes > this.#bytesMax) {
+      const protects = this.#protected.bytes <= this.#bytesMax * protectedShareMax;
+      if (this.#entries.length - (protects ? this.#protected.count : 0) <= 1) return;
       let oldest: Entry | undefined;
       for (let count = 0; count < evictionSampleCount; count += 1) {
         // Park and Miller's generator: eviction must repeat in the simulator.
         this.#seed = (this.#seed * 48_271) % 0x7fff_ffff;
         const other = this.#entries[this.#seed % this.#entries.length] as Entry;
+        if (protects && other.isProtected) continue;
         if (other !== spared && other.usedAt < (oldest?.usedAt ?? Infinity)) oldest = other;
       }
       oldest?.remove();
@@ -271,5 +284,8 @@ export class Retention {
     entry.at = -1;
     entry.value = undefined;
     this.#bytes -= entry.bytes;
+    if (!entry.isProtected) return;
+    this.#protected.count -= 1;
+    this.#protected.bytes -= entry.bytes;
   }
 }

@@ -82,10 +82,11 @@ export class HeldLists {
     this.#retention = retention;
     this.#bases = bases;
     this.#siblings = siblings.add(this);
-    this.#lists = retention.map((held) => {
+    const release = (held: Held): void => {
       this.#unindex(held);
       bases.release(held.base);
-    });
+    };
+    this.#lists = retention.map(release, { isProtected: true });
   }
 
   /** Names the token's own list, or else the shared one, or else another token's. The caller must `end` the call. */

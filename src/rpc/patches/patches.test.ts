@@ -170,6 +170,14 @@ test("a shared list outlasts the token that has left it, and is still charged", 
   await waiting;
 });
 
+test("a base outlasts a run of large responses under the same budget", async () => {
+  const { budgets, read, change } = await start();
+  await read().then(change);
+  for (const responses of budgets.map((budget) => budget.map<number, number>()))
+    for (let at = 0; at < 50; at += 1) responses.set(at, at, 1 << 22);
+  expect(await formOf(read)).toBe("patch");
+});
+
 test("a base lasts while a query waits or a ticket is used, and no longer", async () => {
   const { budgets, read, change, pass } = await start();
   await read();

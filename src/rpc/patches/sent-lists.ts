@@ -67,7 +67,7 @@ export class SentLists {
     this.#retention = retention;
     this.#bases = bases;
     this.#metrics = metrics;
-    this.#series = retention.map((series) => this.#releaseBefore(series, Infinity));
+    this.#series = retention.map((series) => this.#releaseBefore(series, Infinity), { isProtected: true });
   }
 
   /** Returns `undefined` if the method has no list. */
