@@ -29,6 +29,7 @@ import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import { isServerFailure, type ServerCaller } from "./call-server.ts";
 import { IndexVerifier } from "./index-verifier.ts";
+import { ListServers, type ListRoute } from "./patches/list-servers.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
 import { findNewerServers } from "./failover/newer-servers.ts";
@@ -87,6 +88,7 @@ export class ClientRpc implements Rpc {
   readonly outages: OutageProbe;
   readonly #deps: ClientRpcDeps;
   readonly #indexes: IndexVerifier;
+  readonly #lists: ListServers;
   readonly #monitor: ServerMonitor;
   /** Keeps a caller's backlog at its own agent, and off the connections that others use. */
   readonly #writes: WriteQueue;
@@ -95,6 +97,7 @@ export class ClientRpc implements Rpc {
     this.#deps = deps;
     this.#writes = new WriteQueue({ place: "client", clock: deps.clock, timeouts: deps.timeouts });
     this.#indexes = new IndexVerifier(deps.clock, deps.timeouts);
+    this.#lists = new ListServers({ ...deps, retention: deps.pool.retention });
     this.#monitor = new ServerMonitor({
       ...deps,
       alternatives: () => deps.servers.servers,
@@ -134,7 +137,7 @@ export class ClientRpc implements Rpc {
       this.#send({ method, request: variant, signal }, "voters");
     const { replicas, clock, timeouts } = deps;
     return readStale(
-      { replicas, clock, timeouts, monitor: this.#monitor },
+      { replicas, clock, timeouts, monitor: this.#monitor, lists: this.#lists },
       { method, request, signal, sendToVoters },
     );
   }
@@ -147,9 +150,12 @@ export class ClientRpc implements Rpc {
     metrics.count("client.rpc");
     let dependency: Dependency | undefined;
     const onDependency = (issued: Dependency, { name }: RpcServer): void => {
+      using list = this.#lists.begin(method, request, "any");
       // Each use counts against the rate limit. Above it, the full read reports the refusal.
       const holds = (): boolean =>
-        this.#serverFor(method, request)?.name === name && !usesReplicas() && limit.take(clock.monotonicMs());
+        this.#serverFor(method, request, list)?.name === name &&
+        !usesReplicas() &&
+        limit.take(clock.monotonicMs());
       dependency = onlyWhile(issued, holds);
     };
     const call = { method, request, signal, onDependency };
@@ -183,13 +189,16 @@ export class ClientRpc implements Rpc {
     const { servers, clock, log, metrics, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     if (servers.joining !== undefined) await servers.joining.then(() => signal?.throwIfAborted());
+    using list = this.#lists.begin(method, request, to);
     const firstMs = clock.monotonicMs();
     let sinceMs = firstMs;
     let tried: Set<string> | undefined;
     let next: RpcServer | undefined;
     for (let attempt = 1, pauseCount = 0; ; attempt += 1) {
       const server =
-        next ?? (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
+        next ??
+        (to === "voters" ? this.#voterFor(list, tried) : undefined) ??
+        this.#serverFor(method, request, list);
       if (server === undefined) {
         metrics.count("client.rpc.failed");
         metrics.count("client.rpc.unavailable");
@@ -206,6 +215,7 @@ export class ClientRpc implements Rpc {
           method.kind === "read" && this.#indexes.isInDoubt(request, { isRetry: attempt > 1 });
         const rest = attempt === 1 ? request : withWaitSpent(request, startMs - firstMs, timeouts);
         const reply = await (isInDoubt ? this.#indexes.query(rest, send) : send(rest));
+        list?.record(server, reply);
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;
@@ -260,13 +270,28 @@ export class ClientRpc implements Rpc {
     this.#deps.leader?.notifyFailedServer(server);
   }
 
-  /** A blocking query stays with the agent's own server, since it would outlast the route. */
-  #serverFor(method: Pick<RpcMethod<unknown, unknown>, "kind">, request: unknown): RpcServer | undefined {
+  /** A blocking query avoids the route to the leader, which it would outlast. So do all reads of its list. */
+  #serverFor(
+    method: Pick<RpcMethod<unknown, unknown>, "kind">,
+    request: unknown,
+    list: ListRoute | undefined,
+  ): RpcServer | undefined {
     const { leader, servers } = this.#deps;
     const { MinQueryIndex = 0, Datacenter = "" } = (request ?? {}) as ReadRequest;
+    const suitsRoute = needsLeader(method, request) && MinQueryIndex === 0 && list?.isWatched() !== true;
     return (
-      (needsLeader(method, request) && MinQueryIndex === 0 ? leader?.take(Datacenter) : undefined) ??
+      (suitsRoute ? leader?.take(Datacenter) : undefined) ??
+      list?.choose(() => this.#monitor.healthy(servers.servers)) ??
       servers.findServer()
+    );
+  }
+
+  #voterFor(list: ListRoute | undefined, tried: ReadonlySet<string> | undefined): RpcServer | undefined {
+    const { servers } = this.#deps;
+    return (
+      list?.choose(() =>
+        this.#monitor.healthy(servers.servers.filter(({ nonVoter }) => nonVoter !== true)),
+      ) ?? servers.findVoter(tried)
     );
   }
 

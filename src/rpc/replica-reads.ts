@@ -12,6 +12,7 @@ import { isServerFailure } from "./call-server.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import type { ServerMonitor } from "./failover/server-monitor.ts";
+import type { ListServers } from "./patches/list-servers.ts";
 import type { RpcServer } from "./service.ts";
 
 /** Timeout of a non-blocking read at a replica. A DNS client gives up after a few seconds. */
@@ -23,6 +24,7 @@ export interface ReplicaSource {
   acquire(
     cancel: () => void,
     method: { readonly isSticky?: true },
+    choose?: (healthy: () => readonly RpcServer[]) => RpcServer | undefined,
   ): (Disposable & { readonly server: RpcServer }) | undefined;
   admitReply(server: RpcServer, lastContactNs: number): boolean;
   withdraw(server: RpcServer, reason: string): void;
@@ -30,6 +32,7 @@ export interface ReplicaSource {
 
 export interface ReplicaReadDeps {
   readonly monitor: ServerMonitor;
+  readonly lists: ListServers;
   readonly replicas: ReplicaSource;
   readonly clock: Clock;
   readonly timeouts: CallTimeouts;
@@ -90,9 +93,11 @@ async function sendToReplica<Q, R>(
   const abort = (): void => aborting.abort();
   const isBlocking = ((request as ReadRequest).MinQueryIndex ?? 0) > 0;
   // Only the replica that has sent a list can patch it.
+  using list = deps.lists.begin(method, request, "replicas");
   using replica = replicas.acquire(
     abort,
-    isBlocking && method.list !== undefined ? { isSticky: true } : method,
+    isBlocking && list !== undefined ? { isSticky: true } : method,
+    list?.isWatched() === true ? list.choose : undefined,
   );
   if (replica === undefined) return undefined;
   const { server } = replica;
@@ -101,6 +106,7 @@ async function sendToReplica<Q, R>(
   signal?.addEventListener("abort", abort);
   try {
     const reply = await deps.monitor.call(server, { method, request, signal: aborting.signal, timeoutMs });
+    list?.record(server, reply);
     const { LastContact = 0 } = (reply ?? {}) as ReadReply;
     return replicas.admitReply(server, LastContact) ? { reply: withConsistency(reply, request) } : undefined;
   } catch (error) {

@@ -135,6 +135,10 @@ export class RpcPool {
     this.#replies = new ReplyDecoder(clock, retention);
   }
 
+  get retention(): Retention {
+    return this.#lists.retention;
+  }
+
   get connectionCount(): number {
     return this.#connections.size;
   }

@@ -21,6 +21,8 @@ export interface RpcServer {
   readonly datacenter?: string;
   /** As advertised in gossip. Defaults to 0, the level of Consul. */
   readonly featureLevel?: number;
+  /** Set for a read replica. */
+  readonly nonVoter?: boolean;
 }
 
 /** Options of a snapshot request. `allowStale` lets a follower serve it. */

@@ -61,15 +61,21 @@ export class Replicas implements Disposable {
     return this.#isPresent && datacenter === this.#deps.datacenter;
   }
 
-  /** Picks the next healthy replica. Calls `cancel` if it turns unhealthy before the result is disposed. */
+  /**
+   * Picks the replica that `choose` returns, or else the next healthy one. Calls `cancel` if it turns unhealthy before
+   * the result is disposed.
+   */
   acquire(
     cancel: () => void,
     { isSticky }: { readonly isSticky?: true } = {},
+    choose?: (healthy: () => readonly ServerInfo[]) => { readonly name: string } | undefined,
   ): (Disposable & { readonly server: ServerInfo }) | undefined {
     const [next] = this.#healthy.values();
-    const replica = (isSticky && this.#healthy.get(this.#stickyName)) ?? next;
+    const chosen = choose?.(() => Array.from(this.#healthy.values(), ({ server }) => server));
+    const replica =
+      (chosen && this.#healthy.get(chosen.name)) ?? (isSticky && this.#healthy.get(this.#stickyName)) ?? next;
     if (replica === undefined) return undefined;
-    if (isSticky === true) this.#stickyName = replica.server.name;
+    if (isSticky === true && chosen === undefined) this.#stickyName = replica.server.name;
     const { server, cancels } = replica;
     this.#healthy.delete(server.name);
     this.#healthy.set(server.name, replica);

@@ -5,6 +5,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { isIdempotent, RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import type { ServerCaller } from "../call-server.ts";
 import { withWaitSpent } from "../../domain/wait-spent.ts";
+import { ListServers, type ListRoute } from "../patches/list-servers.ts";
 import type { ReadRequest } from "../replica-reads.ts";
 import { tickMs } from "./round-trip.ts";
 import { ServerMonitor, type Transfer } from "./server-monitor.ts";
@@ -20,8 +21,6 @@ const initialRoundTripMs = 1_000;
 /** Least wait for a datacenter: less than the 2 s of an impatient DNS client. */
 const datacenterTimeoutMsMin = 1_500;
 const failingTimeoutMsMin = 200;
-/** Reads of lists stay with one healthy server for this long, since another would send them whole. */
-const listServerMs = 300_000;
 
 export interface RemoteDatacentersDeps extends ServerCaller {
   readonly clock: Clock;
@@ -42,10 +41,11 @@ export class RemoteDatacenters {
   readonly #monitor: ServerMonitor;
   /** Last known round trip by datacenter. It outlasts the connections, since gossip may measure nothing. */
   readonly #roundTripsMs = new Map<string, number>();
-  readonly #listServers = new Map<string, { readonly name: string; readonly untilMs: number }>();
+  readonly #lists: ListServers;
 
   constructor(deps: RemoteDatacentersDeps) {
     this.#deps = deps;
+    this.#lists = new ListServers({ ...deps, retention: deps.pool.retention });
     const alternatives = ({ datacenter = "" }: RpcServer): readonly RpcServer[] => deps.serversOf(datacenter);
     const isGone = (server: RpcServer): boolean =>
       !alternatives(server).some(({ name }) => name === server.name);
@@ -76,16 +76,20 @@ export class RemoteDatacenters {
   /** Calls reject as `tryEach` does, or with `RpcError` if no server is alive. */
   rpc(datacenter: string): Rpc {
     return {
-      call: (method, original, signal) =>
-        tryEach(this.#choiceIn(datacenter, method.list !== undefined), {
+      call: async (method, original, signal) => {
+        using list = this.#lists.begin(method, original, datacenter);
+        return await tryEach(this.#choiceIn(datacenter, list), {
           isIdempotent: isIdempotent(method),
           signal,
-          send: (server, spentMs) => {
+          send: async (server, spentMs) => {
             const request = withWaitSpent(original, spentMs, this.#deps.timeouts);
             const timeoutMs = timeoutOf(request, this.#deps.timeouts);
-            return this.#monitor.call(server, { method, request, signal, timeoutMs });
+            const reply = await this.#monitor.call(server, { method, request, signal, timeoutMs });
+            list?.record(server, reply);
+            return reply;
           },
-        }),
+        });
+      },
     };
   }
 
@@ -108,26 +112,15 @@ export class RemoteDatacenters {
     return this.#roundTripsMs.get(datacenter);
   }
 
-  #choiceIn(datacenter: string, readsList = false): ServerChoice {
+  #choiceIn(datacenter: string, list?: ListRoute): ServerChoice {
     const { clock, serversOf } = this.#deps;
     return {
       clock,
       monitor: this.#monitor,
       servers: () => serversOf(datacenter),
       choose: (servers) =>
-        readsList ? this.#chooseForList(datacenter, servers) : this.#choose(datacenter, servers),
+        list?.choose(() => this.#monitor.healthy(servers)) ?? this.#choose(datacenter, servers),
     };
-  }
-
-  #chooseForList(datacenter: string, servers: readonly RpcServer[]): RpcServer {
-    const nowMs = this.#deps.clock.monotonicMs();
-    const { name, untilMs = 0 } = this.#listServers.get(datacenter) ?? {};
-    const kept =
-      nowMs < untilMs ? this.#monitor.healthy(servers).find((one) => one.name === name) : undefined;
-    if (kept !== undefined) return kept;
-    const chosen = this.#choose(datacenter, servers);
-    this.#listServers.set(datacenter, { name: chosen.name, untilMs: nowMs + listServerMs });
-    return chosen;
   }
 
   /** Picks a random server, and a failed one only if there is no other. */

@@ -21,6 +21,7 @@ export type Rows = readonly unknown[];
 
 export interface ListRequest {
   readonly Token?: string;
+  readonly MinQueryIndex?: number;
   readonly Source?: { readonly Node: string };
 }
 
@@ -91,7 +92,10 @@ export function audienceOf({ Token = "" }: ListRequest, reply: unknown): string 
 }
 
 /** Names the rows that a request selects. Two queries with one name would get longer patches, but right ones. */
-export function queryOf({ name, namespace = "" }: RpcMethod<unknown, unknown>, request: ListRequest): string {
+export function queryOf(
+  { name, namespace = "" }: Pick<RpcMethod<unknown, unknown>, "name" | "namespace">,
+  request: ListRequest,
+): string {
   const fields = request as Readonly<Record<string, unknown>>;
   let query = `${name} ${namespace} ${request.Source?.Node ?? ""}`;
   for (const field in fields) {
