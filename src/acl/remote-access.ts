@@ -18,10 +18,11 @@ import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { AclTokenGetRequest, type AclTokenResponse } from "../wire/structs/acl-requests.ts";
 import { normalizeSecret, unknownToken, type Access, type AccessSettings } from "./access.ts";
 import { allowAll, type Authorizer } from "./authorizer.ts";
+import { PolicyCache } from "./policy-cache.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { TokenCache } from "./token-cache.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
-import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
+import { expandedLookup, tokenAuthorizer, type TokenAuthorizerDeps } from "./token-authorizer.ts";
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import type { Metrics } from "../lib/metrics.ts";
 
@@ -61,13 +62,16 @@ export class RemoteAccess implements Access {
   readonly settings: AccessSettings;
   readonly #deps: RemoteAccessDeps;
   readonly #cache: TokenCache<CacheEntry>;
+  readonly #policies: PolicyCache;
   #lookups = new Map<string, Promise<Authorizer>>();
   #generation = 0;
   #disabledUntilMs = 0;
 
   constructor(deps: RemoteAccessDeps) {
     this.#deps = deps;
-    this.#cache = new TokenCache(deps.retention ?? new Retention());
+    const { retention = new Retention() } = deps;
+    this.#cache = new TokenCache(retention);
+    this.#policies = new PolicyCache(retention);
     this.settings = deps.settings;
   }
 
@@ -162,7 +166,7 @@ export class RemoteAccess implements Access {
     const generation = this.#generation;
     try {
       const reply = await this.#read(secret, signal);
-      const found = await clock.slicer.run(resolved(reply, settings));
+      const found = await clock.slicer.run(resolved(reply, { settings, cache: this.#policies }));
       this.#store(secret, { ...found, generation });
       return found.authorizer;
     } catch (error) {
@@ -243,13 +247,13 @@ class ForeignTokenError extends PermissionDeniedError {}
 /** Builds the token's authorizer for this datacenter. Throws `PermissionDeniedError` if it is not valid here. */
 function* resolved(
   { Token: token, SourceDatacenter, ...info }: AclTokenResponse,
-  settings: AccessSettings,
+  deps: TokenAuthorizerDeps,
 ): SlicedWork<Pick<CacheEntry, "authorizer" | "expiresMs" | "hasRoles">> {
   if (token === null) throw unknownToken();
-  if (token.Local && SourceDatacenter !== settings.datacenter)
+  if (token.Local && SourceDatacenter !== deps.settings.datacenter)
     throw new ForeignTokenError(`This is a local token in datacenter ${quoteGo(SourceDatacenter)}`);
   return {
-    authorizer: yield* tokenAuthorizer(token, expandedLookup(info), settings),
+    authorizer: yield* tokenAuthorizer(token, expandedLookup(info), deps),
     expiresMs: tokenExpirationMs(token),
     hasRoles: (info.ExpandedRoles ?? []).length > 0,
   };

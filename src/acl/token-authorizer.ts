@@ -4,17 +4,15 @@ import type { ExpandedTokenInfo } from "../wire/structs/acl-requests.ts";
 import { type AclLink, type AclPolicy, type AclRole, AclToken } from "../wire/structs/acl.ts";
 import type { AccessSettings } from "./access.ts";
 import type { Authorizer, AuthorizerLinks } from "./authorizer.ts";
-import { ruleAuthorizerSliced } from "./rules/authorizer.ts";
+import { parsePolicies, type PolicyCache, type PolicySource } from "./policy-cache.ts";
+import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { builtInPolicies } from "./rules/built-in.ts";
-import { parseStoredRulesSliced } from "./rules/parse.ts";
-import type { PolicyRules, RuleSet } from "./rules/rule-set.ts";
+import type { PolicyRules } from "./rules/rule-set.ts";
 import { syntheticPoliciesOf } from "./synthetic-policies.ts";
 import { requireBoundedRules, type LinkedRows } from "./rules-limit.ts";
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
 
 export interface PolicyLookup extends LinkedRows {
-  /** Returns a policy's rules from a cache, so that its tokens do not each parse them. */
-  readonly rulesOf?: ((policy: AclPolicy) => SlicedWork<RuleSet>) | undefined;
   /** IDs of the policies and roles that all tokens of the token's namespace have. */
   readonly defaults?: AuthorizerLinks | undefined;
 }
@@ -47,16 +45,22 @@ function byId<T extends { readonly ID: string }>(
   return (id) => found.get(id.toLowerCase());
 }
 
-type Scope = Pick<AccessSettings, "datacenter" | "defaultPolicy" | "keyListPolicy">;
+export interface TokenAuthorizerDeps {
+  readonly settings: Pick<AccessSettings, "datacenter" | "defaultPolicy" | "keyListPolicy">;
+  readonly cache: PolicyCache;
+}
 
 /** Builds a token's authorizer for this datacenter. Throws like `requireBoundedRules`. */
-export function* tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scope): SlicedWork<Authorizer> {
+export function* tokenAuthorizer(
+  token: AclToken,
+  rows: PolicyLookup,
+  { settings, cache }: TokenAuthorizerDeps,
+): SlicedWork<Authorizer> {
   requireBoundedRules(token, rows);
-  const { defaultPolicy, keyListPolicy } = scope;
+  const { datacenter, defaultPolicy, keyListPolicy } = settings;
   const linked = { policies: [] as string[], roles: [] as string[] };
   const tracking: PolicyLookup = {
     defaults: rows.defaults,
-    rulesOf: rows.rulesOf,
     policy: (id) => {
       linked.policies.push(id);
       return rows.policy(id);
@@ -66,31 +70,37 @@ export function* tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Sco
       return rows.role(id);
     },
   };
-  const policies = yield* policiesOf(token, tracking, scope.datacenter);
+  const sources = sourcesOf(token, tracking, datacenter);
+  const { policies, merged } = yield* cache.compile(sources, namespaceOf(token));
   // The ID of a synthetic policy is derived from its rules.
   const revision = policies
     .map(({ id, isDefault }) => `${isDefault ? "default " : ""}${id}@${rows.policy(id)?.ModifyIndex ?? 0}`)
     .join();
-  return yield* ruleAuthorizerSliced({
+  return ruleAuthorizer({
     accessor: token.AccessorID,
     tokenNamespace: namespaceOf(token),
     revision,
     links: linked,
     policies,
+    merged,
     defaultPolicy,
     keyListPolicy,
   });
 }
 
 /** Returns a token's effective policies in a datacenter, deduplicated. */
-export function* policiesOf(
+export function policiesOf(
   token: AclToken,
   rows: PolicyLookup,
   datacenter: string,
 ): SlicedWork<readonly PolicyRules[]> {
-  const own = yield* ownPolicies(token, rows, datacenter);
+  return parsePolicies(sourcesOf(token, rows, datacenter));
+}
+
+function sourcesOf(token: AclToken, rows: PolicyLookup, datacenter: string): readonly PolicySource[] {
+  const own = ownPolicies(token, rows, datacenter);
   if (rows.defaults === undefined) return own;
-  const inherited = yield* ownPolicies(defaultsHolder(rows.defaults), rows, datacenter);
+  const inherited = ownPolicies(defaultsHolder(rows.defaults), rows, datacenter);
   return [...own, ...inherited.map((policy) => ({ ...policy, isDefault: true }))];
 }
 
@@ -101,44 +111,39 @@ export function defaultsHolder({ policies, roles }: AuthorizerLinks): AclToken {
 }
 
 /** A link to another namespace grants nothing. */
-function* ownPolicies(
-  token: AclToken,
-  rows: PolicyLookup,
-  datacenter: string,
-): SlicedWork<readonly PolicyRules[]> {
+function ownPolicies(token: AclToken, rows: PolicyLookup, datacenter: string): readonly PolicySource[] {
   const roles = links(token.Roles)
     .flatMap(({ ID: id }) => rows.role(id) ?? [])
     .filter((role) => namespaceOf(role) === namespaceOf(token));
-  const found = new Map<string, PolicyRules>();
+  const found = new Map<string, PolicySource>();
   for (const holder of [token, ...roles]) {
-    for (const policy of yield* policiesOfHolder(holder, rows, datacenter)) found.set(policy.id, policy);
+    for (const policy of policiesOfHolder(holder, rows, datacenter)) found.set(policy.id, policy);
   }
   return [...found.values()];
 }
 
-function* policiesOfHolder(
+function policiesOfHolder(
   holder: AclToken | AclRole,
   rows: PolicyLookup,
   datacenter: string,
-): SlicedWork<readonly PolicyRules[]> {
+): readonly PolicySource[] {
   const isHere = (datacenters: readonly string[] | null): boolean =>
     datacenters === null || datacenters.length === 0 || datacenters.includes(datacenter);
   const namespace = namespaceOf(holder);
   const written = links(holder.Policies)
     .flatMap(({ ID: id }) => rows.policy(id) ?? [])
     .filter((policy) => namespaceOf(policy) === namespace && isHere(policy.Datacenters));
-  const found: PolicyRules[] = [];
-  for (const policy of written)
-    found.push({
-      id: policy.ID,
-      name: policy.Name,
-      namespace,
-      rules: yield* rows.rulesOf?.(policy) ?? parseStoredRulesSliced(policy.Rules, policy.HasBlocks),
-      isGlobal: builtInPolicies.some((one) => one.id === policy.ID),
-    });
+  const found = written.map((policy): PolicySource => ({
+    id: policy.ID,
+    name: policy.Name,
+    namespace,
+    text: policy.Rules,
+    hasBlocks: policy.HasBlocks,
+    isGlobal: builtInPolicies.some((one) => one.id === policy.ID),
+  }));
   for (const { id, name, description, rules, datacenters, isGlobal = false } of syntheticPoliciesOf(holder))
     if (isHere(datacenters))
-      found.push({ id, name, description, namespace, isGlobal, rules: yield* parseStoredRulesSliced(rules) });
+      found.push({ id, name, description, namespace, isGlobal, text: rules, hasBlocks: false });
   return found;
 }
 

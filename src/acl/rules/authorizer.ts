@@ -27,14 +27,22 @@ export function ruleAuthorizer(input: RuleAuthorizerInput): Authorizer {
   return new RuleAuthorizer(input);
 }
 
+export type CompiledPolicies = Required<Pick<RuleAuthorizerInput, "policies" | "merged">>;
+
 /** Merges the rules of one namespace ahead of the first check. */
+export function* compilePolicies(
+  policies: readonly PolicyRules[],
+  namespace: string,
+): SlicedWork<CompiledPolicies> {
+  const home = representativeOf(distinctNamespaces(policies), namespace);
+  return { policies, merged: new Map([[home, yield* ruleTables(policiesIn(policies, home))]]) };
+}
+
 export function* ruleAuthorizerSliced(
   input: RuleAuthorizerInput,
-  namespace = input.tokenNamespace ?? "",
+  namespace: string,
 ): SlicedWork<RuleAuthorizer> {
-  const home = representativeOf(distinctNamespaces(input.policies), namespace);
-  const tables = yield* ruleTables(policiesIn(input.policies, home));
-  return new RuleAuthorizer({ ...input, merged: new Map([[home, tables]]) });
+  return new RuleAuthorizer({ ...input, ...(yield* compilePolicies(input.policies, namespace)) });
 }
 
 export interface Need {
@@ -68,7 +76,7 @@ function* ruleTables(policies: readonly PolicyRules[]): SlicedWork<RuleTables> {
 /** A merged rule and its entry in a table, without the name. */
 const compiledRuleBytes = 160;
 
-function estimateRuleBytes(policies: readonly PolicyRules[]): number {
+export function estimateRuleBytes(policies: readonly Pick<PolicyRules, "rules">[]): number {
   let bytes = 0;
   for (const { rules } of policies)
     for (const block of [rules, ...(rules.blocks ?? [])])

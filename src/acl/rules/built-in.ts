@@ -5,7 +5,7 @@
  * agent/structs/acl.go.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
-import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { sidecarSuffix } from "../../domain/well-known-names.ts";
 
 export interface BuiltInPolicy {
@@ -101,7 +101,6 @@ const emptyFnvHash = "6c62272e07bb014262b821756295c58d";
 
 /** `origin` completes the description. */
 export function syntheticPolicy(rules: string, origin: string): BuiltInPolicy {
-  const bytes = Array.from(utf8ByteString(rules), (unit) => unit.charCodeAt(0).toString(16).padStart(2, "0"));
-  const id = bytes.join("") + emptyFnvHash;
+  const id = toHex(new TextEncoder().encode(rules)) + emptyFnvHash;
   return { id, name: `synthetic-policy-${id}`, description: `synthetic policy ${origin}`, rules };
 }

@@ -14,10 +14,15 @@ import {
 } from "../../acl/access.ts";
 import { allowAll, anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import type { RemoteAccess } from "../../acl/remote-access.ts";
-import type { RuleSet } from "../../acl/rules/rule-set.ts";
+import { PolicyCache } from "../../acl/policy-cache.ts";
 import { TokenCache } from "../../acl/token-cache.ts";
 import { tokenExpirationMs } from "../../acl/token-expiration.ts";
-import { tokenAuthorizer, pinnedLookup, type PolicyLookup } from "../../acl/token-authorizer.ts";
+import {
+  tokenAuthorizer,
+  pinnedLookup,
+  type PolicyLookup,
+  type TokenAuthorizerDeps,
+} from "../../acl/token-authorizer.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { namespaceDefaults } from "../../state/acl/namespace-acls.ts";
 import {
@@ -33,11 +38,10 @@ import { NoLeaderError } from "../../ports/consensus.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
-import { AclToken, type AclPolicy } from "../../wire/structs/acl.ts";
+import { AclToken } from "../../wire/structs/acl.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
-import { parseStoredRulesSliced } from "../../acl/rules/parse.ts";
-import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { hasLongRules, requireBoundedRules } from "../../acl/rules-limit.ts";
 import type { Meter, Metrics } from "../../lib/metrics.ts";
 
@@ -85,13 +89,13 @@ export class LocalAccess implements Access {
   /** Tokens with long rules that are being compiled. */
   readonly #compiling = new Map<string, Promise<void>>();
   #lastCompilation = Promise.resolve();
-  /** By stored row, so an entry ends with an update or the deletion of its policy. */
-  readonly #parsed = new WeakMap<object, RuleSet>();
+  readonly #authorizerDeps: TokenAuthorizerDeps;
 
   constructor(deps: LocalAccessDeps) {
     this.#deps = deps;
     this.#known = new TokenCache(deps.store.retention, (entry) => entry[Symbol.dispose]());
     this.settings = deps.settings;
+    this.#authorizerDeps = { settings: deps.settings, cache: new PolicyCache(deps.store.retention) };
     this.meter = deps.metrics && { clock: deps.clock, metrics: deps.metrics };
     if (deps.primary !== undefined) this.#invalidateOnChange(deps.primary);
   }
@@ -137,12 +141,11 @@ export class LocalAccess implements Access {
     const rows = {
       policy: (id: string) => aclPolicies.get(scope, id) ?? aclPolicies.get(scope.cluster, id),
       role: (id: string) => aclRoles.get(scope, id) ?? aclRoles.get(scope.cluster, id),
-      rulesOf: (policy: AclPolicy) => this.#rulesOf(policy),
       defaults: namespaceDefaults(scope),
     };
     const source = { secret, token, watch };
     if (urgency === "urgent" || !hasLongRules(token, rows))
-      return this.#cache(source, completeWork(tokenAuthorizer(token, rows, this.settings)));
+      return this.#cache(source, completeWork(tokenAuthorizer(token, rows, this.#authorizerDeps)));
     if (!this.#compiling.has(secret)) this.#compileSliced(source, rows);
     return "compiling";
   }
@@ -152,7 +155,7 @@ export class LocalAccess implements Access {
     const { store, clock } = this.#deps;
     const { secret, token, watch } = source;
     requireBoundedRules(token, rows);
-    const work = tokenAuthorizer(token, pinnedLookup(token, rows), this.settings);
+    const work = tokenAuthorizer(token, pinnedLookup(token, rows), this.#authorizerDeps);
     let isOutdated = false;
     const watching = store.watches.watch(watch, () => void (isOutdated = true));
     // One token at a time, since a changed policy can outdate many.
@@ -179,18 +182,6 @@ export class LocalAccess implements Access {
     };
     this.#known.set(secret, known);
     return known;
-  }
-
-  *#rulesOf(policy: AclPolicy): SlicedWork<RuleSet> {
-    const scope = this.#deps.store.in(namespaceOf(policy));
-    // The stored row can be newer than the policy that a sliced compilation has read.
-    const stored = aclPolicies.get(scope, policy.ID);
-    const isCurrent = stored?.Rules === policy.Rules && stored.HasBlocks === policy.HasBlocks;
-    const row = (isCurrent ? aclPolicies.table.get(scope, policy.ID.toLowerCase()) : undefined) ?? policy;
-    let rules = this.#parsed.get(row);
-    if (rules === undefined)
-      this.#parsed.set(row, (rules = yield* parseStoredRulesSliced(policy.Rules, policy.HasBlocks)));
-    return rules;
   }
 
   /** Handles a secret that is not in the store: returns a built-in token, defers to the primary, or throws. */

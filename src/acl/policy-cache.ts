@@ -1,0 +1,85 @@
+/**
+ * Parsed and merged policies, which tokens share. Each key is the whole input of its value, so nothing is invalidated.
+ * The least recently used entry is evicted first.
+ */
+import type { SlicedWork } from "../lib/async/sliced-work.ts";
+import type { Reservation, Retention } from "../lib/retention/retention.ts";
+import { compilePolicies, estimateRuleBytes, type CompiledPolicies } from "./rules/authorizer.ts";
+import { parseStoredRulesSliced } from "./rules/parse.ts";
+import type { PolicyRules, RuleSet } from "./rules/rule-set.ts";
+
+/** A policy before parsing. */
+export interface PolicySource extends Omit<PolicyRules, "rules"> {
+  readonly text: string;
+  readonly hasBlocks: boolean;
+}
+
+const budgetShare = 1 / 16;
+/** Estimate for the tables of all resources without their rules. */
+const entryBytes = 8_192;
+
+export function* parsePolicies(
+  sources: readonly PolicySource[],
+  parse = parseStoredRulesSliced,
+): SlicedWork<readonly PolicyRules[]> {
+  const policies: PolicyRules[] = [];
+  for (const { text, hasBlocks, ...policy } of sources)
+    policies.push({ ...policy, rules: yield* parse(text, hasBlocks) });
+  return policies;
+}
+
+export class PolicyCache {
+  readonly #entries = new Map<
+    string,
+    { readonly value: RuleSet | CompiledPolicies; readonly bytes: number }
+  >();
+  readonly #reservation: Reservation;
+  #bytes = 0;
+
+  constructor(retention: Retention) {
+    this.#reservation = retention.reserve(budgetShare);
+  }
+
+  *compile(sources: readonly PolicySource[], namespace: string): SlicedWork<CompiledPolicies> {
+    const key = JSON.stringify([namespace, sources]);
+    const known = this.#get(key);
+    if (known !== undefined) return known as CompiledPolicies;
+    const policies = yield* parsePolicies(sources, (text, hasBlocks) => this.#parse(text, hasBlocks));
+    const compiled = yield* compilePolicies(policies, namespace);
+    this.#add(key, compiled, estimateRuleBytes(policies));
+    return compiled;
+  }
+
+  *#parse(text: string, hasBlocks = false): SlicedWork<RuleSet> {
+    const key = `${hasBlocks} ${text}`;
+    const known = this.#get(key);
+    if (known !== undefined) return known as RuleSet;
+    const rules = yield* parseStoredRulesSliced(text, hasBlocks);
+    this.#add(key, rules, estimateRuleBytes([{ rules }]));
+    return rules;
+  }
+
+  #get(key: string): RuleSet | CompiledPolicies | undefined {
+    const entry = this.#entries.get(key);
+    if (entry === undefined) return undefined;
+    this.#entries.delete(key);
+    this.#entries.set(key, entry);
+    return entry.value;
+  }
+
+  #add(key: string, value: RuleSet | CompiledPolicies, ruleBytes: number): void {
+    const { bytesMax } = this.#reservation;
+    // The names in the rules keep a second copy of the text alive.
+    const bytes = entryBytes + 2 * key.length + ruleBytes;
+    // A huge merge would evict its own parsed policies. Concurrent work may have added the key.
+    if (bytes > bytesMax / 2 || this.#entries.has(key)) return;
+    this.#entries.set(key, { value, bytes });
+    this.#bytes += bytes;
+    for (const [oldest, entry] of this.#entries) {
+      if (this.#bytes <= bytesMax) break;
+      this.#entries.delete(oldest);
+      this.#bytes -= entry.bytes;
+    }
+    this.#reservation.resize(this.#bytes);
+  }
+}
