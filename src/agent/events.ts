@@ -199,6 +199,7 @@ function assertFilters({ Name, NodeFilter, ServiceFilter, TagFilter }: EventInpu
     throw new RpcError("Cannot provide tag filter without service filter");
   const filters = { node: NodeFilter, service: ServiceFilter, tag: TagFilter };
   for (const [what, pattern] of Object.entries(filters)) {
+    if (pattern === "") continue;
     const regexp = GoRegexp.compileBounded(pattern);
     if ("problem" in regexp) throw new RpcError(`Invalid ${what} filter: ${regexp.problem}`);
   }

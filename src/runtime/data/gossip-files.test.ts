@@ -41,8 +41,22 @@ describe("a snapshot", () => {
     );
     file.append("a\n");
     file.append("b\n");
+    // Shares the second write.
+    file.append("c\n");
     await file.close();
     expect(failures.length).toBe(2);
+  });
+
+  test("writes the lines that arrive during and after a shared write", async () => {
+    using tempDir = folder();
+    const file = openSnapshotFile(join(tempDir.path, "serf/local.snapshot"), unexpected);
+    const lines = Array.from({ length: 30 }, (_, at) => `${at}\n`);
+    for (const [at, line] of lines.entries()) {
+      file.append(line);
+      if (at % 3 === 2) await file.read();
+    }
+    await file.close();
+    expect(await file.read()).toBe(lines.join(""));
   });
 });
 

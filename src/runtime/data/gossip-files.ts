@@ -18,19 +18,37 @@ const fileMode = 0o600;
 /** Creates the directory on first write. `report` receives write failures. */
 export function openSnapshotFile(path: string, report: (failure: FileError) => void): SnapshotFile {
   let queue: Promise<void> = Promise.resolve();
-  const enqueue = (work: () => Promise<void>): void => {
-    queue = queue.then(work).catch((cause: unknown) => report(failureOf(`${path}: `, cause)));
+  let queuedCount = 0;
+  /** The last operation, if it is an append that waits for another write. Later lines join it. */
+  let waiting: string[] | undefined;
+  const enqueue = (work: () => Promise<void>, lines?: string[]): void => {
+    waiting = queuedCount++ > 0 ? lines : undefined;
+    queue = queue.then(async () => {
+      if (waiting === lines) waiting = undefined;
+      await work().catch((cause: unknown) => report(failureOf(`${path}: `, cause)));
+      queuedCount -= 1;
+    });
   };
   return {
     read: async () => (await readTextIfExists(path)) ?? "",
-    append: (text) =>
-      enqueue(async () => {
-        await mkdir(dirname(path), { recursive: true, mode: folderMode });
-        await appendFile(path, text, { mode: fileMode });
-      }),
+    append: (text) => {
+      const lines = waiting ?? [];
+      lines.push(text);
+      if (lines !== waiting) enqueue(() => appendText(path, lines.join("")), lines);
+    },
     replace: (text) => enqueue(() => replaceFile(path, { aside: `${path}.compact`, text, mode: fileMode })),
     close: () => queue,
   };
+}
+
+async function appendText(path: string, text: string): Promise<void> {
+  try {
+    await appendFile(path, text, { mode: fileMode });
+  } catch (error) {
+    if (errnoOf(error) !== "ENOENT") throw error;
+    await mkdir(dirname(path), { recursive: true, mode: folderMode });
+    await appendFile(path, text, { mode: fileMode });
+  }
 }
 
 /** Creates the directory on first write. */
