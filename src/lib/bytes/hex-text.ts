@@ -1,5 +1,9 @@
+/** Absent on Node 20 and in older browsers. */
+const nativeEncode = (Uint8Array.prototype as { readonly toHex?: () => string }).toHex;
+
 /** Formats bytes as lower-case hex. */
 export function toHex(bytes: Uint8Array, separator = ""): string {
+  if (nativeEncode !== undefined && separator === "") return nativeEncode.call(bytes);
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(separator);
 }
 

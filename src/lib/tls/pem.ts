@@ -2,6 +2,8 @@
  * Finds PEM blocks (RFC 7468) in a text, however it was pasted together: blocks may be indented, joined without a
  * line end, or have lost their line ends.
  */
+import { toBase64 } from "../bytes/base64.ts";
+import { bytesOf, type ByteString } from "../bytes/byte-string.ts";
 
 /** The text between a BEGIN line and its END line. */
 export interface PemSection {
@@ -35,9 +37,7 @@ export function pemSections(text: string): readonly PemSection[] {
 
 /** Renders a block in canonical form, with a line end. */
 export function renderPem(label: string, bytes: Uint8Array): string {
-  let binary = "";
-  for (const byte of bytes) binary += String.fromCharCode(byte);
-  const base64 = btoa(binary);
+  const base64 = toBase64(bytes);
   const lines = [`-----BEGIN ${label}-----`];
   for (let at = 0; at < base64.length; at += columns) lines.push(base64.slice(at, at + columns));
   return [...lines, `-----END ${label}-----`, ""].join("\n");
@@ -60,8 +60,5 @@ export function splitCertificates(text: string): readonly string[] {
 
 function decodeBase64(base64: string): Uint8Array | undefined {
   if (base64.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/u.test(base64)) return undefined;
-  const binary = atob(base64);
-  const bytes = new Uint8Array(binary.length);
-  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
-  return bytes;
+  return bytesOf(atob(base64) as ByteString);
 }
