@@ -44,11 +44,12 @@ async function bind(
 ): Promise<void> {
   const covered = scope.coveredBy(configEntries.topic);
   const nowNs = exactOfMs(clock.wallMs());
-  const isLong =
-    bindingKinds.reduce((sum, kind) => sum + countEntries(covered, kind), 0) > unslicedEntriesMax;
-  const steps = isLong
-    ? await clock.slicer.run(plan(covered.frozen(), nowNs))
-    : completeWork(plan(covered, nowNs));
+  const count = bindingKinds.reduce((sum, kind) => sum + countEntries(covered, kind), 0);
+  if (count === 0) return;
+  const steps =
+    count > unslicedEntriesMax
+      ? await clock.slicer.run(plan(covered.frozen(), nowNs))
+      : completeWork(plan(covered, nowNs));
   for (const step of steps) {
     if (signal.aborted) return;
     await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step });

@@ -1,4 +1,5 @@
 /** Requests and responses of the `ConfigEntry.*` RPCs. Source: protocol reference, RPC section 7. */
+import { once } from "../../../lib/once.ts";
 import type { Collector, MsgpackReader } from "../../msgpack/reader.ts";
 import { MsgpackWriter } from "../../msgpack/writer.ts";
 import { encodeMsgpack, type Codec, type Infer } from "../../schema/codec.ts";
@@ -7,7 +8,7 @@ import { bool, int, str } from "../../schema/scalars.ts";
 import { field, struct, type StructCodec } from "../../schema/struct.ts";
 import { queryMeta, queryOptions } from "../common.ts";
 import { ServiceDefaults } from "./defaults.ts";
-import { AnyConfigEntry, entryCodec, wrapped, type ConfigEntry } from "./entry.ts";
+import { AnyConfigEntry, configKinds, entryCodec, wrapped, type ConfigEntry } from "./entry.ts";
 import { stampMember, type Stamped } from "../activity/records.ts";
 
 interface ConfigEntryRequestFields extends Stamped<object> {
@@ -17,14 +18,21 @@ interface ConfigEntryRequestFields extends Stamped<object> {
   readonly Token: string;
 }
 
-const requestOf = (kind: string): StructCodec<ConfigEntryRequestFields> =>
+/** Declares a struct once for each kind, since its first use compiles code. An unknown kind fails at its first entry. */
+function perKind<T>(declare: (kind: string) => T): (kind: string) => T {
+  const known = new Map<string, () => T>(configKinds.map((kind) => [kind, once(() => declare(kind))]));
+  return (kind) => known.get(kind)?.() ?? declare(kind);
+}
+
+const requestOf = perKind((kind: string): StructCodec<ConfigEntryRequestFields> =>
   struct("ConfigEntryRequest", {
     Datacenter: str,
     Entry: entryCodec(kind),
     Op: str,
     Token: str,
     ...stampMember,
-  });
+  }),
+);
 
 /** Also log command 22. */
 export const ConfigEntryRequest = wrapped<ConfigEntryRequestFields>(
@@ -81,8 +89,9 @@ interface EntriesOfKind extends QueryMeta {
   readonly Entries: readonly ConfigEntry[] | null;
 }
 
-const entriesOf = (kind: string): StructCodec<EntriesOfKind> =>
-  struct("IndexedConfigEntries", { Kind: str, Entries: list(entryCodec(kind)), ...queryMeta });
+const entriesOf = perKind((kind: string): StructCodec<EntriesOfKind> =>
+  struct("IndexedConfigEntries", { Kind: str, Entries: list(entryCodec(kind)), ...queryMeta }),
+);
 
 /** Like `wrapped`, for a reply whose many or large entries can be encoded in time slices. */
 function wrappedEntries<T extends Pick<EntriesOfKind, "Entries">>(

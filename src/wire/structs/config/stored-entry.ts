@@ -54,6 +54,7 @@ export class StoredConfigEntry {
   readonly name: string;
   /** "" for the default namespace. */
   readonly namespace: string;
+  readonly fields: EntryFields;
   readonly #envelope: Encoded<Infer<typeof Envelope>>;
   #entry: ConfigEntry | undefined;
   #qualified: ConfigEntry | undefined;
@@ -63,7 +64,9 @@ export class StoredConfigEntry {
     this.bytes = encoding;
     this.kind = reader.text();
     this.#envelope = new Encoded(Envelope, reader.unread());
-    const { fields } = this;
+    const entry = this.#envelope.raw("Entry");
+    const fields = new Encoded(CommonFields, this.kind === wrappedKind ? contentOf(entry) : entry);
+    this.fields = fields;
     this.namespace = foldNamespace(fields.get("Namespace"));
     this.name = qualifyEntryName(this.kind, { Name: fields.get("Name"), Namespace: this.namespace });
   }
@@ -85,11 +88,6 @@ export class StoredConfigEntry {
   /** Time and author of a log command. */
   get stamp(): ChangeStamp | null | undefined {
     return this.#envelope.get("Stamp");
-  }
-
-  get fields(): EntryFields {
-    const entry = this.#envelope.raw("Entry");
-    return new Encoded(CommonFields, this.kind === wrappedKind ? contentOf(entry) : entry);
   }
 
   /** Decodes the entry once; `undefined` for an unknown kind. Throws `DecodeError`. */
