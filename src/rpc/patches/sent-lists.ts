@@ -110,7 +110,6 @@ export class SentLists {
   *#patch(read: ListRead, full: Outgoing, found: MaybeSliced<Rows>): SlicedWork<Outgoing> {
     const { list } = read;
     const rows = yield* asSliced(found);
-    if (!isLong(rows)) return full;
     const before = read.base?.rows;
     const edits =
       before && (yield* asSliced(sharedEdits(this.#retention, [before, rows], (row) => list.keyOf(row))));
