@@ -48,7 +48,7 @@ const nothing = { [Symbol.dispose]: () => undefined };
 interface List {
   readonly Nodes: readonly CheckServiceNode[];
   readonly Index: number;
-  readonly changed: PromiseWithResolvers<void>;
+  readonly changed: { readonly promise: Promise<void>; resolve(): void };
 }
 
 export class World {
@@ -130,7 +130,7 @@ export class World {
     this.#lists.set(service, {
       Nodes: Nodes.with(at, instanceOf(service, at, Index + 1)),
       Index: Index + 1,
-      changed: Promise.withResolvers(),
+      changed: Promise.withResolvers<void>(),
     });
     changed.resolve();
   }
@@ -159,7 +159,7 @@ export class World {
     return getOrCreate(this.#lists, service, () => ({
       Nodes: Array.from({ length: this.#instanceCount }, (_, at) => instanceOf(service, at, 2)),
       Index: 2,
-      changed: Promise.withResolvers(),
+      changed: Promise.withResolvers<void>(),
     }));
   }
 
