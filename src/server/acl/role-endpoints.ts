@@ -62,7 +62,7 @@ const list = endpoint({
       if (Policy !== "") checkIndexed(Policy);
       const live = scope.unwatched("indexWithLinks watches the linked tables");
       // A short list ends before it yields.
-      const linked = aclRoles.table.scan(live).size < decodedPerYield ? live : live.frozen();
+      const linked = aclRoles.table.scan(live).size < decodedPerYield ? live : live.frozen([]);
       const listing = aclRoles.collect(scope, (role) =>
         Policy === "" || hasLink(role.Policies, Policy) ? withRoleLinkNames(linked, role) : undefined,
       );

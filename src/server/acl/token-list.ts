@@ -35,7 +35,7 @@ export function* listedTokens(
   // A short list ends before it yields.
   const started = startWork<AclTokenListStub[]>(listing);
   if (!isSliced(started)) return started;
-  view = live.frozen();
+  view = live.frozen([]);
   yield;
   return yield* started;
 }

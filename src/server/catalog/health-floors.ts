@@ -41,7 +41,7 @@ const list = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
       return {
-        index: Math.max(floorsIndex(scope), scope.maxIndex(...catalogIndexes)),
+        index: Math.max(floorsIndex(scope, request.Service), scope.maxIndex(...catalogIndexes)),
         value: names.flatMap((name) => flooredService(scope, name) ?? []),
       };
     });

@@ -32,7 +32,7 @@ const get = endpoint({
   method: methods.federationStateGet,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      readFederationStates(scope),
+      readFederationStates(scope, request.Datacenter),
     );
     return { State: value.find(({ Datacenter }) => Datacenter === request.Datacenter) ?? null, ...meta };
   },

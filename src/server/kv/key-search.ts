@@ -2,7 +2,7 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
-import { folderState, keyState, lockedKeys, scanKeys } from "../../state/kv/find.ts";
+import { folderState, keyState, scanKeys } from "../../state/kv/find.ts";
 import type { KeyState, DirEntry, FoundKeys, KeyFindRequest } from "../../wire/kv/structs.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
@@ -42,7 +42,6 @@ export class KeySearch {
   readonly #authorizer: Authorizer;
   readonly #limits: SearchLimits;
   readonly #words: readonly string[];
-  readonly #locked: readonly string[] | undefined;
   /** The first page counts all rows, unless search words make that slow. */
   readonly #isCounting: boolean;
   readonly #rows: KeyState[] = [];
@@ -70,7 +69,6 @@ export class KeySearch {
     this.#authorizer = authorizer;
     this.#limits = limits;
     this.#words = (request.Words ?? []).map((word) => word.toLowerCase());
-    this.#locked = request.Locked ? lockedKeys(scope) : undefined;
     this.#isCounting = this.#words.length === 0 && request.After === "";
     this.#cursor = startOf(request);
   }
@@ -99,7 +97,7 @@ export class KeySearch {
   /** Scans keys in order and stops at the first key of a folder, so that the rest of it can be skipped. */
   #walk(): Stop {
     let stop: Stop = "end";
-    const from = { prefix: this.#request.Prefix, cursor: this.#cursor, keys: this.#locked };
+    const from = { prefix: this.#request.Prefix, cursor: this.#cursor, isLocked: this.#request.Locked };
     scanKeys(this.#store, from, (entry) => {
       const found = this.#examine(entry);
       stop = found ?? "end";

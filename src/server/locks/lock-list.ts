@@ -13,6 +13,7 @@ import {
 } from "../../state/locks/contenders.ts";
 import { AcquisitionTimes } from "../../state/locks/acquisition-times.ts";
 import { kvHistoryIndex } from "../../state/kv/history.ts";
+import { lockedKeys } from "../../state/kv/find.ts";
 import { kvMaxIndex } from "../../state/kv/kv.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { sessionGet } from "../../state/sessions/session.ts";
@@ -68,14 +69,13 @@ function readKey(scope: Scope, { Key, Session }: LockListRequest): ReadResult<Pa
   return { index: lastIndex(scope), value: { locks: rows.length === 0 ? [] : [[Key, rows]], next: noKey } };
 }
 
-/** O(locked keys). */
+/** O(locked keys under the prefix). */
 function readPrefix(
   scope: Scope,
   { Key: prefix, After, Limit }: LockListRequest,
   aclFilter: AclFilter,
 ): ReadResult<Page> {
-  const keys = new Set<ByteString>();
-  for (const { Key } of kvs.scanIndex(scope, "bySession").values()) if (Key.startsWith(prefix)) keys.add(Key);
+  const keys = new Set(lockedKeys(scope, prefix));
   for (const { Key, State } of contenders.all(scope, escapeKey(prefix)))
     if (State !== "paused") keys.add(Key);
   aclFilter.pinPermissions();

@@ -2,8 +2,8 @@
  * Derives the services behind API gateways from their bound routes. Nothing is stored, so the state stays identical to
  * that of a Consul 1.16 server.
  */
-import { splitQualified } from "../../domain/qualified-name.ts";
-import { readConfigEntry, readEntriesOf } from "../../state/mesh/config-entries.ts";
+import { joinName, splitQualified } from "../../domain/qualified-name.ts";
+import { configEntries, entriesMentioning, readConfigEntry } from "../../state/mesh/config-entries.ts";
 import { leafHosts, namedHostsOn, type RoutedListener } from "../../mesh/api-gateway/hosts.ts";
 import { isInConflict } from "../../mesh/api-gateway/conditions.ts";
 import { servicesOfRoute } from "../../mesh/api-gateway/targets.ts";
@@ -32,13 +32,24 @@ export function apiGatewayHosts(scope: Scope, name: string): readonly string[] |
   return gateway && leafHosts(routedListeners(scope, gateway));
 }
 
-/** Returns one row per gateway, service and port, unsorted. */
-export function apiGatewayServices(scope: Scope): readonly GatewayService[] {
-  return scope.cached("api-gateway-services", null, (recording) =>
-    readEntriesOf(recording, "api-gateway").flatMap((gateway) =>
-      rowsOf(recording.unwatched("the listing watches all config entries"), gateway),
-    ),
-  );
+/** Returns one row per service and port of a gateway, unsorted. Depends on all config entries. */
+export function apiGatewayServices(scope: Scope, name: string): readonly GatewayService[] {
+  return scope.cached("api-gateway-services", name, (recording) => {
+    const covered = recording.coveredBy(configEntries.topic);
+    const gateway = readConfigEntry(covered, { kind: "api-gateway", name });
+    return gateway === undefined ? [] : rowsOf(covered, gateway);
+  });
+}
+
+/** Returns the gateways that route to a service, unsorted and with repetitions. */
+export function apiGatewaysOf(scope: Scope, service: string): readonly string[] {
+  const bound = (["http-route", "tcp-route"] as const)
+    .flatMap((kind) => [...entriesMentioning(scope, kind, service)])
+    .flatMap(({ Name }) => [...entriesMentioning(scope, "bound-api-gateway", Name)]);
+  return [...new Set(bound)]
+    .flatMap(({ Name }) => apiGatewayServices(scope, Name))
+    .filter(({ Service }) => foldName(joinName(Service)) === foldName(service))
+    .map(({ Gateway }) => joinName(Gateway));
 }
 
 function rowsOf(scope: Scope, gateway: APIGateway): readonly GatewayService[] {

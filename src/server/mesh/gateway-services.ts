@@ -1,9 +1,7 @@
 /** Derives gateway-to-service mappings from config entries. Source: Consul's state/catalog.go. */
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 import {
-  startWork,
   afterWork,
-  asSliced,
   completeWork,
   concatSliced,
   forEachSliced,
@@ -27,6 +25,8 @@ import {
 import {
   configEntries,
   configEntriesIndex,
+  countOwnEntries,
+  entriesMentioning,
   entriesOf,
   ownEntriesIndex,
   ownEntryRows,
@@ -48,7 +48,8 @@ import { indexOfNames, locate, scopeOfName } from "../../state/mesh/qualified-re
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { IngressGateway, TerminatingGateway } from "../../wire/structs/config/gateways.ts";
 import { GatewayService } from "../../wire/structs/operator-state.ts";
-import { apiGatewayServices } from "./api-gateway-services.ts";
+import { configKey } from "../../wire/structs/config/stored-entry.ts";
+import { apiGatewayServices, apiGatewaysOf } from "./api-gateway-services.ts";
 import type { ReadResult } from "../blocking.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -56,9 +57,13 @@ import { instancesNamed } from "./instances.ts";
 import { globalEntryChange } from "../../state/mesh/global-entries.ts";
 
 const anyService = "*";
+const linkingKinds = ["ingress-gateway", "terminating-gateway"] as const;
+
+type Gateway = IngressGateway | TerminatingGateway;
+type ListGateways = (scope: Scope, kind: Gateway["Kind"]) => Gateway | readonly Gateway[];
 
 /** Returns the services listed in a gateway's entry, with `*` unexpanded. */
-function namedServices(entry: IngressGateway | TerminatingGateway): readonly GatewayService[] {
+function namedServices(entry: Gateway): readonly GatewayService[] {
   const { Name, Kind: GatewayKind, CreateIndex, ModifyIndex } = entry;
   const shared = { Gateway: splitQualified(Name), GatewayKind, CreateIndex, ModifyIndex } as const;
   if (entry.Kind === "terminating-gateway") {
@@ -93,19 +98,20 @@ type Links = ReadResult<readonly GatewayService[]>;
  * it waits despite unrelated changes. Has recorded its dependencies when it returns.
  */
 export function collectGatewayServices(scope: Scope): MaybeSliced<Links> {
-  return cachedWork<Links>(scope.cluster, ["gateway-services"], (recording) => {
-    const gateways = [
-      ...readEntriesOf(recording, "ingress-gateway"),
-      ...readEntriesOf(recording, "terminating-gateway"),
-    ];
-    const destinations = destinationNames(recording);
+  return collectLinks(scope, "all", readEntriesOf);
+}
+
+/** `key` identifies the gateways that `list` returns. */
+function collectLinks(scope: Scope, key: string, list: ListGateways): MaybeSliced<Links> {
+  return cachedWork<Links>(scope.cluster, ["gateway-services", key], (recording) => {
+    const gateways = linkingKinds.flatMap((kind) => list(recording.coveredBy(configEntries.topic), kind));
     const byCatalog = gateways
       .filter((entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny))
       .flatMap(namedServices);
     const linked = byCatalog.map(({ Service }) => joinName(Service));
     const index = Math.max(configEntriesIndex(scope), indexOfNames(scope, linked, [servicesIndex]));
     function* expand(view: Scope): SlicedWork<Links> {
-      const parts = gateways.map((entry) => servicesBehind(view, { entry, destinations }));
+      const parts = gateways.map((entry) => servicesBehind(view, entry));
       return { index, value: yield* sortSliced(yield* concatSliced(parts), byGatewayAndService) };
     }
     const view = viewForWildcards(recording, byCatalog);
@@ -126,27 +132,17 @@ function viewForWildcards(scope: Scope, rows: readonly GatewayService[]): Scope 
       catalog.dependOn(isAny(row) ? services.topic : catalogTopics.serviceNames);
     else if (isAny(row)) catalog.dependOn(catalogTopics.meshServices);
   }
-  return scope.coveredBy(configEntries.topic).frozen();
+  return scope
+    .coveredBy(configEntries.topic)
+    .frozen([...new Set(rows.map(({ Service }) => namespaceOf(Service)))]);
 }
 
 /** Returns the mappings of the gateways in the scope's namespace. One without gateways depends on no other. */
 export function ownGatewayServices(scope: Scope): MaybeSliced<Links> {
-  return selectLinks(scope, () => true);
-}
-
-function selectLinks(scope: Scope, isSelected: (row: GatewayService) => boolean): MaybeSliced<Links> {
   if (hasNoGateway(scope)) return { index: ownEntriesIndex(scope), value: [] };
-  function* select(): SlicedWork<Links> {
-    const { index, value } = yield* asSliced(collectGatewayServices(scope));
-    return {
-      index,
-      value: yield* filterSliced(
-        value,
-        (row) => namespaceOf(row.Gateway) === scope.namespace && isSelected(row),
-      ),
-    };
-  }
-  return startWork(select());
+  return collectLinks(scope, `in ${scope.namespace}`, (view, kind) =>
+    ownEntryRows(view.in(scope.namespace), kind).map(({ qualified }) => qualified as Gateway),
+  );
 }
 
 /**
@@ -155,7 +151,7 @@ function selectLinks(scope: Scope, isSelected: (row: GatewayService) => boolean)
  */
 export function tenantGatewayIndex(scope: Scope, gateway: LocalName): number | undefined {
   const name = qualify(scope.namespace, gateway);
-  const served = (["ingress-gateway", "terminating-gateway"] as const)
+  const served = linkingKinds
     .flatMap((kind) => readConfigEntry(scope, { kind, name }) ?? [])
     .flatMap(namedServices);
   if (scope.namespace === "" || served.some(({ Service }) => namespaceOf(Service) !== scope.namespace))
@@ -165,7 +161,8 @@ export function tenantGatewayIndex(scope: Scope, gateway: LocalName): number | u
 }
 
 function hasNoGateway(scope: Scope): boolean {
-  return scope.namespace !== "" && !ownEntryRows(scope, "").some(({ kind }) => kind.endsWith("-gateway"));
+  const kinds = [...linkingKinds, "api-gateway", "bound-api-gateway"];
+  return scope.namespace !== "" && kinds.every((kind) => countOwnEntries(scope, kind) === 0);
 }
 
 function byGatewayAndService(a: GatewayService, b: GatewayService): number {
@@ -174,24 +171,16 @@ function byGatewayAndService(a: GatewayService, b: GatewayService): number {
   return a.Port - b.Port;
 }
 
-interface Gateway {
-  readonly entry: IngressGateway | TerminatingGateway;
-  readonly destinations: readonly string[];
-}
-
 /**
  * Returns a gateway's services. `*` expands to all eligible services that are not listed; an ingress listener matches
  * only services with its protocol.
  */
-function* servicesBehind(
-  scope: Scope,
-  { entry, destinations }: Gateway,
-): SlicedWork<readonly GatewayService[]> {
+function* servicesBehind(scope: Scope, entry: Gateway): SlicedWork<readonly GatewayService[]> {
   const named = namedServices(entry);
   const explicit = named.filter((row) => !isAny(row));
   const known = new Set(explicit.map((row) => rowKey(joinName(row.Service), row)));
 
-  const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(scope, row, destinations) }));
+  const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(scope, row) }));
   const isIngress = entry.Kind === "ingress-gateway";
   const find = entriesOf(scope);
   for (const row of named.filter(isAny)) {
@@ -203,7 +192,7 @@ function* servicesBehind(
       if (isIngress && protocolOf(find, name) !== row.Protocol) return;
       found.push({ ...row, Service: splitQualified(name), FromWildcard: true });
     });
-    yield* forEachSliced(isIngress ? [] : destinations, (name) => {
+    yield* forEachSliced(isIngress ? [] : destinationNames(scope), (name) => {
       if (namespacePart(name) !== namespace || known.has(rowKey(name, row)) || isRegistered(scope, name))
         return;
       found.push({ ...row, Service: splitQualified(name), FromWildcard: true, ServiceKind: "destination" });
@@ -228,18 +217,26 @@ function isRegistered(scope: Scope, service: QualifiedName): boolean {
 }
 
 /** A terminating gateway's target gets the kind "service" once it has an instance. */
-function kindOfService(scope: Scope, row: GatewayService, destinations: readonly string[]): string {
+function kindOfService(scope: Scope, row: GatewayService): string {
   if (row.GatewayKind !== "terminating-gateway") return "";
   const name = foldName(joinName(row.Service));
   if (isRegistered(scope, name)) return "service";
-  return destinations.some((destination) => foldName(destination) === name) ? "destination" : "";
+  return isDestination(scope, joinName(row.Service)) ? "destination" : "";
+}
+
+function isDestination(scope: Scope, name: QualifiedName): boolean {
+  const entry = readConfigEntry(scope.coveredBy(configEntries.topic), { kind: "service-defaults", name });
+  return entry !== undefined && entry.Destination !== null;
 }
 
 /** Returns the services of one gateway, sorted by name. Has recorded its dependencies when it returns. */
 export function servicesOfGateway(scope: Scope, gateway: QualifiedName): MaybeSliced<Links> {
-  return selectLinks(
-    scopeOfName(scope, gateway),
-    ({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway),
+  const owner = scopeOfName(scope, gateway);
+  if (hasNoGateway(owner)) return { index: ownEntriesIndex(owner), value: [] };
+  return collectLinks(
+    scope,
+    `of ${gateway}`,
+    (view, kind) => readConfigEntry(view, { kind, name: gateway }) ?? [],
   );
 }
 
@@ -250,11 +247,9 @@ export function servicesOfGateway(scope: Scope, gateway: QualifiedName): MaybeSl
 export function servicesOfAnyGateway(scope: Scope, gateway: QualifiedName): MaybeSliced<Links> {
   const linked = servicesOfGateway(scope, gateway);
   if (hasNoGateway(scopeOfName(scope, gateway))) return linked;
-  const otherKinds = ["ingress-gateway", "terminating-gateway"] as const;
-  if (otherKinds.some((kind) => readConfigEntry(scope, { kind, name: gateway }) !== undefined)) return linked;
-  const rows = apiGatewayServices(scope).filter(
-    ({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway),
-  );
+  if (linkingKinds.some((kind) => readConfigEntry(scope, { kind, name: gateway }) !== undefined))
+    return linked;
+  const rows = apiGatewayServices(scope, gateway);
   const entriesIndex = configEntriesIndex(scope);
   return afterWork(linked, ({ index }) => ({
     index: Math.max(index, entriesIndex),
@@ -271,7 +266,10 @@ interface Wanted {
 /** Returns the matching gateway instances with their checks. The index works as in `collectGatewayServices`. */
 export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<readonly CheckServiceNode[]> {
   return scope.cached("gateways of service", wanted, (recording, wanted) => {
-    const gateways = gatewayNamesOf(recording, wanted);
+    const keyOf = (name: string): string => configKey(wanted.kind, name);
+    const gateways = [...new Set(gatewayNamesOf(recording, wanted))].sort((a, b) =>
+      keyOf(a) < keyOf(b) ? -1 : 1,
+    );
     const value = gateways
       .flatMap((service) => instancesNamed(recording, service))
       .filter(({ Service }) => Service?.Kind === wanted.kind);
@@ -285,22 +283,15 @@ export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<read
 /** Unlike `servicesBehind`, this ignores the protocol when it expands `*`. */
 function gatewayNamesOf(scope: Scope, wanted: Wanted): readonly string[] {
   const { kind, service } = wanted;
-  const name = foldName(service);
-  if (kind === "api-gateway") {
-    const rows = apiGatewayServices(scope).filter(({ Service }) => foldName(joinName(Service)) === name);
-    return [...new Set(rows.map(({ Gateway }) => joinName(Gateway)))];
-  }
+  if (kind === "api-gateway") return apiGatewaysOf(scope, service);
   // The caller caches the result, which needs a dependency even for an unknown kind.
   scope.cluster.dependOn(configEntries.topic);
   if (kind !== "ingress-gateway" && kind !== "terminating-gateway") return [];
-  const isDestination = (): boolean =>
-    destinationNames(scope).some((destination) => foldName(destination) === name);
+  const naming = (name: string): string[] =>
+    Array.from(entriesMentioning(scope, kind, name), ({ Name }) => Name);
+  const named = naming(service);
+  const ofAll = naming(wildcardOf(service)).filter((name) => !named.includes(name));
   const isSelectedByAll = (): boolean =>
-    isReached(scope, wanted) || (kind === "terminating-gateway" && isDestination());
-  return readEntriesOf(scope, kind)
-    .filter((entry) => {
-      const names = new Set(namedServices(entry).map(({ Service }) => foldName(joinName(Service))));
-      return names.has(name) || (names.has(wildcardOf(name)) && isSelectedByAll());
-    })
-    .map(({ Name }) => Name);
+    isReached(scope, wanted) || (kind === "terminating-gateway" && isDestination(scope, service));
+  return ofAll.length > 0 && isSelectedByAll() ? named.concat(ofAll) : named;
 }

@@ -131,7 +131,9 @@ export const mirrorEndpoints: readonly AnyEndpoint[] = [
     merge: concatLists,
     handle: async (server, request, caller) => {
       const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-        const rows = mirrors.all(scope).filter(({ Name }) => request.Name === "" || Name === request.Name);
+        const rows = mirrors
+          .all(scope, request.Name)
+          .filter(({ Name }) => request.Name === "" || Name === request.Name);
         return { index: mirrors.lastIndex(scope), value: rows.map((row) => show({ server, caller }, row)) };
       });
       return { Mirrors: value, ...meta };

@@ -46,7 +46,7 @@ export const overrideListEndpoint: AnyEndpoint = endpoint({
         ...(joinsCatalog ? [services.index] : []),
       );
       const isEmpty = !hasNodes && overrides.scan(scope).size === 0;
-      return { index, value: isEmpty ? undefined : scope.coveredBy(overrides.topic).frozen() };
+      return { index, value: isEmpty ? undefined : scope.coveredBy(overrides.topic).frozen([]) };
     });
     const aclFilter = new AclFilter(caller);
     const rows = view === undefined ? [] : listRecords(view, request, caller.authorizer);

@@ -33,7 +33,7 @@ export function* visitTimelines(
 ): SlicedWork<void> {
   const log = healthHistoryLog.read(scope).clone();
   const own = checks.scan(scope).clone();
-  const shared = scope.namespace === "" ? undefined : checks.scan(scope.partition).clone();
+  const shared = scope.namespace === "" ? undefined : checks.scanIndex(scope.partition, "ofNodes").clone();
   const report = (timeline: CheckTimeline): void => {
     if (timeline.severities.some((severity) => severity > 0)) visit(timeline);
   };

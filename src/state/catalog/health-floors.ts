@@ -41,9 +41,10 @@ export function floorIndex(scope: Scope, service: string): number {
   return indexOf(service) ?? (scope.isDefault ? 0 : (indexOf("") ?? 0));
 }
 
-/** Returns an index that covers all shares of the namespace. */
-export function floorsIndex(scope: Scope): number {
+/** Returns an index that covers the share of a service, or for "" all shares of the namespace. */
+export function floorsIndex(scope: Scope, service: string): number {
   if (scope.isDefault) return systemMetadata.lastIndex(scope);
+  if (service !== "") return floorIndex(scope, service);
   return systemMetadata
     .all(scope, metadataPrefix(scope) + keyPrefix)
     .reduce((max, { ModifyIndex }) => Math.max(max, ModifyIndex), 0);

@@ -2,32 +2,29 @@
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { DirEntry, KeyState } from "../../wire/kv/structs.ts";
 import type { Scope } from "../store/scope.ts";
+import { keySeparator } from "../store/table.ts";
 import { kvs } from "./tables.ts";
 
-/** Returns the locked keys in order. */
-export function lockedKeys(scope: Scope): readonly string[] {
-  return Array.from(kvs.scanIndex(scope, "bySession").values(), ({ Key }) => Key).sort();
+/** Returns the locked keys under a prefix, in order. */
+export function lockedKeys(scope: Scope, prefix = ""): readonly ByteString[] {
+  const rows = kvs.scanIndex(scope, "locked").valuesWithPrefix(keySeparator + prefix);
+  return rows.map(({ Key }) => Key);
 }
 
-/**
- * Visits entries under `prefix` from `cursor` on, until `visit` returns false. `keys` limits this to those locked keys.
- */
+/** Visits the entries under `prefix` from `cursor` on, or only the locked ones, until `visit` returns false. */
 export function scanKeys(
   scope: Scope,
   {
     prefix,
     cursor,
-    keys,
-  }: { readonly prefix: string; readonly cursor: string; readonly keys: readonly string[] | undefined },
+    isLocked,
+  }: { readonly prefix: string; readonly cursor: string; readonly isLocked: boolean },
   visit: (entry: DirEntry) => boolean,
 ): void {
   const rows = kvs.scan(scope, prefix);
-  if (keys === undefined) return rows.scanPrefix(prefix, cursor, visit);
-  for (const key of keys) {
-    const entry = key >= cursor && key.startsWith(prefix) ? rows.get(key) : undefined;
-    // The lock may have been released since the keys were listed.
-    if (entry !== undefined && entry.Session !== "" && !visit(entry)) return;
-  }
+  if (isLocked)
+    kvs.scanIndex(scope, "locked").scanPrefix(keySeparator + prefix, keySeparator + cursor, visit);
+  else rows.scanPrefix(prefix, cursor, visit);
 }
 
 /** Returns an entry's metadata without its value. */

@@ -24,7 +24,7 @@ export const expiryOf = ({ ExpiresAt }: Pick<DirEntry, "ExpiresAt">): string =>
  */
 export const kvs = new Table<
   DirEntry,
-  "bySession" | "byExpiry" | "byQueue" | "byAge" | "withheld" | "stalled"
+  "bySession" | "locked" | "byExpiry" | "byQueue" | "byAge" | "withheld" | "stalled"
 >({
   name: "kvs",
   level: "scope",
@@ -32,6 +32,7 @@ export const kvs = new Table<
   key: ({ Key }) => Key,
   groups: {
     bySession: ({ Session }) => (Session === "" ? undefined : Session.toLowerCase()),
+    locked: ({ Session }) => (Session === "" ? undefined : ""),
     byExpiry: (entry) => (entry.ExpiresAt === 0 ? undefined : expiryOf(entry)),
     byQueue: queueGroupOf,
     byAge: ageGroupOf,

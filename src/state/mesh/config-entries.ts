@@ -3,6 +3,7 @@
  * refer to each other. Names are qualified names.
  */
 import { completeWork, type SlicedWork, filterSliced } from "../../lib/async/sliced-work.ts";
+import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { encodedCodec, type Encoded } from "../../wire/schema/encoded.ts";
 import { isRoutingKind, type ConfigEntry, type ConfigKind } from "../../wire/structs/config/entry.ts";
@@ -17,7 +18,7 @@ import { Intention } from "../../wire/structs/intention.ts";
 import { getNamespace } from "../namespaces/table.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
-import { Table } from "../store/table.ts";
+import { keySeparator, Table } from "../store/table.ts";
 import { gatewayKind, storeConfigLink, type ConfigLink } from "./virtual-ips.ts";
 import { recordConfigChange } from "../activity/record.ts";
 import { globalEntryChange } from "./global-entries.ts";
@@ -27,15 +28,39 @@ type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
 const namespaceIndex = new LastIndex("namespace-config-entries", "scope");
 
+type ListNames<Entry = ConfigEntry> = (entry: Entry) => readonly string[];
+
+const namesOf = (items: readonly { readonly Name: string }[] | null): string[] =>
+  (items ?? []).map(({ Name }) => Name);
+
+/** The names by which `entriesMentioning` finds an entry. */
+const mentions = {
+  "ingress-gateway": ({ Listeners }) => (Listeners ?? []).flatMap(({ Services }) => namesOf(Services)),
+  "terminating-gateway": ({ Services }) => namesOf(Services),
+  "bound-api-gateway": ({ Listeners }) => (Listeners ?? []).flatMap(({ Routes }) => namesOf(Routes)),
+  "http-route": ({ Rules }) => (Rules ?? []).flatMap(({ Services }) => namesOf(Services)),
+  "tcp-route": ({ Services }) => namesOf(Services),
+  "service-intentions": ({ Sources }) =>
+    (Sources ?? []).flatMap(({ Name, LegacyID }) => (LegacyID === "" ? Name : [Name, LegacyID])),
+} satisfies { readonly [K in ConfigKind]?: ListNames<EntryOf<K>> };
+
+type Mentioning = keyof typeof mentions;
+
 export const configEntries = new Table<
   StoredConfigEntry,
-  "byTarget" | "byNamespace" | "byKind" | "destinations"
+  "byTarget" | "byMention" | "byNamespace" | "byKind" | "destinations"
 >({
   name: "config-entries",
   level: "cluster",
   key: ({ key }) => key,
   groups: {
-    byTarget: targetsOf,
+    byTarget: (row) => (isRoutingKind(row.kind) ? namesIn(row, routingTargets) : undefined),
+    byMention: (row) => {
+      const list = mentions[row.kind as Mentioning] as ListNames;
+      return Object.hasOwn(mentions, row.kind)
+        ? namesIn(row, list).map((name) => `${row.kind}/${name}`)
+        : undefined;
+    },
     // Only for entries outside the default namespace.
     byNamespace: ({ namespace }) => namespace || undefined,
     byKind: ({ namespace, kind }) => (namespace === "" ? undefined : kind),
@@ -76,14 +101,13 @@ export const legacyIntentions = new Table<Encoded<Intention>>({
   record: { type: 12, codec: encodedCodec(Intention) },
 });
 
-/** Returns the folded names of the services that an entry routes to. */
-function targetsOf(row: StoredConfigEntry): readonly string[] | undefined {
+/** Returns the folded names that `list` finds in an entry's qualified form. */
+function namesIn(row: StoredConfigEntry, list: ListNames): readonly string[] {
   try {
-    const entry = isRoutingKind(row.kind) ? row.qualified : undefined;
-    return entry && routingTargets(entry).map(foldName);
+    return row.qualified === undefined ? [] : list(row.qualified).map(foldName);
   } catch (error) {
     // The undecodable row is still stored.
-    if (error instanceof DecodeError) return undefined;
+    if (error instanceof DecodeError) return [];
     throw error;
   }
 }
@@ -169,10 +193,51 @@ export function ownEntryRows(scope: Scope, kind: string): readonly StoredConfigE
 
 /** Like `ownEntryRows`, in steps. Returns the rows as they are at the first step. */
 export function* collectOwnEntryRows(scope: Scope, kind: string): SlicedWork<readonly StoredConfigEntry[]> {
-  const plain = scope.namespace === "" ? configEntries.scan(scope).walk(kind && configKey(kind, "")) : [];
-  const grouped = configEntries.walkGroup(scope, "byNamespace", scope.namespace || "*");
-  const own = yield* filterSliced(plain, ({ namespace }) => namespace === "");
-  return own.concat(yield* filterSliced(grouped, (row) => kind === "" || row.kind === kind));
+  return yield* filterSliced(walkOwnEntryRows(scope, kind), (row) => kind === "" || row.kind === kind);
+}
+
+/** Locates the scope's entries of a kind in `byNamespace`. The default namespace has those of the wildcard there. */
+function groupedRange(scope: Scope, kind: string): [ReadonlyOrderedMap<StoredConfigEntry>, prefix: string] {
+  const owner = scope.namespace || "*";
+  const covered = scope.cluster.coveredBy(configEntries.indexTopic("byNamespace", owner));
+  return [
+    configEntries.scanIndex(covered, "byNamespace"),
+    owner + keySeparator + (kind && configKey(kind, `${owner}/`)),
+  ];
+}
+
+function* walkOwnEntryRows(scope: Scope, kind: string): Iterable<StoredConfigEntry> {
+  const [entries, prefix] = groupedRange(scope, kind);
+  const grouped = entries.walk(prefix);
+  for (const row of scope.namespace === ""
+    ? configEntries.scan(scope).walk(kind && configKey(kind, ""))
+    : []) {
+    if (row.namespace === "") yield row;
+    // The other namespaces follow.
+    else if (row.key.startsWith("~")) break;
+  }
+  yield* grouped;
+}
+
+/** Walks the present entries of a kind that mention a qualified name, ignoring case. Depends on all entries. */
+export function entriesMentioning<K extends Mentioning>(
+  scope: Scope,
+  kind: K,
+  name: string,
+): Iterable<EntryOf<K>> {
+  const covered = scope.coveredBy(configEntries.topic);
+  return qualifiedForms(
+    configEntries.walkGroup(covered, "byMention", `${kind}/${foldName(name)}`),
+  ) as Iterable<EntryOf<K>>;
+}
+
+/** Counts the entries of a kind ("" for all) in the scope's namespace, with the dependencies of `ownEntryRows`. */
+export function countOwnEntries(scope: Scope, kind: string): number {
+  const [grouped, prefix] = groupedRange(scope, kind);
+  const count = grouped.countWithPrefix(prefix);
+  if (scope.namespace !== "") return count;
+  const all = configEntries.scan(scope);
+  return count + (kind === "" ? all.size - grouped.size : all.countWithPrefix(configKey(kind, "")));
 }
 
 /** Lists the external destinations, which are defined by address and not in the catalog. Depends on all entries. */

@@ -13,11 +13,14 @@ export const federationStates = new Table<Encoded<FederationStateRequest>>({
   record: { type: 30, codec: encodedCodec(FederationStateRequest) },
 });
 
-/** Returns the federation states in datacenter order, and the table's index. */
-export function readFederationStates(scope: Scope): {
+/** Returns the federation states in datacenter order, optionally by prefix, and the table's index. */
+export function readFederationStates(
+  scope: Scope,
+  prefix = "",
+): {
   readonly index: number;
   readonly value: readonly FederationState[];
 } {
-  const value = federationStates.all(scope).flatMap((row) => row.get("State") ?? []);
+  const value = federationStates.all(scope, lowerName(prefix)).flatMap((row) => row.get("State") ?? []);
   return { index: federationStates.lastIndex(scope), value };
 }

@@ -4,14 +4,14 @@
  */
 import { type LocalName, qualify } from "../../domain/qualified-name.ts";
 import { hasInstances } from "../catalog/tables.ts";
-import { gatewayKind, gatewayLinksTopic, gatewaysTo, linkKey, configLinks } from "./virtual-ips.ts";
+import { gatewayLinksTopic, gatewaysTo, linkKey, configLinks } from "./virtual-ips.ts";
 import type { Scope } from "../store/scope.ts";
 
 /** Returns the lower-case qualified names of a service's terminating gateways. Imported services have none. */
 export function gatewaysFor(scope: Scope, service: LocalName): readonly string[] {
   if (scope.peerName !== "") return [];
   const links = scope.coveredBy(gatewayLinksTopic);
-  if (configLinks.ownedBy(links, gatewayKind).length === 0) return [];
+  if (configLinks.scanIndex(links, "gatewaysByService").size === 0) return [];
   const name = qualify(scope.namespace, service);
   // A wildcard gateway serves the services that have a non-mesh instance or a Destination.
   const hasDestination =

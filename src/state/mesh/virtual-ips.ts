@@ -118,12 +118,14 @@ export interface ConfigLink {
   readonly services: readonly string[];
 }
 
-/** Derived from the config entries, so it has no snapshot record. The owner of a row is its kind. */
-export const configLinks = new Table<ConfigLink>({
+/** Derived from the config entries, so it has no snapshot record. */
+export const configLinks = new Table<ConfigLink, "gatewaysByService">({
   name: "config-links",
   level: "cluster",
   key: ({ kind, name }) => linkKey(kind, name),
-  hasOwners: true,
+  groups: {
+    gatewaysByService: ({ kind, services }) => (kind === gatewayKind ? services.map(foldName) : undefined),
+  },
   hasNoLastIndex: true,
   onChange: (scope, { index, before, after }) => {
     if (isSameValue(before?.services ?? [], after?.services ?? [])) return;
@@ -323,10 +325,9 @@ export function gatewaysTo(
   scope: Scope,
   { name: service, isOutside = false }: { readonly name: string; readonly isOutside?: boolean },
 ): readonly string[] {
-  const isSelected = (name: string): boolean =>
-    foldName(name) === foldName(service) || (isOutside && name === wildcardOf(service));
-  const gateways = configLinks.ownedBy(scope, gatewayKind).filter((link) => link.services.some(isSelected));
-  return gateways.map(({ name }) => foldName(name));
+  const names = isOutside ? [service, wildcardOf(service)] : [service];
+  const gateways = names.flatMap((name) => configLinks.list(scope, "gatewaysByService", foldName(name)));
+  return [...new Set(gateways.map(({ name }) => foldName(name)))].sort();
 }
 
 /** Sets a service's manual virtual IPs, taking them from other services. Reports which services lost one. */

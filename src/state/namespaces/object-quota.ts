@@ -1,7 +1,7 @@
 /** The quota of ACL objects and config entries. It is checked only when one is created. */
 import * as codes from "../../domain/errors/codes.ts";
 import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../acl/tables.ts";
-import { ownEntriesIndex, ownEntryRows } from "../mesh/config-entries.ts";
+import { ownEntriesIndex, countOwnEntries } from "../mesh/config-entries.ts";
 import type { Scope } from "../store/scope.ts";
 import { namespaces } from "./table.ts";
 
@@ -9,7 +9,7 @@ const aclTables = [aclTokens, aclPolicies, aclRoles, aclAuthMethods, aclBindingR
 
 /** O(config entries of the namespace). */
 export function countObjects(scope: Scope): number {
-  return aclTables.reduce((sum, { table }) => sum + table.scan(scope).size, ownEntryRows(scope, "").length);
+  return aclTables.reduce((sum, { table }) => sum + table.scan(scope).size, countOwnEntries(scope, ""));
 }
 
 /** Returns the query index of `countObjects`. */

@@ -3,7 +3,6 @@ import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
 import {
   startWork,
   asSliced,
-  forEachSliced,
   type MaybeSliced,
   type SlicedWork,
   filterSliced,
@@ -13,12 +12,12 @@ import {
 } from "../../../lib/async/sliced-work.ts";
 import { cachedWork } from "../../../state/store/cached-work.ts";
 import { localName, patternsOf } from "../../../domain/qualified-name.ts";
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import {
   configEntriesIndex,
   legacyIntentions,
   collectOwnEntryRows,
   destinationNames,
+  entriesMentioning,
   readConfigEntry,
   walkEntriesOf,
 } from "../../../state/mesh/config-entries.ts";
@@ -113,22 +112,29 @@ export function withNamespaces<
   };
 }
 
-/** Indexes all intentions by source name. */
-function intentionsBySource(scope: Scope): MaybeSliced<ReadonlyMap<string, readonly Intention[]>> {
-  return cachedWork(scope.cluster, ["intentions by source"], function* (recording) {
-    const bySource = new Map<string, Intention[]>();
-    yield* forEachSliced(yield* unsortedIntentions(recording), (one) =>
-      getOrCreate(bySource, sourceName(one), () => []).push(one),
-    );
-    return bySource;
-  });
+/** Returns the intentions whose source is exactly `name`. Has read the scope when it returns. */
+function intentionsFrom(scope: Scope, name: string): MaybeSliced<readonly Intention[]> {
+  if (hasLegacyIntentions(scope)) return startWork(intentionsWhere(scope, (one) => sourceName(one) === name));
+  const { retention } = scope;
+  return flatMapSliced(
+    entriesMentioning(scope, "service-intentions", name),
+    (entry) =>
+      retention.derive(entry, "by source", () => Map.groupBy(expander(scope)(entry), sourceName)).get(name) ??
+      [],
+  );
 }
 
 /** Looks up a legacy intention by ID. Throws `RpcError` for a malformed ID. */
 export function* intentionById(scope: Scope, id: string): SlicedWork<Intention | undefined> {
   const problem = uuidProblem(id);
   if (problem !== undefined) throw new RpcError(`failed config entry lookup: ${problem}`);
-  return (yield* intentionsWhere(scope, ({ ID }) => ID.toLowerCase() === id.toLowerCase()))[0];
+  const hasId = ({ ID }: Intention): boolean => ID.toLowerCase() === id.toLowerCase();
+  if (hasLegacyIntentions(scope)) return (yield* intentionsWhere(scope, hasId))[0];
+  const candidates = yield* flatMapSliced(
+    entriesMentioning(scope, "service-intentions", id),
+    expander(scope),
+  );
+  return candidates.filter(hasId).sort(byPrecedence)[0];
 }
 
 /** A service as the source or destination of intentions. */
@@ -158,10 +164,9 @@ export function collectMatches(
     one.SourcePeer === "" &&
     ((toDestinations && one.DestinationName === anyService) ||
       outside.has(destinationOf(one).toLowerCase()) === toDestinations);
-  const indexing = intentionsBySource(scope);
+  const parts = patternsOf(name).map((source) => asSliced(intentionsFrom(scope, source)));
   function* select(): SlicedWork<readonly Intention[]> {
-    const bySource = yield* asSliced(indexing);
-    const about = yield* flatMapSliced(patternsOf(name), (source) => bySource.get(source) ?? []);
+    const about = yield* concatSliced(parts);
     return yield* sortSliced(yield* filterSliced(about, isSelected), byPrecedence);
   }
   return startWork(select());

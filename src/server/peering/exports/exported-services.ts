@@ -39,12 +39,7 @@ import {
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { isL7Protocol, protocolOf } from "../../../mesh/chain/entries.ts";
 import { collectNamesOfKinds, collectMeshServices } from "../../../state/catalog/reads.ts";
-import {
-  getPeering,
-  getTrustBundle,
-  listPeerings,
-  listTrustBundles,
-} from "../../../state/peering/peerings.ts";
+import { getPeering, getTrustBundle, peerings, trustBundles } from "../../../state/peering/peerings.ts";
 import { servicesIndexEverywhere, collectNamesIn } from "../../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import type { Peering, PeeringTrustBundle } from "../../../wire/peering/structs.ts";
@@ -233,6 +228,7 @@ export function trustBundlesFor(
   const exported = entryIn(scope).length === 0 ? [] : leadingTo(scope, wanted);
   for (const name of exported) for (const { Name } of peersOf(scope, name)) names.add(foldName(Name));
   const value = [...names].toSorted().flatMap((name) => getTrustBundle(scope, name).value ?? []);
-  const index = Math.max(configEntriesIndex(scope), listPeerings(scope).index, listTrustBundles(scope).index);
+  for (const { topic } of [peerings, trustBundles]) scope.dependOn(topic);
+  const index = Math.max(configEntriesIndex(scope), scope.maxIndex(peerings.index, trustBundles.index));
   return { index, value };
 }
