@@ -5,7 +5,7 @@ import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { healthHistoryLimits } from "../catalog/health-history-log.ts";
 import { healthHistoryLog } from "../catalog/health-history.ts";
-import { checks, getCheck, ownerKey } from "../catalog/tables.ts";
+import { anyFailure, getCheck, ownerKey, walkChecks } from "../catalog/tables.ts";
 import type { Scope } from "../store/scope.ts";
 import { scanLog } from "./scan.ts";
 
@@ -26,14 +26,13 @@ export interface TimelineQuery {
   readonly visit: (timeline: CheckTimeline) => void;
 }
 
-/** Visits the checks that were not passing at some time in the hour. O(checks + transitions). */
+/** Visits the checks that were not passing at some time in the hour. O(failing checks + transitions). */
 export function* visitTimelines(
   scope: Scope,
   { untilMs, isVisible, visit }: TimelineQuery,
 ): SlicedWork<void> {
   const log = healthHistoryLog.read(scope).clone();
-  const own = checks.scan(scope).clone();
-  const shared = scope.namespace === "" ? undefined : checks.scanIndex(scope.partition, "ofNodes").clone();
+  const failing = walkChecks(scope, anyFailure);
   const report = (timeline: CheckTimeline): void => {
     if (timeline.severities.some((severity) => severity > 0)) visit(timeline);
   };
@@ -53,15 +52,12 @@ export function* visitTimelines(
   }
   const reportPresent = (check: HealthCheck): void => {
     const { Node, ServiceName, Status, LastTransition } = check;
-    if (Status === "passing" || !isVisible(check)) return;
+    if (!isVisible(check)) return;
     const hour = new Hour(untilMs);
     hour.mark(Status, LastTransition, untilMs);
     report({ Node, ServiceName, severities: hour.severities, recentChanges: 0 });
   };
-  yield* forEachSliced(own.values(), reportPresent);
-  yield* forEachSliced(shared?.values() ?? [], (check) => {
-    if (check.ServiceID === "") reportPresent(check);
-  });
+  yield* forEachSliced(failing, reportPresent);
 }
 
 /** Covers a check up to its last transition. The history has no registrations, so its start and end are unknown. */

@@ -41,6 +41,32 @@ function open(place: "client" | "leader") {
   return { clock, sent, write, free, isIdle };
 }
 
+test("a write gives up its proposal's memory while it waits for that of its reply", async () => {
+  const clock = new ManualClock();
+  const queue = new WriteQueue({ place: "leader", clock, timeouts: { rpcHoldTimeoutMs: 7_000 } });
+  const backlog = fillProposals(clock.slicer.startJob(""));
+  for (let count = 0; count < 2; count += 1) clock.slicer.startJob("").hold(Infinity);
+  const job = clock.slicer.startJob("");
+  job.startRead({ signal: undefined });
+  let hasGrown = false;
+  const method = { proposalBytes: () => 100_000, writeTargets: () => [] };
+  void queue.run({
+    method,
+    request: {},
+    job,
+    signal: undefined,
+    hasLongReply: () => hasGrown,
+    send: () => pause(clock, 1),
+  });
+  hasGrown = true;
+  backlog[Symbol.dispose]();
+  await clock.pass(100);
+  expect(clock.slicer.budgets()).toMatchObject({
+    proposals: { heldBytes: 0 },
+    transfers: { waitingCount: 1 },
+  });
+});
+
 describe.each(["client", "leader"] as const)("at the %s", (place) => {
   test("only the caller's overlapping writes wait behind a held one", async () => {
     const { clock, sent, write, free, isIdle } = open(place);
