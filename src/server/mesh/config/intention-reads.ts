@@ -12,6 +12,7 @@ import {
 } from "../../../lib/async/sliced-work.ts";
 import { cachedWork } from "../../../state/store/cached-work.ts";
 import { localName, patternsOf } from "../../../domain/qualified-name.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import {
   configEntriesIndex,
   legacyIntentions,
@@ -119,9 +120,14 @@ function intentionsFrom(scope: Scope, name: string): MaybeSliced<readonly Intent
   return flatMapSliced(
     entriesMentioning(scope, "service-intentions", name),
     (entry) =>
-      retention.derive(entry, "by source", () => Map.groupBy(expander(scope)(entry), sourceName)).get(name) ??
-      [],
+      retention.derive(entry, "by source", () => groupBySource(expander(scope)(entry))).get(name) ?? [],
   );
+}
+
+function groupBySource(all: readonly Intention[]): ReadonlyMap<string, readonly Intention[]> {
+  const bySource = new Map<string, Intention[]>();
+  for (const one of all) getOrCreate(bySource, sourceName(one), () => []).push(one);
+  return bySource;
 }
 
 /** Looks up a legacy intention by ID. Throws `RpcError` for a malformed ID. */
