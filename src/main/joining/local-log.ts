@@ -8,7 +8,7 @@ import { shellWord } from "../../lib/text/shell-word.ts";
 import { storedLogOf } from "../../raft/node/stored-log.ts";
 import { checkDataFormat } from "../../runtime/data/data-format.ts";
 import { syncDirectory } from "../../runtime/data/sync.ts";
-import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
+import { markerPath } from "../../runtime/etcd/marker.ts";
 import { createDirectory } from "../../runtime/joining/files.ts";
 import { readRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { refuseForeignLog } from "../../runtime/raft-store/foreign-log.ts";
@@ -17,6 +17,7 @@ import { awaitsRepair } from "../server/raft-stores.ts";
 import { withCopiedStores, withFileErrors } from "../server/stopped-server.ts";
 import { isAgentRunning, openLocalApi } from "./local-agent.ts";
 import { SetupError, type Machine } from "./machine.ts";
+import { readProgress } from "./progress.ts";
 import { loadWrittenConfig } from "./settings.ts";
 import { callOnce } from "../../rpc/single-call.ts";
 import { openJoinChannel } from "../../runtime/joining/channel.ts";
@@ -65,12 +66,18 @@ async function inspectRunning(machine: Machine): Promise<LocalLog> {
   }
 }
 
-/** Changes nothing. Rejects for a log of Consul, of a later release, or in etcd. */
+/** Changes nothing. Rejects for a log of Consul, of a later release, or in etcd without a completed setup. */
 export async function inspectLog(machine: Machine): Promise<LocalLog> {
   const { host, dataDir } = machine;
   const raft = join(dataDir, "raft");
   checkDataFormat(dataDir);
-  refuseEtcdMarker(dataDir);
+  if (await host.files.exists(markerPath(dataDir))) {
+    if ((await readProgress(machine))?.completedBy)
+      return { kind: "usable", identity: { ClusterID: "", LastIndex: 0 } };
+    throw new SetupError(
+      `${markerPath(dataDir)} shows that this server keeps its log in etcd, and this command sets up only Raft. Edit the files in ${machine.configDir} instead, and restart the agent`,
+    );
+  }
   if (!(await host.files.exists(raft))) return { kind: "none" };
   if ((await readRestoreMarker(dataDir)) !== undefined) return { kind: "awaits-restore" };
   if (isAgentRunning(machine)) return inspectRunning(machine);

@@ -60,7 +60,9 @@ export async function updateNode(
   const node = nodeSettings(machine, plan);
   // A user's file that sorts later would override a flag.
   const { bind: bind_addr, advertise: advertise_addr } = machine.flags;
-  if ((bind_addr ?? advertise_addr) !== undefined) requireNoConflicts(machine, { bind_addr, advertise_addr });
+  const hasUserAddress = (machine.user.at("bind_addr") ?? machine.user.at("advertise_addr")) !== undefined;
+  if ((bind_addr ?? advertise_addr) !== undefined && hasUserAddress)
+    requireNoConflicts(machine, { bind_addr, advertise_addr });
   const text = await renderNodeFile(machine, plan);
   const { config } = previewConfig(machine, { [fileNames.node]: text, [fileNames.security]: securityText });
   await requireLocalAddress(config);

@@ -1,0 +1,22 @@
+import { expect, test } from "bun:test";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { writeLogId } from "../../runtime/etcd/marker.ts";
+import { inspectLog } from "./local-log.ts";
+import type { Machine } from "./machine.ts";
+import { newProgress, saveProgress } from "./progress.ts";
+
+test("a log in etcd is usable only after a completed setup", async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), "local-log-"));
+  const files = { exists: (path: string) => Promise.resolve(existsSync(path)) };
+  const machine = { host: { files }, dataDir, configDir: "/config" } as Machine;
+  try {
+    await writeLogId(dataDir, "id");
+    await expect(inspectLog(machine)).rejects.toThrow("only Raft. Edit the files in /config");
+    await saveProgress(machine, { ...newProgress("", "init"), completedBy: "init" });
+    expect(await inspectLog(machine)).toMatchObject({ kind: "usable" });
+  } finally {
+    rmSync(dataDir, { recursive: true });
+  }
+});
