@@ -21,7 +21,6 @@ import { refuseOthers, testService } from "./testing/kit.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { tryOtherServer } from "../domain/errors/codes.ts";
 import { Retention } from "../lib/retention/retention.ts";
-import { healthServiceNodes } from "../wire/rpc/methods.ts";
 
 function requestBytes(o: {
   topic?: number;
@@ -128,14 +127,10 @@ function served(
   return { rpc, requests };
 }
 
-const queriesOf = (rpc: Rpc) => (request: ServiceSpecificRequest, signal: AbortSignal) => ({
-  next: () => rpc.call(healthServiceNodes, request, signal),
-  [Symbol.dispose]: () => undefined,
-});
-
-async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
+async function events(call: TestCall, rpc: Rpc, revisionOf = () => ""): Promise<string[]> {
   const deps = {
-    openQueries: queriesOf(rpc),
+    rpc,
+    revisionOf,
     service: testService([]),
     others: refuseOthers,
     retention: new Retention(),
@@ -154,7 +149,8 @@ describe("a subscription", () => {
     const call = new TestCall(encodeGrpcMessage(requestBytes({ named: "web" })));
     const clock = new ManualClock();
     const deps = {
-      openQueries: queriesOf(served([]).rpc),
+      rpc: served([]).rpc,
+      revisionOf: String,
       service: testService([]),
       others: refuseOthers,
       retention: new Retention(),
@@ -194,6 +190,14 @@ describe("a subscription", () => {
     const [, change, end] = await events(new TestCall(encodeGrpcMessage(requestBytes({}))), rpc);
     expect(change?.match(/\+/gu)).toHaveLength(300);
     expect(end).toStartWith(`end ${grpcStatus.aborted} `);
+  });
+
+  test("reads again at once if its permissions have changed between two queries", async () => {
+    const { rpc, requests } = served([5, 6, 6].map((index) => ({ index, nodes: [] })));
+    await events(new TestCall(encodeGrpcMessage(requestBytes({}))), rpc, () =>
+      requests.length < 2 ? "a" : "b",
+    );
+    expect(requests.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 5, 0, 6]);
   });
 
   test("to an imported service passes the peer name", async () => {

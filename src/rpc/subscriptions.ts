@@ -5,12 +5,20 @@
  * Subscribers that go from one list to the same next one share the difference and its encoding. Source: Consul 1.16's
  * subscribe service and materialized views.
  */
-import { asSliced, filterSliced, mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import {
+  asSliced,
+  filterSliced,
+  mapSliced,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../lib/async/sliced-work.ts";
 import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 import type { Clock } from "../lib/clock.ts";
 import { removedRows, type ListEdits } from "../lib/collections/list-edits.ts";
 import { sharedEdits } from "../lib/retention/list-bases.ts";
 import type { Retention } from "../lib/retention/retention.ts";
+import type { Rpc } from "../wire/rpc/method.ts";
+import { healthServiceNodes } from "../wire/rpc/methods.ts";
 import { instanceKey } from "../wire/rpc/patches/row-keys.ts";
 import { encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
 import {
@@ -44,11 +52,9 @@ const noInstances: Instances = [];
 export interface SubscriptionDeps {
   readonly clock: Clock;
   readonly retention: Retention;
-  /** Opens the queries of a subscription. `next` returns the present list at first, and then waits for a change. */
-  openQueries(
-    request: ServiceSpecificRequest,
-    signal: AbortSignal,
-  ): Disposable & { next(): Promise<IndexedCheckServiceNodes> };
+  readonly rpc: Rpc;
+  /** Returns a value that changes with the token's permissions. */
+  revisionOf(token: string): string | undefined;
 }
 
 /** Serves a `subscribePath` call until the subscriber disconnects. Rejects like `Rpc`, or with `DecodeError`. */
@@ -76,13 +82,7 @@ function refusalOf(
   return undefined;
 }
 
-async function subscribe(
-  { openQueries, clock, retention }: SubscriptionDeps,
-  call: GrpcCall,
-  request: SubscribeRequest,
-): Promise<void> {
-  const send = (event: SubscribeEvent): Promise<void> =>
-    call.send(encodeGrpcMessage(encodeSubscribeEvent(event)));
+async function subscribe(deps: SubscriptionDeps, call: GrpcCall, request: SubscribeRequest): Promise<void> {
   const read = ServiceSpecificRequest.make({
     Datacenter: request.datacenter,
     ServiceName: request.key,
@@ -92,30 +92,59 @@ async function subscribe(
     // Every server serves its own subscribers.
     AllowStale: true,
   });
-  let sent = noInstances;
-  using queries = openQueries(read, call.signal);
-  for (let seenIndex = 0; ;) {
-    const reply = await queries.next();
-    if (call.signal.aborted) return call.end(grpcStatus.ok, "");
-    const { Index: index } = reply;
-    // The state was restored from a snapshot, so incremental changes cannot update the subscriber.
-    if (index < seenIndex) return call.end(grpcStatus.aborted, resetText);
-    const present = reply.Nodes?.length ? reply.Nodes : noInstances;
-    const isFirst = seenIndex === 0;
+  const subscriber = new Subscriber(deps, call, request.index);
+  const onChange = (reply: unknown): Promise<boolean> => subscriber.update(reply as IndexedCheckServiceNodes);
+  const method = { ...healthServiceNodes, onChange };
+  for (let last: string | undefined, isOpen = true; isOpen;) {
+    // A blocking query notices only the changes of permissions that happen during it.
+    const revision = deps.revisionOf(request.token);
+    const MinQueryIndex = revision === last ? subscriber.index : 0;
+    last = revision;
+    isOpen = await subscriber.update(await deps.rpc.call(method, { ...read, MinQueryIndex }, call.signal));
+  }
+  return call.signal.aborted ? call.end(grpcStatus.ok, "") : call.end(grpcStatus.aborted, resetText);
+}
+
+class Subscriber {
+  /** Of the last reply; 0 before the first. */
+  index = 0;
+  #sent = noInstances;
+  readonly #deps: SubscriptionDeps;
+  readonly #call: GrpcCall;
+  readonly #resumedIndex: number;
+
+  constructor(deps: SubscriptionDeps, call: GrpcCall, resumedIndex: number) {
+    this.#deps = deps;
+    this.#call = call;
+    this.#resumedIndex = resumedIndex;
+  }
+
+  /** Sends the events that lead to a reply. Returns false, and sends none, if the subscription must end. */
+  async update({ Index: index, Nodes }: IndexedCheckServiceNodes): Promise<boolean> {
+    const { clock, retention } = this.#deps;
+    // A lower index follows a restore, and incremental changes cannot update the subscriber.
+    if (this.#call.signal.aborted || index < this.index) return false;
+    const present = Nodes?.length ? Nodes : noInstances;
     // A subscriber that resumes at the current index needs no snapshot.
-    const isResumed = isFirst && request.index === index;
-    if (isFirst && !isResumed && request.index > 0) await send({ kind: "newSnapshotToFollow", index });
-    if (!isResumed && sent !== present) {
-      const events = await clock.slicer.run(
-        sharedEvents(retention, [sent, present], { index, isSnapshot: isFirst }),
+    const isSnapshot = this.index === 0 && this.#resumedIndex !== index;
+    if (isSnapshot && this.#resumedIndex > 0) await this.#send({ kind: "newSnapshotToFollow", index });
+    if ((isSnapshot || this.index > 0) && this.#sent !== present) {
+      const encoding = clock.slicer.run(
+        sharedEvents(retention, [this.#sent, present], { index, isSnapshot }),
       );
-      if (events === undefined) return call.end(grpcStatus.aborted, resetText);
+      const events = encoding instanceof Promise ? await encoding : encoding;
+      if (events === undefined) return false;
       for (let at = 0; at < events.length; at += sendBytesMax)
-        await call.send(events.subarray(at, at + sendBytesMax));
+        await this.#call.send(events.length > sendBytesMax ? events.subarray(at, at + sendBytesMax) : events);
     }
-    if (isFirst && !isResumed) await send({ kind: "endOfSnapshot", index });
-    sent = present;
-    seenIndex = index;
+    if (isSnapshot) await this.#send({ kind: "endOfSnapshot", index });
+    this.#sent = present;
+    this.index = index;
+    return true;
+  }
+
+  #send(event: SubscribeEvent): Promise<void> {
+    return this.#call.send(encodeGrpcMessage(encodeSubscribeEvent(event)));
   }
 }
 
@@ -125,23 +154,27 @@ interface EventForm {
 }
 
 /** Returns the gRPC messages that turn `before` into `after`, or `undefined` for too large a change. */
-function* sharedEvents(
+function sharedEvents(
   retention: Retention,
   [before, after]: readonly [Instances, Instances],
   form: EventForm,
-): SlicedWork<Uint8Array | undefined> {
-  // The edits live as long as their target, and the empty list lives forever.
+): MaybeSliced<Uint8Array | undefined> {
+  // The events live as long as their target, and the empty list lives forever.
   const target = after.length > 0 ? after : retention.derive(before, "emptied", (): Instances => []);
-  const edits = yield* asSliced(sharedEdits(retention, [before, target], instanceKey));
+  const origin = retention.derive(before, "events", () => Symbol("events"));
+  const pair = retention.derive(target, origin, () => ({}));
   const variant = form.isSnapshot ? `snapshot ${form.index}` : form.index;
-  return yield* asSliced(retention.deriveWork(edits, variant, () => encodeEvents(before, edits, form)));
+  return retention.deriveWork(pair, variant, () =>
+    encodeEvents(before, sharedEdits(retention, [before, target], instanceKey), form),
+  );
 }
 
 function* encodeEvents(
   before: Instances,
-  edits: ListEdits<CheckServiceNode>,
+  comparing: MaybeSliced<ListEdits<CheckServiceNode>>,
   { index, isSnapshot }: EventForm,
 ): SlicedWork<Uint8Array | undefined> {
+  const edits = yield* asSliced(comparing);
   const registered = new Set(yield* mapSliced(edits.added, instanceKey));
   const gone = yield* filterSliced(removedRows(before, edits), (one) => !registered.has(instanceKey(one)));
   const changes: readonly InstanceChange[] = [

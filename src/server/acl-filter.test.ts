@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { allowAll, type Authorizer } from "../acl/authorizer.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { AclFilter } from "./acl-filter.ts";
+import { CheckedLists } from "./checked-lists.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { internalNodeDump, internalServiceDump } from "../wire/rpc/dump-methods.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
@@ -158,11 +159,16 @@ test("pinned permissions outlast a change of the caller's", () => {
   expect([pinned, following].map((one) => one.keeps(1, () => false))).toEqual([true, false]);
 });
 
-const list = { key: "a", keyOf: String };
+const listIn = ({ retention }: StateStore) => ({
+  lists: new CheckedLists(retention),
+  key: "a",
+  keyOf: String,
+});
 const hundred = Array.from({ length: 100 }, (_, at) => at);
 
 test("a followed list that becomes short releases its deleted rows", () => {
   const scope = new StateStore();
+  const list = listIn(scope);
   for (const all of [hundred, []])
     completeWork(new AclFilter({ authorizer: limited, scope }).rows(all, { may: () => true, list }));
   expect(scope.retention.bytes).toBe(0);
@@ -172,6 +178,7 @@ test("a followed map has its new values, and only new names are checked", () => 
   const scope = new StateStore();
   let checkCount = 0;
   const may = (_: Authorizer, name: string) => (checkCount += 1) > 0 && name === "7";
+  const list = listIn(scope);
   for (const value of ["old", "new"]) {
     const rows = Object.fromEntries(hundred.map((at) => [at, value]));
     const work = new AclFilter({ authorizer: limited, scope }).map(rows, { may, list });

@@ -5,6 +5,7 @@ import type { ReadMeta } from "./blocking.ts";
 import type { Caller } from "./context.ts";
 import {
   type SlicedWork,
+  afterWork,
   asSliced,
   forEachSliced,
   isSliced,
@@ -14,10 +15,12 @@ import { SharedWork } from "../lib/async/shared-work.ts";
 import { getOrCreate } from "../lib/collections/get-or-create.ts";
 import type { Scope } from "../state/store/scope.ts";
 import type { Retention } from "../lib/retention/retention.ts";
-import { CheckedLists, checksPerYield, unselectedKey, type ListCheck } from "./checked-lists.ts";
+import { checksPerYield, unselectedKey, type FollowedList } from "./checked-lists.ts";
 
 /** A shorter list is checked and filtered anew for each reader. */
 const sharedRowsMin = 64;
+/** A subscriber is certain to read the next version, and pays for little else. */
+const subscribedRowsMin = 4;
 /** Different filters of one list whose results its readers share. */
 const sharedFiltersMax = 8;
 
@@ -25,8 +28,8 @@ const sharedFiltersMax = 8;
 interface Selection<T> {
   /** Readers of one list share its check if they pass the same function. */
   readonly may: MayRead<T>;
-  /** From `followList`: only the rows that have changed since the token's last read are checked. */
-  readonly list?: ListCheck<T>["list"] | undefined;
+  /** From `CheckedLists.follow`: only the rows that have changed since the token's last read are checked. */
+  readonly list?: FollowedList<T> | undefined;
   /** Runs on readable rows only. */
   readonly filter?: RowFilter<T>;
   /**
@@ -40,7 +43,7 @@ interface Selection<T> {
 type ListChecks = WeakMap<Authorizer, WeakMap<object, SharedWork<readonly unknown[]>>>;
 
 export class AclFilter {
-  #caller: Pick<Caller, "authorizer" | "secret">;
+  #caller: Pick<Caller, "authorizer" | "secret" | "onChange">;
   readonly #peer: string;
   readonly #retention: Retention | undefined;
   #hides = false;
@@ -64,6 +67,9 @@ export class AclFilter {
     if (own.isUnlimited && selection.filter === undefined) return found;
     // Read before the first pause, so that both lists are of one state.
     const others = !own.isUnlimited && this.#reportsFiltering ? selection.unselected?.() : undefined;
+    // A watcher's usual change needs no generator.
+    if (selection.list !== undefined && (others ?? selection.filter) === undefined && !isSliced(found))
+      return this.#readable(own, found, selection);
     return this.#select<T>(own, { found, others }, selection);
   }
 
@@ -76,20 +82,28 @@ export class AclFilter {
     { may, filter, list }: Selection<T>,
   ): SlicedWork<readonly T[]> {
     const all = isSliced<readonly T[]>(found) ? yield* found : found;
-    const readable = authorizer.isUnlimited ? all : yield* this.#sharedCheck(authorizer, all, { may, list });
-    this.#hides ||= readable !== all;
+    const readable = authorizer.isUnlimited
+      ? all
+      : yield* asSliced(this.#readable(authorizer, all, { may, list }));
     if (others !== undefined && !this.#hides)
       yield* this.#select<T>(
         authorizer,
         { found: others, others: undefined },
-        { may, list: list && { keyOf: list.keyOf, key: unselectedKey(list.key) } },
+        { may, list: list && { ...list, key: unselectedKey(list.key) } },
       );
-    else if (others !== undefined && list !== undefined) this.#forget(unselectedKey(list.key));
+    else if (others !== undefined) list?.lists.forget(unselectedKey(list.key));
     return filter === undefined ? readable : yield* this.#sharedFilter(readable, filter);
   }
 
-  #forget(key: string): void {
-    if (this.#retention !== undefined) CheckedLists.of(this.#retention).forget(key);
+  #readable<T>(
+    authorizer: Authorizer,
+    all: readonly T[],
+    selection: Selection<T>,
+  ): MaybeSliced<readonly T[]> {
+    return afterWork(this.#sharedCheck(authorizer, all, selection), (readable: readonly T[]) => {
+      this.#hides ||= readable !== all;
+      return readable;
+    });
   }
 
   /** Forgets a failure, which may come from a budget of CPU time. */
@@ -116,19 +130,24 @@ export class AclFilter {
     authorizer: Authorizer,
     all: readonly T[],
     { may, list }: Selection<T>,
-  ): SlicedWork<readonly T[]> {
+  ): MaybeSliced<readonly T[]> {
     const scoped = peerAuthorizer(authorizer, this.#peer);
-    if (all.length < sharedRowsMin || this.#retention === undefined) {
-      if (list !== undefined) this.#forget(list.key);
+    const rowsMin = this.#caller.onChange === undefined ? sharedRowsMin : subscribedRowsMin;
+    if (all.length < rowsMin || this.#retention === undefined) {
+      list?.lists.forget(list.key);
       return check(scoped, all, may);
     }
-    const lists = CheckedLists.of(this.#retention);
     const checking =
       list === undefined
         ? check(scoped, all, may)
-        : lists.check(all, { list, authorizer, isReadable: (row) => may(scoped, row) });
-    if (all.length <= checksPerYield || (list !== undefined && lists.isKnown(list.key, authorizer)))
+        : list.lists.check(all, { list, authorizer, isReadable: (row) => may(scoped, row) });
+    if (
+      !isSliced<readonly T[]>(checking) ||
+      all.length <= checksPerYield ||
+      list?.lists.isKnown(list.key, authorizer) === true
+    )
       return checking;
+    // `CheckedLists` knows only finished checks of followed lists.
     const byAuthorizer = this.#retention.derive(all, "ACL checks", (): ListChecks => new WeakMap());
     const byTest = getOrCreate(byAuthorizer, scoped, () => new WeakMap());
     const shared = getOrCreate(byTest, may, () => {

@@ -71,15 +71,18 @@ export async function blockingRead<T>(
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
-  if (options.RequireConsistent) {
-    await server.consensus.verifyLeader();
-    await caller.refresh?.();
-  }
+  if (options.RequireConsistent) await verifyLeader({ server, caller });
   if (options.MinQueryIndex > 0) return waitAndRead({ server, caller, interrupt }, options, read);
   // Not repeated after a restore: the endpoint has checked the permissions in the state that this run reads.
   const found = runRead(caller, read(caller.scope));
   const { index, value } = found instanceof Promise ? await found : found;
   return { value, meta: readMeta(server, options, Math.max(1, index)) };
+}
+
+/** Precedes a consistent read. */
+export async function verifyLeader({ server, caller }: Reader): Promise<void> {
+  await server.consensus.verifyLeader();
+  await caller.refresh?.();
 }
 
 async function waitAndRead<T>(
@@ -194,7 +197,7 @@ export async function waitForChange(
  * Computes the deadline, shortened just after a restore. A client that was between two requests sends an index of the
  * old state, which the new state may share.
  */
-function deadlineOf({ server, scope }: ScopedContext, options: ReadOptions): number {
+export function deadlineOf({ server, scope }: ScopedContext, options: ReadOptions): number {
   const nowMs = server.clock.monotonicMs();
   const { MinQueryIndex: index } = options;
   if (scope.changes.isUndone(index) || isSkippedIndex(scope, index)) return nowMs + undoneWaitMs;

@@ -9,7 +9,7 @@ import type { Caller } from "./context.ts";
 import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
-import type { UpdateSequence } from "../wire/rpc/method.ts";
+import type { OnChange, UpdateSequence } from "../wire/rpc/method.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Wait } from "../lib/load/stopwatch.ts";
 import type { WatchTopic } from "../state/store/watch.ts";
@@ -27,6 +27,23 @@ const withoutAcls: Resolution = { kind: "known", authorizer: allowAll };
 export function isSameResolution(before: Resolution, now: Resolution): boolean {
   if (before.kind === "known") return now.kind === "known" && now.authorizer === before.authorizer;
   return before.kind === "denied" && now.kind === "denied" && now.text === before.text;
+}
+
+function resolveNow(access: Access | undefined, secret: string): Resolution {
+  if (access === undefined) return withoutAcls;
+  try {
+    const authorizer = access.authorizerNow(secret);
+    return authorizer === undefined ? pending : { kind: "known", authorizer };
+  } catch (error) {
+    // The error is thrown later, if an endpoint reads `authorizer`.
+    return error instanceof NoLeaderError ? pending : { kind: "denied", text: messageOf(error) };
+  }
+}
+
+/** Identifies a token's present permissions. Unlike its authorizer, this outlasts an eviction from the token cache. */
+export function revisionOf(access: Access | undefined, secret: string): string | undefined {
+  const resolution = resolveNow(access, secret);
+  return resolution.kind === "known" ? resolution.authorizer.revision : resolution.kind;
 }
 
 interface CallerDeps {
@@ -65,6 +82,7 @@ export class TokenCaller implements Caller {
   readonly job: Job;
   readonly scope: Scope;
   readonly sequence: UpdateSequence | undefined;
+  onChange: OnChange | undefined;
   /** The request counted against a rate, so its reply must not be served again. */
   isMetered = false;
   /** The namespaces whose rate has admitted the request. A retry is not counted again. */
@@ -147,7 +165,8 @@ export class TokenCaller implements Caller {
   /** Resolves the token without waiting. The request keeps known permissions while a later resolution is pending. */
   resolve(): Resolution {
     const startMs = this.#meter?.clock.monotonicMs();
-    const resolution = this.#resolveNow();
+    const resolution = resolveNow(this.#access, this.secret);
+    if (resolution.kind === "known") this.#lastAuthorizer = resolution.authorizer;
     if (resolution.kind !== "pending") this.#measureSince(startMs);
     return resolution;
   }
@@ -156,19 +175,6 @@ export class TokenCaller implements Caller {
     if (this.#meter === undefined || startMs === undefined) return;
     this.#meter.metrics.timer("acl.ResolveToken", this.#meter.clock.monotonicMs() - startMs);
     this.#meter = undefined;
-  }
-
-  #resolveNow(): Resolution {
-    if (this.#access === undefined) return withoutAcls;
-    try {
-      const authorizer = this.#access.authorizerNow(this.secret);
-      if (authorizer === undefined) return pending;
-      this.#lastAuthorizer = authorizer;
-      return { kind: "known", authorizer };
-    } catch (error) {
-      // The error is thrown later, if an endpoint reads `authorizer`.
-      return error instanceof NoLeaderError ? pending : { kind: "denied", text: messageOf(error) };
-    }
   }
 
   /** Resolves the token, remotely if needed. Never rejects: only endpoints that check permissions should fail. */

@@ -1,12 +1,12 @@
 /** Remembers which rows of a long list a token may read, so that the next version needs checks only for its changes. */
 import type { Authorizer } from "../acl/authorizer.ts";
-import { must } from "../lib/assert.ts";
-import { asSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { assert, must } from "../lib/assert.ts";
+import { asSliced, isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { sameBytes } from "../lib/bytes/same-bytes.ts";
 import type { KeyOf, ListEdits } from "../lib/collections/list-edits.ts";
 import { referenceBytes, sharedEdits, type Base, type ListBases } from "../lib/retention/list-bases.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
-import type { Caller } from "./context.ts";
+import type { Scope } from "../state/store/scope.ts";
 
 /** Rows that take well under a millisecond to check. */
 export const checksPerYield = 512;
@@ -14,7 +14,8 @@ export const checksPerYield = 512;
 const sharedViewsMax = 8;
 
 /** Identifies a query across the versions of its list. The same name must imply the same test of a row. */
-export interface FollowedList<T> extends Disposable {
+export interface FollowedList<T> {
+  readonly lists: CheckedLists;
   readonly key: string;
   readonly keyOf: KeyOf<T>;
 }
@@ -34,22 +35,12 @@ interface Verdict {
   readonly view: View | undefined;
 }
 
+type Checked = Omit<Verdict, "base"> & { readonly last: Verdict | undefined; readonly bytes: number };
+
 export interface ListCheck<T> {
-  readonly list: Omit<FollowedList<T>, typeof Symbol.dispose>;
+  readonly list: Omit<FollowedList<T>, "lists">;
   readonly authorizer: Authorizer;
   readonly isReadable: (row: T) => boolean;
-}
-
-/** Keeps the token's last check of a list while its query waits. Returns `undefined` if it needs no checks. */
-export function followList<T>(
-  { authorizer, scope }: Pick<Caller, "authorizer" | "scope">,
-  name: string,
-  keyOf: KeyOf<T>,
-): FollowedList<T> | undefined {
-  if (authorizer.isUnlimited) return undefined;
-  const key = `${authorizer.accessor}\0${scope.namespace}\0${scope.peerName}\0${name}`;
-  const holding = CheckedLists.of(scope.retention).hold(key);
-  return { key, keyOf, [Symbol.dispose]: () => holding?.forEach((one) => one?.[Symbol.dispose]()) };
 }
 
 /** Returns the key of the list without its selectors. */
@@ -62,20 +53,28 @@ export class CheckedLists {
   readonly #bases: ListBases;
   readonly #verdicts: RetainedMap<string, Verdict>;
 
-  private constructor(retention: Retention) {
+  constructor(retention: Retention) {
     this.#retention = retention;
     this.#bases = retention.listBases;
     this.#verdicts = retention.map(({ base }) => this.#bases.release(base));
   }
 
-  /** Returns the one instance under this budget. */
-  static of(retention: Retention): CheckedLists {
-    return retention.derive(retention, CheckedLists, () => new CheckedLists(retention));
-  }
-
-  hold(key: string): readonly (Disposable | undefined)[] | undefined {
-    if (this.#verdicts.size === 0) return undefined;
-    return [this.#verdicts.hold(key), this.#verdicts.hold(unselectedKey(key))];
+  /** Keeps the token's last check of a list while its query waits. Returns `undefined` if it needs no checks. */
+  follow<T>(
+    { authorizer, scope }: { readonly authorizer: Authorizer; readonly scope: Scope },
+    name: string,
+    keyOf: KeyOf<T>,
+  ): (FollowedList<T> & Disposable) | undefined {
+    if (authorizer.isUnlimited) return undefined;
+    const key = `${authorizer.accessor}\0${scope.namespace}\0${scope.peerName}\0${name}`;
+    const verdicts = this.#verdicts;
+    const holding = verdicts.size === 0 ? [] : [verdicts.hold(key), verdicts.hold(unselectedKey(key))];
+    return {
+      lists: this,
+      key,
+      keyOf,
+      [Symbol.dispose]: () => holding.forEach((one) => one?.[Symbol.dispose]()),
+    };
   }
 
   /** Drops a check that no later one will replace. Waiting queries would hold its deleted rows without end. */
@@ -90,11 +89,35 @@ export class CheckedLists {
   }
 
   /** Returns the readable rows: `all` itself if none is hidden. */
-  *check<T>(all: readonly T[], { list, authorizer, isReadable }: ListCheck<T>): SlicedWork<readonly T[]> {
+  check<T>(all: readonly T[], check: ListCheck<T>): MaybeSliced<readonly T[]> {
+    return this.#staysReadable(all, check) ? all : this.#checkSliced(all, check);
+  }
+
+  /** Moves a verdict without hidden rows to a version that adds a few readable ones, as most changes do. */
+  #staysReadable<T>(all: readonly T[], { list, authorizer, isReadable }: ListCheck<T>): boolean {
+    const last = this.#verdicts.get(list.key);
+    if (last?.authorizer !== authorizer || last.view !== undefined || last.base.rows === undefined)
+      return false;
+    if (last.base.rows === all) return true;
+    const edits = sharedEdits(this.#retention, [last.base.rows as readonly T[], all], list.keyOf);
+    if (isSliced(edits) || edits.added.length > checksPerYield || !edits.added.every(isReadable))
+      return false;
+    this.#store(list.key, all, { last, authorizer, view: undefined, bytes: 0 });
+    return true;
+  }
+
+  *#checkSliced<T>(
+    all: readonly T[],
+    { list, authorizer, isReadable }: ListCheck<T>,
+  ): SlicedWork<readonly T[]> {
     const found = this.#verdicts.get(list.key);
     const last = found?.authorizer === authorizer ? found : undefined;
     const before = last?.base.rows as readonly T[] | undefined;
     if (before === all) return (last?.view?.rows ?? all) as readonly T[];
+    assert(
+      before === undefined || (last?.view?.hidden ?? before).length === before.length,
+      "a verdict has one mark for each row of its base",
+    );
     const edits: ListEdits<T> =
       before === undefined
         ? { splices: [{ at: 0, removedCount: 0, addedCount: all.length }], added: all }
@@ -104,15 +127,19 @@ export class CheckedLists {
       isReadable,
     });
     const { view, bytes } = hidden === undefined ? { view: undefined, bytes: 0 } : this.#viewOf(all, hidden);
+    this.#store(list.key, all, { last, authorizer, view, bytes });
+    return (view?.rows ?? all) as readonly T[];
+  }
+
+  #store(key: string, all: readonly unknown[], { last, authorizer, view, bytes }: Checked): void {
     const base = this.#bases.retain(all, { rowBytes: 0, isFollowed: last !== undefined });
-    const isSame = last !== undefined && last.view === view && this.#verdicts.get(list.key) === last;
-    if (base === undefined) this.#verdicts.delete(list.key);
+    const isSame = last !== undefined && last.view === view && this.#verdicts.get(key) === last;
+    if (base === undefined) this.#verdicts.delete(key);
     else if (isSame) {
       const replaced = last.base;
       last.base = base;
       this.#bases.release(replaced);
-    } else this.#verdicts.set(list.key, { authorizer, base, view }, 2 * list.key.length + bytes);
-    return (view?.rows ?? all) as readonly T[];
+    } else this.#verdicts.set(key, { authorizer, base, view }, 2 * key.length + bytes);
   }
 
   /** Tokens that hide the same rows get the same list, and so share its patch. Its first user pays for it. */
@@ -144,6 +171,8 @@ function* hiddenAfter<T>(
       if ((next += 1) % checksPerYield === 0) yield;
     }
   }
+  assert(next === added.length, "each added row is checked");
+  assert(before === undefined || to + before.length - from === length, "the edits lead to the checked list");
   if (before !== undefined) hidden?.set(before.subarray(from), to);
   return hidden?.includes(1) === true ? hidden : undefined;
 }

@@ -7,7 +7,7 @@ import type { Log } from "../lib/log.ts";
 import type { Member, MemberPool } from "../ports/members.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Locality } from "../wire/definitions/service.ts";
-import type { Rpc, RpcMethod, UpdateSequence } from "../wire/rpc/method.ts";
+import type { OnChange, Rpc, RpcMethod, UpdateSequence } from "../wire/rpc/method.ts";
 import type { CaConfiguration, IssuedCert } from "../wire/structs/connect-ca.ts";
 import type { AutopilotConfig, Coordinate } from "../wire/structs/operator.ts";
 import type { DatacenterMap } from "../wire/structs/operator-state.ts";
@@ -202,6 +202,8 @@ export interface Caller {
   readonly scope: Scope;
   /** Present if the request is an agent's own catalog update. */
   readonly sequence?: UpdateSequence | undefined;
+  /** See `RpcMethod.onChange`. Absent in a namespace, whose rate counts each query. */
+  readonly onChange?: OnChange | undefined;
   /**
    * Admits the request to a namespace, and counts it against that one's rate. Present for endpoints with
    * `spansNamespaces`. Throws `RpcError` or `PermissionDeniedError`.

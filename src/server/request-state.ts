@@ -11,8 +11,13 @@ import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
 import { UpdateOrder } from "./catalog/update-order.ts";
 import { PendingWrites } from "./kv/pending-writes.ts";
+import type { Retention } from "../lib/retention/retention.ts";
+import { CheckedLists } from "./checked-lists.ts";
+import { SharedReads } from "./catalog/shared-reads.ts";
 
 export interface RequestState {
+  readonly sharedReads: SharedReads;
+  readonly checkedLists: CheckedLists;
   readonly waitingQueries: WaitingQueries;
   readonly claimGate: ClaimGate;
   readonly idleWorkers: IdleWorkers;
@@ -26,10 +31,12 @@ export interface RequestState {
   readonly updateOrder: UpdateOrder;
 }
 
-export function newRequestState(): RequestState {
+export function newRequestState(retention: Retention): RequestState {
   const writeWaits = new WriteWaits();
   return {
     waitingQueries: new WaitingQueries(),
+    sharedReads: new SharedReads(retention),
+    checkedLists: new CheckedLists(retention),
     claimGate: new ClaimGate(),
     idleWorkers: new IdleWorkers(),
     idempotencyGate: new IdempotencyGate(),

@@ -185,7 +185,13 @@ export class Server implements RpcService {
       return traceRemote(method.job?.trace, { method, request }, reply);
     }
     const call = { method, request: withinMaxStale(this.#context, request), ticket: undefined } as RoutedCall;
-    return this.#serve(endpoint, call, callerOf(this.#context, call, { endpoint, signal })) as Promise<R>;
+    const caller = callerOf(this.#context, call, { endpoint, signal });
+    const { onChange } = method;
+    // A query that needs the leader is routed again after each change, for its lease.
+    if (onChange !== undefined && !needsLeader(endpoint.method, request))
+      caller.onChange = (reply) =>
+        (this.#isReady || this.#canServeLocally(endpoint, request)) && onChange(reply);
+    return this.#serve(endpoint, call, caller) as Promise<R>;
   }
 
   /** Neither blocking nor consistent reads are retained, nor those of another datacenter. */

@@ -32,6 +32,7 @@ import { StateStore } from "../../src/state/store/store.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import type { Scope } from "../../src/state/store/scope.ts";
+import { newRequestState } from "../../src/server/request-state.ts";
 import { withSlicer } from "../../src/lib/scheduling/scheduler.ts";
 
 export interface Answer {
@@ -97,7 +98,7 @@ export class World {
   readonly #authority: ReturnType<typeof openAuthority>;
 
   /** With a running `time`, long work is sliced as in production. */
-  constructor(time?: Partial<Pick<Clock, "monotonicMs" | "cpuMs">>) {
+  constructor(time?: Partial<Pick<Clock, "monotonicMs" | "cpuMs" | "wallMs" | "after">>) {
     const clock = time === undefined ? yieldingClock : withSlicer({ ...yieldingClock, ...time });
     const store = new StateStore();
     const consensus = new InstantConsensus(stateMachine(store));
@@ -139,7 +140,14 @@ export class World {
   /** Opens a second server and agent on the current rows. They have no caches, so a missing watch hides nothing. */
   async copy(): Promise<{ readonly server: Server; readonly send: World["send"] } & Disposable> {
     const store = StateStore.copyOf(this.context.store);
-    const server = serverOf({ ...this.context, store, access: accessOf(store, this.context.clock) });
+    const { sharedReads, checkedLists } = newRequestState(store.retention);
+    const server = serverOf({
+      ...this.context,
+      sharedReads,
+      checkedLists,
+      store,
+      access: accessOf(store, this.context.clock),
+    });
     await settled();
     const agent = this.#agentOf(server);
     for (const event of this.#agent.events.list("")) agent.events.receive(event);

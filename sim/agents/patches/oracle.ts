@@ -1,7 +1,7 @@
 /** Compares each list that arrives, and each shared selection of rows, with one that is computed in full. */
 import { must } from "../../../src/lib/assert.ts";
 import { joinWork, shareWork } from "../../../src/lib/async/shared-work.ts";
-import { afterWork, completeWork } from "../../../src/lib/async/sliced-work.ts";
+import { afterWork, asSliced, completeWork } from "../../../src/lib/async/sliced-work.ts";
 import { sameBytes } from "../../../src/lib/bytes/same-bytes.ts";
 import { ListBases, type Base } from "../../../src/lib/retention/list-bases.ts";
 import { Retention } from "../../../src/lib/retention/retention.ts";
@@ -208,7 +208,7 @@ export class Oracle {
               checkCount += 1;
               return given.isReadable(row);
             };
-            const readable = yield* (check<T>).call(this, all, { ...given, isReadable });
+            const readable = yield* asSliced((check<T>).call(this, all, { ...given, isReadable }));
             if (checkCount < all.length) context.count("incrementalChecks");
             if (
               !isSameList(

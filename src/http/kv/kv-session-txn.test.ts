@@ -58,7 +58,7 @@ function world(): { readonly send: Send; readonly clock: ManualClock; readonly s
   } as unknown as GatedConsensus;
   let uuids = 0;
   const context: RootContext = {
-    ...newRequestState(),
+    ...newRequestState(store.retention),
     settings: {
       datacenter: "dc1",
       primaryDatacenter: "dc1",

@@ -3,15 +3,14 @@
  * Within a share, the queues rotate too: each step of a join would otherwise wait behind thousands of woken queries.
  */
 import { Fifo } from "../collections/fifo.ts";
-import { getOrCreate } from "../collections/get-or-create.ts";
 import { boundedKey } from "./callers.ts";
 import type { SlicerQueue } from "./slicer.ts";
 
-/** In order of priority. */
-type Share<T> = Map<SlicerQueue, Fifo<T>>;
+/** In order of priority. Each woken query may create one, so it is not a map. */
+type Share<T> = { readonly name: SlicerQueue; readonly steps: Fifo<T> }[];
 
 export class FairQueue<T> {
-  readonly #own: Share<T> = new Map();
+  readonly #own: Share<T> = [];
   readonly #callers = new Map<string, Share<T>>();
   readonly #rotation = new Fifo<string>();
   /** Rejoins the rotation after its turn, behind the callers that have arrived meanwhile. */
@@ -21,7 +20,9 @@ export class FairQueue<T> {
   /** An `undefined` caller is the agent itself. */
   push(caller: string | undefined, queue: SlicerQueue, step: T): void {
     const share = caller === undefined ? this.#own : this.#shareOf(boundedKey(this.#callers, caller));
-    getOrCreate(share, queue, () => new Fifo<T>()).push(step);
+    let steps = share.find(({ name }) => name === queue)?.steps;
+    if (steps === undefined) share.push({ name: queue, steps: (steps = new Fifo<T>()) });
+    steps.push(step);
   }
 
   /** Returns the queue whose turn begins, or `undefined` if all are empty. */
@@ -33,8 +34,11 @@ export class FairQueue<T> {
   }
 
   #shareOf(caller: string): Share<T> {
-    if (!this.#callers.has(caller)) this.#rotation.push(caller);
-    return getOrCreate(this.#callers, caller, (): Share<T> => new Map());
+    let share = this.#callers.get(caller);
+    if (share !== undefined) return share;
+    this.#rotation.push(caller);
+    this.#callers.set(caller, (share = []));
+    return share;
   }
 
   #callersTurn(): Fifo<T> | undefined {
@@ -49,11 +53,10 @@ export class FairQueue<T> {
 }
 
 function rotate<T>(share: Share<T>): Fifo<T> | undefined {
-  for (const [name, queue] of share) {
-    share.delete(name);
-    if (queue.first === undefined) continue;
-    share.set(name, queue);
-    return queue;
+  for (let queue = share.shift(); queue !== undefined; queue = share.shift()) {
+    if (queue.steps.first === undefined) continue;
+    share.push(queue);
+    return queue.steps;
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 /** Connects the protocols of a server's RPC port to their handlers. */
-import { SubscriberQueries } from "../../server/catalog/subscriber-queries.ts";
+import { revisionOf } from "../../server/caller.ts";
 import type { Access } from "../../acl/access.ts";
 import { aclService } from "../../grpc/acl.ts";
 import { connectCaService } from "../../grpc/connect-ca.ts";
@@ -103,8 +103,15 @@ function grpcAcceptor(
     metrics,
     labels: internalLabels,
   });
-  const openQueries: GrpcDeps["openQueries"] = (request, signal) =>
-    new SubscriberQueries({ ...calls, store, clock }, request, signal);
-  const grpcDeps = { openQueries, retention, clock, service: limited, admit, others, log: grpcLog };
+  const grpcDeps: GrpcDeps = {
+    rpc: service,
+    revisionOf: (token) => revisionOf(access, token),
+    retention,
+    clock,
+    service: limited,
+    admit,
+    others,
+    log: grpcLog,
+  };
   return openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog);
 }

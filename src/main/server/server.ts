@@ -152,7 +152,7 @@ function requestPath(
   engine: Engine,
   server: Pick<RootContext, "clock" | "pool" | "settings" | "store">,
 ): RequestState & Pick<RootContext, "consensus"> {
-  const state = newRequestState();
+  const state = newRequestState(server.store.retention);
   const measured = { ...delegateConsensus(engine), propose: state.writeWaits.measure(engine, server.clock) };
   return { ...state, consensus: withFeatureGate(measured, server) };
 }

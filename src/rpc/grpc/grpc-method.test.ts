@@ -31,9 +31,8 @@ function bridge(
 ): { readonly caller: GrpcCaller; readonly sent: Metadata[] } {
   const service = testService(methods);
   const deps = {
-    openQueries: (): never => {
-      throw new Error("this test has no subscriptions");
-    },
+    rpc: service,
+    revisionOf: String,
     service,
     others: refuseOthers,
     retention: new Retention(),

@@ -50,7 +50,6 @@ import { cachedWork } from "../../state/store/cached-work.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { filterRows, derivedFilter, type RowFilter } from "../../acl/visible.ts";
 import { mayReadNode } from "./visible-rows.ts";
-import { followList } from "../checked-lists.ts";
 import { nodeKey, serviceNodeKey } from "../../wire/rpc/patches/row-keys.ts";
 
 const datacenters = endpoint({
@@ -68,7 +67,11 @@ const nodes = endpoint({
     const filter = rowFilter({ server, caller }, request, Node);
     const read = (scope: Scope, wanted: MetaFilters): MaybeSliced<Node[]> =>
       cachedWork(scope.partition, ["nodes", wanted], (recording) => collectNodes(recording, wanted));
-    using list = followList<Node>(caller, `nodes ${JSON.stringify(request.NodeMetaFilters)}`, nodeKey);
+    using list = server.checkedLists.follow<Node>(
+      caller,
+      `nodes ${JSON.stringify(request.NodeMetaFilters)}`,
+      nodeKey,
+    );
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex(nodesIndex),
       value: read(scope, request.NodeMetaFilters),
@@ -110,7 +113,7 @@ const services = endpoint({
       const Services = await caller.job.run(tagsByName(value, aclFilter, derivedFilter(filter, passes)));
       return { Services, ...aclFilter.markFiltered(meta) };
     }
-    using list = followList<string>(caller, `services ${request.PeerName}`, String);
+    using list = server.checkedLists.follow<string>(caller, `services ${request.PeerName}`, String);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       withIndex(
         index(scope),
@@ -181,7 +184,7 @@ const serviceNodes = endpoint({
     const read: Read<PendingNodes> = request.MergeCentralConfig
       ? withCentralConfig(joined, { put: mergedNodes, statesOf: ({ instances }) => instances })
       : found;
-    using list = followList(caller, `catalog ${listName(request)}`, serviceNodeKey);
+    using list = server.checkedLists.follow(caller, `catalog ${listName(request)}`, serviceNodeKey);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
     const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
@@ -244,7 +247,7 @@ function* selectNodes(lookup: ServiceLookup, meta: MetaFilters): SlicedWork<Foun
   return yield* foundNodes(meta === null ? all : yield* filterSliced(all, ({ node }) => matches(node.Meta)));
 }
 
-/** Names the list that a request selects, for `followList`. */
+/** Names the list that a request selects, for `CheckedLists.follow`. */
 export function listName(request: ServiceSpecificRequest): string {
   const { ServiceName, Connect, Ingress, MergeCentralConfig, ServiceTags, NodeMetaFilters } = request;
   const isPlain =

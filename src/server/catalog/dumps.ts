@@ -21,7 +21,6 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { ownGatewayServices } from "../mesh/gateway-services.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "../endpoints/filter.ts";
-import { followList } from "../checked-lists.ts";
 import { instanceKey } from "../../wire/rpc/patches/row-keys.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, visibleNodes } from "./visible-rows.ts";
@@ -99,7 +98,7 @@ const allServices = endpoint({
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const name = JSON.stringify([request.PeerName, request.UseServiceKind, request.ServiceKind]);
-    using list = followList(caller, `dump ${name}`, instanceKey);
+    using list = server.checkedLists.follow(caller, `dump ${name}`, instanceKey);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       servicesRead(scope, request),
     );

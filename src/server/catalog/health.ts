@@ -7,11 +7,13 @@ import * as methods from "../../wire/rpc/methods.ts";
 import {
   CheckServiceNode,
   HealthCheck,
+  type IndexedCheckServiceNodes as Instances,
   type IndexedHealthChecks,
   type ServiceSpecificRequest,
 } from "../../wire/structs/catalog.ts";
 import {
   blockingRead,
+  type ReadMeta,
   type Read,
   type ReadOptions,
   type ReadResult,
@@ -45,9 +47,11 @@ import {
   type MaybeSliced,
 } from "../../lib/async/sliced-work.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
+import { readKey } from "../../state/store/read-cache.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import { derivedFilter, type RowFilter } from "../../acl/visible.ts";
-import { followList } from "../checked-lists.ts";
+import type { FollowedList } from "../checked-lists.ts";
+import { sharedWait, type SharedQuery } from "./shared-wait.ts";
 import { checkKey, instanceKey } from "../../wire/rpc/patches/row-keys.ts";
 
 const checksOfState = endpoint({
@@ -102,36 +106,79 @@ const checksOfService = endpoint({
 const serviceNodes = endpoint({
   method: methods.healthServiceNodes,
   readsPeers: true,
-  handle: async (server, request, caller) => {
-    const read = instancesRead(request, caller);
-    const filter = withGatewayMeta(request, rowFilter({ server, caller }, request, CheckServiceNode));
-    using list = followList(caller, `health ${listName(request)}`, instanceKey);
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+  handle: (server, request, caller) => {
+    if (request.ServiceName === "") throw new RpcError("Must provide service name");
+    // Proxies have their own names, so check the requested service explicitly.
+    const authorizer = peerAuthorizer(caller.authorizer, request.PeerName);
+    if ((request.Connect || request.Ingress) && !permits(authorizer, serviceRead, request.ServiceName))
+      throw new PermissionDeniedError();
+    const query = new InstancesQuery(server, request, caller);
+    // The index of gateways and of merged instances depends on the query's earlier runs.
+    const isShared = request.MinQueryIndex > 0 && !request.Ingress && !request.MergeCentralConfig;
+    return isShared ? sharedWait(query) : readAlone(query);
+  },
+});
+
+async function readAlone(given: InstancesQuery): Promise<Instances> {
+  using query = given;
+  const { value, meta } = await blockingRead(query, query.request, instancesRead(query.request));
+  return await query.reply(value, meta);
+}
+
+class InstancesQuery implements SharedQuery<Found, Instances> {
+  readonly server: ServerContext;
+  readonly request: ServiceSpecificRequest;
+  readonly caller: Caller;
+  readonly read = (scope: Scope): ReadResult<Found> => healthOfService(scope, this.request);
+  readonly #filter: RowFilter<CheckServiceNode>;
+  readonly #list: (FollowedList<CheckServiceNode> & Disposable) | undefined;
+
+  constructor(server: ServerContext, request: ServiceSpecificRequest, caller: Caller) {
+    this.server = server;
+    this.request = request;
+    this.caller = caller;
+    this.#filter = withGatewayMeta(request, rowFilter(this, request, CheckServiceNode));
+    this.#list = server.checkedLists.follow(caller, `health ${listName(request)}`, instanceKey);
+  }
+
+  get name(): string {
+    const { ServiceName, Connect, TagFilter, NodeMetaFilters } = this.request;
+    const isPlain = !Connect && !TagFilter && NodeMetaFilters === null;
+    return isPlain ? `health ${ServiceName}` : readKey("health", instanceQuery(this.request));
+  }
+
+  reply(value: Found, meta: ReadMeta): Instances | Promise<Instances> {
+    const { request, caller } = this;
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
     const unselected = widest && (() => nodesOf(healthOfService(caller.scope, widest).value));
-    const visible = await caller.job.run(
-      aclFilter.rows(nodesOf(value), {
-        may: mayReadInstance,
-        list,
-        filter,
-        unselected,
-      }),
-    );
-    const order = { source: sourceOf(request), nodeOf: (one: CheckServiceNode) => one.Node?.Node ?? "" };
-    // The rows above have completed the join.
+    const selection = { may: mayReadInstance, list: this.#list, filter: this.#filter, unselected };
+    const visible = caller.job.run(aclFilter.rows(nodesOf(value), selection));
+    return visible instanceof Promise
+      ? visible.then((rows) => this.#replyWith(rows, value, aclFilter.markFiltered(meta)))
+      : this.#replyWith(visible, value, aclFilter.markFiltered(meta));
+  }
+
+  [Symbol.dispose](): void {
+    this.#list?.[Symbol.dispose]();
+  }
+
+  #replyWith(visible: Selection["nodes"], value: Found, meta: ReadMeta): Instances | Promise<Instances> {
+    const { scope, job } = this.caller;
+    // The visible rows have completed the join.
     const { rule } = completeWork(selectionOf(value));
     const floor =
       rule === undefined || visible.length === 0
         ? null
-        : caller.scope.retention.deriveWork(visible, rule, () => applyFloor(visible, rule));
-    return {
-      Nodes: await sortByDistance({ server, caller }, visible, order),
-      HealthFloor: floor && (await caller.job.run(floor)),
-      ...aclFilter.markFiltered(meta),
-    };
-  },
-});
+        : job.run(scope.retention.deriveWork(visible, rule, () => applyFloor(visible, rule)));
+    const sorted = sortByDistance(this, visible, { source: sourceOf(this.request), nodeOf });
+    return sorted instanceof Promise || floor instanceof Promise
+      ? Promise.all([sorted, floor]).then(([Nodes, HealthFloor]) => ({ ...meta, Nodes, HealthFloor }))
+      : { ...meta, Nodes: sorted, HealthFloor: floor };
+  }
+}
+
+const nodeOf = (one: CheckServiceNode): string => one.Node?.Node ?? "";
 
 /** The store applies the node metadata to all other instances. */
 function withGatewayMeta(
@@ -154,12 +201,7 @@ function nodesOf(found: Found): MaybeSliced<Selection["nodes"]> {
   return afterWork(selectionOf(found), ({ nodes }: Selection) => nodes);
 }
 
-function instancesRead(request: ServiceSpecificRequest, { authorizer }: Caller): Read<Found> {
-  if (request.ServiceName === "") throw new RpcError("Must provide service name");
-  // Proxies have their own names, so check the requested service explicitly.
-  const scopedAuthorizer = peerAuthorizer(authorizer, request.PeerName);
-  if ((request.Connect || request.Ingress) && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
-    throw new PermissionDeniedError();
+function instancesRead(request: ServiceSpecificRequest): Read<Found> {
   const gateways = request.Ingress
     ? withStableIndex((scope) => ingressGateways(scope, request), {
         statesOf: ({ nodes }) => nodes,
@@ -226,7 +268,11 @@ async function readChecks(
   }: { readonly request: ChecksRequest; readonly caller: Caller; readonly name: string },
   read: (scope: Scope, meta: MetaFilters) => MaybeSliced<HealthCheck[]>,
 ): Promise<IndexedHealthChecks> {
-  using list = followList(caller, `checks ${name} ${JSON.stringify(request.NodeMetaFilters)}`, checkKey);
+  using list = server.checkedLists.follow(
+    caller,
+    `checks ${name} ${JSON.stringify(request.NodeMetaFilters)}`,
+    checkKey,
+  );
   const filter = rowFilter({ server, caller }, request, HealthCheck);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
     index:

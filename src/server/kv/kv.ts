@@ -25,7 +25,6 @@ import { Refusal } from "../../state/store/refusal.ts";
 import { kvIdempotency } from "../txn/idempotency-gate.ts";
 import { addsValue } from "../space/new-data.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
-import { followList } from "../checked-lists.ts";
 import { entryKey } from "../../wire/rpc/patches/row-keys.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
@@ -104,7 +103,7 @@ const listEntries = endpoint({
     const read = belowRead(Key, (scope) =>
       cachedWork(scope, [kvsList.name, Key], (recording) => entriesBelow(recording, Key)),
     );
-    using list = followList<DirEntry>(caller, `keys ${Key}`, entryKey);
+    using list = server.checkedLists.follow<DirEntry>(caller, `keys ${Key}`, entryKey);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     const allowed = await caller.job.run(aclFilter.rows(value, { may: mayReadEntry, list }));

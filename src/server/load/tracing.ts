@@ -40,6 +40,8 @@ export function identify(caller: TokenCaller, call: Call): void {
   trace.subject = () => subjectOf(call, caller.latestAuthorizer()?.tokenNamespace);
   // These wait for unreachable servers, and would displace the requests that an operator looks for.
   if (name === operatorLoad.name || name === statusReport.name) trace.mayBeSlow = false;
+  // The turns of a subscriber's changes would add up.
+  if (caller.onChange !== undefined) trace.mayBeSlow = false;
 }
 
 /** The anonymous token stands in only where a permission is checked. Agents poll each other without any token. */

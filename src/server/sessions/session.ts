@@ -31,7 +31,6 @@ import {
   type ScopedContext,
   type Tenant,
 } from "../context.ts";
-import { followList } from "../checked-lists.ts";
 import { idKey } from "../../wire/rpc/patches/row-keys.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import { AclFilter } from "../acl-filter.ts";
@@ -216,7 +215,8 @@ async function listSessions(
   options: ReadOptions,
   node: string | undefined,
 ): Promise<IndexedSessions> {
-  using followed = node === undefined ? followList<Session>(caller, "sessions", idKey) : undefined;
+  using followed =
+    node === undefined ? server.checkedLists.follow<Session>(caller, "sessions", idKey) : undefined;
   const { value, meta } = await blockingRead({ server, caller }, options, (scope) =>
     withIndex(
       sessionMaxIndex(scope),

@@ -200,7 +200,7 @@ export const stoppedClock: Clock = {
 export function testContext(store: StateStore, consensus: GatedConsensus): RootContext {
   const nothing = (): void => undefined;
   return {
-    ...newRequestState(),
+    ...newRequestState(store.retention),
     settings: {
       datacenter: "dc1",
       primaryDatacenter: "dc1",

@@ -95,7 +95,12 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly sequence?: UpdateSequence;
   /** Set for the calls of a request that this process has received. */
   readonly job?: Job;
+  /** Set for a subscriber's stale blocking query. A server that runs it in this process may call it for each change. */
+  readonly onChange?: OnChange;
 }
+
+/** Takes a reply. On `true`, the query waits for the next change; otherwise it also returns this reply. */
+export type OnChange = (reply: unknown) => Promise<boolean> | boolean;
 
 /** A key, all keys with a prefix, or a node with its services and checks. */
 export interface WriteTarget {
