@@ -25,6 +25,7 @@ import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
 import { prepareLongReply, type LongReply } from "./replies/long-lists.ts";
+import { patchEncoder } from "./replies/patch-bodies.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 import { writingCaller, type Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
@@ -306,7 +307,10 @@ export class RequestStream {
       writer.omittedLists = retention && lists;
       writer.isSparse = acceptsSparseReply(header, method);
       writer.raw(frameHeadroom);
-      writeReply(writer, { seq: header.Seq, method, reply, list, ticket });
+      const encoder = list?.Splices?.length
+        ? retention && patchEncoder(retention, list.Splices, method.reply)
+        : undefined;
+      writeReply(writer, { seq: header.Seq, method, reply, list, ticket, encoder });
       message = writer.take();
     } catch (error) {
       // An unencodable response is our bug, but must not break the other streams.

@@ -77,11 +77,11 @@ class ResponseWriter {
     this.#stream = stream;
   }
 
-  async send(bytes: Uint8Array, headers?: Metadata): Promise<void> {
+  send(bytes: Uint8Array, headers?: Metadata): Promise<void> | undefined {
     const stream = this.#stream;
-    if (stream.destroyed || stream.closed || this.#state === "ended") return;
+    if (stream.destroyed || stream.closed || this.#state === "ended") return undefined;
     this.#open(headers);
-    await writeAll(stream, bytes);
+    return writeAll(stream, bytes);
   }
 
   end(status: number, message: string, details?: Uint8Array): void {

@@ -167,7 +167,13 @@ export function writeReply<Q, R>(
     reply,
     ticket = 0,
     list,
-  }: Exchange<Q, R> & { readonly reply: R; readonly ticket?: number; readonly list?: ListHeader | undefined },
+    encoder = method.reply,
+  }: Exchange<Q, R> & {
+    readonly encoder?: Pick<RpcMethod<Q, R>["reply"], "encode"> | undefined;
+    readonly reply: R;
+    readonly ticket?: number;
+    readonly list?: ListHeader | undefined;
+  },
 ): void {
   writeResponseHeader(writer, {
     Error: "",
@@ -176,7 +182,7 @@ export function writeReply<Q, R>(
     Ticket: ticket,
     List: list ?? null,
   });
-  method.reply.encode(writer, reply);
+  encoder.encode(writer, reply);
 }
 
 /** Writes an error response. `header.Error` must not be empty. */
