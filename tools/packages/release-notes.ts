@@ -29,13 +29,14 @@ export function differenceFromCommit(root: string): string | undefined {
 }
 
 /**
- * Returns the version's section, and throws if it is missing or empty. Relative links become file names, because the
- * notes are read outside the repository.
+ * Returns the version's section, and throws if it is missing, undated or empty. Relative links become file names,
+ * because the notes are read outside the repository.
  */
 export function releaseNotes(changelog: string, version: string): string {
-  const section = changelog.split(/^## /mu).find((one) => one.startsWith(`${version}\n`));
-  const text = section?.slice(version.length).trim() ?? "";
-  if (text === "") throw new Error(`CHANGELOG.md has no entries under "## ${version}"`);
+  const heading = `${version} - `;
+  const section = changelog.split(/^## /mu).find((one) => one.startsWith(heading)) ?? "";
+  const text = /^\d{4}-\d\d-\d\d\n(.*)/su.exec(section.slice(heading.length))?.[1]?.trim() ?? "";
+  if (text === "") throw new Error(`CHANGELOG.md has no entries under "## ${heading}YYYY-MM-DD"`);
   const unlinked = text.replaceAll(/\[([^\]]+)\]\((?!https?:)([^)]+)\)/gu, "$1 (`$2`)");
   return `# Proconsul ${version}\n\n${unlinked}\n`;
 }

@@ -109,13 +109,17 @@ test.skipIf(!haveProgram("helm", ["version"]))("helm renders the chart's tarball
 });
 
 test("the notes are one section of the changelog, without relative links", () => {
-  const changelog = `# Changelog\n\n## 1.0.10\n\n- Newer.\n\n## 1.0.1\n\n### Added\n
-- [Keys](docs/kv.md#keys) and [more](https://example.com).\n\n## 1.0.0\n`;
+  const changelog = `# Changelog\n\n## 1.0.10 - 2026-03-01\n\n- Newer.\n\n## 1.0.1 - 2026-02-01\n\n### Added\n
+- [Keys](docs/kv.md#keys) and [more](https://example.com).\n\n## 1.0.0 - 2026-01-01\n`;
   expect(releaseNotes(changelog, "1.0.1")).toBe(
     "# Proconsul 1.0.1\n\n### Added\n\n- Keys (`docs/kv.md#keys`) and [more](https://example.com).\n",
   );
   for (const other of ["1.0.0", "1.0"])
     expect(() => releaseNotes(changelog, other)).toThrow("has no entries");
+});
+
+test.each(["1.0.0", "1.0.0 - soon"])("the notes need a date, which the heading %s lacks", (heading) => {
+  expect(() => releaseNotes(`## ${heading}\n\n- Keys.\n`, "1.0.0")).toThrow('"## 1.0.0 - YYYY-MM-DD"');
 });
 
 test("the lockfile, the chart and the changelog have the package's version", () => {
