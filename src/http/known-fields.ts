@@ -1,6 +1,7 @@
 /** Rejects bodies with unknown fields, as Consul's decoder does. */
 import { DecodeError } from "../lib/errors.ts";
 import { quoteGo } from "../lib/go/quote.ts";
+import { once } from "../lib/once.ts";
 import type { Codec, JsonValue } from "../wire/schema/codec.ts";
 import { isJsonArray } from "../wire/schema/collections.ts";
 
@@ -11,15 +12,24 @@ export interface KnownFields {
   readonly inside?: Readonly<Record<string, KnownFields>>;
 }
 
-/** Derives the known fields from a codec, recursively. */
+/** Derives the known fields from a codec. Derives nested structs on demand, since most bodies have few. */
 export function fieldsOf({ form }: Codec<unknown>): KnownFields | undefined {
   if (form?.kind === "list") return fieldsOf(form.item);
   if (form?.kind !== "struct") return undefined;
-  const inside = form.members.flatMap(({ name, codec }) => {
-    const known = fieldsOf(codec);
-    return known === undefined ? [] : [[name, known] as const];
-  });
-  return { names: form.members.map(({ name }) => name), inside: Object.fromEntries(inside) };
+  const inside = once(() =>
+    Object.fromEntries(
+      form.members.flatMap(({ name, codec }) => {
+        const known = fieldsOf(codec);
+        return known === undefined ? [] : [[name, known] as const];
+      }),
+    ),
+  );
+  return {
+    names: form.members.map(({ name }) => name),
+    get inside() {
+      return inside();
+    },
+  };
 }
 
 /** Throws `DecodeError` for the first unknown field. Names are case-insensitive. */
@@ -37,7 +47,7 @@ export function assertKnownFields(value: JsonValue, known: KnownFields): void {
       ? given
       : known.names.find((one) => one.toLowerCase() === given.toLowerCase());
     if (name === undefined) throw new DecodeError(`json: unknown field ${quoteGo(given)}`);
-    const inside = known.inside?.[name];
+    const inside = typeof value[given] === "object" ? known.inside?.[name] : undefined;
     if (inside !== undefined) assertKnownFields(value[given] as JsonValue, inside);
   }
 }

@@ -11,7 +11,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { aclAuthMethods } from "../../state/acl/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { AclAuthMethod } from "../../wire/structs/acl.ts";
+import type { AclAuthMethod } from "../../wire/structs/acl.ts";
 import type { ScopedContext, ServerContext } from "../context.ts";
 import { AwsValidator } from "./login-aws.ts";
 import { withoutErrorBodies, type LoginHttp } from "./login-http.ts";
@@ -19,6 +19,7 @@ import { JwtValidator } from "./login-jwt.ts";
 import { KubernetesValidator } from "./login-kubernetes.ts";
 import { OidcValidator } from "./login-oidc.ts";
 import type { LoginDeps, Validator } from "./login-validator.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 
 type Open = (deps: LoginDeps, method: AclAuthMethod) => Validator;
 
@@ -33,9 +34,7 @@ const types: ReadonlyMap<string, Open> = new Map<string, Open>([
 const typesText = "[aws-iam jwt kubernetes]";
 
 interface OpenMethod {
-  readonly namespace: string;
-  readonly name: string;
-  readonly json: string;
+  readonly method: AclAuthMethod;
   readonly validator: Validator;
 }
 
@@ -63,13 +62,12 @@ export class MethodValidators {
   of({ server, scope }: ScopedContext, method: AclAuthMethod): Validator {
     const name = joinName(method);
     // Compares content, because a snapshot may restore a different method with the same name and index.
-    const json = AclAuthMethod.json(method);
     const known = this.#known.get(name);
-    if (known?.json === json) return known.validator;
+    if (known !== undefined && isSameValue(known.method, method)) return known.validator;
     if (known === undefined && this.#known.size >= this.#sweepAtSize) this.#sweep(scope);
     try {
       const validator = this.open(server, method);
-      this.#known.set(name, { namespace: namespaceOf(method), name: method.Name, json, validator });
+      this.#known.set(name, { method, validator });
       return validator;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
@@ -86,8 +84,9 @@ export class MethodValidators {
   /** Drops the validators of methods that went without `forget`: with a namespace, a restore or another leader. */
   #sweep(scope: Scope): void {
     const cluster = scope.unwatched("no reply depends on the other methods").cluster;
-    for (const [key, { namespace, name }] of this.#known)
-      if (aclAuthMethods.get(cluster.in(namespace), name) === undefined) this.#known.delete(key);
+    for (const [key, { method }] of this.#known)
+      if (aclAuthMethods.get(cluster.in(namespaceOf(method)), method.Name) === undefined)
+        this.#known.delete(key);
     this.#sweepAtSize = 2 * this.#known.size;
   }
 }

@@ -178,8 +178,9 @@ class BoundedOutput {
 export function lzwDecode(input: Uint8Array, bytesMax: number): Uint8Array {
   const reader = new BitReader(input);
   const output = new BoundedOutput(input.length * 3, bytesMax);
-  const starts = new Uint32Array(codeLimit);
-  const lengths = new Uint32Array(codeLimit);
+  // A code takes more than a byte, and adds at most one entry.
+  const starts = new Uint32Array(Math.min(codeLimit, endCode + input.length));
+  const lengths = new Uint32Array(starts.length);
   let width = widthMin;
   let highest = endCode;
   /** Length of the previous code's output; 0 if there is no previous code. */

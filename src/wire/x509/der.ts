@@ -29,7 +29,7 @@ export function der(type: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const digits: number[] = [];
   for (let rest = length; rest > 0; rest = Math.floor(rest / 256)) digits.unshift(rest % 256);
   const head = length < 0x80 ? [type, length] : [type, 0x80 + digits.length, ...digits];
-  return joinBytes([Uint8Array.from(head), ...parts]);
+  return joinBytes([new Uint8Array(head), ...parts]);
 }
 
 /** A decoded tag-length-value. */

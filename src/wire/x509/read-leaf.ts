@@ -1,4 +1,5 @@
 /** Fast parser for the few fields that are read from every issued leaf certificate. */
+import { byteString } from "../../lib/bytes/byte-string.ts";
 import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { DerReader, contextTag, tag } from "./der.ts";
@@ -100,7 +101,7 @@ export function readNames(bytes: Uint8Array): ParsedSans {
 
 function asciiOf(bytes: Uint8Array): string {
   if (bytes.some((byte) => byte > 0x7f)) throw new DecodeError("x509: a name that is not ASCII");
-  return String.fromCharCode(...bytes);
+  return byteString(bytes);
 }
 
 function ownKeyIdOf(bytes: Uint8Array | undefined): Uint8Array {
