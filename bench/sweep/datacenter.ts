@@ -99,7 +99,7 @@ export class Datacenter implements AsyncDisposable {
   #readCpuSeconds(): number {
     for (const { agent } of [this.server, this.client].filter((one) => one.agent.isRunning))
       for (const [id, seconds] of threadSecondsOf(agent.pid)) this.#threadSeconds.set(id, seconds);
-    return this.#threadSeconds.values().reduce((sum, seconds) => sum + seconds, 0);
+    return [...this.#threadSeconds.values()].reduce((sum, seconds) => sum + seconds, 0);
   }
 
   async #register(host: number, services: readonly string[]): Promise<void> {

@@ -53,7 +53,7 @@ const waiting = new Map<number, Datacenter>();
 async function measure(_: string, column: number): Promise<readonly Figure[]> {
   if (waiting.size === 0) {
     for (const [at, one] of programs.entries()) waiting.set(at, stack.use(new Datacenter(resolve(one))));
-    await Promise.all(waiting.values().map((one) => one.start()));
+    await Promise.all([...waiting.values()].map((one) => one.start()));
   }
   await using datacenter = waiting.get(column) as Datacenter;
   waiting.delete(column);
