@@ -3,7 +3,8 @@
  * The least recently used entry is evicted first.
  */
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
-import type { Reservation, Retention } from "../lib/retention/retention.ts";
+import type { Reservation } from "../lib/retention/budget.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import { compilePolicies, estimateRuleBytes, type CompiledPolicies } from "./rules/authorizer.ts";
 import { parseStoredRulesSliced } from "./rules/parse.ts";
 import type { PolicyRules, RuleSet } from "./rules/rule-set.ts";
