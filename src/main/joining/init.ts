@@ -175,10 +175,10 @@ async function keepCluster(
 
 /** Handles a log that no setup record ties to the configuration, as after a return from an empty disk. */
 async function keepUnrecorded(machine: Machine, log: LocalLog, hasOtherVoters: boolean): Promise<boolean> {
-  if (!log.identity?.ClusterID) throw foreignData(machine, log.identity);
+  if (!log.identity?.ClusterID) throw foreignData(machine, log);
   const membership = await checkMembership(machine, log, []);
   if (membership.kind !== "valid" && (await readProgress(machine)) !== undefined)
-    throw foreignData(machine, log.identity);
+    throw foreignData(machine, log);
   // Other voters refuse a foreign log, but a sole voter would serve it.
   if (membership.kind === "unknown" && !hasOtherVoters)
     throw new SetupError(

@@ -107,8 +107,7 @@ async function requireJoinableData(machine: Machine, log: LocalLog, inviting: Lo
   const isConfigured = machine.securityText !== undefined;
   const hasSameId = id !== "" && id === inviting.ClusterID;
   if (log.kind !== "awaits-restore" && ((isConfigured && hasSameId) || (await ownsData(machine, progress)))) {
-    if (id !== "" && inviting.ClusterID !== "" && !hasSameId)
-      throw foreignData(machine, log.identity, inviting);
+    if (id !== "" && inviting.ClusterID !== "" && !hasSameId) throw foreignData(machine, log, inviting);
     return true;
   }
   // The agent has started on an empty disk, with this cluster's configuration.

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeLogId } from "../../runtime/etcd/marker.ts";
-import { inspectLog } from "./local-log.ts";
+import { foreignData, inspectLog } from "./local-log.ts";
 import type { Machine } from "./machine.ts";
 import { newProgress, saveProgress } from "./progress.ts";
 
@@ -19,4 +19,11 @@ test("a log in etcd is usable only after a completed setup", async () => {
   } finally {
     rmSync(dataDir, { recursive: true });
   }
+});
+
+test("the log of an agent that does not respond is not called another cluster's", () => {
+  const machine = { host: { clock: { wallMs: () => 0 } }, dataDir: "/data" } as unknown as Machine;
+  expect(foreignData(machine, { kind: "usable" }).message).toContain("stop it first");
+  const identity = { ClusterID: "", LastIndex: 5 };
+  expect(foreignData(machine, { kind: "usable", identity }).message).toContain("another cluster's data");
 });

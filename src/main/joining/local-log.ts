@@ -23,7 +23,7 @@ import { callOnce } from "../../rpc/single-call.ts";
 import { openJoinChannel } from "../../runtime/joining/channel.ts";
 import { clusterDescribe } from "../../wire/joining/methods.ts";
 
-const statusTimeoutMs = 5_000;
+const statusTimeoutMs = 30_000;
 
 export type LogIdentity = Pick<ClusterDescription, "ClusterID" | "LastIndex">;
 
@@ -135,11 +135,15 @@ export function describeIdentities(local?: LogIdentity, inviting?: LogIdentity):
   );
 }
 
-export function foreignData(machine: Machine, local?: LogIdentity, inviting?: LogIdentity): SetupError {
+export function foreignData(machine: Machine, log: LocalLog, inviting?: LogIdentity): SetupError {
+  if (log.kind === "usable" && log.identity === undefined)
+    return new SetupError(
+      `an agent is running on ${machine.dataDir}: stop it first, since it does not report its log`,
+    );
   return new SetupError(
     [
       `${machine.dataDir} holds another cluster's data, which may be its only copy.`,
-      ...describeIdentities(local, inviting),
+      ...describeIdentities(log.identity, inviting),
       "To leave that cluster, stop the agent, move the data aside, and repeat the command:",
       moveAsideCommand(machine, machine.dataDir),
     ].join("\n"),

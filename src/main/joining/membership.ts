@@ -112,6 +112,6 @@ export async function checkMembership(
     replies.push(...(await verify(config.addresses.rpcAdvertise)));
   const id = log.identity?.ClusterID ?? "";
   const ofCluster = replies.filter(({ ClusterID }) => id === "" || [id, ""].includes(ClusterID));
-  if (ofCluster.length === 0 && replies.length > 0) throw foreignData(machine, log.identity, replies[0]);
+  if (ofCluster.length === 0 && replies.length > 0) throw foreignData(machine, log, replies[0]);
   return judgeReplies(ofCluster, signsFor);
 }

@@ -88,7 +88,7 @@ export async function requireUnusedData(
   const { host, dataDir } = machine;
   // Only rejects: the log of a running agent is uncertain.
   if (!machine.hasUnit) await stopAgent(machine);
-  if (log.kind !== "none" || (await hasGossiped(machine))) throw foreignData(machine, log.identity, inviting);
+  if (log.kind !== "none" || (await hasGossiped(machine))) throw foreignData(machine, log, inviting);
   await stopAgent(machine);
   // The time of that agent's last run would count against `server_rejoin_age_max`.
   await host.files.remove(join(dataDir, "server_metadata.json"));
