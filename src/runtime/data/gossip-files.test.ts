@@ -45,6 +45,7 @@ describe("a snapshot", () => {
     file.append("c\n");
     await file.close();
     expect(failures.length).toBe(2);
+    expect(failures[0]?.message).toContain("ENOTDIR");
   });
 
   test("writes the lines that arrive during and after a shared write", async () => {
