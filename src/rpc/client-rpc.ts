@@ -221,7 +221,7 @@ export class ClientRpc implements Rpc {
         if (signal?.aborted === true) throw error;
         if (isServerFailure(error)) {
           this.#indexes.connectionLost();
-          this.#avoid(server);
+          this.#avoid(server, list);
         }
         const nowMs = clock.monotonicMs();
         // Restart the retry window after a long blocking query whose server went away, or after a slow first attempt to
@@ -265,7 +265,8 @@ export class ClientRpc implements Rpc {
     for (const server of skipped) this.#deps.servers.notifyFailedServer(server);
   }
 
-  #avoid(server: RpcServer): void {
+  #avoid(server: RpcServer, list?: ListRoute): void {
+    list?.leave(server);
     this.#deps.servers.notifyFailedServer(server);
     this.#deps.leader?.notifyFailedServer(server);
   }

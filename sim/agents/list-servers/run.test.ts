@@ -98,6 +98,27 @@ describe.each(["client", "remote"] as const)("a list of the %s caller", (caller)
   });
 });
 
+test.each([
+  ["fails it, although it names a leader", new NoLeaderError(), 1],
+  ["has refused it for two minutes", new RpcError("ACL not found"), 12],
+])("a list leaves a server that %s", async (_, error, readCount) => {
+  const world = new World();
+  const name = await serverOf(world, world.client);
+  world.router.notifyFailedServer({ name });
+  const readOther = () => serverOf(world, world.client, { ServiceName: "other" });
+  await readOther();
+  world.faults.set(name, error);
+  for (let at = 0; at < readCount; at += 1) {
+    void world.client.call(healthServiceNodes, requestOf()).catch(() => undefined);
+    await world.clock.pass(8_000);
+    // Makes the monitor check the server, which then counts as healthy.
+    await readOther();
+  }
+  world.faults.clear();
+  world.router.notifyFailedServer({ name });
+  expect(await serverOf(world, world.client)).not.toBe(name);
+});
+
 test("new queries, idle lists and short lists go to the newly chosen server", async () => {
   for (const instanceCount of [15, 16]) {
     const world = new World({ instanceCount });

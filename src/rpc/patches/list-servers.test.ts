@@ -42,3 +42,35 @@ test("a late reply from another server changes no pin", () => {
 test("a method without a list has no route", () => {
   expect(agentOf(new ManualClock()).lists.begin(kvsGet, kvsGet.request.zero, "")).toBeUndefined();
 });
+
+test.each([
+  [true, 4, undefined],
+  [true, 5, "s1"],
+  [false, 4, "s1"],
+])("a list leaves a server that stays behind index 5: stale %p, index %p", (AllowStale, Index, name) => {
+  const { lists, server } = agentOf(new ManualClock());
+  using route = lists.begin(kvsList, { ...kvsList.request.zero, AllowStale, MinQueryIndex: 5 }, "");
+  route?.record(serverOf("s1"), { ...reply, Index });
+  expect(server()).toBe(name);
+});
+
+test("a read without a reply unpins its list only after two minutes without any from its server", () => {
+  const clock = new ManualClock();
+  const { lists, route, server } = agentOf(clock);
+  const begin = () => lists.begin(kvsList, kvsList.request.zero, "");
+  const abandon = () => {
+    using read = begin();
+    read?.choose(() => servers);
+  };
+  for (const name of ["s1", "s2"]) {
+    clock.advance(119_000);
+    abandon();
+    expect(server()).toBe("s1");
+    route?.record(serverOf(name), reply);
+  }
+  clock.advance(1_000);
+  begin()?.[Symbol.dispose]();
+  expect(server()).toBe("s1");
+  abandon();
+  expect(server()).toBeUndefined();
+});

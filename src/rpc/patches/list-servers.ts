@@ -19,6 +19,8 @@ const lastContactMaxNs = 5 * secondNs;
 /** With a wait of ten minutes before the pin and another after the interval, a review still comes within an hour. */
 const reviewMinMs = 15 * 60_000;
 const reviewJitterMs = 20 * 60_000;
+/** The least interval at which an agent chooses a server for new queries. */
+const unansweredMaxMs = 120_000;
 const rankLimit = 2 ** 30;
 
 export interface ListServersDeps {
@@ -30,19 +32,27 @@ export interface ListServersDeps {
 
 interface Pin {
   server: string;
+  repliedAtMs: number;
   reviewAtMs: number;
   isReviewed: boolean;
   isWatched: boolean;
 }
 
-/** One read of a list. A blocking query keeps the pin from going idle until disposal. The methods also work after it. */
+/**
+ * One read of a list. A blocking query keeps the pin from going idle until disposal. The methods also work after it.
+ *
+ * Disposal unpins a list whose server has long sent no reply. A refused or cancelled read shows no contact with a
+ * leader, and a server without any refuses new tokens.
+ */
 export interface ListRoute extends Disposable {
   /** Tests whether the list is pinned, and has had a blocking query. */
   isWatched(): boolean;
   /** Returns the list's server, if it has one. Unpins it from a server that is not among the healthy ones. */
   readonly choose: (healthy: () => readonly RpcServer[]) => RpcServer | undefined;
-  /** Pins a long list, or unpins it if the reply shows no recent contact with a leader. */
+  /** Pins a long list, or unpins it if the reply shows that its server is behind. */
   record(server: RpcServer, reply: unknown): void;
+  /** Unpins the list from a failed server, which may count as healthy again by the next read. */
+  leave(server: RpcServer): void;
 }
 
 export class ListServers {
@@ -69,26 +79,36 @@ export class ListServers {
     const watched = isBlocking ? find() : undefined;
     if (watched !== undefined) watched.isWatched = true;
     const holding = watched && pins.hold(key());
+    const { clock } = this.#deps;
+    let used: Pin | undefined;
+    const leave = ({ name }: RpcServer): void => {
+      if (find()?.server === name) pins.delete(key());
+    };
     return {
+      leave,
       isWatched: () => find()?.isWatched === true,
       choose: (healthy) => {
-        const pin = find();
-        return pin && this.#choose(key(), pin, healthy());
+        used = find();
+        return used && this.#choose(key(), used, healthy());
       },
-      record: ({ name }, reply) => {
-        const pin = find();
-        if (!showsLeader(reply)) {
-          if (pin?.server === name) pins.delete(key());
-        } else if (pin === undefined && isLong(list.get(reply))) {
+      record: (server, reply) => {
+        if (!isCurrent(request as ListRequest, reply)) return leave(server);
+        const [pin, repliedAtMs] = [find(), clock.monotonicMs()];
+        if (pin?.server === server.name) pin.repliedAtMs = repliedAtMs;
+        else if (pin === undefined && isLong(list.get(reply))) {
           const reviewAtMs = this.#nextReviewMs();
           pins.set(
             key(),
-            { server: name, reviewAtMs, isReviewed: false, isWatched: isBlocking },
+            { server: server.name, repliedAtMs, reviewAtMs, isReviewed: false, isWatched: isBlocking },
             2 * key().length,
           );
         }
       },
-      [Symbol.dispose]: () => holding?.[Symbol.dispose](),
+      [Symbol.dispose]: () => {
+        holding?.[Symbol.dispose]();
+        if (used !== undefined && clock.monotonicMs() - used.repliedAtMs >= unansweredMaxMs)
+          pins.delete(key(), used);
+      },
     };
   }
 
@@ -124,10 +144,12 @@ export class ListServers {
   }
 }
 
-function showsLeader(reply: unknown): boolean {
-  const { KnownLeader, LastContact } = reply as {
+/** A follower that lags still gets heartbeats, but ends a stale query below the index that another has returned. */
+function isCurrent({ AllowStale = false, MinQueryIndex = 0 }: ListRequest, reply: unknown): boolean {
+  const { Index, KnownLeader, LastContact } = reply as {
+    readonly Index: number;
     readonly KnownLeader: boolean;
     readonly LastContact: number;
   };
-  return KnownLeader && LastContact <= lastContactMaxNs;
+  return KnownLeader && LastContact <= lastContactMaxNs && !(AllowStale && Index < MinQueryIndex);
 }

@@ -21,6 +21,7 @@ export type Rows = readonly unknown[];
 
 export interface ListRequest {
   readonly Token?: string;
+  readonly AllowStale?: boolean;
   readonly MinQueryIndex?: number;
   readonly Source?: { readonly Node: string };
 }
