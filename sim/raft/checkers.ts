@@ -69,6 +69,10 @@ export class Checkers {
   get leaderCount(): number {
     return this.#leaders.size;
   }
+
+  get lastLeaderTerm(): number {
+    return Math.max(0, ...this.#leaders.keys());
+  }
   get readCount(): number {
     return this.#readCount;
   }

@@ -29,6 +29,8 @@ export interface Verdict {
 const healMsBase = 3_000;
 /** Per-entry part of the deadline: a worst-case round trip and sync, without batching. */
 const healMsPerEntry = 40;
+/** Without pre-votes, a removed server with a fast clock takes the votes of most terms. */
+const disruptedFactor = 10;
 const checkMs = 20;
 
 /** Runs one seed. `log` receives every event and does not affect the run. */
@@ -51,7 +53,7 @@ export function runRaftSeed(seed: number, o: { rules?: Rules; log?: (line: strin
     workload.stopFaults();
     const goal = world.checkers.appliedIndex + 1;
     const longest = Math.max(...world.servers.map((server) => server.running.status().lastIndex));
-    const timeoutMs = healMsBase + healMsPerEntry * longest;
+    const timeoutMs = healMsBase * (plan.options.preVote ? 1 : disruptedFactor) + healMsPerEntry * longest;
     const isHealed = (): boolean =>
       world.checkers.acknowledgedIndex >= goal && hasConverged(world, workload, goal);
     healMs = waitUntil({ world, timeoutMs, what: "converged" }, isHealed);

@@ -35,7 +35,7 @@ export function rollStorageLoss(world: World, plan: Plan, rng: Rng): void {
   world.restartLater(victim, rng.below(plan.restartMs));
 }
 
-/** Reports whether an intact voter of every configuration in use has all that was committed. */
+/** Reports whether an intact voter of every configuration in use has all that was committed, and the last term. */
 function keepsCopy({ checkers, servers }: World, { id, disk }: SimServer): boolean {
   const statuses = servers.flatMap(({ core }) => core?.status() ?? []);
   const configurations = statuses.flatMap((status) => [status.configuration, status.committedConfiguration]);
@@ -45,5 +45,7 @@ function keepsCopy({ checkers, servers }: World, { id, disk }: SimServer): boole
       one.servers.some((member) => member.id === id && member.suffrage === "voter"),
   );
   const end = checkers.appliedEnd;
-  return votesIn && end !== undefined && disk.isIntact && disk.holds(end);
+  // A term that every intact server has missed can get a second leader; see docs/internals/raft.md.
+  const knowsTerm = disk.hardState.term >= checkers.lastLeaderTerm;
+  return votesIn && knowsTerm && end !== undefined && disk.isIntact && disk.holds(end);
 }
