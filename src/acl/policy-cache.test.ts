@@ -79,3 +79,11 @@ test("concurrent compilations are charged once", () => {
   expect(bytes).toBeGreaterThan(0);
   expect(retention.bytes).toBe(bytes);
 });
+
+test("a stored policy is parsed once whatever the budget, and again if it differs", () => {
+  const row = {};
+  const cache = new PolicyCache(new Retention(1), () => row);
+  const rulesOf = (change = {}): unknown => compile(cache, { ...source("a"), ...change }).policies[0]?.rules;
+  expect(rulesOf()).toBe(rulesOf());
+  for (const change of [{ text: "" }, { hasBlocks: true }]) expect(rulesOf()).not.toBe(rulesOf(change));
+});

@@ -15,17 +15,20 @@ export interface PolicySource extends Omit<PolicyRules, "rules"> {
   readonly hasBlocks: boolean;
 }
 
+/** Returns a policy's stored row. Its parsed rules last as long, or each token would parse what exceeds the budget. */
+type RowOf = (policy: PolicySource) => object | undefined;
+
 const budgetShare = 1 / 16;
 /** Estimate for the tables of all resources without their rules. */
 const entryBytes = 8_192;
 
 export function* parsePolicies(
   sources: readonly PolicySource[],
-  parse = parseStoredRulesSliced,
+  parse = ({ text, hasBlocks }: PolicySource): SlicedWork<RuleSet> => parseStoredRulesSliced(text, hasBlocks),
 ): SlicedWork<readonly PolicyRules[]> {
   const policies: PolicyRules[] = [];
   for (const { text, hasBlocks, ...policy } of sources)
-    policies.push({ ...policy, rules: yield* parse(text, hasBlocks) });
+    policies.push({ ...policy, rules: yield* parse({ ...policy, text, hasBlocks }) });
   return policies;
 }
 
@@ -35,9 +38,12 @@ export class PolicyCache {
     { readonly value: RuleSet | CompiledPolicies; readonly bytes: number }
   >();
   readonly #reservation: Reservation;
+  readonly #rowOf: RowOf | undefined;
+  readonly #byRow = new WeakMap<object, PolicySource & { readonly rules: RuleSet }>();
   #bytes = 0;
 
-  constructor(retention: Retention) {
+  constructor(retention: Retention, rowOf?: RowOf) {
+    this.#rowOf = rowOf;
     this.#reservation = retention.reserve(budgetShare);
   }
 
@@ -45,18 +51,24 @@ export class PolicyCache {
     const key = JSON.stringify([namespace, sources]);
     const known = this.#get(key);
     if (known !== undefined) return known as CompiledPolicies;
-    const policies = yield* parsePolicies(sources, (text, hasBlocks) => this.#parse(text, hasBlocks));
+    const policies = yield* parsePolicies(sources, (source) => this.#parse(source));
     const compiled = yield* compilePolicies(policies, namespace);
     this.#add(key, compiled, estimateRuleBytes(policies));
     return compiled;
   }
 
-  *#parse(text: string, hasBlocks = false): SlicedWork<RuleSet> {
+  *#parse(source: PolicySource): SlicedWork<RuleSet> {
+    const { text, hasBlocks } = source;
+    const row = this.#rowOf?.(source);
+    const stored = row && this.#byRow.get(row);
+    // The row can be newer than the policy that a sliced compilation has read.
+    if (stored?.text === text && stored.hasBlocks === hasBlocks) return stored.rules;
     const key = `${hasBlocks} ${text}`;
     const known = this.#get(key);
     if (known !== undefined) return known as RuleSet;
     const rules = yield* parseStoredRulesSliced(text, hasBlocks);
-    this.#add(key, rules, estimateRuleBytes([{ rules }]));
+    if (row === undefined) this.#add(key, rules, estimateRuleBytes([{ rules }]));
+    else this.#byRow.set(row, { ...source, rules });
     return rules;
   }
 

@@ -95,7 +95,10 @@ export class LocalAccess implements Access {
     this.#deps = deps;
     this.#known = new TokenCache(deps.store.retention, (entry) => entry[Symbol.dispose]());
     this.settings = deps.settings;
-    this.#authorizerDeps = { settings: deps.settings, cache: new PolicyCache(deps.store.retention) };
+    const cache = new PolicyCache(deps.store.retention, ({ id, namespace = "" }) =>
+      aclPolicies.table.get(deps.store.in(namespace), id.toLowerCase()),
+    );
+    this.#authorizerDeps = { settings: deps.settings, cache };
     this.meter = deps.metrics && { clock: deps.clock, metrics: deps.metrics };
     if (deps.primary !== undefined) this.#invalidateOnChange(deps.primary);
   }
