@@ -27,7 +27,7 @@ import type { HealthFilter } from "./health-filter.ts";
 import { prepareLongReply, type LongReply } from "./replies/long-lists.ts";
 import { patchEncoder } from "./replies/patch-bodies.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
-import { writingCaller, type Job } from "../lib/scheduling/slicer.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import type { ConnectionBudget } from "./connection-budget.ts";
 import { originOf } from "./origins.ts";
@@ -239,7 +239,8 @@ export class RequestStream {
       return this.#refuse(header, error.message);
     }
     this.#isReadingWrite = (method.readTargets?.(request as never).length ?? 0) > 0;
-    if (this.#isReadingWrite) job.startRead(writingCaller);
+    // The work of a write is never abandoned.
+    if (this.#isReadingWrite) job.startRead({ signal: undefined });
     if (run === "repeated") request = withoutWait(request);
     if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;

@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import { RuleAuthorizer } from "../../acl/rules/authorizer.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { kvSet } from "../../state/kv/kv.ts";
@@ -96,4 +97,64 @@ test.each(["recurse", "recurse&limit=9"])("the parts of ?%s join to the indented
   const rows: unknown = JSON.parse(await textOf(await send(`GET kv/t/?${query}`)));
   expect(rows).toHaveLength(9);
   expect(await textOf(await send(`GET kv/t/?${query}&pretty`))).toBe(`${JSON.stringify(rows, null, 4)}\n`);
+});
+
+const setKey = { KV: { Verb: "set", Key: "k" } };
+
+test("the results of a write wait only for a minute without their client", async () => {
+  const world = worldWith(5, 300_000);
+  // Stalled holders take a tenth of the share each.
+  for (let count = 0; count < 10; count += 1)
+    world.clock.slicer.startJob("10.1.2.3", authorizerOf("").accessor).hold(Infinity);
+  for (const signal of [undefined, AbortSignal.abort()])
+    void clientOf(world.rpc, signal)("PUT txn", [setKey, getTree]);
+  await world.clock.pass(59_000);
+  expect(world.clock.slicer.budgets().transfers.waitingCount).toBe(2);
+  await world.clock.pass(1_000);
+  expect(world.clock.slicer.budgets().transfers.waitingCount).toBe(1);
+});
+
+test("a committed write holds no proposal's memory while its results wait", async () => {
+  const { clock, send } = worldWith(4_000, 1);
+  for (let count = 0; count < 2; count += 1) clock.slicer.startJob("10.1.2.3", "accessor").hold(Infinity);
+  using slowChecks = spyOn(RuleAuthorizer.prototype, "may");
+  slowChecks.mockImplementation(() => {
+    clock.spend(0.01);
+    return true;
+  });
+  const large = { KV: { ...setKey.KV, Value: "A".repeat(40_000) } };
+  void send("PUT txn", [large, getTree], 'key_prefix "" { policy = "write" }');
+  await clock.pass(1_000);
+  expect(clock.slicer.budgets()).toMatchObject({
+    proposals: { heldBytes: 0 },
+    transfers: { waitingCount: 1 },
+  });
+});
+
+test("a write's wait tells a stranger nothing about a namespace", async () => {
+  const { clock, send, store } = worldWith(4_095, 1);
+  expect((await send("PUT namespace", { Name: "team" })).status).toBe(200);
+  kvSet(store.in("team"), 9, DirEntry.make({ Key: utf8ByteString("secret") }));
+  store.commit();
+  for (let count = 0; count < 2; count += 1) clock.slicer.startJob("10.1.2.3", "accessor").hold(Infinity);
+  const waitingCounts = [];
+  for (const [Namespace, Key] of [
+    ["team", "s"],
+    ["team", "x"],
+    ["missing", "y"],
+  ]) {
+    const ops = [{ KV: { Verb: "set", Key } }, getTree, { KV: { Verb: "get-tree", Key, Namespace } }];
+    void send("PUT txn", ops, 'key_prefix "" { policy = "write" }');
+    await clock.pass(100);
+    waitingCounts.push(clock.slicer.budgets().transfers.waitingCount);
+  }
+  expect(waitingCounts).toEqual([1, 2, 3]);
+});
+
+test("a write with an unknown token is refused without a wait", async () => {
+  const { clock, send } = worldWith(4_096, 1);
+  for (let count = 0; count < 2; count += 1) clock.slicer.startJob("10.1.2.3", "").hold(Infinity);
+  void send("PUT txn", [setKey, getTree], "{");
+  await clock.pass(100);
+  expect(clock.slicer.budgets().transfers.waitingCount).toBe(0);
 });

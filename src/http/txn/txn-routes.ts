@@ -26,7 +26,8 @@ import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts"
 import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { txnReads } from "../../wire/txn/write-targets.ts";
-import { writingCaller, type SlicerQueue } from "../../lib/scheduling/slicer.ts";
+import { every } from "../../lib/async/pause.ts";
+import type { SlicerQueue } from "../../lib/scheduling/slicer.ts";
 import { startRead } from "../scheduling/request-job.ts";
 import { estimateBytes } from "../../lib/retention/reply-size.ts";
 import { bytesPerYield } from "../../lib/async/sliced-work.ts";
@@ -34,6 +35,8 @@ import { bytesPerYield } from "../../lib/async/sliced-work.ts";
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 /** A larger body has more than a few operations. It is parsed, proposed and answered in steps of the slicer. */
 const unslicedBytesMax = 2_048;
+/** Long, since a client that has only closed its sending side still awaits the outcome of its write. */
+const clientCheckMs = 60_000;
 
 async function handle(received: RoutedRequest): Promise<HttpResponse> {
   refuseTtl(received);
@@ -60,7 +63,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
     await nextStep("renderings");
     return respond(request, { reply, json: readJson, headers: contactHeaders(reply) });
   }
-  if (txnReads(value).length > 0) request.job.startRead(writingCaller);
+  using _reading = txnReads(value).length > 0 ? startResults(request) : undefined;
   const Datacenter = datacenterOf(request, context);
   const reply = await callTxn(request, {
     within: isExtended ? txnApplyExtended : txnApply,
@@ -76,11 +79,19 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
     },
   }).catch(rethrowRefusal);
   await nextStep("renderings");
-  return respond(request, {
+  return await respond(request, {
     reply,
     json: (shown) => TxnResponse.json(shown),
     headers: indexHeader(reply.Index),
   });
+}
+
+/** Lets the results of a write wait for memory. That wait ends without a client, or its retries would pile up. */
+function startResults(request: RoutedRequest): Disposable | undefined {
+  const { clock } = request.context;
+  const gone = new AbortController();
+  request.job.startRead({ signal: gone.signal, mayStillRead: true });
+  return clock && every(clock, clientCheckMs, () => void (request.signal.aborted && gone.abort()));
 }
 
 function readBody(request: RoutedRequest): Promise<Uint8Array> {

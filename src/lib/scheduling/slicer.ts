@@ -59,9 +59,6 @@ export interface ReadCaller {
   readonly mayStillRead?: boolean;
 }
 
-/** The caller of a write that also reads. It is never abandoned, since the write may have committed. */
-export const writingCaller: ReadCaller = { signal: undefined };
-
 /** Bytes of the memory budget. Disposing releases them, and ends a wait for them. */
 export interface Claim extends Disposable {
   /** Returns a promise if it must wait. That rejects with `AbandonedError` if `signal` aborts first. Call it once. */

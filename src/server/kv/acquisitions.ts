@@ -1,4 +1,5 @@
 /** Resolves the acquisitions and reads of a write for the write queue, before its endpoint enters their namespaces. */
+import { isStranger } from "../../acl/authorizer.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -13,14 +14,24 @@ import type { Scope } from "../../state/store/scope.ts";
 import type { RoutedCall } from "../routing.ts";
 import { isLongRead } from "../txn/txn-trees.ts";
 
+function resolveNamespace(caller: TokenCaller, given: string): string {
+  return given === tokenNamespace ? caller.tokenNamespace : foldNamespace(given);
+}
+
 function scopeOf(caller: TokenCaller, given: string): Scope | undefined {
-  const namespace = given === tokenNamespace ? caller.tokenNamespace : foldNamespace(given);
+  const namespace = resolveNamespace(caller, given);
   const exists = namespace === "" || getNamespace(caller.scope, namespace) !== undefined;
   return exists ? caller.scope.in(namespace) : undefined;
 }
 
+/** A tree in a foreign namespace always counts as long, or the wait would reveal its keys. */
 export function hasLongReply({ method, request }: RoutedCall, caller: TokenCaller): boolean {
   const reads = method.readTargets?.(request as never) ?? [];
+  const authorizer = reads.length === 0 ? undefined : caller.latestAuthorizer();
+  if (authorizer === undefined) return false;
+  const isForeign = ({ extent, Namespace = method.namespace ?? "" }: WriteTarget): boolean =>
+    extent === "tree" && isStranger(authorizer, resolveNamespace(caller, Namespace));
+  if (reads.some(isForeign)) return true;
   return isLongRead(reads, ({ Namespace = method.namespace ?? "" }) => scopeOf(caller, Namespace));
 }
 

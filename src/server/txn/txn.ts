@@ -24,7 +24,7 @@ import { txnIdempotency } from "./idempotency-gate.ts";
 import { txnReads } from "../../wire/txn/write-targets.ts";
 import { isLongRead } from "./txn-trees.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
-import { afterWork } from "../../lib/async/sliced-work.ts";
+import { afterWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   return write(bindTxn({ server, caller }, request));
@@ -47,7 +47,10 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
     },
   ).catch(mirroredKeysResponse);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
-  return readable(txn, result, new AclFilter(caller));
+  // The write still holds its proposal's memory and its acquisitions, so it must not wait for the reply's memory here.
+  const { job } = caller;
+  const slicer = Object.assign(job.startJob(job.address, job.principal), { trace: job.trace });
+  return slicer.run(readable(txn, result, new AclFilter(caller)));
 }
 
 async function read(
@@ -86,17 +89,17 @@ async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> 
   const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;
   const aclFilter = new AclFilter(caller);
   return {
-    ...(await readable(txn, value.result, aclFilter)),
+    ...(await caller.job.run(readable(txn, value.result, aclFilter))),
     ...aclFilter.markFiltered(known),
     ConsistencyLevel: "",
   };
 }
 
-async function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): Promise<TxnResponse> {
+function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): MaybeSliced<TxnResponse> {
   if (result.Results === null) return result;
   const mayRead = resultCheck(txn);
-  const Results = await txn.caller.job.run(aclFilter.rows(result.Results, { may: (_, row) => mayRead(row) }));
-  return { ...result, Results };
+  const filtering = aclFilter.rows(result.Results, { may: (_, row) => mayRead(row) });
+  return afterWork(filtering, (Results: TxnResponse["Results"]) => ({ ...result, Results }));
 }
 
 export function txnEndpoints(): readonly AnyEndpoint[] {

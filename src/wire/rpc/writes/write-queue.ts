@@ -124,7 +124,7 @@ export class WriteQueue {
     return this.#deps.place === "leader" ? job.checkpoint("transactions") : Promise.resolve();
   }
 
-  /** Returns `undefined` if the write may be sent now. The promise never rejects. */
+  /** Returns `undefined` if the write may be sent now. The promise rejects only with `AbandonedError`. */
   #nextWait<R>(attempt: Attempt<R>): Promise<unknown> | undefined {
     const { write, ticket, bytes } = attempt;
     const { job } = write;
