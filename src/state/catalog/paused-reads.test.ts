@@ -1,13 +1,14 @@
 import { expect, test } from "bun:test";
-import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { completeWork, isSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { Scope } from "../store/scope.ts";
 import { StateStore } from "../store/store.ts";
 import { dumpNode, dumpNodes, dumpServices } from "./dumps.ts";
-import { checksInState, serviceChecks } from "./health.ts";
+import { checkServiceNodes, checksInState, joinHealth, serviceChecks } from "./health.ts";
 import { catalogOverview } from "./overview.ts";
 import { collectNodes, collectServices, nodeServices } from "./reads.ts";
+import { lookUpService, onNode, readService } from "./service-rows.ts";
 import { checks, collectNodeChecks, nodes, services } from "./tables.ts";
 
 /** Writes 300 nodes, and as many services and checks on the node `big`. */
@@ -53,4 +54,58 @@ test("a namespace lists each node's own checks before those of its services", ()
   for (const node of ["a", "B", "c", "e"]) put(store.in("team"), node, "web");
   const found = completeWork(checksInState(store.in("team"), { state: "any", meta: null }));
   expect(found.map(({ CheckID }) => CheckID)).toEqual(["a/web", "B/", "B/web", "c/web", "d/", "e/web"]);
+});
+
+const web = { service: "web", connect: false, tags: undefined, health: true };
+const places = [
+  ["", ""],
+  ["", "team"],
+  ["east", ""],
+  ["east", "team"],
+];
+
+test.each(places)(
+  "a large service of peer %p and namespace %p is read as it was at the call",
+  (peer, name) => {
+    const store = new StateStore();
+    const scope = store.peer(peer).in(name);
+    const write = (Status: string): void => {
+      for (let at = 0; at < 600; at += 1) {
+        const node = `n${at}`;
+        nodes.put(scope.partition, 1, Node.make({ Node: node, Address: Status }));
+        services.put(scope, 1, { node, row: scope.own(NodeService.make({ ID: "web", Service: "web" })) });
+        checks.put(scope.partition, 1, HealthCheck.make({ Node: node, CheckID: "node", Status }));
+        checks.put(scope, 1, HealthCheck.make({ Node: node, CheckID: "web", ServiceID: "web", Status }));
+      }
+      store.commit();
+    };
+    write("passing");
+    const before = checkServiceNodes(scope, web);
+    expect(readService(onNode(lookUpService(scope, web), "n0"), joinHealth)).toEqual(before.slice(0, 1));
+    const work = readService(lookUpService(scope, web), joinHealth);
+    expect(isSliced(work)).toBe(true);
+    write("critical");
+    expect(completeWork(work)).toEqual(before);
+  },
+);
+
+test("a frozen copy of one namespace does not serve the readers of another", () => {
+  const store = new StateStore();
+  for (const name of ["a", "b"])
+    checks.put(store.in(name), 1, HealthCheck.make({ Node: "n", CheckID: "c", ServiceID: "web" }));
+  store.commit();
+  for (const name of ["a", "b"]) expect(checks.all(store.in(name).frozen([]))).toHaveLength(1);
+});
+
+test.each(places)("peer %p and namespace %p list each check once, under its present status", (peer, name) => {
+  const scope = new StateStore().peer(peer).in(name);
+  for (const Status of ["critical", "Warning", "passing", "Passing", "critical"]) {
+    checks.put(scope.partition, 1, HealthCheck.make({ Node: "n", CheckID: "node", Status }));
+    checks.put(scope, 1, HealthCheck.make({ Node: "n", CheckID: "web", ServiceID: "web", Status }));
+    for (const state of ["any", "ANY", "passing", "warning", "CRITICAL"]) {
+      const found = completeWork(checksInState(scope, { state, meta: null }));
+      const isListed = state === "any" || state.toLowerCase() === Status.toLowerCase();
+      expect(found.map(({ CheckID }) => CheckID)).toEqual(isListed ? ["node", "web"] : []);
+    }
+  }
 });

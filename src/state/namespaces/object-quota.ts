@@ -7,7 +7,6 @@ import { namespaces } from "./table.ts";
 
 const aclTables = [aclTokens, aclPolicies, aclRoles, aclAuthMethods, aclBindingRules];
 
-/** O(config entries of the namespace). */
 export function countObjects(scope: Scope): number {
   return aclTables.reduce((sum, { table }) => sum + table.scan(scope).size, countOwnEntries(scope, ""));
 }
