@@ -263,3 +263,22 @@ test("a query with a later index waits for it", async () => {
   await register("a2");
   expect((await reply).Nodes).toHaveLength(2);
 });
+
+test("a token's watch is not charged for its rules", async () => {
+  const { world, send, token, watch } = await start(false);
+  await (
+    await token("")
+  ).setRules(
+    rulesFor("") + Array.from({ length: 1000 }, (_, at) => ' key "k' + at + '" { policy = "read" }').join(""),
+  );
+  const tokens = [];
+  for (let at = 0; at < 100; at++) {
+    const { SecretID = "" } = await send("PUT", "acl/token", { Policies: [{ Name: "p1" }] });
+    world.context.access!.authorizerNow(SecretID);
+    tokens.push(SecretID);
+  }
+  const { retention } = world.context.store,
+    before = retention.bytes;
+  for (const Token of tokens) await watch({ Token });
+  expect(retention.bytes - before).toBeLessThan(1e6);
+});

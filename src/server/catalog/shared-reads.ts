@@ -4,6 +4,7 @@ import { assert } from "../../lib/assert.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { WatchSet } from "../../state/store/watch.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 interface Member {
   wake(): void;
@@ -57,7 +58,9 @@ const retained: Member = { wake: () => undefined };
 
 export class SharedReads {
   readonly #reads = new Map<string, SharedRead<unknown>>();
-  readonly #tokens: RetainedMap<Authorizer, SharedRead<void>>;
+  readonly #tokens: RetainedMap<symbol, SharedRead<void>>;
+  /** An authorizer as the key would keep its rules beyond its entry in the token cache. */
+  readonly #tokenKeys = new WeakMap<Authorizer, symbol>();
 
   constructor(retention: Retention) {
     this.#tokens = retention.map((token) => token.leave(retained));
@@ -74,11 +77,11 @@ export class SharedReads {
 
   /** Joins the read of the rows that a token's permissions come from. */
   joinToken(member: Member, authorizer: Authorizer): SharedRead<void> {
-    let shared = this.#tokens.get(authorizer);
+    const key = getOrCreate(this.#tokenKeys, authorizer, () => Symbol("token"));
+    let shared = this.#tokens.get(key);
     if (shared === undefined) {
       (shared = new SharedRead()).members.add(retained);
-      // The key may outlast the token's entry in the token cache.
-      this.#tokens.set(authorizer, shared, authorizer.ruleBytes);
+      this.#tokens.set(key, shared);
     }
     shared.members.add(member);
     return shared;
