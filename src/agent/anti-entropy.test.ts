@@ -263,3 +263,17 @@ test("a service that changes during a pass shares one RPC with its check", async
   expect(catalog.countOf("Catalog.Deregister")).toBe(1);
   await agent.stop();
 });
+
+test("node metadata that changes during the node's RPC is sent too", async () => {
+  const { agent, catalog } = await slowAgent();
+  catalog.holds = () => true;
+  const first = agent.reload({ services: [], checks: [], nodeMeta: { rack: "a" } });
+  await settled();
+  const second = agent.reload({ services: [], checks: [], nodeMeta: { rack: "b" } });
+  await settled();
+  catalog.release();
+  await Promise.all([first, second]);
+  await agent.synced();
+  expect(catalog.node?.Meta?.["rack"]).toBe("b");
+  await agent.stop();
+});

@@ -195,3 +195,12 @@ test("a server presents the cross-signed certificate of its root until that expi
   await step(200);
   expect(sent()).toEqual([]);
 });
+
+test("a new CA with the old one's name replaces the certificate", async () => {
+  const named = { ...request, commonName: "Corp CA" };
+  const [old, next] = [await createAuthority(named), await createAuthority(named)];
+  const { tls, renewal, leaf } = await start({ config: configOf({ key: old.key, trusted: old.cert }) });
+  tls.prepareReload(configOf({ key: next.key, trusted: old.cert + next.cert }))();
+  await renewal.check();
+  expect(leaf().verify(new X509Certificate(next.cert).publicKey)).toBe(true);
+});

@@ -172,3 +172,11 @@ test.each<[string, object, Partial<RootContext>]>([
 ])("refuses to invite: %s", async (reason, terms, more) => {
   expect(await rejection((await open(more)).invite(terms))).toThrow(reason);
 });
+
+test("a deposed leader answers no repeat", async () => {
+  const { invite, context } = await open();
+  const { join } = await invite();
+  await join();
+  context.consensus.verifyLeader = () => Promise.reject(new Error("deposed"));
+  expect(await rejection(join())).toThrow("deposed");
+});

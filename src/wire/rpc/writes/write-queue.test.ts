@@ -135,3 +135,12 @@ test("without a leader, the failures of a client agent's writes to one key do no
   await clock.pass(7_200);
   expect(sent).toHaveLength(20);
 });
+
+test("a write that arrives after the first has left still waits for the others", async () => {
+  const { clock, sent, write, free } = open("leader");
+  for (const line of ["set k 100", "lock k 1", "set k 2"]) void write(line);
+  await free();
+  void write("set k 3");
+  await clock.pass(1_000);
+  expect(sent).toEqual(["set k 100", "lock k 1", "set k 2", "set k 3"]);
+});
