@@ -153,7 +153,46 @@ test("that server keeps its data through a reinstallation and a restart, and inv
   expect(await eventually("proconsul cluster invite")).toContain("proconsul cluster join -address=");
 });
 
-test("a purge deletes the files of cluster init", async () => {
+test("a repeated cluster init restarts the unit only for a new address", async () => {
+  const pid = await property("MainPID");
+  await machine.run("proconsul cluster init");
+  expect(await property("MainPID")).toBe(pid);
+  await machine.run("proconsul cluster init -bind=127.0.0.2");
+  expect(await machine.run(`${asManager}; proconsul members`)).toContain("127.0.0.2:8301");
+  expect(await eventually(`${asManager}; proconsul kv get kept`)).toBe("yes");
+});
+
+test("cluster init -restore rebuilds a server that runs without its data", async () => {
+  await machine.run(`${asManager}; proconsul snapshot save /backup.snap
+    systemctl stop proconsul; rm -r /var/lib/proconsul/*; systemctl start --no-block proconsul`);
+  await eventually("test -e /var/lib/proconsul/proconsul.lock");
+  await machine.run("umask 077; proconsul cluster init -restore=/backup.snap");
+  expect(await machine.run(`${asManager}; proconsul kv get kept`)).toBe("yes");
+  expect(await machine.run("find /var/lib/proconsul /var/log/proconsul ! -user proconsul")).toBe("");
+  await eventually("systemctl is-active proconsul");
+  await machine.run(`${asManager}; proconsul operator security -strict`);
+});
+
+test("cluster join makes the machine a client of another cluster, and then changes nothing", async () => {
+  const ports = { http: 9500, dns: -1, server: 9300, serf_lan: 9301, serf_wan: 9302, grpc_tls: -1 };
+  await machine.run("dpkg --purge proconsul; dpkg -i /package.deb; mkdir -p /other/config");
+  await write("/other/config/ports.json", JSON.stringify({ ports }));
+  await machine.run(`cd /other; proconsul cluster init -node=other -bind=127.0.0.1 -config-dir=config -data-dir=data
+    systemd-run -u other proconsul agent -config-dir=/other/config; systemctl start proconsul`);
+  const remote = "-http-addr=127.0.0.1:9500 -token-file=/other/config/management.token";
+  const joinCluster = async (): Promise<string> => {
+    const printed = await eventually(`proconsul cluster invite -node=guest ${remote}`);
+    const command = /proconsul cluster join .*/u.exec(printed)?.[0] ?? "false";
+    return machine.run(command.replace("join", "join -bind=127.0.0.1"));
+  };
+  expect(await joinCluster()).toContain("guest is a healthy client");
+  const pid = await property("MainPID");
+  await joinCluster();
+  expect(await property("MainPID")).toBe(pid);
+  await machine.run("systemctl stop other");
+});
+
+test("a purge deletes the files of cluster init and cluster join", async () => {
   await machine.run("dpkg --purge proconsul");
   expect(await machine.run("find /etc -path '/etc/proconsul.d/*'")).toBe("");
 });
