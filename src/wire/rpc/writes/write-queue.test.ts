@@ -10,9 +10,9 @@ import { DirEntry } from "../../kv/structs.ts";
 import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
 
 /** A reply takes 100 ms. The default caller starts without memory. */
-function open(place: "client" | "leader") {
+function open(place: "client" | "leader", isForwarding = () => false) {
   const clock = new ManualClock();
-  const queue = new WriteQueue({ place, clock, timeouts: { rpcHoldTimeoutMs: 7_000 } });
+  const queue = new WriteQueue({ place, clock, isForwarding, timeouts: { rpcHoldTimeoutMs: 7_000 } });
   const sent: string[] = [];
   const write = (line: string, { address = "", isGone = false, fails = false } = {}) => {
     const [verb = "", key = "", kb] = line.split(" ");
@@ -21,7 +21,10 @@ function open(place: "client" | "leader") {
     const method = {
       proposalBytes: () => Number(kb) * 1_000,
       writeTargets: () => [
-        verbTarget({ Verb: verb, DirEnt: DirEntry.make({ Key: utf8ByteString(key) }), TTL: 0 }),
+        {
+          ...verbTarget({ Verb: verb, DirEnt: DirEntry.make({ Key: utf8ByteString(key) }), TTL: 0 }),
+          ...(verb === "renew" && { skipsQueue: true as const }),
+        },
       ],
     };
     const send = async () => {
@@ -143,4 +146,33 @@ test("a write that arrives after the first has left still waits for the others",
   void write("set k 3");
   await clock.pass(1_000);
   expect(sent).toEqual(["set k 100", "lock k 1", "set k 2", "set k 3"]);
+});
+
+test("a renewal overtakes a waiting write to its key", () => {
+  const { sent, write } = open("leader");
+  for (const line of ["set k 100", "renew k 0"]) void write(line);
+  expect(sent).toEqual(["renew k 0"]);
+});
+
+test("a follower forwards a large write without memory", () => {
+  const { sent, write } = open("leader", () => true);
+  void write("set k 100");
+  expect(sent).toEqual(["set k 100"]);
+});
+
+test("a write with a long reply is sent once that reply has memory", async () => {
+  const clock = new ManualClock();
+  const queue = new WriteQueue({ place: "leader", clock, timeouts: { rpcHoldTimeoutMs: 7_000 } });
+  const [job, ...readers] = [0, 1, 2].map(() => clock.slicer.startJob(""));
+  for (const reader of readers) reader.hold(Infinity);
+  job!.startRead({ signal: undefined });
+  let sendCount = 0;
+  const send = () => Promise.resolve((sendCount += 1));
+  const method = { writeTargets: () => [] };
+  void queue.run({ method, request: {}, job: job!, signal: undefined, hasLongReply: () => true, send });
+  await clock.pass(100);
+  expect(sendCount).toBe(0);
+  for (const reader of readers) reader[Symbol.dispose]();
+  await clock.pass(100);
+  expect(sendCount).toBe(1);
 });
