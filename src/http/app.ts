@@ -35,7 +35,7 @@ import {
   blockedText,
 } from "./types.ts";
 import type { UiHandler } from "./ui/handler.ts";
-import { writeAccess } from "./write-access.ts";
+import { writeAccess } from "./guards/write-access.ts";
 import { RequestContexts, type Recording } from "./request-context.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";

@@ -11,7 +11,7 @@ import { allRoutes } from "../http/all-routes.ts";
 import { createApp, type App, type AppOptions } from "../http/app.ts";
 import { agentGuard, allResourcesGuard } from "../http/agent/agent-acl.ts";
 import { createExternalCheckRoutes } from "../http/catalog/external-check-routes.ts";
-import { heldApp } from "../http/held-app.ts";
+import { heldApp } from "../http/guards/held-app.ts";
 import { createProfileRoutes } from "../http/agent/profile-routes.ts";
 import { createQuorumRoutes } from "../http/operator/quorum-routes.ts";
 import { createSecurityRoutes } from "../http/acl/security-routes.ts";

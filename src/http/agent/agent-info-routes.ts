@@ -15,7 +15,7 @@ import { givenTokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { whileAllowed } from "../while-allowed.ts";
+import { whileAllowed } from "../guards/while-allowed.ts";
 import { MetricsHistory } from "../../wire/api/responses.ts";
 import { acceptsPrometheus } from "./accepts-prometheus.ts";
 import { parseGoBool } from "../../lib/go/bool.ts";

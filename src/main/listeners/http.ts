@@ -6,7 +6,7 @@ import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { CallerLimits, type CallerRates } from "../../http/caller-limits.ts";
+import { CallerLimits, type CallerRates } from "../../http/guards/caller-limits.ts";
 import type { HttpRefusal } from "../../runtime/http/refusals.ts";
 import type { Listener, ListenSettings } from "../../runtime/http/listener.ts";
 import type { ListenTarget } from "../../runtime/net/listen-target.ts";

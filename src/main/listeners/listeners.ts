@@ -4,7 +4,7 @@ import { AgentProxyStates } from "../../agent/mesh/proxy-states.ts";
 import type { Config } from "../../config/config.ts";
 import type { App } from "../../http/app.ts";
 import { auditedApp } from "../../http/audited-app.ts";
-import { heldApp } from "../../http/held-app.ts";
+import { heldApp } from "../../http/guards/held-app.ts";
 import { releasingApp } from "../../http/releasing-app.ts";
 import type { AuditLog } from "../../ports/audit.ts";
 import type { Retention } from "../../lib/retention/retention.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { App } from "../../http/app.ts";
-import { heldApp } from "../../http/held-app.ts";
+import { heldApp } from "../../http/guards/held-app.ts";
 import { plainResponse } from "../../http/respond.ts";
 import type { HttpRequest } from "../../http/types.ts";
 import { must } from "../../lib/assert.ts";

@@ -1,5 +1,5 @@
 /** Holds requests during startup. */
-import type { App } from "./app.ts";
+import type { App } from "../app.ts";
 
 /** Scripts poll these routes to learn of the leader. They read neither the state nor a token. */
 const statusPrefix = "/v1/status/";

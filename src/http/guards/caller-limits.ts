@@ -4,15 +4,15 @@
  *
  * Operator and status endpoints are exempt, so that operators can reach an overloaded cluster.
  */
-import type { Clock } from "../lib/clock.ts";
-import { KeyedBuckets } from "../lib/async/keyed-buckets.ts";
-import type { Metrics } from "../lib/metrics.ts";
-import { isApiPath } from "./api-path.ts";
-import type { App } from "./app.ts";
-import { plainResponse } from "./respond.ts";
-import { requestToken } from "./request-token.ts";
-import { forbidRepeat } from "./retained-responses.ts";
-import type { HttpRequest } from "./types.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { KeyedBuckets } from "../../lib/async/keyed-buckets.ts";
+import type { Metrics } from "../../lib/metrics.ts";
+import { isApiPath } from "../api-path.ts";
+import type { App } from "../app.ts";
+import { plainResponse } from "../respond.ts";
+import { requestToken } from "../request-token.ts";
+import { forbidRepeat } from "../retained-responses.ts";
+import type { HttpRequest } from "../types.ts";
 
 /** Requests per second; `undefined`: no limit. */
 export interface CallerRates {

@@ -1,9 +1,9 @@
 /** Ends a streaming response when its token is deleted, expires or loses the permission. */
-import type { Agent } from "../agent/agent.ts";
-import { ProconsulError } from "../lib/errors.ts";
-import { livePermissionCheck } from "./agent/agent-acl.ts";
-import { tokenOf } from "./read-params.ts";
-import type { RoutedRequest } from "./types.ts";
+import type { Agent } from "../../agent/agent.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { livePermissionCheck } from "../agent/agent-acl.ts";
+import { tokenOf } from "../read-params.ts";
+import type { RoutedRequest } from "../types.ts";
 
 const checkIntervalMs = 1000;
 

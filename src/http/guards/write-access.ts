@@ -1,6 +1,6 @@
 /** Enforces `http_config.allow_write_http_from`. */
-import { networkContains, parseCidr, parseIp, type IpNetwork } from "../lib/ip.ts";
-import { HttpError, type HttpRequest } from "./types.ts";
+import { networkContains, parseCidr, parseIp, type IpNetwork } from "../../lib/ip.ts";
+import { HttpError, type HttpRequest } from "../types.ts";
 
 /** Methods that Consul treats as read-only. */
 const reading: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);

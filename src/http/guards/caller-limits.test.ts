@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { ManualClock } from "../lib/testing/manual-clock.ts";
-import { noMetrics } from "../lib/metrics.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { noMetrics } from "../../lib/metrics.ts";
 import { CallerLimits, type CallerRates } from "./caller-limits.ts";
-import { plainResponse } from "./respond.ts";
-import type { HttpRequest, HttpResponse } from "./types.ts";
+import { plainResponse } from "../respond.ts";
+import type { HttpRequest, HttpResponse } from "../types.ts";
 
 /** Creates a rate-limited app with a burst of one request, and records its rejections. */
 function setup(rates: Partial<CallerRates>) {
