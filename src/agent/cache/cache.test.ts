@@ -1,83 +1,15 @@
-import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { unknownToken, type Access } from "../../acl/access.ts";
 import { allowAll } from "../../acl/authorizer.ts";
 import { testAccess } from "../../acl/testing/kit.ts";
-import { noMetrics } from "../../lib/metrics.ts";
 import { catalogDatacenters } from "../../wire/rpc/methods.ts";
-import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import type { IndexedCheckServiceNodes } from "../../wire/structs/catalog.ts";
-import { AgentCache, defaultCacheRate, type CachedReply } from "./cache.ts";
+import { defaultCacheRate } from "./cache.ts";
 import { datacentersCache, healthServicesCache, preparedQueryCache } from "../../wire/rpc/cache-types.ts";
-import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { lookupTypes } from "./lookup-types.ts";
-
-interface Call {
-  readonly request: { readonly MinQueryIndex: number; readonly AllowStale: boolean };
-  resolve(reply: unknown): void;
-  reject(error: Error): void;
-}
-
-/** A cache with fake servers whose responses the test controls. */
-class World {
-  readonly clock = new ManualClock();
-  readonly calls: Call[] = [];
-  readonly cache: AgentCache;
-
-  constructor(rate: BucketOptions = defaultCacheRate, access?: Access) {
-    const rpc = {
-      call: (_: unknown, request: Call["request"], signal: AbortSignal) =>
-        new Promise((resolve, reject) => {
-          signal.addEventListener("abort", () => reject(new Error("aborted")));
-          this.calls.push({ request, resolve, reject });
-        }),
-    } as unknown as Rpc;
-    this.cache = new AgentCache({
-      rpc,
-      clock: this.clock,
-      metrics: noMetrics,
-      random: () => 0,
-      rate,
-      queryTimes: { defaultMs: 300_000, maxMs: 400_000 },
-      access,
-    });
-  }
-
-  health(
-    options: Partial<ServiceSpecificRequest> = {},
-    signal?: AbortSignal,
-  ): Promise<CachedReply<IndexedCheckServiceNodes>> {
-    const request = ServiceSpecificRequest.make({ ServiceName: "web", Datacenter: "dc1", ...options });
-    return this.cache.get(healthServicesCache, request, signal);
-  }
-
-  datacenters(
-    options: {
-      readonly MaxAge?: number;
-      readonly MustRevalidate?: boolean;
-      readonly StaleIfError?: number;
-    } = {},
-  ): Promise<CachedReply<readonly string[] | null>> {
-    return this.cache.get(datacentersCache, { ...catalogDatacenters.request.zero, ...options });
-  }
-
-  async answer(reply: unknown): Promise<void> {
-    this.calls.at(-1)?.resolve(reply);
-    await settled();
-  }
-
-  async fail(text: string): Promise<void> {
-    this.calls.at(-1)?.reject(new RpcError(text));
-    await settled();
-  }
-}
-
-/** Drains pending microtasks. */
-async function settled(): Promise<void> {
-  for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
-}
+import { settled, World } from "./testing/world.ts";
 
 const nodes = (Index: number): Partial<IndexedCheckServiceNodes> => ({ Nodes: [], Index });
 
@@ -413,26 +345,6 @@ describe("a cached prepared query", () => {
   const execute = (world: World, given: Partial<typeof request.zero>) =>
     world.cache.get(preparedQueryCache, { ...request.zero, ...given });
 
-  test("is executed again for DNS after a second, and outlasts an outage", async () => {
-    const world = new World();
-    const lookUp = async (respond: () => Promise<void>): Promise<string> => {
-      const result = world.cache.getRecent(preparedQueryCache, request.zero);
-      await settled();
-      await respond();
-      world.clock.advance(600);
-      return (await result).Service;
-    };
-    const answer = (Service: string) => () => world.answer({ ...reply.zero, Service });
-    expect([await lookUp(answer("a")), await lookUp(answer("b")), await lookUp(answer("c"))]).toEqual([
-      "a",
-      "a",
-      "c",
-    ]);
-    world.clock.advance(60_000);
-    expect([await lookUp(settled), await lookUp(() => world.fail("No cluster leader"))]).toEqual(["c", "c"]);
-    expect(await lookUp(answer("d"))).toBe("d");
-  });
-
   test.each([
     ["Query not found", { StaleIfError: 600e9 }],
     ["No known Consul servers", { MaxQueryTime: 1e9 }],
@@ -461,33 +373,4 @@ describe("a cached prepared query", () => {
     }
     expect(world.cache.size).toBe(count);
   });
-});
-
-test("lookups of a missing name leave the fetch rate to its changes", async () => {
-  const world = new World({ burst: 2, rate: 0.01 });
-  const type = lookupTypes.get(healthServicesCache.method.name)!;
-  for (const Nodes of [[], [], [], [], [{}]]) {
-    const result = world.cache.getRecent(type, ServiceSpecificRequest.make({ ServiceName: "web" }));
-    await settled();
-    await world.answer({ Index: 5, Nodes });
-    await world.clock.pass(1_500);
-    expect(await result).toMatchObject({ Nodes });
-  }
-  for (const Index of [6, 7, 8]) await world.answer({ Index, Nodes: [{}] });
-  expect(world.calls).toHaveLength(7);
-});
-
-test("missing DNS names evict only each other", async () => {
-  const { cache, calls } = new World();
-  const type = lookupTypes.get(healthServicesCache.method.name)!;
-  const lookUp = (ServiceName: string, Nodes: readonly object[]): Promise<unknown> => {
-    calls.length = 0;
-    const result = cache.getRecent(type, ServiceSpecificRequest.make({ ServiceName }));
-    calls[0]?.resolve({ Index: 5, Nodes });
-    return result;
-  };
-  const found = await lookUp("web", [{}]);
-  for (let at = 0; at < 1_100; at += 1) await lookUp(`missing${at}`, []);
-  expect(cache.size).toBe(1_001);
-  expect(await lookUp("web", [])).toBe(found);
 });

@@ -6,7 +6,6 @@
  * Consul 1.16's agent/cache.
  */
 import type { Access } from "../../acl/access.ts";
-import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import type { QueryTimesConfig } from "../../config/config.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -26,12 +25,6 @@ const idleMs = 600_000;
 const lookupIdleMs = 2 * idleMs;
 /** Interval of the eviction sweep. */
 const sweepMs = 60_000;
-/** Age above which `getRecent` fetches again. */
-export const recentMs = 1_000;
-/** Time that `getRecent` waits for that fetch. A DNS client retries after about a second. */
-const revalidateMaxMs = 500;
-/** The same while the servers fail or are slow. One DNS answer may need several reads. */
-const revalidateInOutageMs = 100;
 const entriesMax = 10_000;
 const missingMax = 1_000;
 /** Share of the budget for the entries that are not watched. */
@@ -87,8 +80,6 @@ export class AgentCache {
   readonly #followed = new Map<string, CacheSlot>();
   /** DNS lookups that have found nothing so far, in LRU order. They displace only each other. */
   readonly #missing = new Map<string, CacheSlot>();
-  /** The last wait of `getRecent` that timed out. */
-  #timeout: { readonly datacenter: string | undefined; readonly atMs: number } | undefined;
   #sweeping: Disposable | undefined;
   /** Upper bound on the bytes of `#entries`: their last sum, plus all growth since. */
   #bytesBound = 0;
@@ -133,7 +124,7 @@ export class AgentCache {
     for (let isFirst = true; ; isFirst = false) {
       const known = this.#revisions?.of(request.Token);
       const revision = known instanceof Promise ? await known : known;
-      const entry = this.#entryFor(type, request);
+      const entry = this.entryFor(type, request);
       entry.recordRevision(revision);
       epoch ??= entry.epoch;
       if (isFirst && type.isRefreshed)
@@ -151,57 +142,7 @@ export class AgentCache {
         return { reply: entry.value, isHit: false, ageMs: 0 };
       }
       signal?.throwIfAborted();
-      hasFetched = await this.#fetched(entry as unknown as AnyEntry, leftMs, signal);
-    }
-  }
-
-  /**
-   * Like `get`, for DNS. Without background refresh, a response that is not recent is served only while the servers
-   * fail or are slow.
-   */
-  async getRecent<Q extends CacheableRequest, R>(
-    type: CacheType<Q, R>,
-    request: Q,
-    signal?: AbortSignal,
-  ): Promise<R> {
-    const { reply, ageMs } = await this.get(type, request, signal);
-    if (ageMs <= recentMs || isWatched(type, reply)) return reply;
-    const { clock } = this.#deps;
-    const entry = this.#entryFor(type, request);
-    const last = this.#timeout;
-    const datacenter = request.Datacenter;
-    const isSlow =
-      last !== undefined && last.datacenter === datacenter && clock.monotonicMs() - last.atMs < recentMs;
-    const waitMs = isSlow || entry.error !== undefined ? revalidateInOutageMs : revalidateMaxMs;
-    const hasEnded = await this.#fetched(entry as unknown as AnyEntry, entry.isRetrying ? 0 : waitMs, signal);
-    if (!hasEnded && !isSlow) this.#timeout = { datacenter, atMs: clock.monotonicMs() };
-    return entry.value ?? (await this.get(type, request, signal)).reply;
-  }
-
-  /** Like `getRecent`, but replaces a follower's response with the leader's, unless the leader fails or is slow. */
-  async getFromLeader<Q extends CacheableRequest, R>(
-    type: CacheType<Q, R>,
-    request: Q,
-    signal?: AbortSignal,
-  ): Promise<R> {
-    const { rpc, clock } = this.#deps;
-    const cached = await this.getRecent(type, request, signal);
-    if (lastContactMsOf(cached) === 0) return cached;
-    const entry = this.#entryFor(type, request);
-    const waitMs = entry.error === undefined ? revalidateMaxMs : revalidateInOutageMs;
-    const calling = new AbortController();
-    const fallback = Promise.withResolvers<R>();
-    const timer = clock.after(waitMs, () => {
-      fallback.resolve(cached);
-      calling.abort();
-    });
-    try {
-      return await Promise.race([fallback.promise, rpc.call(type.method, request, calling.signal)]);
-    } catch (error) {
-      if (entry.isVoidedBy(error)) throw error;
-      return cached;
-    } finally {
-      timer[Symbol.dispose]();
+      hasFetched = await entry.fetched(leftMs, signal);
     }
   }
 
@@ -315,7 +256,8 @@ export class AgentCache {
     return slot.entry;
   }
 
-  #entryFor<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheEntry<Q, R> {
+  /** Returns the entry of a request, which it creates if absent. */
+  entryFor<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheEntry<Q, R> {
     const key = keyOf(type, request);
     const known = this.#use(key);
     if (known !== undefined) return known as unknown as CacheEntry<Q, R>;
@@ -348,19 +290,6 @@ export class AgentCache {
     if (!(isMissing ? this.#entries : this.#missing).delete(key)) return;
     this.#insert(key, slot);
     if (!isMissing) this.#resized(bytes);
-  }
-
-  /** Resolves to true when a fetch ends, and to false when the caller times out or aborts. */
-  async #fetched(entry: AnyEntry, leftMs: number, signal: AbortSignal | undefined): Promise<boolean> {
-    const delayMs = entry.value !== undefined && Number.isFinite(leftMs) ? leftMs : undefined;
-    let hasEnded = false;
-    const watch = (done: () => void): Disposable =>
-      entry.fetched(() => {
-        hasEnded = true;
-        done();
-      });
-    await pauseOrChange(watch, { clock: this.#deps.clock, delayMs, signal });
-    return hasEnded;
   }
 
   #evictIdle(): void {
@@ -420,12 +349,7 @@ export class AgentCache {
   }
 }
 
-/** Reports whether a blocking query keeps this response current. */
-export function isWatched<Q extends CacheableRequest, R>(type: CacheType<Q, R>, reply: R): boolean {
-  return type.isRefreshed && type.isMissing?.(reply) !== true;
-}
-
-function lastContactMsOf(reply: unknown): number {
+export function lastContactMsOf(reply: unknown): number {
   return ((reply as { readonly LastContact?: number } | null)?.LastContact ?? 0) / millisecondNs;
 }
 

@@ -161,11 +161,24 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     return sinceMs === undefined ? 0 : this.#deps.clock.monotonicMs() - sinceMs;
   }
 
-  /** Calls `done` when the current fetch ends, starting one if needed. */
-  fetched(done: () => void): Disposable {
-    this.#waiting.push(done);
-    this.fetchNow();
-    return { [Symbol.dispose]: () => void (this.#waiting = this.#waiting.filter((one) => one !== done)) };
+  /**
+   * Starts a fetch if needed. Resolves to true when it ends, and to false on a timeout or an abort. Without a value,
+   * there is no timeout.
+   */
+  async fetched(timeoutMs: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const delayMs = this.value !== undefined && Number.isFinite(timeoutMs) ? timeoutMs : undefined;
+    let hasEnded = false;
+    const watch = (done: () => void): Disposable => {
+      const wake = (): void => {
+        hasEnded = true;
+        done();
+      };
+      this.#waiting.push(wake);
+      this.fetchNow();
+      return { [Symbol.dispose]: () => void (this.#waiting = this.#waiting.filter((one) => one !== wake)) };
+    };
+    await pauseOrChange(watch, { clock: this.#deps.clock, delayMs, signal });
+    return hasEnded;
   }
 
   /** Calls `fn` after each fetch until disposed, starting one if needed. */

@@ -46,7 +46,7 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
   const log = deps.log.named("dns");
   const common = { net: deps.net, clock: deps.clock, log };
   let settings = dnsSettings(deps.config, deps.config.dns);
-  const rpc = new CachedRpc(deps.rpc, deps.cache, () => settings);
+  const rpc = new CachedRpc(deps, () => settings);
   const recursors = new Recursors({ ...common, random: (limit) => deps.random(limit) });
   const sources = new KeyedBuckets(deps.config.limits.dnsRatePerClient);
   const serverFor = (token: () => string, retention: Retention | undefined): DnsServer => {
