@@ -9,7 +9,6 @@ import { errorResponseParts } from "./errors/status.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
 import { displayText } from "../lib/bytes/byte-string.ts";
-import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
 import { admitTenancy, withIdempotentRemovals } from "./namespaces/tenancy.ts";
@@ -102,19 +101,12 @@ export function createApp(options: AppOptions): App {
   const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
   const isBlocked = prefixMatcher(options.blockedEndpoints);
   warnOfOpenKeyRoutes(options.blockedEndpoints, options.context.log);
-  const rpc = withMaxStale(options.context.rpc);
-  const context = { clock, ...options.context, rpc, renderings, slicer, isBlocked };
+  const contexts = new RequestContexts({ clock, ...options.context, renderings, slicer, isBlocked });
+  const context = contexts.shared;
   const retained = new RetainedResponses({ ...options, context });
   const parked = times && context.clock && new ParkedQueries({ ...context, clock: context.clock, times });
   const tracer = new HttpTracer();
-  const setUp: SetUp = {
-    options,
-    table,
-    isBlocked,
-    checkWrite,
-    log,
-    contexts: new RequestContexts(context, renderings.retention),
-  };
+  const setUp: SetUp = { options, table, isBlocked, checkWrite, log, contexts };
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));

@@ -1,10 +1,12 @@
 /**
  * Builds the context of a request, once. Neither changes: a body that names a namespace yields a new request.
  *
- * An RPC or a cached read of the handler is first addressed to the request's namespace, and then recorded.
+ * All wrappers of a handler's `Rpc` are applied here. A call passes them in this order:
+ *
+ *     the request's job ─▶ its namespace ─▶ the recording ─▶ `max_stale` ─▶ `AgentCore.rpc`
  */
 import { foldNamespace } from "../domain/namespaces.ts";
-import type { Retention } from "../lib/retention/retention.ts";
+import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import type { RpcMethod, Rpc } from "../wire/rpc/method.ts";
 import { tokenNamespace, RequestCalls, cacheTypeIn } from "../wire/rpc/namespaces.ts";
 import type { Codec } from "../wire/schema/codec.ts";
@@ -30,16 +32,17 @@ export interface Recording {
 type Sources = Pick<HttpContext, "rpc" | "cache" | "metrics">;
 
 export class RequestContexts {
-  readonly #shared: HttpContext;
+  /** Has only the innermost wrapper. Recordings and shared queries call its `rpc`. */
+  readonly shared: HttpContext;
   readonly #namer: DefaultNamer;
 
-  constructor(shared: HttpContext, retention: Retention) {
-    this.#namer = new DefaultNamer(retention);
-    this.#shared = shared;
+  constructor(agent: HttpContext) {
+    this.#namer = new DefaultNamer(agent.renderings.retention);
+    this.shared = { ...agent, rpc: withMaxStale(agent.rpc) };
   }
 
   build(request: RoutedRequest, route: Route, recording: Recording | undefined): HttpContext {
-    const shared = this.#shared;
+    const { shared } = this;
     const { job } = request;
     const recorded = recording === undefined ? shared : recordingSources(shared, recording);
     const { rpc, cache, metrics } = mayLeaveDefault(request, route)
