@@ -58,6 +58,11 @@ export function splitCertificates(text: string): readonly string[] {
   );
 }
 
+/** Omits other labels, such as OpenSSL's `TRUSTED CERTIFICATE`, whose settings may deny trust. */
+export function splitPlainCertificates(text: string): readonly string[] {
+  return splitCertificates(text).filter((block) => block.startsWith("-----BEGIN CERTIFICATE-----"));
+}
+
 function decodeBase64(base64: string): Uint8Array | undefined {
   if (base64.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/u.test(base64)) return undefined;
   return bytesOf(atob(base64) as ByteString);

@@ -15,6 +15,7 @@ import { invitationRedeem } from "../../wire/joining/invitations.ts";
 import type { ClusterDescription, JoinReply, JoinRequest } from "../../wire/joining/structs.ts";
 import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import { decodePem } from "../../wire/x509/pem.ts";
+import { splitPlainCertificates } from "../../lib/tls/pem.ts";
 
 export interface JoiningDeps {
   readonly config: Config;
@@ -56,9 +57,7 @@ export function joiningHost({
 }
 
 function certificatesOf({ authorities }: AgentTls): readonly string[] {
-  const blocks =
-    authorities.join("\n").match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu) ?? [];
-  return blocks.map((block) => `${block}\n`);
+  return authorities.flatMap(splitPlainCertificates);
 }
 
 export function describeCluster({ tls, clock, consensus }: JoiningDeps): ClusterDescription {

@@ -2,6 +2,7 @@
 import { rootCertificates } from "node:tls";
 import { systemCaPaths } from "../../lib/tls/system-ca.ts";
 import { readTextOrEmpty } from "../host/read-text.ts";
+import { splitPlainCertificates } from "../../lib/tls/pem.ts";
 
 /** Returns a function that reads the host's bundle on first use. The fallback is the runtime's Mozilla roots. */
 export function openSystemRoots(): () => string {
@@ -11,10 +12,8 @@ export function openSystemRoots(): () => string {
 
 function readBundle(): string | undefined {
   for (const path of systemCaPaths(process.env)) {
-    const certificates = readTextOrEmpty(path).match(
-      /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu,
-    );
-    if (certificates !== null) return certificates.join("\n");
+    const certificates = splitPlainCertificates(readTextOrEmpty(path));
+    if (certificates.length > 0) return certificates.join("").trimEnd();
   }
   return undefined;
 }

@@ -56,15 +56,6 @@ export class SocketConnection implements Connection {
     return socket;
   }
 
-  /** Passes the socket to `detach`. If that returns a descriptor, the handler gets no further calls. */
-  handOff(detach: (socket: Socket) => number | undefined): number | undefined {
-    const handler = this.#handler;
-    this.#handler = undefined;
-    const fd = detach(this.#socket);
-    if (fd === undefined) this.#handler = handler;
-    return fd;
-  }
-
   handle(handler: ConnectionHandler): void {
     const isFirst = this.#handler === undefined;
     this.#handler = handler;

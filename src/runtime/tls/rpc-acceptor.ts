@@ -7,6 +7,7 @@ import type { SecureConnection } from "../../rpc/rpc-tls.ts";
 import { HandshakeServer } from "./handshakes.ts";
 import type { TlsOptions } from "./options.ts";
 import { agentProblem, certificateName, nameProblem } from "./peer-certificate.ts";
+import { splitPlainCertificates } from "../../lib/tls/pem.ts";
 
 export interface AcceptRules {
   readonly server: TlsOptions & {
@@ -54,8 +55,5 @@ export class RpcAcceptor {
 }
 
 function derOf(authorities: readonly string[]): readonly Uint8Array[] {
-  const blocks = authorities.flatMap(
-    (text) => text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu) ?? [],
-  );
-  return blocks.map((block) => new X509Certificate(block).raw);
+  return authorities.flatMap(splitPlainCertificates).map((block) => new X509Certificate(block).raw);
 }

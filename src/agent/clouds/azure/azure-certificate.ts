@@ -2,6 +2,7 @@
 import { createHash, createPrivateKey, randomUUID, X509Certificate, type KeyObject } from "node:crypto";
 import { DiscoveryError, type CloudHost } from "../host.ts";
 import { signedToken } from "../oauth.ts";
+import { splitPlainCertificates } from "../../../lib/tls/pem.ts";
 
 /** A file in PEM or PKCS #12 with a certificate and its RSA key. */
 interface CertificateFile {
@@ -50,10 +51,9 @@ async function loadFile(
     const pem = text.includes("-----BEGIN ")
       ? text
       : (await import("../pkcs12.ts")).pkcs12ToPem(bytes, password);
-    const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/gu) ?? [];
     return {
       key: createPrivateKey({ key: pem, passphrase: password }),
-      certificates: blocks.map((block) => new X509Certificate(block)),
+      certificates: splitPlainCertificates(pem).map((block) => new X509Certificate(block)),
     };
   } catch (cause) {
     throw new DiscoveryError(`${path}: no certificate and key in PEM or PKCS #12, or the password is wrong`, {
