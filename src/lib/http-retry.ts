@@ -1,25 +1,15 @@
 /** Retries of HTTP requests that a service throttled or could not serve, with jittered exponential backoff. */
 import { backoffMs, equalJitter, type BackoffPolicy } from "./async/backoff.ts";
 import type { BaseClock } from "./clock.ts";
-import { pause } from "./async/pause.ts";
+import { retry } from "./async/retry.ts";
 import type { Rng } from "./rng.ts";
 
 /** Time and randomness for backoff. */
 export interface Sleeper {
-  /** Resolves with `false` if the wait was cancelled. */
-  sleep(delayMs: number): Promise<boolean>;
+  readonly clock: BaseClock;
   readonly rng: Pick<Rng, "below">;
-}
-
-/** Returns a sleeper whose waits `signal` cancels. */
-export function sleeperOf(clock: BaseClock, rng: Sleeper["rng"], signal: AbortSignal): Sleeper {
-  return {
-    rng,
-    sleep: async (delayMs) => {
-      await pause(clock, delayMs, signal);
-      return !signal.aborted;
-    },
-  };
+  /** Ends the retries. */
+  readonly signal?: AbortSignal;
 }
 
 export interface HttpReply {
@@ -34,22 +24,30 @@ export interface RetryPolicy extends BackoffPolicy {
   isTransient(reply: HttpReply): boolean;
 }
 
+const transient = new Error("transient reply");
+
 /**
  * Sends until the reply is not transient, and returns the last reply. Adds `Retry-After` (in seconds) to the backoff,
  * and gives up immediately if `Retry-After` exceeds `maxMs`. A rejection of `send` is not retried.
  */
-export async function withRetries<Reply extends HttpReply>(
+export function withRetries<Reply extends HttpReply>(
   send: () => Promise<Reply>,
   policy: RetryPolicy,
-  sleeper: Sleeper,
+  { clock, rng, signal }: Sleeper,
 ): Promise<Reply> {
-  const jitter = equalJitter((limit) => sleeper.rng.below(limit));
-  for (let retry = 0; ; retry += 1) {
-    const reply = await send();
-    if (retry === policy.retriesMax || !policy.isTransient(reply)) return reply;
+  const jitter = equalJitter((limit) => rng.below(limit));
+  let reply: Reply;
+  let demandedMs = 0;
+  const isRetryable = (error: unknown): boolean => error === transient;
+  const retryMs = (count: number): number => demandedMs + backoffMs(policy, count, jitter);
+  return retry({ clock, signal, retries: policy.retriesMax, isRetryable, retryMs }, async () => {
+    reply = await send();
     const retryAfter = reply.headers["retry-after"] ?? "";
-    const demandedMs = /^\d+$/u.test(retryAfter) ? Number(retryAfter) * 1_000 : 0;
-    if (demandedMs > policy.maxMs) return reply;
-    if (!(await sleeper.sleep(demandedMs + backoffMs(policy, retry, jitter)))) return reply;
-  }
+    demandedMs = /^\d+$/u.test(retryAfter) ? Number(retryAfter) * 1_000 : 0;
+    if (policy.isTransient(reply) && demandedMs <= policy.maxMs) throw transient;
+    return reply;
+  }).catch((error: unknown) => {
+    if (error !== transient) throw error;
+    return reply;
+  });
 }

@@ -3,7 +3,6 @@ import type { CloudHost, CloudTls } from "../../agent/clouds/host.ts";
 import type { StorageHost } from "../../agent/clouds/storage/transfer.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { environmentValue, type Environment } from "../../lib/environment.ts";
-import { sleeperOf } from "../../lib/http-retry.ts";
 import type { Log } from "../../lib/log.ts";
 import { normalizePem } from "../../lib/tls/pem.ts";
 import { runCredentialHelper } from "../certificates/credential-helper.ts";
@@ -48,7 +47,7 @@ export function cloudHost({ clock, log, signal, env }: CloudHostDeps): CloudHost
         },
       ),
     run: (program) => runCredentialHelper(program, { env, signal }),
-    sleeper: sleeperOf(clock, systemRng(), signal),
+    sleeper: { clock, rng: systemRng(), signal },
     wallMs: () => clock.wallMs(),
     log,
   };

@@ -7,6 +7,7 @@ import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import type { ProgramCall } from "../../../ports/vendor-host.ts";
 import type { CloudCall, CloudHost } from "../host.ts";
+import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 
 export interface CloudWorld {
   readonly env?: Readonly<Record<string, string>>;
@@ -46,11 +47,17 @@ export function fakeCloudHost({
   };
   const runs: ProgramCall[] = [];
   const sleptMs: number[] = [];
+  const clock = new ManualClock();
+  clock.after = (delayMs, fire) => {
+    sleptMs.push(delayMs);
+    queueMicrotask(fire);
+    return { [Symbol.dispose]: () => undefined };
+  };
   return {
     calls,
     runs,
     sleptMs,
-    sleeper: { rng: seededRng(1), sleep: async (delayMs) => sleptMs.push(delayMs) > 0 },
+    sleeper: { rng: seededRng(1), clock },
     environment: (name) => env[name] ?? "",
     readFile,
     readBytes: async (path) => Buffer.from(await readFile(path), "latin1"),

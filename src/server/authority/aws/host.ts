@@ -1,12 +1,12 @@
 /** Adapts the providers' host to AWS clients. */
 import { awsRetries } from "../../../aws/replies.ts";
-import { sleeperOf, withRetries } from "../../../lib/http-retry.ts";
+import { withRetries } from "../../../lib/http-retry.ts";
 import type { VendorHost } from "../../../ports/vendor-host.ts";
 import type { ExternalProviderDeps } from "../external.ts";
 
 /** Calls of the result trust `AWS_CA_BUNDLE`, and are retried on throttling until `stopped` aborts. */
 export function awsHost({ host, clock, rng }: ExternalProviderDeps, stopped: AbortSignal): VendorHost {
-  const sleeper = sleeperOf(clock, rng, stopped);
+  const sleeper = { clock, rng, signal: stopped };
   const tls = { caFile: host.environment("AWS_CA_BUNDLE") };
   return {
     environment: (name) => host.environment(name),

@@ -1,5 +1,5 @@
 /** Requests to Vault, with its rules for redirects and retries. Source: Vault's API documentation and Go client. */
-import { sleeperOf, withRetries, type HttpReply, type RetryPolicy } from "../../../lib/http-retry.ts";
+import { withRetries, type HttpReply, type RetryPolicy } from "../../../lib/http-retry.ts";
 import { listAt, tryParseJson } from "../../../lib/text/json-path.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { CaError } from "../ca-store.ts";
@@ -42,7 +42,7 @@ export function vaultTransport(
   { address, connection }: VaultSettings,
   stopped: AbortSignal,
 ): SendToVault {
-  const sleeper = sleeperOf(clock, rng, stopped);
+  const sleeper = { clock, rng, signal: stopped };
   const base = connection.socketPath === "" ? address : "http://localhost";
   return ({ method, path, namespace, body }, token) => {
     const request = {
