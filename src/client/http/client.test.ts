@@ -13,6 +13,7 @@ import { numberField, textField, textListField, toList, toRecord } from "../json
 import { renderExchangeFailure } from "./transport-text.ts";
 import type { HttpEndpoint, HttpReply, HttpRequest, HttpTransport } from "./transport.ts";
 import { escapePath, renderQuery } from "./url.ts";
+import { testSettings } from "../testing/fake-agent.ts";
 
 describe("escaping as Go does", () => {
   test.each([
@@ -186,21 +187,12 @@ class FakeTransport implements HttpTransport {
 }
 
 const settings: ClientSettings = {
+  ...testSettings,
   endpoint: { kind: "tcp", secure: true, authority: "a:1", host: "a", port: 1 },
   pathPrefix: "/p",
   token: "t",
-  renderFailure: renderExchangeFailure,
   basicAuth: `Basic ${btoa("me:pw")}`,
-  tls: {
-    authorities: undefined,
-    certificate: undefined,
-    key: undefined,
-    serverName: undefined,
-    verify: true,
-  },
   datacenter: "dc2",
-  namespace: undefined,
-  partition: undefined,
 };
 
 describe("requests", () => {

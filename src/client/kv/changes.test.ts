@@ -1,27 +1,8 @@
 import { expect, test } from "bun:test";
-import { renderExchangeFailure } from "../http/transport-text.ts";
 import { kvChange, type KvChange, type KvStep } from "./changes.ts";
 import { HttpClient } from "../http/http-client.ts";
-import type { ClientSettings } from "../http/settings.ts";
 import type { HttpRequest } from "../http/transport.ts";
-
-const settings: ClientSettings = {
-  endpoint: { kind: "tcp", secure: false, authority: "a:1", host: "a", port: 1 },
-  pathPrefix: "",
-  token: "",
-  renderFailure: renderExchangeFailure,
-  basicAuth: undefined,
-  tls: {
-    authorities: undefined,
-    certificate: undefined,
-    key: undefined,
-    serverName: undefined,
-    verify: true,
-  },
-  datacenter: undefined,
-  namespace: undefined,
-  partition: undefined,
-};
+import { testSettings } from "../testing/fake-agent.ts";
 
 interface Sent {
   readonly target: string;
@@ -52,7 +33,7 @@ function agentOf(stale: ReadonlySet<string>): { readonly client: HttpClient; rea
       })(),
     };
   };
-  return { client: new HttpClient({ send, close: () => undefined }, settings), sent };
+  return { client: new HttpClient({ send, close: () => undefined }, testSettings), sent };
 }
 
 const put = (key: string, more: { readonly length?: number; readonly ttlMs?: number } = {}): KvChange => ({

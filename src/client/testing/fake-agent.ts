@@ -23,7 +23,7 @@ interface SessionRow {
   readonly deletes: boolean;
 }
 
-const settings: ClientSettings = {
+export const testSettings: ClientSettings = {
   endpoint: { kind: "tcp", secure: false, authority: "a:1", host: "a", port: 1 },
   pathPrefix: "",
   token: "",
@@ -71,7 +71,7 @@ export class FakeAgent implements HttpTransport {
   }
 
   client(): HttpClient {
-    return new HttpClient(this, settings);
+    return new HttpClient(this, testSettings);
   }
 
   close(): void {

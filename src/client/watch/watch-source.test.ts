@@ -1,4 +1,3 @@
-import { renderExchangeFailure } from "../http/transport-text.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
@@ -8,6 +7,7 @@ import { renderGoJson, toGoJson } from "../go/go-json.ts";
 import { goList, goMap, goPointer, goStruct, goText, shapeGo } from "../go/go-shape.ts";
 import { HttpClient } from "../http/http-client.ts";
 import { watchSource } from "./watch-source.ts";
+import { testSettings } from "../testing/fake-agent.ts";
 
 const never = new AbortController().signal;
 
@@ -33,23 +33,7 @@ function clientOf(response: (target: string) => Answer): HttpClient {
       },
       close: () => undefined,
     },
-    {
-      endpoint: { kind: "tcp", secure: false, authority: "a:1", host: "a", port: 1 },
-      pathPrefix: "",
-      token: "",
-      renderFailure: renderExchangeFailure,
-      basicAuth: undefined,
-      tls: {
-        authorities: undefined,
-        certificate: undefined,
-        key: undefined,
-        serverName: undefined,
-        verify: true,
-      },
-      datacenter: "dc2",
-      namespace: undefined,
-      partition: undefined,
-    },
+    { ...testSettings, datacenter: "dc2" },
   );
 }
 
