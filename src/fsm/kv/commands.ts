@@ -70,7 +70,7 @@ export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
   codec: KVSRequest,
   isSparse: true,
   touches: ({ Op, DirEnt, TTL }) => [
-    { key: DirEnt.Key, extent: kvVerb(Op).extent, renewal: renewalOf({ Verb: Op, DirEnt, TTL }) },
+    { name: DirEnt.Key, extent: kvVerb(Op).extent, renewal: renewalOf({ Verb: Op, DirEnt, TTL }) },
   ],
   feature: ({ TTL }) => (TTL > 0 ? features.keyTtl : undefined),
   withExpiries: withExpiry,

@@ -16,17 +16,14 @@ import { recordReceipt } from "../../state/txn/receipts.ts";
 import { isCompactionNear, recordingKeys, startsCompaction } from "../../state/kv/history.ts";
 import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 import type { Feature } from "../../wire/gossip/features.ts";
-import type { Renewal } from "../../domain/kv-verbs.ts";
+import type { WriteTarget } from "../../wire/rpc/method.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
-export interface Touch {
-  readonly key: ByteString;
+export interface Touch extends WriteTarget {
+  readonly name: ByteString;
   readonly extent: "key" | "tree";
-  /** Set if the operation names a namespace of its own. */
-  readonly Namespace?: string | undefined;
   /** Position of the operation in a transaction. */
   readonly opIndex?: number;
-  readonly renewal?: Renewal | undefined;
 }
 
 /** The fields that the leader sets in the body of a key command. */

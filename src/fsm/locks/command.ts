@@ -39,6 +39,6 @@ export const coordinationCommand = keyCommand<CoordinationRequest, CoordinationR
   codec: CoordinationRequest,
   isSparse: true,
   feature: () => features.coordination,
-  touches: ({ Op, Key }) => (Op === "pause" ? [] : [{ key: Key, extent: Op === "claim" ? "tree" : "key" }]),
+  touches: ({ Op, Key }) => (Op === "pause" ? [] : [{ name: Key, extent: Op === "claim" ? "tree" : "key" }]),
   apply,
 });

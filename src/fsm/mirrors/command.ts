@@ -22,7 +22,7 @@ export const mirrorCommand = keyCommand<MirrorCommand, StoredMirror | Refusal>({
   isSparse: true,
   feature: ({ Op, Time }) => (Op === "feeds" && Time !== 0 ? features.sourceRestores : features.mirrors),
   touches: ({ Puts, Deletes }) =>
-    [...(Deletes ?? []), ...(Puts ?? []).map(({ Key }) => Key)].map((key) => ({ key, extent: "key" })),
+    [...(Deletes ?? []), ...(Puts ?? []).map(({ Key }) => Key)].map((name) => ({ name, extent: "key" })),
   isLong: (_scope, { Op }) => Op === "advance",
   isKeyless: ({ Op }) => Op !== "advance",
   // An outdated step leaves the clock of the history alone.

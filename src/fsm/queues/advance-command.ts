@@ -15,7 +15,7 @@ export const advanceCommand = keyCommand<AdvanceRequest, TxnResponse>({
   codec: AdvanceRequest,
   isSparse: true,
   feature: () => features.queueAdvances,
-  touches: (request) => [{ key: queueOf(request), extent: "tree" }],
+  touches: (request) => [{ name: queueOf(request), extent: "tree" }],
   receipt: txnRules.receipt,
   apply: (scope, index, { Key, Session }) => {
     if (Session === "" || finishItem(scope, index, { Op: "ack", Key, Session }).Status !== "done")

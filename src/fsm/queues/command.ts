@@ -31,6 +31,6 @@ export const queueCommand = keyCommand<QueueRequest, QueueReply | Refusal>({
   isSparse: true,
   feature: () => features.queues,
   touches: ({ Op, Key, IsPrefix }) =>
-    Op === "retry" || Op === "discard" ? [{ key: Key, extent: IsPrefix ? "tree" : "key" }] : [],
+    Op === "retry" || Op === "discard" ? [{ name: Key, extent: IsPrefix ? "tree" : "key" }] : [],
   apply,
 });

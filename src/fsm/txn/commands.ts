@@ -42,7 +42,7 @@ export const txnRules = {
     (Ops ?? []).flatMap(({ KV, Namespace }, opIndex) => {
       if (KV === null) return [];
       const { writes, extent } = kvVerb(KV.Verb);
-      return writes ? { key: KV.DirEnt.Key, extent, Namespace, opIndex, renewal: renewalOf(KV) } : [];
+      return writes ? { name: KV.DirEnt.Key, extent, Namespace, opIndex, renewal: renewalOf(KV) } : [];
     }),
   withExpiries: <Txn extends TxnOperations>(txn: Txn, expiryOf: (ttlNs: number) => number): Txn => {
     const convert = (op: TxnOp): TxnOp => {

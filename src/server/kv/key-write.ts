@@ -121,7 +121,7 @@ function reportRefusedRenewal<Body extends LeaderFields, Result>(
   { command: { keys }, body }: KeyWrite<Body, Result>,
 ): void {
   for (const touch of keys.touches(body)) {
-    const { key, renewal } = touch;
+    const { name: key, renewal } = touch;
     if (renewal !== undefined)
       server.writeWaits.recordRefusal({ namespace: namedScope(scope, touch).namespace, key, renewal });
   }
@@ -142,7 +142,7 @@ function keyStamp<Body extends LeaderFields, Result>(
   const mayWriteItem =
     author.kind === "caller" &&
     (largeBytes !== undefined ||
-      command.keys.touches(body).some(({ key }) => parentOfSequenceKey(key) !== undefined));
+      command.keys.touches(body).some(({ name }) => parentOfSequenceKey(name) !== undefined));
   if (mayWriteItem && server.consensus.gate.has(features.queueStalls))
     stamp = { ...stamp, KeepsAttempts: true };
   return cause === undefined ? stamp : { ...stamp, Cause: cause };

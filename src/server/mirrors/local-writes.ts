@@ -37,7 +37,7 @@ export function mirroredKeyErrors(scope: Scope, touches: () => readonly Touch[])
   return errors;
 }
 
-function mirrorProblem(scope: Scope, { key, extent }: Touch): string | undefined {
+function mirrorProblem(scope: Scope, { name: key, extent }: Touch): string | undefined {
   for (const mirror of mirrors.scan(scope).values()) {
     if (mirror.PausedAt !== 0 || !(extent === "key" ? coversKey : overlapsTree)(mirror, key)) continue;
     const copied = coversKey(mirror, key) ? key : mirror.TargetPrefix;

@@ -99,9 +99,9 @@ export function isCompactionNear(scope: Scope): boolean {
 }
 
 /** Estimates whether a write of these keys starts a compaction. */
-export function startsCompaction(scope: Scope, keys: readonly { readonly key: ByteString }[]): boolean {
+export function startsCompaction(scope: Scope, keys: readonly { readonly name: ByteString }[]): boolean {
   let bytes = slackBytes;
-  for (const { key: Key } of keys) bytes += changeBytes({ Key, Before: kvs.get(scope, Key) ?? null });
+  for (const { name: Key } of keys) bytes += changeBytes({ Key, Before: kvs.get(scope, Key) ?? null });
   return bytes > kvHistoryLog.read(scope).roomBytes;
 }
 
