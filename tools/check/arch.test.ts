@@ -222,6 +222,16 @@ test("a cycle is reported once, by its shortest walk", () => {
   ]);
 });
 
+test("rejects a cycle through a lazy import, but not a style with the importer's name", () => {
+  const withPalette = (source: string) =>
+    problemsOf({
+      "src/ui/frame/overlays.tsx": `void import("./palette.tsx");`,
+      "src/ui/frame/palette.tsx": source,
+    });
+  expect(withPalette(`import style from "../style/overlays.css" with { type: "text" };`)).toEqual([]);
+  expect(withPalette(`import type { x } from "./overlays.tsx";`).join("")).toContain("import cycle");
+});
+
 test("rejects a cycle between folders of the web UI, also through a type", () => {
   const problems = problemsOf({
     "src/ui/pages/a/deep/one.ts": `import { x } from "../../b/leaf.ts";`,
