@@ -1,23 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import type { Member, MemberStatus } from "../../ports/members.ts";
 import { KeyringOperationRequest } from "../../wire/structs/gossip.ts";
 import { otherDatacenters } from "./other-datacenters.ts";
-
-function server(name: string, dc: string, status: MemberStatus = "alive"): Member {
-  return {
-    name: `${name}.${dc}`,
-    address: "10.0.0.1",
-    port: 8302,
-    tags: { role: "consul", dc, port: "8300", vsn: "2", build: "1.16.4:" },
-    status,
-    protocolMin: 1,
-    protocolMax: 5,
-    protocolCur: 2,
-    delegateMin: 2,
-    delegateMax: 5,
-    delegateCur: 4,
-  };
-}
+import { server } from "./testing/wan-server.ts";
 
 const members = [
   server("a", "dc1"),

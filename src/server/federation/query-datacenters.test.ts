@@ -1,24 +1,9 @@
 import { expect, test } from "bun:test";
-import type { Member, MemberStatus } from "../../ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import { PreparedQueryExecuteRemoteRequest } from "../../wire/structs/prepared-query.ts";
 import { queryDatacenters } from "./query-datacenters.ts";
-
-function server(name: string, dc: string, status: MemberStatus = "alive"): Member {
-  return {
-    name: `${name}.${dc}`,
-    address: "10.0.0.1",
-    port: 8302,
-    tags: { role: "consul", dc, port: "8300", vsn: "2", build: "1.16.4:" },
-    status,
-    protocolMin: 1,
-    protocolMax: 5,
-    protocolCur: 2,
-    delegateMin: 2,
-    delegateMax: 5,
-    delegateCur: 4,
-  };
-}
+import { server } from "./testing/wan-server.ts";
 
 /** One-dimensional server coordinates by datacenter; `undefined` is a server without one. */
 const positions: Readonly<Record<string, readonly (number | undefined)[]>> = {
