@@ -20,6 +20,7 @@ function loadInContext() {
   const names = Object.getOwnPropertyNames(globalThis).filter((name) => !own.has(name));
   const context = { module: { exports: {} }, require, __filename: bundle };
   for (const name of names) Object.defineProperty(context, name, { get: () => globalThis[name] });
+  context.Math = Math;
   runInNewContext(readFileSync(bundle, "utf8"), context);
   return context.module.exports;
 }
@@ -34,6 +35,9 @@ async function listen(server) {
 }
 const serve = (handler) => listen(createServer(handler));
 const clientOf = async (handler) => new Consul(`127.0.0.1:${await serve(handler)}`);
+
+// Discovery starts at the first port.
+Math.random = () => 0;
 
 async function discover(ports, options) {
   const Node = { Node: "n", Address: "127.0.0.1" };

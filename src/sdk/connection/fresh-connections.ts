@@ -1,11 +1,29 @@
+import { once } from "../../lib/once.ts";
+
 interface DenoClient {
   close(): void;
 }
 
 interface Runtimes {
   readonly Bun?: unknown;
-  readonly Deno?: { createHttpClient?(options: { readonly poolMaxIdlePerHost: number }): DenoClient };
+  readonly Deno?: {
+    readonly version?: { readonly deno: string };
+    createHttpClient?(options: { readonly poolMaxIdlePerHost: number }): DenoClient;
+  };
 }
+
+/** Deno 2.8 resends a request even on a new connection. */
+const denoMin = "2.9.6";
+
+export function denoWarning(version: string = denoMin): string | undefined {
+  if (version.localeCompare(denoMin, "en", { numeric: true }) >= 0) return undefined;
+  return `proconsul-client: Deno ${version} can send a write twice if its connection breaks. Use Deno ${denoMin} or newer.`;
+}
+
+const warnOfOldDeno = once(() => {
+  const warning = denoWarning((globalThis as Runtimes).Deno?.version?.deno);
+  if (warning !== undefined) console.warn(warning);
+});
 
 /**
  * Keeps `fetch` from resending a write. If a reused connection breaks, Bun sends a PUT or DELETE again, and Deno any
@@ -18,6 +36,7 @@ export class FreshConnections {
   apply(init: RequestInit): RequestInit {
     const runtimes = globalThis as Runtimes;
     if (runtimes.Bun !== undefined) return { ...init, keepalive: false };
+    warnOfOldDeno();
     this.#denoClient ??= runtimes.Deno?.createHttpClient?.({ poolMaxIdlePerHost: 0 });
     const defaults: object = this.#denoClient === undefined ? {} : { client: this.#denoClient };
     return { ...defaults, ...init };

@@ -1,13 +1,21 @@
 import type { Instance } from "../service-types.ts";
 import { OutlierDetector } from "./outliers.ts";
 
-/** Smooth weighted round robin, as in nginx: weights 2 and 1 give a, b, a. */
+/**
+ * Smooth weighted round robin, as in nginx: weights 2 and 1 give a, b, a. It starts at a random instance, drawn by
+ * weight, so that short-lived clients are balanced too.
+ */
 export class Balancer {
   /** Tracks the instances by URL. */
   readonly outliers: OutlierDetector = new OutlierDetector();
   #instances: readonly Instance[] = [];
   /** Accumulated weight by instance. Survives updates, so that frequent ones do not favour the first instance. */
   #credits = new Map<string, number>();
+  /** Starting point, as a fraction of the total weight. */
+  readonly #start = Math.random();
+  /** The instances from the starting point on. This order breaks ties. */
+  #rotated: readonly Instance[] = [];
+  #hasPicked = false;
 
   get instances(): readonly Instance[] {
     return this.#instances;
@@ -19,12 +27,18 @@ export class Balancer {
       nowMs,
     );
     this.#instances = instances;
+    let skipped = this.#start * instances.reduce((sum, { weight }) => sum + weight, 0);
+    const first = Math.max(
+      0,
+      instances.findIndex(({ weight }) => (skipped -= weight) < 0),
+    );
+    this.#rotated = [...instances.slice(first), ...instances.slice(0, first)];
     this.#credits = new Map(instances.map(keyOf).map((key) => [key, this.#credits.get(key) ?? 0]));
   }
 
   /** Returns the next instance whose URL is not excluded. An ejected one is the last resort. */
   pick(nowMs: number, excluded?: ReadonlySet<string>): Instance | undefined {
-    const allowed = this.#instances.filter(({ url }) => excluded?.has(url) !== true);
+    const allowed = this.#rotated.filter(({ url }) => excluded?.has(url) !== true);
     return (
       this.#next(allowed.filter(({ url }) => !this.outliers.isEjected(url, nowMs))) ?? this.#next(allowed)
     );
@@ -38,10 +52,12 @@ export class Balancer {
       const credit = (this.#credits.get(key) ?? 0) + instance.weight;
       this.#credits.set(key, credit);
       total += instance.weight;
-      if (best === undefined || credit > best.credit) best = { instance, credit };
+      if (best === undefined || (this.#hasPicked && credit > best.credit)) best = { instance, credit };
     }
-    if (best !== undefined) this.#credits.set(keyOf(best.instance), best.credit - total);
-    return best?.instance;
+    if (best === undefined) return undefined;
+    this.#credits.set(keyOf(best.instance), best.credit - total);
+    this.#hasPicked = true;
+    return best.instance;
   }
 }
 

@@ -48,6 +48,7 @@ async function serve(
   );
   const Node = { Node: "n", Address: "127.0.0.1" };
   const rows = ports.map((Port) => ({ Node, Service: { ID: `${Port}`, Address: "", Port } }));
+  using _ = spyOn(Math, "random").mockReturnValue(0);
   const service = await new Consul({ fetch: () => Promise.resolve(Response.json(rows)) }).discover(
     "shop",
     options,
