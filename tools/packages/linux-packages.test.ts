@@ -58,7 +58,9 @@ describe.skipIf(!haveTools)("Proconsul's packages", () => {
     const files = run("dpkg-deb", "--contents", file);
     expect(files).toMatch(/^-rwxr-xr-x root\/root +9 2001-09-09 01:46 \.\/usr\/bin\/proconsul$/mu);
     expect(files).toMatch(/^drwxr-x--- .* \.\/etc\/proconsul\.d\/\n-rw-r----- .*\/agent\.hcl$/mu);
-    expect(run("dpkg-deb", "--info", file, "conffiles")).toBe("/etc/proconsul.d/agent.hcl\n");
+    expect(run("dpkg-deb", "--info", file, "conffiles")).toBe(
+      "/etc/needrestart/conf.d/proconsul.conf\n/etc/proconsul.d/agent.hcl\n",
+    );
     expect(run("dpkg-deb", "--info", file, "postinst", "prerm", "postrm")).toBe(
       ["after-install.sh", "before-remove.sh", "after-remove.sh"].map(script).join(""),
     );

@@ -79,10 +79,15 @@ function entriesOf(packager: Packager, { root, content }: PackageRequest): reado
     ...file(`usr/share/doc/proconsul/${name}`, source),
     kind: "license",
   });
+  const needrestart = file(
+    "etc/needrestart/conf.d/proconsul.conf",
+    join(root, "deploy/packages/needrestart.conf"),
+  );
   const zshFolder = packager === "deb" ? "vendor-completions" : "site-functions";
   return [
     file("usr/bin/proconsul", join(content, "proconsul"), 0o755),
     ...filesIn("usr/lib/systemd/system", join(root, "deploy/systemd")),
+    ...(packager === "deb" ? [{ ...needrestart, isConfig: true }] : []),
     { path: "etc/proconsul.d", mode: 0o750, isGroupAssigned: true },
     {
       ...file("etc/proconsul.d/agent.hcl", join(root, "deploy/packages/agent.hcl"), 0o640),
