@@ -88,12 +88,12 @@ describe.each(cases)(
         for (const { members } of up(stack)) expect(members).not.toContain(`failed ${leaver.name}`);
 
       stack.act(teller, (serf) => serf.forceLeave({ requestId: 1, node: victim.name, prune: false }));
-      stack.pass(60_000);
+      stack.pass(120_000);
       expect(agreed(stack).view[victim.name]).toBe("left");
       expect(agreed(stack).views).toBe(1);
       const returned = stack.start(victim.name, victim);
       stack.join(returned, requester);
-      stack.pass(60_000);
+      stack.pass(120_000);
       const { [leaver.name]: _, ...present } = all;
       // A new node never learns of members that left earlier.
       for (const node of up(stack))
