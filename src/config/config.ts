@@ -103,6 +103,7 @@ export interface LogConfig {
   readonly rotateFilesMax: RotatedFiles;
   readonly syslog: boolean;
   readonly syslogFacility: string;
+  readonly syslogJson: boolean;
 }
 
 /** Retention of rotated log files. */

@@ -187,3 +187,8 @@ describe("conflicting keys", () => {
     expect(warningsOf({ acl_datacenter: "dc1" }, { acl: { enabled: false } })).not.toContain("despite");
   });
 });
+
+test("syslog follows log_json, unless syslog_json is set", () => {
+  const files = [{}, { log_json: true }, { log_json: true, syslog_json: false }];
+  expect(files.map((one) => load(one).config.log.syslogJson)).toEqual([false, true, false]);
+});

@@ -411,7 +411,8 @@ class Session implements Disposable {
   /** Returns a function that replaces the log sinks. Only the level is reloadable. */
   #prepareLogs({ log }: Config): () => void {
     const level = levelOf(log.level);
-    const render = this.#loaded.config.log.json ? renderJsonLine : renderText;
+    const { json, syslogJson } = this.#loaded.config.log;
+    const render = json ? renderJsonLine : renderText;
     const file = this.#logFile;
     return () => {
       for (const sink of this.#levelSinks) sink[Symbol.dispose]();
@@ -419,7 +420,8 @@ class Session implements Disposable {
       const sinks = [this.#logs.subscribe(level, (record) => lines.add(record)), lines];
       if (file !== undefined) sinks.push(this.#logs.subscribe(level, (record) => file(render(record))));
       const syslog = this.#syslog;
-      if (syslog !== undefined) sinks.push(this.#logs.subscribe(level, (record) => syslog.write(record)));
+      if (syslog !== undefined)
+        sinks.push(this.#logs.subscribe(level, (record) => syslog.write(record, syslogJson)));
       this.#levelSinks = sinks;
       this.#stdoutLines = lines;
     };

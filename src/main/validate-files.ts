@@ -43,7 +43,9 @@ export function validate(
     ipv4Wildcards = ipv4WildcardsOf(config);
     return new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
-      const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? "TLS handshakes will fail: " : ""}${Fact}. ${Remedy}${Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? [])}`;
+      // The runtime may pick the right one of several CAs with the same name.
+      const verb = Kind === "ambiguous-issuer" ? "may" : "will";
+      const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? `TLS handshakes ${verb} fail: ` : ""}${Fact}. ${Remedy}${Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? [])}`;
       if (isRefused) refusals.push(line);
       return line;
     });

@@ -33,7 +33,7 @@ export const discoverAws: Discover = async (setting, plainHost) => {
     credentials: await loadCredentials(setting, host),
     endpoint: endpointOf(setting("endpoint")),
   };
-  if (setting("service") !== "ecs") return findMachines(access, tag, addressType(setting("addr_type"), host));
+  if (setting("service") !== "ecs") return findMachines(access, tag, addressType(setting("addr_type")));
   const { findTasks } = await import("./aws-ecs.ts");
   return findTasks(access, tag, { cluster: setting("ecs_cluster"), family: setting("ecs_family") });
 };
@@ -63,11 +63,8 @@ async function ownRegion(host: CloudHost): Promise<string> {
 const addressTypes = ["private_v4", "public_v4", "public_v6"] as const;
 type AddressType = (typeof addressTypes)[number];
 
-function addressType(wanted: string, { log }: CloudHost): AddressType {
-  const known = addressTypes.find((type) => type === wanted);
-  if (known === undefined && wanted !== "")
-    log.warn("unknown addr_type: taking private_v4", { addr_type: wanted, known: addressTypes.join(" ") });
-  return known ?? "private_v4";
+function addressType(wanted: string): AddressType {
+  return addressTypes.find((type) => type === wanted) ?? "private_v4";
 }
 
 const pageSize = 1_000;

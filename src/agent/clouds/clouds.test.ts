@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { ProconsulError } from "../../lib/errors.ts";
+import { silentLog, type Log } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { seededRng } from "../../lib/rng.ts";
 import { discoverAddresses } from "./clouds.ts";
@@ -93,3 +94,19 @@ test("any query and response yields addresses or a descriptive error", async () 
   }
   expect(foundCount).toBeGreaterThan(5);
 }, 60_000);
+
+async function warningsOf(query: string): Promise<readonly unknown[]> {
+  const warnings: unknown[] = [];
+  const log: Log = { ...silentLog, warn: (_, fields) => void warnings.push(fields) };
+  await Promise.allSettled([discoverAddresses(query, { ...fakeCloudHost({}), log })]);
+  return warnings;
+}
+
+test.each(providers)("%s warns of an unknown key, without its value", async (provider) => {
+  expect(await warningsOf(`provider=${provider} pasword=secret`)).toEqual([{ provider, key: "pasword" }]);
+});
+
+test("warns only of an unknown value", async () => {
+  expect(await warningsOf("provider=linode address_type=vpc_v4")).toMatchObject([{ address_type: "vpc_v4" }]);
+  expect(await warningsOf('provider=aws region=x service="" addr_type=public_v6')).toEqual([]);
+});

@@ -10,6 +10,7 @@ import { isAwsThrottling } from "../../aws/replies.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { withRetries, type RetryPolicy } from "../../lib/http-retry.ts";
 import { DiscoveryError, redactSecrets, type CloudHost, type Discover } from "./host.ts";
+import { warnOfUnknownSettings } from "./known-settings.ts";
 
 const clouds: ReadonlyMap<string, () => Promise<Discover>> = new Map([
   ["aliyun", async () => (await import("./aliyun.ts")).discoverAliyun],
@@ -48,6 +49,7 @@ export async function discoverAddresses(query: string, host: CloudHost): Promise
     );
   const load = clouds.get(name);
   if (load === undefined) throw new DiscoveryError(`discover: unknown provider ${name}`);
+  warnOfUnknownSettings(name, settings, host.log);
   const discover = await load();
   const call: CloudHost["call"] = (request) => withRetries(() => host.call(request), retries, host.sleeper);
   try {

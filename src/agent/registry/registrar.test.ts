@@ -306,3 +306,13 @@ test("a check ID that two services use causes a warning that names both", async 
     { check: "c", previous_owner: "a", new_owner: "api" },
   ]);
 });
+
+test("warns once of an address that is neither an IP address nor a host name", async () => {
+  const warned: unknown[] = [];
+  const warn = (_: string, fields?: LogFields): void => void warned.push(fields?.["address"]);
+  const log = { ...silentLog, warn };
+  const parts = await started({ log });
+  for (const Address of ["", "10.0.0.1", "::1", "1.example", "10.0.0.400", "10.0.0.400", "db:80"])
+    await addService(parts, { Name: "web", Address });
+  expect(warned.filter(Boolean)).toEqual(["10.0.0.400", "db:80"]);
+});

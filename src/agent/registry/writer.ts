@@ -3,7 +3,7 @@
  *
  * Every change is synchronous and takes a validated plan. It is called only within a command of the queue.
  */
-import { dnsLabelWarning } from "../../wire/definitions/dns-label.ts";
+import { dnsLabelWarning, isMalformedIp } from "../../wire/definitions/dns-label.ts";
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import { must } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -97,8 +97,15 @@ export class Writer {
 
   /** Warns once for an instance, however often it registers. */
   #warnIfUndiscoverable(service: NodeService): void {
+    const { Address: address } = service;
+    const last = this.#definitions.get(localServiceId(service));
+    if (last?.Address !== address && isMalformedIp(address))
+      this.#deps.log.warn("Service address is not a valid IP address, so DNS serves it as a host name", {
+        service: service.Service,
+        address,
+      });
     const warning = dnsLabelWarning(service.Service);
-    if (warning !== undefined && this.#definitions.get(localServiceId(service))?.Service !== service.Service)
+    if (warning !== undefined && last?.Service !== service.Service)
       this.#deps.log.warn(`Service name ${warning}`, { service: service.Service });
   }
 

@@ -53,6 +53,7 @@ function buildLog(context: BuildContext): LogConfig {
     rotateFilesMax:
       files === 0 ? { kind: "all" } : files < 0 ? { kind: "none" } : { kind: "count", count: files },
     syslog: settings.bool("enable_syslog") ?? false,
+    syslogJson: settings.bool("syslog_json") ?? settings.bool("log_json") ?? false,
     syslogFacility: settings.text("syslog_facility") ?? "",
   };
 }

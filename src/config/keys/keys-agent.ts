@@ -84,6 +84,8 @@ export const agentKeys = [
     "Also writes the log to syslog.", "syslog"],
   ["syslog_facility", "string", "LOCAL0", "restart", "Logging.SyslogFacility",
     "Syslog facility of the log."],
+  ["syslog_json", "bool", unset, "restart", "",
+    "Sends JSON to syslog instead of text. Defaults to `log_json`."],
   ["disable_anonymous_signature", "bool", false, "restart", "DisableAnonymousSignature",
     "Accepted for compatibility, with no effect: Proconsul sends no usage data or signature."],
   ["disable_coordinates", "bool", false, "restart", "DisableCoordinates",

@@ -104,7 +104,9 @@ test.each([...kinds])("%s keeps to the agent's versions, suites and curves", asy
     { tls_ecdh_curves: "P-384" },
   ]) {
     expect(await server.run(kind, { agent: { tls: { defaults } }, check: skip })).toBe("passing");
-    expect(await server.run(kind, { agent: { ...on, tls: { defaults } }, check: skip })).not.toBe("passing");
+    expect(await server.run(kind, { agent: { ...on, tls: { defaults } }, check: skip })).toContain(
+      Object.keys(defaults).join(),
+    );
   }
 });
 

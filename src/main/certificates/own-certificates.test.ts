@@ -17,6 +17,7 @@ import { OwnCertificates } from "./own-certificates.ts";
 const folder = openTempDirectory("own-certificates-");
 afterAll(() => folder[Symbol.dispose]());
 const root = oddCertificate({ name: "ca", extensions: [ext.authority()] });
+const namesake = oddCertificate({ name: "ca", extensions: [ext.authority()] });
 const oldRoot = oddCertificate({ name: "old", days: [-900, 10], extensions: [ext.authority()] });
 
 function save(text: string): string {
@@ -62,6 +63,10 @@ test.each([
   [
     unsigning,
     /^tls.internal_rpc, tls.https, tls.grpc: TLS handshakes will fail: .*digitalSignature. Reissue.* \(cert_file = \S/u,
+  ],
+  [
+    { ...filesOf({}), ca_file: save(root.cert + namesake.cert), verify_outgoing: true },
+    /handshakes may fail: .*only one is tried/u,
   ],
   [{ ca_file: join(folder.path, "absent") }, /absent: no such file/u],
 ])("validate only warns: %#", (files, warning) => {

@@ -23,6 +23,9 @@ import { listedAuthorities } from "../tls/system-authorities.ts";
 /** Happy Eyeballs delay before the next address is tried in parallel. Source: RFC 8305, section 5. */
 const attemptDelayMs = 300;
 const servicesFile = "/etc/services";
+const negotiationFailure = /HANDSHAKE_FAILURE|PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL|INSUFFICIENT_SECURITY/u;
+const limitsHint =
+  " (enable_agent_tls_for_checks applies the agent's tls_min_version, tls_cipher_suites and tls_ecdh_curves: check that the service supports them)";
 
 export type DialTarget = NetAddress & Restricted;
 
@@ -173,6 +176,8 @@ export function startTls(
     });
     secured.on("error", (error) => {
       signal.removeEventListener("abort", giveUp);
+      if (material.limits !== undefined && negotiationFailure.test(error.message))
+        error.message += limitsHint;
       reject(error);
     });
     secured.once("close", () => reject(new Error("EOF")));

@@ -24,6 +24,10 @@ const record: LogRecord = {
 };
 
 describe("syslog lines", () => {
+  test("carry JSON on request", () => {
+    expect(syslogLine(record, 16, true)).toMatch(/^<132>Jan .*\]: \{"@level":"warn",.*"n":1\}\n$/u);
+  });
+
   test("carry priority, time, tag and text", () => {
     expect(syslogLine(record, facilityNumber("LOCAL0"))).toBe(
       `<132>Jan  2 03:04:05 consul[${process.pid}]: agent.server: it is [odd]: n=1\n`,

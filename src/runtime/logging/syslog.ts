@@ -2,7 +2,7 @@
 import { ProconsulError } from "../../lib/errors.ts";
 import { localTime, type LogTime } from "../../lib/log-time.ts";
 import type { LogLevel } from "../../lib/log.ts";
-import { renderText, type LogRecord } from "./text-log.ts";
+import { renderJsonLine, renderText, type LogRecord } from "./text-log.ts";
 import { SyslogSocket } from "./syslog-socket.ts";
 
 /** Existing log filters match Consul's tag. */
@@ -42,10 +42,10 @@ export function facilityNumber(name: string): number {
   return number;
 }
 
-/** Formats a record as a datagram. The text omits time and level, which the syslog header carries. */
-export function syslogLine(record: LogRecord, facility: number): string {
+/** Formats a record as a datagram. Unlike JSON, text omits time and level, which the syslog header carries. */
+export function syslogLine(record: LogRecord, facility: number, isJson = false): string {
   const priority = facility * 8 + severities[record.level];
-  const [, text = ""] = /^.*?\[\w+\]\s+(.*)$/su.exec(renderText(record)) ?? [];
+  const text = isJson ? renderJsonLine(record) : renderText(record).replace(/^.*?\[\w+\]\s+/su, "");
   return `<${priority}>${stamp(record)} ${tag}[${process.pid}]: ${text}\n`;
 }
 
@@ -58,7 +58,7 @@ function stamp(time: LogTime): string {
 export interface Syslog extends Disposable {
   /** Has one entry if no daemon listened at the start. */
   readonly warnings: readonly string[];
-  write(record: LogRecord): void;
+  write(record: LogRecord, isJson?: boolean): void;
 }
 
 /** Connects to the local syslog, now or once it listens. Throws `SyslogError` for an invalid facility. */
@@ -70,7 +70,7 @@ export async function openSyslog(
   const socket = new SyslogSocket(paths);
   return {
     warnings: (await socket.connect()) ? [] : ["Syslog setup error: Unix syslog delivery error; retrying"],
-    write: (record) => socket.send(syslogLine(record, facility)),
+    write: (record, isJson) => socket.send(syslogLine(record, facility, isJson)),
     [Symbol.dispose]: () => socket[Symbol.dispose](),
   };
 }

@@ -2,6 +2,7 @@
 import { qualify } from "../../domain/qualified-name.ts";
 import { instancesIndex, metaMatcher, type MetaFilters } from "../../state/catalog/reads.ts";
 import { checksInState, serviceChecks } from "../../state/catalog/health.ts";
+import { hasTags } from "../../state/catalog/service-rows.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {
@@ -137,7 +138,7 @@ class InstancesQuery implements SharedQuery<Found, Instances> {
     this.server = server;
     this.request = request;
     this.caller = caller;
-    this.#filter = withGatewayMeta(request, rowFilter(this, request, CheckServiceNode));
+    this.#filter = withGatewaySelectors(request, rowFilter(this, request, CheckServiceNode));
     this.#list = server.checkedLists.follow(caller, `health ${listName(request)}`, instanceKey);
   }
 
@@ -180,14 +181,22 @@ class InstancesQuery implements SharedQuery<Found, Instances> {
 
 const nodeOf = (one: CheckServiceNode): string => one.Node?.Node ?? "";
 
-/** The store applies the node metadata to all other instances. */
-function withGatewayMeta(
-  { Ingress, NodeMetaFilters }: ServiceSpecificRequest,
+/** The store applies the tags and the node metadata to all other instances. */
+function withGatewaySelectors(
+  request: ServiceSpecificRequest,
   filter: RowFilter<CheckServiceNode>,
 ): RowFilter<CheckServiceNode> {
-  if (!Ingress || NodeMetaFilters === null) return filter;
-  const matches = metaMatcher(NodeMetaFilters);
-  return derivedFilter(filter, (one: CheckServiceNode) => matches(one.Node?.Meta) && (filter?.(one) ?? true));
+  if (!request.Ingress || (request.NodeMetaFilters === null && !request.TagFilter)) return filter;
+  const { tags = [], meta } = instanceQuery(request);
+  const matches = metaMatcher(meta);
+  return derivedFilter(
+    filter,
+    (one: CheckServiceNode) =>
+      matches(one.Node?.Meta) &&
+      one.Service !== null &&
+      hasTags(one.Service, tags) &&
+      (filter?.(one) ?? true),
+  );
 }
 
 /** A join that is still pending continues only if the blocking query replies with it. */

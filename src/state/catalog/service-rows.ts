@@ -131,7 +131,7 @@ export function* forEachRow(
   }
 }
 
-function hasTags(row: NodeService, tags: readonly string[]): boolean {
+export function hasTags(row: NodeService, tags: readonly string[]): boolean {
   const serviceTags = (row.Tags ?? []).map((tag) => tag.toLowerCase());
   return tags.every((tag) => serviceTags.includes(tag.toLowerCase()));
 }

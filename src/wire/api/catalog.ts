@@ -268,7 +268,7 @@ export const healthApi = area("Health", "Health checks and service health across
     GET: {
       ...servedBy(healthServiceNodes),
       summary: "Lists the ingress gateway instances of a service with their nodes and checks.",
-      query: { ...healthy, ...ignoredTags, peer: text("Has no effect: ingress gateways are local.") },
+      query: { ...healthy, peer: text("Has no effect: ingress gateways are local.") },
       response: list(CheckServiceNode),
     },
   },

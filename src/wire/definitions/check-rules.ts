@@ -14,7 +14,10 @@ export function checkProblem(check: CheckType): string | undefined {
   }
   if (polled && isAlias(check)) return "Interval cannot be set for Alias checks";
   if (isAlias(check) && check.TTL > 0) return "TTL must be not be set for Alias checks";
-  if (!polled && !isAlias(check) && check.TTL <= 0) return "TTL must be > 0 for TTL checks";
+  if (!polled && !isAlias(check) && check.TTL <= 0) {
+    const missing = "; a check with Interval needs one of Args, HTTP, H2PING, TCP, UDP, GRPC or OSService";
+    return `TTL must be > 0 for TTL checks${check.Interval > 0 ? missing : ""}`;
+  }
   if (check.OutputMaxSize < 0) return "MaxOutputMaxSize must be positive";
   if (check.FailuresBeforeWarning > check.FailuresBeforeCritical) {
     return "FailuresBeforeWarning can't be higher than FailuresBeforeCritical";

@@ -1,4 +1,5 @@
-/** Validation of node and service names as DNS labels. */
+/** Validation of node and service names as DNS labels, and of addresses. */
+import { parseIp } from "../../lib/ip.ts";
 
 const labelBytesMax = 63;
 
@@ -11,4 +12,9 @@ export function dnsLabelWarning(name: string): string | undefined {
   if (name.length > labelBytesMax)
     return `${prefix} it being too long. Valid lengths are between 1 and ${labelBytesMax} bytes.`;
   return undefined;
+}
+
+/** Reports whether an address is no IP address, but has only numbers or a colon, as no host name does. */
+export function isMalformedIp(address: string): boolean {
+  return /^[\d./]+$|:/u.test(address) && parseIp(address) === undefined;
 }

@@ -14,6 +14,8 @@ retry_join = ["provider=aws tag_key=consul tag_value=server"]
 - Discovery runs again before each join attempt, and when a client has lost all its servers.
 - If the provider does not respond, the agent logs \`Cannot discover address\` with the cause; if nothing matches,
   \`Cloud auto-join discovered no servers\`. The agent still joins the other addresses.
+- Each discovery logs a warning for a key or a value that the provider does not know, and ignores it. An unknown
+  \`host_network\`, or \`address_type\` of Tencent Cloud, is an error.
 - Secrets in an auto-join string never appear in logs or in \`/v1/agent/self\`. With an instance role, you need none.
 - \`HTTPS_PROXY\`, \`HTTP_PROXY\` and \`NO_PROXY\` apply, except to the instance metadata service.
 - A throttled request (429, 502, 503, 504, or an AWS throttling error) is retried three times with backoff. A
