@@ -47,5 +47,7 @@ function keepsCopy({ checkers, servers }: World, { id, disk }: SimServer): boole
   const end = checkers.appliedEnd;
   // A term that every intact server has missed can get a second leader; see docs/internals/raft.md.
   const knowsTerm = disk.hardState.term >= checkers.lastLeaderTerm;
-  return votesIn && knowsTerm && end !== undefined && disk.isIntact && disk.holds(end);
+  // A server under repair denies its vote to a log that is shorter than its last leader's.
+  const isElectable = servers.every((one) => (one.disk.hardState.repair?.index ?? 0) <= disk.lastIndex);
+  return votesIn && knowsTerm && isElectable && end !== undefined && disk.isIntact && disk.holds(end);
 }
