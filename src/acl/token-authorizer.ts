@@ -1,7 +1,7 @@
 /** Builds a token's authorizer from its policies, roles, identities and templated policies. */
 import { namespaceOf } from "../domain/namespaces.ts";
 import type { ExpandedTokenInfo } from "../wire/structs/acl-requests.ts";
-import { type AclLink, type AclPolicy, type AclRole, AclToken } from "../wire/structs/acl.ts";
+import { type AclLink, type AclRole, AclToken } from "../wire/structs/acl.ts";
 import type { AccessSettings } from "./access.ts";
 import type { Authorizer, AuthorizerLinks } from "./authorizer.ts";
 import { parsePolicies, type PolicyCache, type PolicySource } from "./policy-cache.ts";

@@ -45,7 +45,9 @@ export function validate(
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
       // The runtime may pick the right one of several CAs with the same name.
       const verb = Kind === "ambiguous-issuer" ? "may" : "will";
-      const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? `TLS handshakes ${verb} fail: ` : ""}${Fact}. ${Remedy}${Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? [])}`;
+      const outcome = isRefused ? `TLS handshakes ${verb} fail: ` : "";
+      const paths = Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? []);
+      const line = `${(Stanzas ?? []).join(", ")}: ${outcome}${Fact}. ${Remedy}${paths}`;
       if (isRefused) refusals.push(line);
       return line;
     });

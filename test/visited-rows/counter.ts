@@ -8,7 +8,10 @@ import { StoredConfigEntry } from "../../src/wire/structs/config/stored-entry.ts
 import { Storage } from "../../src/state/store/storage.ts";
 import { Table, type AnyTable, type Change } from "../../src/state/store/table.ts";
 
-/** Counts by the name of a table or the class of a history. `scopes` and `copies` count scopes that were read and frozen. */
+/**
+ * Counts by the name of a table or the class of a history. `scopes` and `copies` count scopes that were read and
+ * frozen.
+ */
 export type Visits = Record<string, number>;
 
 type Method = (...args: unknown[]) => unknown;

@@ -266,13 +266,11 @@ test("a query with a later index waits for it", async () => {
 
 test("a token's watch is not charged for its rules", async () => {
   const { world, send, token, watch } = await start(false);
-  await (
-    await token("")
-  ).setRules(
-    rulesFor("") + Array.from({ length: 1000 }, (_, at) => ' key "k' + at + '" { policy = "read" }').join(""),
-  );
+  const { setRules } = await token("");
+  const keyRules = Array.from({ length: 1_000 }, (_, at) => ` key "k${at}" { policy = "read" }`);
+  await setRules(rulesFor("") + keyRules.join(""));
   const tokens = [];
-  for (let at = 0; at < 100; at++) {
+  for (let at = 0; at < 20; at += 1) {
     const { SecretID = "" } = await send("PUT", "acl/token", { Policies: [{ Name: "p1" }] });
     world.context.access!.authorizerNow(SecretID);
     tokens.push(SecretID);

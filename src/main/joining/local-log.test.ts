@@ -6,6 +6,7 @@ import { writeLogId } from "../../runtime/etcd/marker.ts";
 import { foreignData, inspectLog } from "./local-log.ts";
 import type { Machine } from "./machine.ts";
 import { newProgress, saveProgress } from "./progress.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
 
 test("a log in etcd is usable only after a completed setup", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "local-log-"));
@@ -13,7 +14,7 @@ test("a log in etcd is usable only after a completed setup", async () => {
   const machine = { host: { files }, dataDir, configDir: "/config" } as Machine;
   try {
     await writeLogId(dataDir, "id");
-    await expect(inspectLog(machine)).rejects.toThrow("only Raft. Edit the files in /config");
+    expect(await rejection(inspectLog(machine))).toThrow("only Raft. Edit the files in /config");
     await saveProgress(machine, { ...newProgress("", "init"), completedBy: "init" });
     expect(await inspectLog(machine)).toMatchObject({ kind: "usable" });
   } finally {

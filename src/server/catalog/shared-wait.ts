@@ -43,7 +43,8 @@ export async function sharedWait<T, R extends ReadMeta>(query: SharedQuery<T, R>
     let known = request.MinQueryIndex;
     if (Math.max(1, waiter.shared.result(scope, read).index) < known) {
       // The index is from another server or state.
-      waiter = void waiter.leave();
+      waiter.leave();
+      waiter = undefined;
       const { value, meta } = await blockingRead(query, request, read);
       return await query.reply(value, meta);
     }

@@ -4,12 +4,7 @@ import { foldNamespace, namespaceText } from "../../domain/namespaces.ts";
 import { assert } from "../../lib/assert.ts";
 import { isTxnWrite } from "../../state/txn/txn.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import {
-  namesNamespaces,
-  withoutNamespaces,
-  type TxnOp,
-  type TxnOperations,
-} from "../../wire/txn/structs.ts";
+import { namesNamespaces, withoutNamespaces, type TxnOperations } from "../../wire/txn/structs.ts";
 import type { Tenant } from "../context.ts";
 
 /** Bounds the nested checks of quotas, whatever the limit on operations. */

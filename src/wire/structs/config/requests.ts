@@ -18,7 +18,9 @@ interface ConfigEntryRequestFields extends Stamped<object> {
   readonly Token: string;
 }
 
-/** Declares a struct once for each kind, since its first use compiles code. An unknown kind fails at its first entry. */
+/**
+ * Declares a struct once for each kind, since its first use compiles code. An unknown kind fails at its first entry.
+ */
 function perKind<T>(declare: (kind: string) => T): (kind: string) => T {
   const known = new Map<string, () => T>(configKinds.map((kind) => [kind, once(() => declare(kind))]));
   return (kind) => known.get(kind)?.() ?? declare(kind);
