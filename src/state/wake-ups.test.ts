@@ -172,7 +172,7 @@ test("there are as many cases as hand-written wake-ups", () => {
   const calls = [import.meta.dirname, join(import.meta.dirname, "../fsm")].flatMap((folder) =>
     readdirSync(folder, { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts") && !path.startsWith("store/"))
-      .flatMap((path) => readFileSync(join(folder, path), "utf8").match(/\.fire\(/gu) ?? []),
+      .flatMap((path) => readFileSync(join(folder, path), "utf8").match(/\.fire(?:If)?\(/gu) ?? []),
   );
   expect(calls).toHaveLength(Object.keys(cases).length);
 });

@@ -216,7 +216,10 @@ describe("three servers", () => {
       await until("its start", () => behind.send("/v1/status/leader"));
       // Even -bootstrap does not start a second cluster beside a running member.
       const wiped = restart(leader, "-bootstrap");
-      expect(await findingOf(behind, "logs-lost")).toContain(`The log of ${leader.name} is lost`);
+      // The finding has the address until gossip supplies the name.
+      await until("the lost log's name", async () =>
+        (await findingOf(behind, "logs-lost")).includes(`The log of ${leader.name} is lost`),
+      );
       await until("a campaign", () => behind.output().includes("entering candidate state"));
       expect((await behind.send("/v1/snapshot?stale")).text).toMatch(
         /ends at index \d+, but its log at \d+.*operator recover/u,

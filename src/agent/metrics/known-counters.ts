@@ -47,6 +47,11 @@ export const knownCounters: readonly CounterSeries[] = [
   ...family("mirror", "changes errors"),
   ...family("namespace", "rate_limited"),
   ...family(
+    "rpc",
+    "whole_lists",
+    labelled("reason", "older_agent near no_base base_lost budget large_change"),
+  ),
+  ...family(
     "grpc.server",
     "connection.count connection.refused request.count stream.count",
     labelled("server_type", "external"),

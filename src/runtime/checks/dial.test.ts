@@ -29,11 +29,13 @@ test("connects to the reachable one of several addresses", async () => {
   const server = createServer((socket) => socket.end());
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.2", resolve));
   const { port } = server.address() as AddressInfo;
-  const socket = await dialFirst(["127.0.0.1", "127.0.0.2"], port, never);
+  // Another process may have the same port on 127.0.0.1.
+  const addresses = ["127.251.0.1", "127.0.0.2"];
+  const socket = await dialFirst(addresses, port, never);
   expect(socket.remoteAddress).toBe("127.0.0.2");
   socket.destroy();
   await new Promise((resolve) => server.close(resolve));
-  expect(await rejection(dialFirst(["127.0.0.1", "127.0.0.2"], port, never))).toThrow(
-    `dial tcp 127.0.0.1:${port}: connect: connection refused`,
+  expect(await rejection(dialFirst(addresses, port, never))).toThrow(
+    `dial tcp 127.251.0.1:${port}: connect: connection refused`,
   );
 });
