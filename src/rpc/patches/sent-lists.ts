@@ -24,7 +24,7 @@ const splicesMax = 4_096;
 /** Versions of a series that the peer may yet name. */
 const versionsMax = 16;
 
-/** Labels `rpc.whole_lists`; see `docs/reference/reads.md`. */
+/** Labels `rpc.whole_lists`. */
 type WholeReason = "older_agent" | "near" | "no_base" | "base_lost" | "budget" | "large_change";
 
 interface Series {
