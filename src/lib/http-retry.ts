@@ -2,6 +2,7 @@
 import { backoffMs, equalJitter, type BackoffPolicy } from "./async/backoff.ts";
 import type { BaseClock } from "./clock.ts";
 import { retry } from "./async/retry.ts";
+import { parseRetryAfterMs } from "./retry-after.ts";
 import type { Rng } from "./rng.ts";
 
 /** Time and randomness for backoff. */
@@ -27,7 +28,7 @@ export interface RetryPolicy extends BackoffPolicy {
 const transient = new Error("transient reply");
 
 /**
- * Sends until the reply is not transient, and returns the last reply. Adds `Retry-After` (in seconds) to the backoff,
+ * Sends until the reply is not transient, and returns the last reply. Adds `Retry-After` to the backoff,
  * and gives up immediately if `Retry-After` exceeds `maxMs`. A rejection of `send` is not retried.
  */
 export function withRetries<Reply extends HttpReply>(
@@ -42,8 +43,7 @@ export function withRetries<Reply extends HttpReply>(
   const retryMs = (count: number): number => demandedMs + backoffMs(policy, count, jitter);
   return retry({ clock, signal, retries: policy.retriesMax, isRetryable, retryMs }, async () => {
     reply = await send();
-    const retryAfter = reply.headers["retry-after"] ?? "";
-    demandedMs = /^\d+$/u.test(retryAfter) ? Number(retryAfter) * 1_000 : 0;
+    demandedMs = parseRetryAfterMs(reply.headers["retry-after"] ?? "", clock.wallMs());
     if (policy.isTransient(reply) && demandedMs <= policy.maxMs) throw transient;
     return reply;
   }).catch((error: unknown) => {

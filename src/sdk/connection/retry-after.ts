@@ -1,14 +1,8 @@
 import { StatusError } from "../../client/http/errors.ts";
+import { parseRetryAfterMs } from "../../lib/retry-after.ts";
 import { clock } from "../runtime.ts";
 
-/** This form names no zone, and means GMT. */
-const asctime = /^\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4}$/u;
-
-/** Returns the delay that a response asks for, in seconds or by a date (RFC 9110, section 10.2.3); otherwise 0. */
+/** Returns the delay that a response asks for, or 0. */
 export function retryAfterMs(error: unknown): number {
-  const text = (error instanceof StatusError ? error.retryAfter : undefined) ?? "";
-  if (/^\d+$/u.test(text)) return Number(text) * 1_000;
-  const date = asctime.test(text) ? `${text} GMT` : text;
-  const delayMs = date.endsWith(" GMT") ? Date.parse(date) - clock.wallMs() : 0;
-  return delayMs > 0 ? delayMs : 0;
+  return error instanceof StatusError ? parseRetryAfterMs(error.retryAfter ?? "", clock.wallMs()) : 0;
 }
