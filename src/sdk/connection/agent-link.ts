@@ -80,9 +80,7 @@ export class AgentLink {
     const { fetch } = this.#options;
     if (fetch === undefined && isStockFetch()) return this.#direct ?? this.#replaceDirect();
     const send: Fetch = fetch ?? globalThis.fetch;
-    // A custom `fetch` may bring its own Deno client, such as one for a proxy.
-    const sendOnce: Fetch = (url, init) =>
-      send(url, fetch === undefined ? this.#fresh.apply(init) : { ...init, keepalive: false });
+    const sendOnce: Fetch = (url, init) => send(url, this.#fresh.apply(init, fetch !== undefined));
     return fetchTransport(this.address.origin, isRepeatable(request) ? send : sendOnce);
   }
 

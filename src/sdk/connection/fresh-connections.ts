@@ -33,10 +33,11 @@ export class FreshConnections {
   #denoClient: DenoClient | undefined;
 
   /** Returns options with which the request opens its own connection. A Deno `client` of the caller is kept. */
-  apply(init: RequestInit): RequestInit {
+  apply(init: RequestInit, isCustomFetch = false): RequestInit {
     const runtimes = globalThis as Runtimes;
-    if (runtimes.Bun !== undefined) return { ...init, keepalive: false };
-    warnOfOldDeno();
+    if (runtimes.Deno !== undefined) warnOfOldDeno();
+    // A custom `fetch` may bring its own Deno client, such as one for a proxy.
+    if (runtimes.Bun !== undefined || isCustomFetch) return { ...init, keepalive: false };
     this.#denoClient ??= runtimes.Deno?.createHttpClient?.({ poolMaxIdlePerHost: 0 });
     const defaults: object = this.#denoClient === undefined ? {} : { client: this.#denoClient };
     return { ...defaults, ...init };
