@@ -312,7 +312,16 @@ test("warns once of an address that is neither an IP address nor a host name", a
   const warn = (_: string, fields?: LogFields): void => void warned.push(fields?.["address"]);
   const log = { ...silentLog, warn };
   const parts = await started({ log });
-  for (const Address of ["", "10.0.0.1", "::1", "1.example", "10.0.0.400", "10.0.0.400", "db:80"])
+  for (const Address of [
+    "",
+    "10.0.0.1",
+    "::1",
+    "1.example",
+    "10.0.0.400",
+    "10.0.0.400",
+    "db:80",
+    "pg://u:pw@db",
+  ])
     await addService(parts, { Name: "web", Address });
-  expect(warned.filter(Boolean)).toEqual(["10.0.0.400", "db:80"]);
+  expect(warned.filter(Boolean)).toEqual(["10.0.0.400", "db:80", "pg://u:hidden@db"]);
 });

@@ -6,6 +6,7 @@
 import { dnsLabelWarning, isMalformedIp } from "../../wire/definitions/dns-label.ts";
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import { must } from "../../lib/assert.ts";
+import { withoutUrlSecrets } from "../../lib/text/secret-text.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -102,7 +103,7 @@ export class Writer {
     if (last?.Address !== address && isMalformedIp(address))
       this.#deps.log.warn("Service address is not a valid IP address, so DNS serves it as a host name", {
         service: service.Service,
-        address,
+        address: withoutUrlSecrets(address),
       });
     const warning = dnsLabelWarning(service.Service);
     if (warning !== undefined && last?.Service !== service.Service)
