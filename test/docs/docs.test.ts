@@ -131,3 +131,10 @@ test("the checks detect missing files and dead links", () => {
     true,
   ]);
 });
+
+test("no release in the changelog repeats a heading", () => {
+  for (const release of read("CHANGELOG.md").split("\n## ")) {
+    const headings = release.split("\n").filter((line) => line.startsWith("### "));
+    expect(headings).toEqual([...new Set(headings)]);
+  }
+});

@@ -30,7 +30,7 @@ retry_join = ["provider=aws tag_key=consul tag_value=server"]
 | \`aliyun\`, \`digitalocean\`, \`linode\`, \`os\`, \`scaleway\`, \`softlayer\`, \`tencentcloud\`, \`vsphere\` | instances in [other clouds](#other-clouds) |
 
 Provider names and settings are the same as in Consul 1.16. Its \`hcp\`, \`mdns\`, \`packet\` and \`triton\` providers are not
-supported, and the agent logs this. Use addresses or a DNS name instead.
+supported, and the agent logs this. Use addresses or a DNS name instead. vSphere's \`timeout\` is ignored with a warning.
 
 ### aws
 
