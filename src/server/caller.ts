@@ -23,13 +23,16 @@ export type Resolution =
 const pending: Resolution = { kind: "pending" };
 const withoutAcls: Resolution = { kind: "known", authorizer: allowAll };
 
+/** A denial's text, or an authorizer. That is weak, since only the token cache is charged for its rules. */
+export type PastResolution = string | WeakRef<Authorizer>;
+
 /** Tests whether the permissions, or the denial, are certain to be unchanged. */
-export function isSameResolution(before: Resolution, now: Resolution): boolean {
-  if (before.kind === "known") return now.kind === "known" && now.authorizer === before.authorizer;
-  return before.kind === "denied" && now.kind === "denied" && now.text === before.text;
+export function isSameResolution(before: PastResolution, now: Resolution): boolean {
+  if (typeof before === "string") return now.kind === "denied" && now.text === before;
+  return now.kind === "known" && now.authorizer === before.deref();
 }
 
-function resolveNow(access: Access | undefined, secret: string): Resolution {
+export function resolveNow(access: Access | undefined, secret: string): Resolution {
   if (access === undefined) return withoutAcls;
   try {
     const authorizer = access.authorizerNow(secret);
@@ -74,6 +77,19 @@ function topicsOf({ accessor, links, tokenNamespace }: Authorizer): TokenTopics 
       ...(links?.roles ?? []).map((id) => aclRoles.table.rowTopic(id)),
     ],
   };
+}
+
+export function watchPermissions(scope: Scope, watched: Authorizer): void {
+  const { tokenNamespace } = watched;
+  const { token, namespace, links } = scope.retention.derive(watched, "topics", () => topicsOf(watched));
+  const home = scope.in(tokenNamespace);
+  home.dependOn(token);
+  scope.dependOn(namespace);
+  for (const link of links) {
+    home.dependOn(link);
+    // The defaults of a namespace are in the default one.
+    if (tokenNamespace !== "") scope.cluster.dependOn(link);
+  }
 }
 
 export class TokenCaller implements Caller {
@@ -124,18 +140,7 @@ export class TokenCaller implements Caller {
     if (this.#access === undefined) return;
     const latest = this.latestAuthorizer();
     const authorizer = (this.#firstAuthorizer ??= latest);
-    if (authorizer === undefined) return;
-    const watched = latest ?? authorizer;
-    const { tokenNamespace } = watched;
-    const { token, namespace, links } = scope.retention.derive(watched, "topics", () => topicsOf(watched));
-    const home = scope.in(tokenNamespace);
-    home.dependOn(token);
-    scope.dependOn(namespace);
-    for (const link of links) {
-      home.dependOn(link);
-      // The defaults of a namespace are in the default one.
-      if (tokenNamespace !== "") scope.cluster.dependOn(link);
-    }
+    if (authorizer !== undefined) watchPermissions(scope, latest ?? authorizer);
   }
 
   assertToken(): void {

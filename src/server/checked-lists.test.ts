@@ -43,3 +43,18 @@ test("tokens that hide the same rows share the result", () => {
   expect(tokenOf(lists, "a")(all).rows).toBe(tokenOf(lists, "b")(all).rows);
   expect(tokenOf(lists, "c", (row) => row > 1)(all).rows).toEqual([2, 3]);
 });
+
+test("a verdict does not hold its token's rules", async () => {
+  const [lists, all] = [new CheckedLists(new Retention()), [1, 2, 3]];
+  const read = tokenOf(lists, "live");
+  read(all);
+  const authorizers = Array.from({ length: 50 }, (_, at) => {
+    const authorizer = { ...allowAll };
+    completeWork(lists.check(all, { list: { key: `${at}`, keyOf: String }, authorizer, isReadable: isOdd }));
+    return new WeakRef(authorizer);
+  });
+  await Bun.sleep(0);
+  Bun.gc(true);
+  expect(authorizers.filter((one) => one.deref() !== undefined).length).toBeLessThan(25);
+  expect(read(all).checked).toEqual([]);
+});

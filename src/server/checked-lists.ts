@@ -28,14 +28,18 @@ interface View {
 }
 
 interface Verdict {
-  /** A change of permissions makes another object. */
-  readonly authorizer: Authorizer;
+  /** A change of permissions makes another object. Weak, since only the token cache is charged for its rules. */
+  readonly authorizer: WeakRef<Authorizer>;
   base: Base;
   /** `undefined` if all rows are readable. */
   readonly view: View | undefined;
 }
 
-type Checked = Omit<Verdict, "base"> & { readonly last: Verdict | undefined; readonly bytes: number };
+interface Checked extends Pick<Verdict, "view"> {
+  readonly authorizer: Authorizer;
+  readonly last: Verdict | undefined;
+  readonly bytes: number;
+}
 
 export interface ListCheck<T> {
   readonly list: Omit<FollowedList<T>, "lists">;
@@ -85,7 +89,7 @@ export class CheckedLists {
   /** Tests whether `check` can start from an earlier version. */
   isKnown(key: string, authorizer: Authorizer): boolean {
     const last = this.#verdicts.get(key);
-    return last?.authorizer === authorizer && last.base.rows !== undefined;
+    return last?.authorizer.deref() === authorizer && last.base.rows !== undefined;
   }
 
   /** Returns the readable rows: `all` itself if none is hidden. */
@@ -96,7 +100,7 @@ export class CheckedLists {
   /** Moves a verdict without hidden rows to a version that adds a few readable ones, as most changes do. */
   #staysReadable<T>(all: readonly T[], { list, authorizer, isReadable }: ListCheck<T>): boolean {
     const last = this.#verdicts.get(list.key);
-    if (last?.authorizer !== authorizer || last.view !== undefined || last.base.rows === undefined)
+    if (last?.authorizer.deref() !== authorizer || last.view !== undefined || last.base.rows === undefined)
       return false;
     if (last.base.rows === all) return true;
     const edits = sharedEdits(this.#retention, [last.base.rows as readonly T[], all], list.keyOf);
@@ -111,7 +115,7 @@ export class CheckedLists {
     { list, authorizer, isReadable }: ListCheck<T>,
   ): SlicedWork<readonly T[]> {
     const found = this.#verdicts.get(list.key);
-    const last = found?.authorizer === authorizer ? found : undefined;
+    const last = found?.authorizer.deref() === authorizer ? found : undefined;
     const before = last?.base.rows as readonly T[] | undefined;
     if (before === all) return (last?.view?.rows ?? all) as readonly T[];
     assert(
@@ -139,7 +143,8 @@ export class CheckedLists {
       const replaced = last.base;
       last.base = base;
       this.#bases.release(replaced);
-    } else this.#verdicts.set(key, { authorizer, base, view }, 2 * key.length + bytes);
+    } else
+      this.#verdicts.set(key, { authorizer: new WeakRef(authorizer), base, view }, 2 * key.length + bytes);
   }
 
   /** Tokens that hide the same rows get the same list, and so share its patch. Its first user pays for it. */

@@ -4,6 +4,7 @@ import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
 import { servicesIndex } from "../state/catalog/tables.ts";
 import { WatchSet } from "../state/store/watch.ts";
+import type { Dependency } from "../wire/rpc/dependency.ts";
 import { catalogNodeServices, kvsGet } from "../wire/rpc/methods.ts";
 import { KeyRequest } from "../wire/kv/structs.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
@@ -108,4 +109,21 @@ test.each([
   const reading = guarantee();
   write(key);
   expect(await reading).toBe(validForMs);
+});
+
+test("a retained reply does not hold the rules of an outdated token", async () => {
+  const { world, server } = await leader(300);
+  const { AccessorID, SecretID: Token } = await world.token(management);
+  const request = KeyRequest.make({ Datacenter: "dc1", Key: utf8ByteString("a"), Token });
+  const [dependencies, authorizers] = [[] as Dependency[], [] as WeakRef<object>[]];
+  for (let at = 0; at < 50; at += 1) {
+    dependencies.push((await server.retain(kvsGet, request)).dependency!);
+    authorizers.push(new WeakRef(world.context.access!.authorizerNow(Token)!));
+    expect(dependencies[at]?.confirm()).toBe(0);
+    await world.token({ AccessorID, Description: `${at}`, ...management });
+  }
+  await Bun.sleep(0);
+  Bun.gc(true);
+  expect(authorizers.filter((one) => one.deref() !== undefined).length).toBeLessThan(25);
+  expect(dependencies.filter((one) => one.confirm() !== undefined)).toEqual([]);
 });

@@ -10,7 +10,14 @@ import { tokenExpirationMs } from "../acl/token-expiration.ts";
 import { findTokenBySecret } from "../state/acl/tables.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Confirmation, Dependency, Guarantee } from "../wire/rpc/dependency.ts";
-import { type TokenCaller, isSameResolution, type Resolution } from "./caller.ts";
+import {
+  type TokenCaller,
+  isSameResolution,
+  resolveNow,
+  watchPermissions,
+  type PastResolution,
+  type Resolution,
+} from "./caller.ts";
 import type { RootContext } from "./context.ts";
 
 /** A read that this server has just served. */
@@ -48,21 +55,26 @@ export class RetainedReplies {
 
   /** Returns `undefined` while the checks of the caller's token are being recorded. */
   dependencyOf(read: ServedRead): Dependency | undefined {
-    const { watch, caller, resolution, freshness } = read;
+    const { watch, caller, resolution, isLeading, freshness } = read;
     const { access, store } = this.#server;
     assert(watch.recordsIndexes, "a reply depends on the last indexes that it reports");
     if (resolution.kind === "pending" || watch.isEmpty || caller.isMetered) return undefined;
     if (access?.recorder?.isRecording(caller.knownAccessor) === true) return undefined;
     const generation = this.#generation;
+    // The closures must not capture the caller or its resolution, which hold the token's rules.
+    const { secret } = caller;
+    const past: PastResolution =
+      resolution.kind === "known" ? new WeakRef(resolution.authorizer) : resolution.text;
     let isUnchanged = true;
     const watching = store.watches.watchFirst(watch, () => (isUnchanged = false));
     const confirm = (): Confirmation =>
-      isUnchanged && generation === this.#generation && isSameResolution(resolution, caller.resolve())
+      isUnchanged && generation === this.#generation && isSameResolution(past, resolveNow(access, secret))
         ? freshness()
         : undefined;
     return {
       confirm,
-      guarantee: (revoke) => (read.isLeading && confirm() === 0 ? this.#guarantee(read, revoke) : undefined),
+      guarantee: (revoke) =>
+        isLeading && confirm() === 0 ? this.#guarantee(watch, secret, revoke) : undefined,
       [Symbol.dispose]: () => {
         isUnchanged = false;
         watching[Symbol.dispose]();
@@ -76,14 +88,13 @@ export class RetainedReplies {
   }
 
   /** Watches the token too, because nobody resolves it meanwhile. */
-  #guarantee({ watch, caller, isLeading }: ServedRead, revoke: () => void): Guarantee | undefined {
-    assert(isLeading, "only a ready leader guarantees a reply");
-    assert(!caller.isMetered, "a read that counts against a rate is not repeated");
-    const { consensus, store } = this.#server;
-    const validForMs = Math.min(consensus.status().leaseMs ?? 0, this.#tokenLifetimeMs(caller.secret));
+  #guarantee(watch: WatchSet, secret: string, revoke: () => void): Guarantee | undefined {
+    const { access, consensus, store } = this.#server;
+    const validForMs = Math.min(consensus.status().leaseMs ?? 0, this.#tokenLifetimeMs(secret));
     if (validForMs <= 0) return undefined;
     const ofToken = new WatchSet();
-    caller.watchToken(store.recording(ofToken));
+    const now = access && resolveNow(access, secret);
+    if (now?.kind === "known") watchPermissions(store.recording(ofToken), now.authorizer);
     const withToken = new WatchSet("content and indexes");
     withToken.include(watch);
     withToken.include(ofToken);
