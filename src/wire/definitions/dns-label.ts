@@ -14,7 +14,7 @@ export function dnsLabelWarning(name: string): string | undefined {
   return undefined;
 }
 
-/** Reports whether an address is no IP address, but has only numbers or a colon, as no host name does. */
+/** Reports whether an address is no IP address, but has only numbers, a colon or whitespace, as no host name does. */
 export function isMalformedIp(address: string): boolean {
-  return /^[\d./]+$|:/u.test(address) && parseIp(address) === undefined;
+  return /^[\d./]+$|[:\s]/u.test(address) && parseIp(address) === undefined;
 }
