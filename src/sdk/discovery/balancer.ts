@@ -11,6 +11,8 @@ export class Balancer {
   #instances: readonly Instance[] = [];
   /** Accumulated weight by instance. Survives updates, so that frequent ones do not favour the first instance. */
   #credits = new Map<string, number>();
+  /** Credit that one pick costs: the total weight of the last candidates. */
+  #cost = 1;
   /** Starting point, as a fraction of the total weight. */
   readonly #start = Math.random();
   /** The instances from the starting point on. This order breaks ties. */
@@ -27,7 +29,7 @@ export class Balancer {
       nowMs,
     );
     this.#instances = instances;
-    let skipped = this.#start * instances.reduce((sum, { weight }) => sum + weight, 0);
+    let skipped = this.#start * totalWeight(instances);
     const first = Math.max(
       0,
       instances.findIndex(({ weight }) => (skipped -= weight) < 0),
@@ -46,19 +48,29 @@ export class Balancer {
 
   #next(candidates: readonly Instance[]): Instance | undefined {
     let best: { readonly instance: Instance; readonly credit: number } | undefined;
-    let total = 0;
+    this.#rescale(totalWeight(candidates) || this.#cost);
     for (const instance of candidates) {
       const key = keyOf(instance);
       const credit = (this.#credits.get(key) ?? 0) + instance.weight;
       this.#credits.set(key, credit);
-      total += instance.weight;
       if (best === undefined || (this.#hasPicked && credit > best.credit)) best = { instance, credit };
     }
     if (best === undefined) return undefined;
-    this.#credits.set(keyOf(best.instance), best.credit - total);
+    this.#credits.set(keyOf(best.instance), best.credit - this.#cost);
     this.#hasPicked = true;
     return best.instance;
   }
+
+  /** Keeps each credit worth as many picks, so that a debt from higher weights does not starve an instance. */
+  #rescale(cost: number): void {
+    if (cost === this.#cost) return;
+    for (const [key, credit] of this.#credits) this.#credits.set(key, (credit * cost) / this.#cost);
+    this.#cost = cost;
+  }
+}
+
+function totalWeight(instances: readonly Instance[]): number {
+  return instances.reduce((sum, { weight }) => sum + weight, 0);
 }
 
 function keyOf({ node, id }: Instance): string {

@@ -32,22 +32,25 @@ async function listen(listener: RequestListener): Promise<number> {
 
 /** Starts instances, which are tried in this order. `seen` gets the instance's index for each request. */
 async function serve(
-  listeners: readonly (RequestListener | "killed")[],
+  listeners: readonly (RequestListener | "killed" | { readonly Address: string })[],
   options: DiscoverOptions = {},
 ): Promise<{ readonly service: Discovery; readonly seen: number[] }> {
   const seen: number[] = [];
   const ports = await Promise.all(
     listeners.map((listener, index) =>
-      listener === "killed"
-        ? freePortRun(1)
-        : listen((request, response) => {
+      typeof listener === "function"
+        ? listen((request, response) => {
             seen.push(index);
             listener(request, response);
-          }),
+          })
+        : freePortRun(1),
     ),
   );
   const Node = { Node: "n", Address: "127.0.0.1" };
-  const rows = ports.map((Port) => ({ Node, Service: { ID: `${Port}`, Address: "", Port } }));
+  const rows = ports.map((Port, index) => {
+    const one = listeners[index];
+    return { Node, Service: { ID: `${Port}`, Address: typeof one === "object" ? one.Address : "", Port } };
+  });
   using _ = spyOn(Math, "random").mockReturnValue(0);
   const service = await new Consul({ fetch: () => Promise.resolve(Response.json(rows)) }).discover(
     "shop",
@@ -76,6 +79,14 @@ test("a POST moves on only until an instance may have received it", async () => 
   expect(await rejection(service.fetch("/", post))).toThrow();
   expect(seen).toEqual([1]);
 });
+
+test.each(["127.0.0.400", "127.0.0.1:80", "http://127.0.0.1", " 127.0.0.1"])(
+  "a POST moves on from the invalid address %j",
+  async (Address) => {
+    const { service } = await serve([{ Address }, healthy]);
+    expect(await textOf(service.fetch("/", post))).toBe("ok");
+  },
+);
 
 test("a POST that times out is not repeated", async () => {
   const { service } = await serve([frozen, healthy]);

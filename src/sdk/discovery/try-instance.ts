@@ -47,6 +47,8 @@ export async function tryInstance(url: string, given: RequestInit, policy: TryPo
     given.signal?.throwIfAborted();
     if (timeout.signal.aborted) return { kind: "timeout", cause, hasResponded };
     if (body.hasFailed || isRequestFault(cause, init)) throw cause;
+    // The error's code proves nothing: an invalid redirect has the same.
+    if (!URL.canParse(url)) return { kind: "unsent", cause, hasResponded };
     const mayBeRedirected = followsHere ? hasResponded : mayRedirectWrite;
     return { kind: !mayBeRedirected && isUnsent(cause) ? "unsent" : "broken", cause, hasResponded };
   } finally {
