@@ -4,6 +4,7 @@
  * Keys and values are bare words or double-quoted strings with Go escapes. Single quotes are stripped too, because
  * Consul's documentation uses them. Source: Consul's cloud auto-join page. Error messages were recorded from Consul.
  */
+import { isJoinKey } from "../domain/auto-join.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { unquoteDouble } from "../wire/filter/unquote.ts";
 import { isSecret } from "../lib/text/secret-text.ts";
@@ -32,14 +33,20 @@ export function parseJoinQuery(text: string): JoinQuery {
   for (let at = 0; at < tokens.length; at += 3) {
     const [name, equal, value] = tokens.slice(at, at + 3);
     const key = keyOf(name, last);
-    if (found.has(key)) throw new DecodeError(`${key}: duplicate key`);
+    const shown = secretBefore(key, last) ?? key;
+    if (found.has(key)) throw new DecodeError(`${shown}: duplicate key`);
     if (equal?.kind !== "equal") throw new DecodeError(missingEqual(key, last));
-    if (value === undefined || value.kind === "equal") throw new DecodeError(`${key}: missing value`);
-    if (value.kind === "bad") throw new DecodeError(`${key}: ${value.problem}`);
+    if (value === undefined || value.kind === "equal") throw new DecodeError(`${shown}: missing value`);
+    if (value.kind === "bad") throw new DecodeError(`${shown}: ${value.problem}`);
     found.set(key, value.text);
-    last = key;
+    last = shown;
   }
   return found;
+}
+
+/** Returns the previous key if `key` may be the rest of its unquoted secret, and so must not be printed. */
+export function secretBefore(key: string, last: string): string | undefined {
+  return isSecret(last) && !isJoinKey(key) ? last : undefined;
 }
 
 function tokensOf(text: string): readonly Token[] {

@@ -5,6 +5,8 @@
  * secrets added later. Where users choose the names (command arguments, login parameters), all values are redacted
  * except those known to be harmless.
  */
+import { isJoinKey } from "../domain/auto-join.ts";
+import { secretBefore } from "./join-query.ts";
 import { hidden, isSecret, withoutPasswords, withoutUrlSecrets } from "../lib/text/secret-text.ts";
 import type { SettingValue } from "./settings.ts";
 import { isList, isTree } from "./go-text.ts";
@@ -28,8 +30,14 @@ const pair =
 
 /** Redacts secret values in a cloud auto-join string such as "provider=aws secret_key=x". */
 export function redactJoin(text: string): string {
-  const hide = (matched: string, name: string, equal: string): string =>
-    isSecret(name) ? name + equal + hidden : matched;
+  const isQuery = /(?:^|\s)provider=/u.test(text);
+  let last = "";
+  const hide = (matched: string, name: string, equal: string): string => {
+    if (isQuery && secretBefore(name, last) !== undefined) return hidden;
+    last = name;
+    // An unknown key may be the misspelled name of a secret.
+    return isSecret(name) || (isQuery && !isJoinKey(name)) ? name + equal + hidden : matched;
+  };
   return withoutPasswords(text.replace(pair, hide));
 }
 

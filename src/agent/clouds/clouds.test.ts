@@ -3,6 +3,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { seededRng } from "../../lib/rng.ts";
+import { withCloudAddresses } from "../servers/cloud-addresses.ts";
 import { discoverAddresses } from "./clouds.ts";
 import { DiscoveryError, type CloudHost } from "./host.ts";
 import { fakeCloudHost } from "./testing/kit.ts";
@@ -109,4 +110,23 @@ test.each(providers)("%s warns of an unknown key, without its value", async (pro
 test("warns only of an unknown value", async () => {
   expect(await warningsOf("provider=linode address_type=vpc_v4")).toMatchObject([{ address_type: "vpc_v4" }]);
   expect(await warningsOf('provider=aws region=x service="" addr_type=public_v6')).toEqual([]);
+});
+
+test.each([
+  "password=first SESAME=third",
+  "password=first second=SESAME",
+  "password=first a=b SESAME=c",
+  "password=first a=b SESAME",
+  "password=first\nSESAME=",
+  "password=first\nSESAME==",
+  "pasword=SESAME",
+])("no log line shows the secret in %j", async (settings) => {
+  const lines: unknown[] = [];
+  const add = (...line: unknown[]): void => void lines.push(line);
+  const log: Log = { ...silentLog, warn: add, error: add };
+  const discover = (query: string) => discoverAddresses(query, { ...fakeCloudHost({}), log });
+  const { signal } = new AbortController();
+  await withCloudAddresses({ log, discover, signal }, [`provider=os region=eu ${settings}`]);
+  expect(JSON.stringify(lines)).toContain("provider=os region=eu");
+  expect(JSON.stringify(lines)).not.toContain("SESAME");
 });
