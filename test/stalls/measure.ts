@@ -6,6 +6,7 @@ import { StepLoop, type Turn } from "./step-loop.ts";
 import { World } from "./world.ts";
 
 export interface Measurement {
+  readonly group: string;
   readonly name: string;
   readonly smallSteps: number;
   readonly large: Turn;
@@ -33,5 +34,5 @@ for (const [group, { size, scenarios, countsBytes }] of Object.entries(groups)) 
   const small = await measureAll((current = new StepLoop()), size, scenarios);
   const large = await measureAll((current = new StepLoop()), sizeFactor * size, scenarios);
   for (const [at, { name }] of scenarios.entries())
-    console.log(JSON.stringify({ name, smallSteps: small[at]?.steps, large: large[at] }));
+    console.log(JSON.stringify({ group, name, smallSteps: small[at]?.steps, large: large[at] }));
 }

@@ -27,17 +27,21 @@ function problemOf({ name, smallSteps, large }: Measurement, group: Group): stri
   return isGrowing ? [text, ...large.stacks].join("\n  ") : undefined;
 }
 
-test.concurrent.each(Object.entries(groups))(
+/** One process measures all groups, since loading and compiling the server costs as much as a small group. */
+async function measureGroups(): Promise<readonly Measurement[]> {
+  const { stdout } = await promisify(execFile)(process.execPath, [join(import.meta.dirname, "measure.ts")]);
+  return stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Measurement);
+}
+
+let measurements: Promise<readonly Measurement[]> | undefined;
+
+test.each(Object.entries(groups))(
   "the longest turn does not grow with the rows: %s",
   async (name, group) => {
-    // The last tier of the JIT costs a quarter of the CPU time, and these runs are too short to gain from it.
-    const env = { ...process.env, BUN_JSC_useFTLJIT: "0" };
-    const args = [join(import.meta.dirname, "measure.ts"), name];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { env });
-    const measured = stdout
-      .trim()
-      .split("\n")
-      .map((line) => JSON.parse(line) as Measurement);
+    const measured = (await (measurements ??= measureGroups())).filter((one) => one.group === name);
     expect(measured.filter(({ smallSteps }) => smallSteps > 0)).toHaveLength(group.scenarios.length);
     expect(measured.flatMap((one) => problemOf(one, group) ?? []).join("\n")).toBe("");
   },

@@ -13,24 +13,31 @@ const root = join(import.meta.dirname, "../..");
 const runtimeSettings = { BUN_JSC_useFTLJIT: "0", BUN_JSC_thresholdForOptimizeAfterWarmUp: "10000" };
 /** Processes of end-to-end tests are even shorter-lived, so the baseline JIT is delayed too. */
 const shortLifeSettings = { BUN_JSC_thresholdForJITAfterWarmUp: "5000" };
-/** Collects garbage only when a heap of 64 MiB is full, not on timers. Saves a quarter of a short run's CPU time. */
-const rareCollectionSettings = {
+/** These compute for tens of seconds, which repays an earlier DFG. */
+const longComputations = /^(?:sim|src\/(?:http|server)|test\/(?:stalls|wake-ups))\//u;
+const longLifeSettings = { BUN_JSC_thresholdForOptimizeAfterWarmUp: "2000" };
+/**
+ * Trades memory for a third of a short run's CPU time. Collects garbage only when a heap of 64 MiB is full, not on
+ * timers, and keeps freed memory, in huge pages.
+ */
+const ampleMemorySettings = {
   BUN_GC_TIMER_DISABLE: "1",
   BUN_JSC_collectionTimerMaxPercentCPU: "0.0001",
   BUN_JSC_largeHeapSize: String(64 * 1024 * 1024),
+  MIMALLOC_ALLOW_THP: "1",
+  MIMALLOC_ALLOW_LARGE_OS_PAGES: "1",
+  MIMALLOC_PURGE_DELAY: "-1",
+  MIMALLOC_PURGE_HOLES: "0",
 };
-/** These assert an agent's peak memory, so they keep the collector's defaults. */
-const memoryTests = /(?:request-bounds|unread-connections)\.test\.ts$/u;
-/** These run on a simulated clock, so the collector cannot change their outcome. */
-const simulations = /^(?:sim|test\/wake-ups)\//u;
+/** These keep the defaults: they assert an agent's peak memory, or use native handles that the collector may close. */
+const memoryTests = /(?:request-bounds|unread-connections)\.test\.ts$|^src\/runtime\//u;
 
 export function settingsFor(paths: readonly string[], isEndToEnd: boolean): Readonly<Record<string, string>> {
-  const isSimulated = paths.every((path) => simulations.test(path));
-  const collectsRarely = (isEndToEnd || isSimulated) && !paths.some((path) => memoryTests.test(path));
+  const isLong = paths.every((path) => longComputations.test(path));
   return {
     ...runtimeSettings,
-    ...(isEndToEnd && shortLifeSettings),
-    ...(collectsRarely && rareCollectionSettings),
+    ...(isLong ? longLifeSettings : isEndToEnd && shortLifeSettings),
+    ...(!paths.some((path) => memoryTests.test(path)) && ampleMemorySettings),
   };
 }
 

@@ -48,7 +48,7 @@ async function runAll(
   const folder = mkdtempSync(join(tmpdir(), "test-results-"));
   // Also cleans up after an interrupt, since the executable is large.
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const waiting = [...longestFirst(root, groupsOf(files))];
+  const waiting = [...longestFirst(root, groupsOf(files, starters))];
   let running = 0;
   const startsProcess = ({ paths }: TestGroup): boolean => paths.some((path) => starters.has(path));
   const built = waiting.some(startsProcess) ? buildProgram(isComplete, folder) : Promise.resolve({});

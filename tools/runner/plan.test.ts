@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { changedFiles } from "./changed-files.ts";
 import { ImportGraph } from "./import-graph.ts";
-import { affectedBy, coreFiles, isQuick, isSlow, processStarters, testFiles } from "./plan.ts";
+import { affectedBy, coreFiles, groupsOf, isQuick, isSlow, processStarters, testFiles } from "./plan.ts";
 import { longestFirst, saveTimings } from "./timings.ts";
 
 const root = mkdtempSync(join(tmpdir(), "test-plan-"));
@@ -35,6 +35,15 @@ test("the slow tier has all but the quick tests and the core files, which exist"
   const slow = [...files, ...coreFiles].filter((path) => isSlow(path, processStarters(graph)));
   expect(slow).toEqual(["src/runtime/spawn.test.ts", "test/real.test.ts"]);
   expect(testFiles(join(import.meta.dirname, "../.."), coreFiles)).toHaveLength(coreFiles.length);
+});
+
+test("the files of an area share a process, unless they start one", () => {
+  const paths = ["sim/raft/a.test.ts", "sim/raft/b/c.test.ts", "test/kv/a.test.ts", "test/kv/real.test.ts"];
+  expect(groupsOf(paths, new Set(["test/kv/real.test.ts"]))).toEqual([
+    { name: "sim/raft", paths: paths.slice(0, 2) },
+    { name: "test/kv", paths: ["test/kv/a.test.ts"] },
+    { name: "test/kv/real.test.ts", paths: ["test/kv/real.test.ts"] },
+  ]);
 });
 
 test("groups start by their last timings, the unknown and the longest first", () => {

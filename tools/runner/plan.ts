@@ -19,8 +19,15 @@ export const coreFiles: readonly string[] = [
   "test/security/access-matrix.test.ts",
 ];
 
-/** These start no process, but each runs seeded inputs for many seconds. */
-const longRunPrefixes: readonly string[] = ["sim/", "test/wake-ups/", "tools/fuzz/"];
+/** These start no process, but each runs seeded inputs or large stores for many seconds. */
+const longRunPrefixes: readonly string[] = [
+  "sim/",
+  "test/namespaces/cpu-bounds",
+  "test/namespaces/storage-bounds",
+  "test/visited-rows/",
+  "test/wake-ups/",
+  "tools/fuzz/",
+];
 
 /** Tests of the Linux packages and containers. They need root and dpkg, so their names hide them from `bun test`. */
 export const packageFiles: readonly string[] = [
@@ -85,22 +92,23 @@ export function affectedBy(changed: readonly string[], graph: ImportGraph): (pat
 }
 
 /**
- * Groups files into processes. One source area shares a process, so its imports load once, and one
- * `test/ui` directory shares a browser. Every other file gets its own process, so its children exit with it.
+ * Groups files into processes. One area shares a process, so its imports are loaded and compiled once, and one `test/ui`
+ * directory shares a browser. Outside `src`, a file that starts processes gets its own, so its children exit with it.
  */
-export function groupsOf(files: readonly string[]): readonly TestGroup[] {
+export function groupsOf(files: readonly string[], starters: ReadonlySet<string>): readonly TestGroup[] {
   const groups = new Map<string, string[]>();
   for (const path of files) {
-    const name = groupOf(path);
+    const name = groupOf(path, starters.has(path));
     groups.set(name, [...(groups.get(name) ?? []), path]);
   }
   return [...groups].map(([name, paths]) => ({ name, paths }));
 }
 
-function groupOf(path: string): string {
+function groupOf(path: string, startsProcess: boolean): string {
   if (path.startsWith("test/ui/")) return dirname(path);
   // These wait for sockets and disks, and would take minutes in a row.
   if (/^src\/runtime\/(?:http|raft-store)\//u.test(path)) return dirname(path);
   const area = path.startsWith("src/") ? areaOf(path) : undefined;
-  return area === undefined ? path : `src/${area}`;
+  if (area !== undefined) return `src/${area}`;
+  return startsProcess ? path : dirname(path).split("/").slice(0, 2).join("/");
 }
