@@ -28,7 +28,7 @@ export interface WriteOptions {
 /** File access relative to the working directory. Methods reject with `FileError`. */
 export interface CliFiles {
   read(path: string): Promise<Uint8Array>;
-  /** Lists all files under a directory recursively, sorted. */
+  /** Lists all files under a directory recursively, sorted. A file lists itself. */
   listTree(path: string): Promise<readonly string[]>;
   /** Lists the names in a directory, sorted. */
   listDirectory(path: string): Promise<readonly string[]>;

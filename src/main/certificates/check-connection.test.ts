@@ -172,6 +172,16 @@ test("HTTP sends the configured request, and may refuse redirects", async () => 
   expect(server.seen.request).toBe("PUT a b");
 });
 
+test("ca_path may name a file", async () => {
+  const ca_path = join(folder, "bundle.pem");
+  writeFileSync(ca_path, authority.cert);
+  using _ = { [Symbol.dispose]: () => rmSync(ca_path) };
+  using server = await serve();
+  const agent = { ...on, tls: { defaults: { ca_path } } };
+  expect(await server.run("tcp", { agent })).toBe("passing");
+  expect((await loadTlsMaterial(load(agent).tls.https)).ca).toHaveLength(1);
+});
+
 test("ca_path includes the certificates of subdirectories", async () => {
   mkdirSync(join(folder, "a/b"), { recursive: true });
   writeFileSync(join(folder, "a/b/ca.pem"), authority.cert);

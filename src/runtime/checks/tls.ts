@@ -29,7 +29,7 @@ export interface TlsMaterial {
 
 export interface TlsFiles {
   readonly caFile: string | undefined;
-  /** Directory of CA files. All of them are read, also in subdirectories. */
+  /** One CA file, or a directory of them. All of them are read, also in subdirectories. */
   readonly caPath: string | undefined;
   readonly caKeyFile?: string;
   readonly certFile: string | undefined;
@@ -45,6 +45,8 @@ export function readTlsMaterial(files: TlsFiles): TlsMaterial {
   const paths = caFile === undefined ? [] : [caFile];
   const nested: string[] = [];
   if (caFile === undefined && caPath !== undefined) {
+    if (parsed(() => statSync(caPath))?.isFile() === true)
+      return readTlsMaterial({ ...files, caFile: caPath });
     const entries = readdirSync(caPath, typed);
     for (const path of filesIn(caPath, entries)) if (!statSync(path).isDirectory()) paths.push(path);
     const folders = foldersIn(caPath, entries);
@@ -63,6 +65,8 @@ export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
   const paths = caFile === undefined ? [] : [caFile];
   const nested: string[] = [];
   if (caFile === undefined && caPath !== undefined) {
+    if ((await stat(caPath).catch(() => undefined))?.isFile() === true)
+      return loadTlsMaterial({ ...files, caFile: caPath });
     const entries = await readdir(caPath, typed);
     for (const path of filesIn(caPath, entries)) if (!(await stat(path)).isDirectory()) paths.push(path);
     const folders = foldersIn(caPath, entries);

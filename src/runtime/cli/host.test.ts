@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -67,6 +67,9 @@ test("files are written for their owner only, read, streamed, renamed and remove
     await files.makeDirectory(join(folder, "b/c"));
     await files.write(join(folder, "b/c/d"), parts());
     expect(await files.listTree(folder)).toEqual(["0", "a", "b/c/d"].map((name) => join(folder, name)));
+    expect(await files.listTree(join(folder, "a"))).toEqual([join(folder, "a")]);
+    symlinkSync("c", join(folder, "b/..data"));
+    expect(await files.listTree(folder)).not.toContain(join(folder, "b/..data"));
     await files.rename(path, `${path}2`);
     expect(await readText(await files.stream(`${path}2`))).toBe("onetwo");
     await files.remove(`${path}2`);

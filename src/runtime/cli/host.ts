@@ -114,11 +114,16 @@ function unlessUnsyncable(error: unknown): void {
 
 const files: CliFiles = {
   read: (path) => named("open", path, readFile(path)),
-  listTree: async (path) =>
-    (await named("lstat", path, readdir(path, { recursive: true, withFileTypes: true })))
-      .filter((entry) => !entry.isDirectory())
-      .map((entry) => withSlashes(join(entry.parentPath, entry.name)))
-      .sort(),
+  listTree: async (path) => {
+    if ((await named("lstat", path, stat(path))).isFile()) return [path];
+    const found: string[] = [];
+    for (const entry of await named("lstat", path, readdir(path, { recursive: true, withFileTypes: true }))) {
+      const file = withSlashes(join(entry.parentPath, entry.name));
+      // Skips links to directories too, such as `..data` in a Kubernetes volume.
+      if (!(await stat(file).catch(() => entry)).isDirectory()) found.push(file);
+    }
+    return found.sort();
+  },
   listDirectory: async (path) => (await named("open", path, readdir(path))).sort(),
   resolve: async (path) => {
     const found = await named("stat", path, stat(path));

@@ -14,14 +14,16 @@ export function readFile(path: string): Uint8Array {
   return withFs(path, (fs) => fs.readFileSync(path));
 }
 
-/** Lists the files under a directory recursively, sorted. Throws `ClientUseError`. */
+/** Lists the files under a directory recursively, sorted. A file lists itself. Throws `ClientUseError`. */
 export function listFiles(path: string): readonly string[] {
   return withFs(path, (fs) =>
-    fs
-      .readdirSync(path, { recursive: true })
-      .map((name) => `${path}/${name}`)
-      .filter((file) => fs.statSync(file).isFile())
-      .sort(),
+    fs.statSync(path).isFile()
+      ? [path]
+      : fs
+          .readdirSync(path, { recursive: true })
+          .map((name) => `${path}/${name}`)
+          .filter((file) => fs.statSync(file).isFile())
+          .sort(),
   );
 }
 
