@@ -15,6 +15,17 @@ import { gzipThoroughly } from "../build/pack-ui.ts";
 const bytesMax = 60_000;
 const filesMax = 10;
 
+/** The services page, and the parts that it and the frame load unprompted. Excludes ACLs and prefetched pages. */
+const servicesVisit = {
+  sources: [
+    "pages/services/services.tsx",
+    "parts/charts/strips.tsx",
+    "frame/deferred.ts",
+    "frame/palette.tsx",
+  ],
+  limits: { bytes: Infinity, files: 20 },
+};
+
 /** Limit on a part that loads on demand, with those of its imports that the frame lacks. */
 const partBytesMax = 30_000;
 /** CodeMirror. A plain text field works while it loads. */
@@ -43,8 +54,8 @@ function loadsOf(folder: string, scripts: UiScripts): readonly Load[] {
       .filter(([, only = language]) => only === language)
       .map(([, , name = ""]) => name);
     const main = named.find((name) => scripts[name]?.source?.endsWith("main.tsx")) ?? "";
-    const load = (name: string, script: string): Load => {
-      const files = ["index.html", ...withNeeds(scripts, [...named, script])];
+    const load = (name: string, ...entries: readonly string[]): Load => {
+      const files = ["index.html", ...withNeeds(scripts, [...named, ...entries])];
       const bytes = files.reduce((sum, file) => sum + sizeOf(file), 0);
       return {
         page: `${name} (${language})`,
@@ -62,9 +73,14 @@ function loadsOf(folder: string, scripts: UiScripts): readonly Load[] {
       return { page: `${source} (${language}, on demand)`, fileCount: files.length, bytes, limits };
     };
     const later = [...withNeeds(scripts, [main])].flatMap((name) => scripts[name]?.later ?? []);
-    if (later.length === 0) throw new Error("found no pages: has the way they are loaded changed?");
+    const visited = servicesVisit.sources.map((source) => {
+      const script = later.find((name) => scripts[name]?.source?.endsWith(source));
+      if (script === undefined) throw new Error(`found no lazy import of ${source}`);
+      return script;
+    });
     return [
       load("the frame", main),
+      { ...load("the services page with its deferred parts", ...visited), limits: servicesVisit.limits },
       ...later.map((script) => load(scripts[script]?.source ?? script, script)),
       ...lazyScripts(scripts, main)
         .filter((script) => !later.includes(script))
@@ -99,7 +115,7 @@ try {
   }
   if (loads.some(isOver)) {
     console.log(
-      `A first load may have ${bytesMax / 1000} kB (gzip) and ${filesMax} files, and a part on demand ${partBytesMax / 1000} kB.`,
+      `A first load may have ${bytesMax / 1000} kB (gzip) and ${filesMax} files (${servicesVisit.limits.files} with its deferred parts), and a part on demand ${partBytesMax / 1000} kB.`,
     );
     process.exitCode = 1;
   }

@@ -20,8 +20,8 @@ import { text } from "./text.ts";
 /** Loaded lazily, since many agents run without ACLs. */
 const AccessMenu = lazy(async () => (await import("./access-menu.tsx")).AccessMenu);
 const AccessNotice = lazy(async () => (await import("./access-menu.tsx")).AccessNotice);
-const NamespaceMenu = lazy(async () => (await import("./namespace-menu.tsx")).NamespaceMenu);
-const ClusterBanner = lazy(async () => (await import("./cluster-banner.tsx")).ClusterBanner);
+const NamespaceMenu = lazy(async () => (await import("./deferred.ts")).NamespaceMenu);
+const ClusterBanner = lazy(async () => (await import("./deferred.ts")).ClusterBanner);
 
 /** Root component. */
 export function Frame(): JSX.Element {

@@ -1,0 +1,3 @@
+/** Parts of the frame that every page loads after its first render. One entry module saves a request. */
+export { ClusterBanner } from "./cluster-banner.tsx";
+export { NamespaceMenu } from "./namespace-menu.tsx";
