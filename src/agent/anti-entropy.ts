@@ -64,7 +64,7 @@ export interface AntiEntropyDeps extends DeniedRowsDeps {
   /** See `FirstSyncDeps`. */
   readonly ignoresUnsynced: () => boolean;
   /** Receives the catalog's checks, and those whose results still hold, before the first comparison. */
-  readonly resume?: (checks: readonly HealthCheck[], held: readonly HealthCheck[]) => void;
+  readonly resume?: (checks: readonly HealthCheck[], held: readonly HealthCheck[]) => Promise<void>;
   readonly onFullSync?: (() => void) | undefined;
 }
 
@@ -248,7 +248,7 @@ export class AntiEntropy {
     let copy = await this.#readCatalog({ allowStale: !isFirst });
     // A lagging server may return tags that this agent has since replaced.
     if (copy.isStale && overridesTags(state, copy)) copy = await this.#readCatalog({ allowStale: false });
-    if (isFirst) this.#deps.resume?.(copy.checks, lastResults(copy.checks, this.#deps));
+    if (isFirst) await this.#deps.resume?.(copy.checks, lastResults(copy.checks, this.#deps));
     this.#hasCompared = true;
     if (!sameNode(copy.node, this.#node)) state.nodeInSync = false;
     for (const remote of copy.services) {

@@ -20,7 +20,7 @@ import { registrationToken, type OwnTokens } from "./registration-token.ts";
 
 export interface CentralDefaultsDeps {
   readonly state: LocalState;
-  readonly cache: Pick<AgentCache, "follow">;
+  readonly cache: Pick<AgentCache, "follow" | "get">;
   readonly clock: Clock;
   readonly log: Log;
   readonly datacenter: string;
@@ -45,6 +45,8 @@ interface Proxy {
 
 /** Maximum time that a registration waits for its defaults. Without servers they are merged later. */
 const prefetchMaxMs = 500;
+/** Maximum time that the first sync waits for defaults. */
+const fetchMissingMaxMs = 3_000;
 
 export class CentralDefaults {
   readonly #deps: CentralDefaultsDeps;
@@ -70,6 +72,17 @@ export class CentralDefaults {
         defaults[Symbol.dispose]();
       },
     };
+  }
+
+  /** Fetches the defaults that have not arrived, cutting their backoff short. Resolves also on a failure or timeout. */
+  async fetchMissing(): Promise<void> {
+    const { cache, clock } = this.#deps;
+    const fetches = [...this.#proxies.values()]
+      .filter(({ defaults }) => defaults.reply === undefined)
+      .map(({ service, origin }) => cache.get(...this.#query(service, origin)));
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    using _timer = clock.after(fetchMissingMaxMs, resolve);
+    await Promise.race([Promise.allSettled(fetches), late]);
   }
 
   /** Stores a service in the local state, merging the available defaults into a proxy. */
@@ -112,13 +125,16 @@ export class CentralDefaults {
     origin: Origin,
     changed: () => void,
   ): CacheSubscription<ServiceConfigResponse> {
-    const { cache, datacenter } = this.#deps;
+    return this.#deps.cache.follow(...this.#query(service, origin), changed);
+  }
+
+  #query(service: NodeService, origin: Origin): [typeof serviceConfigCache, ServiceConfigRequest] {
     const request = ServiceConfigRequest.make({
       ...queryFor(service),
-      Datacenter: datacenter,
+      Datacenter: this.#deps.datacenter,
       Token: registrationToken(origin, this.#deps.tokens),
     });
-    return cache.follow(cacheTypeIn(serviceConfigCache, service.Namespace), request, changed);
+    return [cacheTypeIn(serviceConfigCache, service.Namespace), request];
   }
 
   #merge(id: string): void {

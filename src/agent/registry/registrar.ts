@@ -51,7 +51,7 @@ export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "default
   /** `undefined` if ACLs are disabled. */
   readonly access: Access | undefined;
   readonly tokens: OwnTokens;
-  readonly cache: Pick<AgentCache, "follow">;
+  readonly cache: Pick<AgentCache, "follow" | "get">;
 }
 
 export class Registrar {
@@ -100,12 +100,16 @@ export class Registrar {
     });
   }
 
-  /** Completes the start with the catalog's checks of this node, before the first sync overwrites them (A10). */
-  resume(checks: readonly HealthCheck[], held: readonly HealthCheck[]): void {
+  /**
+   * Completes the start with the catalog's checks of this node (A10) and the proxies' central defaults, before the
+   * first sync overwrites them.
+   */
+  resume(checks: readonly HealthCheck[], held: readonly HealthCheck[]): Promise<void> {
     this.#background("failed to resume the checks", () => {
       identifyDamaged(this.#restoreDeps(), checks);
       this.#writer.runners.resume(held);
     });
+    return this.#defaults.fetchMissing();
   }
 
   #restoreDeps(): RestoreDeps {

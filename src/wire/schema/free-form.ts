@@ -61,6 +61,14 @@ type Limits = "none" | "depth" | "all";
  */
 export function normalized(value: JsonValue, limits: Limits, depth = 0): JsonValue {
   if (typeof value === "string") return value.toWellFormed();
+  // JSON prints 1e18 as digits, which read back as an integer. The catalog would see that as a change.
+  if (
+    limits === "all" &&
+    typeof value === "number" &&
+    Math.abs(value) >= 2 ** 53 &&
+    Math.abs(value) < 2 ** 64
+  )
+    return normalized(BigInt(String(value)), limits);
   if (typeof value === "bigint" && value >= int64Min && value <= uint64Max) return value;
   if (typeof value === "bigint" || typeof value === "number") {
     if (limits === "all" && !Number.isFinite(Number(value)))
