@@ -96,7 +96,7 @@ export class VersionGate {
     const older = this.findOlder(feature);
     if (older !== undefined)
       return typeof text === "string"
-        ? `${text} ${codes.olderServer.text}: ${shownAs ?? older} does not. Replace that server, or force-leave it if it is gone`
+        ? `${text} ${codes.olderServer.text}: ${shownAs ?? older} does not. Upgrade or replace that server, or force-leave it if it is gone`
         : text(shownAs ?? older);
     if (isLogged || unknownPeers === "pass" || replica === undefined) return undefined;
     const known = new Set(this.#servers().map(({ tags }) => tags["id"]));
