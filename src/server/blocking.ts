@@ -80,9 +80,8 @@ export async function blockingRead<T>(
 }
 
 /** Precedes a consistent read. */
-export async function verifyLeader({ server, caller }: Reader): Promise<void> {
-  await server.consensus.verifyLeader();
-  await caller.refresh?.();
+export function verifyLeader({ server, caller }: Reader): Promise<void> {
+  return server.consensus.verifyLeader().then(() => caller.refresh?.());
 }
 
 async function waitAndRead<T>(
