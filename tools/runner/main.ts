@@ -24,8 +24,8 @@ import { conclude, printOutcome } from "./report.ts";
 import { longestFirst, saveTimings } from "./timings.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** Tests wait for other processes, so two extra workers keep all cores busy. */
-const workerCount = availableParallelism() + 2;
+/** One extra worker covers short waits. More would prolong each test, and so the CPU time of its idle agents. */
+const workerCount = availableParallelism() + 1;
 const idleCheckMs = 500;
 const idleShareMin = 0.25;
 
@@ -79,7 +79,7 @@ async function runAll(
     await built;
     while (waiting.length > 0) {
       await Bun.sleep(idleCheckMs);
-      const isIdle = idleShare() > idleShareMin && running < 2 * workerCount;
+      const isIdle = idleShare() > idleShareMin && running < 3 * workerCount;
       const group = isIdle ? waiting.shift() : undefined;
       if (group !== undefined) more.push(run(group));
     }
