@@ -67,7 +67,7 @@ export function describeCluster({ tls, clock, consensus }: JoiningDeps): Cluster
 
 /** Rejects with `RpcError`. `job` carries the machine's address to the leader's audit log. */
 export async function admitMachine(
-  { config, rpc, tls, lan }: JoiningDeps,
+  { config, rpc, tls, lan, consensus }: JoiningDeps,
   request: JoinRequest,
   job: Job | undefined,
 ): Promise<JoinReply> {
@@ -94,5 +94,6 @@ export async function admitMachine(
     ACLKeyListPolicy: acl.keyListPolicy,
     ConnectEnabled: config.connectEnabled,
     RaftMultiplier: config.raft.multiplier,
+    ExternalLog: consensus.status().externalLog?.engine ?? "",
   };
 }

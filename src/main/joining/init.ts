@@ -3,8 +3,9 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { InitOptions, SetupContext, SetupResult } from "../../cli/host.ts";
 import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
-import { unreachable } from "../../lib/assert.ts";
+import { assert, unreachable } from "../../lib/assert.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
+import { markerPath } from "../../runtime/etcd/marker.ts";
 import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
@@ -128,6 +129,7 @@ async function createCluster(
   await (securityText === undefined ? requireUnusedData(machine, log) : stopAgent(machine));
   // The agent may have received a log or a snapshot before it stopped.
   if ((await inspectLog(machine)).kind !== log.kind) return converge(machine, options);
+  assert(!isRebuild || log.kind !== "usable", "a rebuild replaces no usable log");
   await requireFreePorts(config);
 
   // The record precedes the configuration, which alone would look like that of a lost cluster.
@@ -247,6 +249,10 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     case "refuse-foreign":
       return keepUnrecorded(machine, log, hasOtherVoters);
     case "refuse-usable":
+      if (await host.files.exists(markerPath(dataDir)))
+        throw new SetupError(
+          `this server keeps its log in etcd, and -${flag} rebuilds only a Raft log. A running cluster takes a backup with "${host.programName} snapshot restore FILE"`,
+        );
       throw new SetupError(
         `${dataDir} holds a usable log, which -${flag} never replaces. To start this server, repeat the command without -${flag}. A running cluster takes a backup with "${host.programName} snapshot restore FILE".\n` +
           `To rebuild it instead, stop every server, move the log aside, and repeat the command:\n${moveAsideCommand(machine, dataDir, ["raft"])}`,

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { JoinOptions, SetupContext, SetupResult } from "../../cli/host.ts";
 import { apiRoute } from "../../client/http/route.ts";
 import type { Config } from "../../config/config.ts";
+import { assert } from "../../lib/assert.ts";
 import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
 import { findInvitation, type InvitationText } from "../../domain/joining/invitation-text.ts";
@@ -28,7 +29,13 @@ import {
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
-import { requireFreePorts, requireLocalAddress, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
+import {
+  requireEngine,
+  requireFreePorts,
+  requireLocalAddress,
+  requireUnusedData,
+  warnOfReadOnlyData,
+} from "./preflight.ts";
 import {
   authoritiesByHash,
   newProgress,
@@ -215,6 +222,7 @@ async function configure(
   if (isUnidentified || (await inspectLog(machine)).kind !== log.kind) return converge(machine, attempt);
   await requireFreePorts(config, isAgentRunning(machine) ? loadWrittenConfig(machine).config : undefined);
 
+  assert(isMember || log.kind === "none" || log.kind === "awaits-restore", "only a member brings a log");
   const progress = { ...(stored ?? newProgress(caHash, "join")), caHash, startedBy: "join" };
   await saveProgress(machine, progress);
   const NodeID = await saveNodeId(machine, config);
@@ -247,6 +255,7 @@ async function configure(
   machine.out(
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
+  if (isServer) await requireEngine(machine, reply.ExternalLog);
   return true;
 }
 
@@ -272,9 +281,11 @@ async function inspectMember(
 }
 
 async function keepMember(machine: Machine, attempt: Attempt, membership: Membership): Promise<boolean> {
-  const [source, servers] = membership.kind === "valid" ? [membership.sourceAddress, membership.servers] : [];
-  const plan = { isServer: attempt.isServer, detectedAddress: source ?? detectAddress(machine.host.network) };
-  const hasChanged = await updateNode(machine, plan, servers ?? []);
+  const reply = membership.kind === "valid" ? membership.reply : undefined;
+  const detectedAddress = reply?.sourceAddress ?? detectAddress(machine.host.network);
+  const plan = { isServer: attempt.isServer, detectedAddress };
+  const hasChanged = await updateNode(machine, plan, reply?.RetryJoin ?? []);
+  if (attempt.isServer) await requireEngine(machine, reply?.ExternalLog);
   if (!hasChanged) machine.out("This machine has already joined. No file has changed.");
   if (membership.kind === "unknown") machine.out(unconfirmedWarning);
   return hasChanged;

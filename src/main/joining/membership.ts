@@ -20,7 +20,7 @@ import { effectiveGossipKey, effectiveTokens } from "./stored-secrets.ts";
 const timeoutMs = 10_000;
 
 export type Membership =
-  | { readonly kind: "valid"; readonly servers: readonly string[]; readonly sourceAddress: string }
+  | { readonly kind: "valid"; readonly reply: Response }
   | { readonly kind: "stale"; readonly cause: string; readonly lacksTokens?: true }
   /** No server responded, or only those of an earlier release. */
   | { readonly kind: "unknown" };
@@ -38,15 +38,13 @@ export function rejoinAdvice({ host, previous }: Machine, cause: string): string
   return `This machine needs an invitation for its name: ${cause}.\nRun "${host.programName} cluster invite ${flags}" on a server, and the printed "cluster join" here.${ephemeral}`;
 }
 
-function membershipOf(
-  { HasAgentToken, HasDNSToken, HasGossipKey, RetryJoin, CAs, sourceAddress }: Response,
-  signsFor: SignerCheck,
-): Membership {
+function membershipOf(reply: Response, signsFor: SignerCheck): Membership {
+  const { HasAgentToken, HasDNSToken, HasGossipKey, CAs } = reply;
   if (HasAgentToken && !signsFor(CAs ?? []))
     return { kind: "stale", cause: "the cluster does not trust its CA key" };
   if (HasAgentToken && !HasGossipKey)
     return { kind: "stale", cause: "its keyring does not use the cluster's gossip key" };
-  if (HasDNSToken) return { kind: "valid", servers: RetryJoin ?? [], sourceAddress };
+  if (HasDNSToken) return { kind: "valid", reply };
   return {
     kind: "stale",
     cause: `the cluster does not know its ${HasAgentToken ? "DNS" : "agent"} token, or issued it for another use`,

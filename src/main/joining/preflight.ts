@@ -1,8 +1,9 @@
-/** Checks of the machine, before anything is written or an invitation is used. */
+/** Checks of the machine, before anything is written, an invitation is used, or the agent starts. */
 import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
+import { markerPath } from "../../runtime/etcd/marker.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { stopAgent } from "./local-agent.ts";
 import { foreignData, type LocalLog, type LogIdentity } from "./local-log.ts";
@@ -57,6 +58,14 @@ export async function requireLocalAddress({
       { cause },
     );
   }
+}
+
+/** Rejects if a configured server would start with Raft, while its cluster's log is in `engine`. */
+export async function requireEngine({ host, user, configDir, dataDir }: Machine, engine = ""): Promise<void> {
+  if (engine !== "" && user.text("consensus") !== engine && !(await host.files.exists(markerPath(dataDir))))
+    throw new SetupError(
+      `this server cannot join yet: the cluster keeps its log in ${engine}. Put the other servers' "consensus" and "${engine}" settings in a file in ${configDir}, and repeat the command`,
+    );
 }
 
 /** Only a warning, because a drop-in may already allow the directory. */

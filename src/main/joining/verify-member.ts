@@ -55,5 +55,6 @@ export async function verifyMember(deps: JoiningDeps, request: VerifyRequest): P
     HasDNSToken: await isKnown(deps, request, "DNS"),
     HasGossipKey: request.GossipKeyHash === hashSecret(toBase64(lan.primaryKey ?? new Uint8Array(0))),
     RetryJoin: joinAddresses(lan.members().filter(({ status }) => status === "alive")),
+    ExternalLog: consensus.status().externalLog?.engine ?? "",
   };
 }

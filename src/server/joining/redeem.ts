@@ -3,6 +3,7 @@ import { tokenHash } from "../../acl/hashes.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { invitationCommand } from "../../fsm/joining/command.ts";
 import { propose } from "../../fsm/propose.ts";
+import { assert } from "../../lib/assert.ts";
 import { isSameSecret } from "../../lib/bytes/same-secret.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AuditTrail } from "../../ports/audit.ts";
@@ -38,7 +39,7 @@ import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } fr
 import { hashSecret } from "./secrets.ts";
 import { endedReservation } from "./reservations.ts";
 import { revokeTokens, tokensOfMachine } from "./tokens.ts";
-import { machineLabels, type TokenPurpose } from "../../domain/joining/machine-tokens.ts";
+import { machineLabels, parseMachineLabels, type TokenPurpose } from "../../domain/joining/machine-tokens.ts";
 
 export const redeemEndpoint: AnyEndpoint = endpoint({
   method: invitationRedeem,
@@ -187,6 +188,7 @@ async function spend(
       CreateTime: exactOfMs(Time),
     });
     const token = { ...given, TemplatedPolicies: normalizeTemplatedPolicies(given, undefined) };
+    assert(parseMachineLabels(token)?.node === Node, "a removal finds the tokens of a join");
     return { ...token, Hash: tokenHash(token) };
   };
   const agent = newToken("Agent", { NodeIdentities: [{ NodeName: Node, Datacenter }] });

@@ -40,6 +40,7 @@ export const VerifyReply = struct("ClusterVerifyReply", {
   HasGossipKey: bool,
   CAs: list(str),
   RetryJoin: list(str),
+  ExternalLog: str,
 });
 export type VerifyReply = Infer<typeof VerifyReply>;
 
@@ -77,5 +78,7 @@ export const JoinReply = struct("ClusterJoinReply", {
   DNSToken: str,
   /** 0 from a server of 0.6. */
   RaftMultiplier: uint,
+  /** Engine that holds the log, such as "etcd"; "" for Raft, and from a server of 0.6. */
+  ExternalLog: str,
 });
 export type JoinReply = Infer<typeof JoinReply>;
