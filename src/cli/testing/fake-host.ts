@@ -59,6 +59,7 @@ export interface FakeWorld {
   readonly config?: Partial<ConfigTools>;
   /** If absent, there are no data directories. */
   readonly openStoppedServer?: CliHost["openStoppedServer"];
+  readonly loadClusterSetup?: CliHost["loadClusterSetup"];
   /** If absent, commands that need them fail. */
   readonly snapshotTools?: SnapshotTools;
   /** Fakes a child process; if absent, spawning fails. */
@@ -378,7 +379,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
       services: async () => ({ kind: "valid", services: [], warnings: [] }),
       ...world.config,
     },
-    loadClusterSetup: () => Promise.reject(new Error("no cluster setup in this test")),
+    loadClusterSetup: world.loadClusterSetup ?? (() => Promise.reject(new Error("no cluster setup"))),
     loadSnapshotTools: async () => must(world.snapshotTools, "this world has snapshot tools"),
   };
   const exit = await runCli(argv, host);

@@ -1,11 +1,11 @@
-import { afterAll, expect, test } from "bun:test";
+import { afterAll, expect, mock, test } from "bun:test";
 import { randomUUID, X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PrivateFile } from "../../agent/files.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { dayMs } from "../../domain/certificate-expiry.ts";
-import { silentLog as log } from "../../lib/log.ts";
+import { silentLog as log, type Log } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { splitCertificates } from "../../lib/tls/pem.ts";
 import { keyTools } from "../../runtime/certificates/keys.ts";
@@ -203,4 +203,34 @@ test("a new CA with the old one's name replaces the certificate", async () => {
   tls.prepareReload(configOf({ key: next.key, trusted: old.cert + next.cert }))();
   await renewal.check();
   expect(leaf().verify(new X509Certificate(next.cert).publicKey)).toBe(true);
+});
+
+test("a stored certificate is not read without the CA's key", async () => {
+  const file = { read: mock(refuse), write: refuse };
+  const pair = { cert_file: save(ca.cert), key_file: save(ca.key) };
+  await start({ file, config: configOf({ key: "", pair }) });
+  expect(file.read).not.toHaveBeenCalled();
+});
+
+test("a reload during the shutdown starts no renewal", async () => {
+  const { renewal, step } = await start();
+  renewal[Symbol.dispose]();
+  await renewal.check();
+  expect(await step(300)).toBe(false);
+});
+
+test("a renewal that keeps failing is logged once", async () => {
+  const [config, clock, errors] = [configOf(), new ManualClock(), [] as string[]];
+  const recording: Log = { ...log, error: (message) => void errors.push(message) };
+  clock.stepWall(9_000 * dayMs);
+  const tls = new AgentTls(config, log);
+  using renewal = new ServerCertificate({ config, tls, clock, log: recording, file: memoryFile() });
+  await renewal.start();
+  await renewal.check();
+  expect(errors).toHaveLength(1);
+});
+
+test("the certificate omits the server's address while HTTPS is on loopback", async () => {
+  const config = configOf();
+  expect((await start({ config })).leaf().checkIP(config.addresses.advertiseLan)).toBeUndefined();
 });

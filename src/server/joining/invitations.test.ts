@@ -1,4 +1,6 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
+import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { must } from "../../lib/assert.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
@@ -11,6 +13,7 @@ import { invitations, invitationUses } from "../../state/joining/invitations.ts"
 import { parseInvitation } from "../../domain/joining/invitation-text.ts";
 import { invitationCreate, invitationRedeem, invitationRevoke } from "../../wire/joining/invitations.ts";
 import { JoinRequest } from "../../wire/joining/structs.ts";
+import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { AclWorld, rootSecret } from "../acl/testing/kit.ts";
 import type { RootContext } from "../context.ts";
 import { rollbackObstacles } from "../rollback/obstacles.ts";
@@ -166,6 +169,8 @@ test.each<[string, object, Partial<RootContext>]>([
   ["ca_key_file", {}, { joining: undefined }],
   ["allow_tls", {}, { joining: { ...joining, signsClients: false } }],
   ["Permission denied", { Token: "" }, {}],
+  ["ACLs are disabled", {}, { access: undefined as never }],
+  ["a node name has", { Node: "Web" }, {}],
   ["the TTL must", { TTL: -1 }, {}],
   ["the uses must", { Uses: 10_001 }, {}],
   ["has one use", { Uses: 2, Node: "web" }, {}],
@@ -179,4 +184,48 @@ test("a deposed leader answers no repeat", async () => {
   await join();
   context.consensus.verifyLeader = () => Promise.reject(new Error("deposed"));
   expect(await rejection(join())).toThrow("deposed");
+});
+
+test("a secondary datacenter without token replication refuses to invite", async () => {
+  const { context, invite } = await open();
+  Object.assign(context.access?.settings ?? {}, { primaryDatacenter: "dc0", tokenReplication: false });
+  expect(await rejection(invite())).toThrow("enable_token_replication");
+});
+
+test("an invitation that the log refuses is not handed out", async () => {
+  const { invite } = await open({ uuid: () => "cccccccc-0000-4000-8000-000000000000" });
+  await invite();
+  expect(await rejection(invite())).toThrow("ID is in use");
+});
+
+test("a second revocation finds no invitation", async () => {
+  const { revoke } = await (await open()).invite();
+  await revoke();
+  expect(await rejection(revoke())).toThrow(/invitation/iu);
+});
+
+test("a clone with another node's ID is refused", async () => {
+  const { invite, context } = await open();
+  const NodeID = crypto.randomUUID();
+  await propose(context.consensus, registerCommand, RegisterRequest.make({ Node: "db", ID: NodeID }));
+  expect(await rejection((await invite()).join({ NodeID }))).toThrow("another node has this node ID");
+});
+
+test("the loser of a race for the last use learns why", async () => {
+  const { invite, context } = await open();
+  const { join } = await invite();
+  const apply = context.consensus.propose.bind(context.consensus);
+  spyOn(context.consensus, "propose").mockImplementationOnce(async (...entry) => {
+    await join({ Node: "db" });
+    return apply(...entry);
+  });
+  expect(await rejection(join())).toThrow("used up");
+});
+
+test("a revocation right after the use withholds the tokens", async () => {
+  const { invite, context } = await open();
+  const { join, revoke } = await invite();
+  const apply = context.consensus.propose.bind(context.consensus);
+  spyOn(context.consensus, "propose").mockImplementationOnce((...entry) => apply(...entry).finally(revoke));
+  expect(await rejection(join())).toThrow("revoked");
 });

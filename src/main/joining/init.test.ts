@@ -1,0 +1,86 @@
+import { expect, test } from "bun:test";
+import type { InitOptions } from "../../cli/host.ts";
+import { archiveTools } from "../../client/operator/archive-tools.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { wallMs } from "../../lib/clock.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { SnapshotMeta, writeArchive } from "../../wire/snapshot/archive.ts";
+import { archiveBytesMax } from "../rpc-settings.ts";
+import { loadBackup } from "./backup.ts";
+import { initCluster } from "./init.ts";
+import { clusterId, joined } from "./testing/cluster.ts";
+import { bug, TestMachine, throwBug } from "./testing/machine.ts";
+
+/** `agent` is a shell command in place of the temporary agent, whose API the machine scripts. */
+function init(machine: TestMachine, options: Partial<InitOptions> = {}, agent = "exec sleep 60") {
+  machine.write("agent", `#!/bin/sh\n${agent}\n`, 0o700);
+  const defaults = { datacenter: undefined, restore: undefined, isEmpty: false };
+  return machine.outcome(initCluster(machine.context, { ...defaults, ...options }));
+}
+
+test("a clock before the release creates no CA", async () => {
+  using machine = await TestMachine.create();
+  machine.host.clock.wallMs = () => wallMs(Date.parse("2019-01-01"));
+  expect(await init(machine)).toContain("before this release");
+});
+
+test("a failed bootstrap resumes with its token, and a server without its data awaits a restore", async () => {
+  using machine = await TestMachine.create();
+  machine.respond = () => 500;
+  expect(await init(machine, {}, "exit 1")).toContain("the bootstrap did not finish");
+  const token = machine.read("config/management.token");
+  const replies = [403];
+  machine.respond = () => replies.shift() ?? {};
+  expect(await init(machine)).toStartWith("Created the datacenter dc1");
+  expect(machine.requests).toContain("PUT /v1/acl/bootstrap");
+  expect(machine.read("config/management.token")).toBe(token);
+  expect(await init(machine, { datacenter: "ams" })).toContain("cannot change");
+  machine.remove("data");
+  expect(await init(machine)).toMatch(/^Start the agent.*awaits a restore/su);
+});
+
+test("a backup is refused if it lacks a token of the user's files, or is too large", async () => {
+  using machine = await TestMachine.configured('acl { tokens { agent = "revoked" } }');
+  const state = Buffer.concat([...stateMachine(new StateStore()).snapshot()]);
+  const options = { position: SnapshotMeta.zero, modifiedSeconds: 0 };
+  machine.write("backup", await writeArchive(archiveTools, state, options));
+  const load = async () => loadBackup(await machine.inspect(), machine.path("backup")).catch(String);
+  expect(await load()).toContain("user.hcl, which may have been revoked");
+  machine.host.files.read = async () => ({ length: archiveBytesMax + 1 }) as Uint8Array;
+  expect(await load()).toContain("is larger than");
+  machine.host.files.read = throwBug;
+  expect(await load()).toBe(String(bug));
+});
+
+test("a client is not made a server", async () => {
+  await using world = await joined();
+  expect(await init(world.machine)).toContain("configures a client");
+});
+
+test("-empty keeps a log that arrives during the checks, and one in etcd", async () => {
+  await using world = await joined("server");
+  const { machine } = world;
+  let written: Promise<boolean> | undefined;
+  machine.host.canConnect = () => (written ??= machine.writeLog(clusterId).then(() => false));
+  expect(await init(machine, { isEmpty: true })).toContain("holds a usable log");
+  machine.remove("data/raft");
+  machine.write("data/etcd-log-id", "id");
+  expect(await init(machine, { isEmpty: true })).toContain("-empty rebuilds only a Raft log");
+});
+
+test("a log without a matching record needs a cluster ID, and a server that confirms it", async () => {
+  await using world = await joined("server");
+  const { machine } = world;
+  for (const name of ["data/cluster-setup", "data/node-id"]) machine.remove(name);
+  await machine.writeLog();
+  expect(await init(machine)).toContain("another cluster's data");
+  machine.remove("data/raft");
+  await machine.writeLog(clusterId);
+  expect(await init(machine)).toContain("cannot tell whether");
+  machine.write("data/known-voters", world.address);
+  expect(await init(machine)).toStartWith("The cluster already exists");
+  world.script.replies = { HasDNSToken: false };
+  expect(await init(machine)).toContain("needs an invitation");
+  machine.write("data/cluster-setup", "another CA");
+  expect(await init(machine)).toContain("another cluster's data");
+});

@@ -1,0 +1,46 @@
+import { expect, spyOn, test } from "bun:test";
+import type { Agent } from "../../agent/agent.ts";
+import { aclNotFound } from "../../domain/errors/codes.ts";
+import { must } from "../../lib/assert.ts";
+import { AclWorld, rootSecret } from "../../server/acl/testing/kit.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+import type { AgentCore } from "../agent-core.ts";
+import { checkAgentToken, withOwnFindings } from "./own-findings.ts";
+
+/** Returns an agent whose last join has failed. */
+async function open({ secret = rootSecret, survey = {}, more = {} } = {}) {
+  const { server: rpc, clock, context } = await AclWorld.open();
+  const access = must(context.access, "ACLs are enabled");
+  const agent = { clock, settings: { nodeName: "web" }, tokens: { of: () => secret } } as unknown as Agent;
+  const quorum = { diagnose: async () => QuorumDiagnosis.make({ Leader: "s1", ...survey }) };
+  const pools = { lan: { members: () => [], joinProblems: ["refused"] } };
+  return { agent, clock, access, core: { rpc, access, quorum, pools, ...more } as unknown as AgentCore };
+}
+
+test.each<[string, Parameters<typeof open>[0], string]>([
+  ["a valid token", {}, ""],
+  ["no token", { secret: "" }, ""],
+  ["no ACLs", { more: { access: undefined } }, ""],
+  ["an unknown token", { secret: crypto.randomUUID() }, "agent-token"],
+  ["an empty reply for its token", { more: { rpc: { call: async () => ({ Token: null }) } } }, "agent-token"],
+  ["a pending restore", { more: { pendingRestore: () => Promise.resolve() } }, "awaits-restore"],
+  ["no known server", { survey: { Leader: "" } }, "join-failed"],
+  ["a leaderless server", { survey: { Leader: "", Servers: [{ Name: "s1", Report: null }] } }, ""],
+])("the findings of an agent with %s", async (_name, given, kinds) => {
+  const { agent, core } = await open(given);
+  const { Findings } = await withOwnFindings(agent, core).diagnose();
+  expect((Findings ?? []).map(({ Kind }) => Kind).join()).toBe(kinds);
+});
+
+test.each([
+  [aclNotFound.text, 1],
+  ["No cluster leader", 0],
+])("after the error %p, the token's check has %d items", async (text, count) => {
+  const { agent, core, clock, access } = await open();
+  spyOn(access, "authorizer").mockImplementationOnce(() => Promise.reject(new RpcError(text)));
+  const rpc = { call: async () => ({ Token: {} }) as never };
+  const items = checkAgentToken(agent, { ...core, rpc });
+  for (let step = 0; step < 2; step++) await clock.pass(100);
+  expect(await items).toHaveLength(count);
+});
