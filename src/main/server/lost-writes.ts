@@ -7,8 +7,7 @@ import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Consensus, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
-import { CommitWatch } from "../../raft/node/commit-watch.ts";
-import { WrappedLogStore } from "../../raft/node/log-store.ts";
+import { CommitWatchingStore } from "../../raft/node/commit-watch.ts";
 import { replayAll } from "../../raft/node/recovery.ts";
 import { storedChecksums, type Stores } from "../../raft/node/stored-log.ts";
 import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime/raft-store/lost-writes.ts";
@@ -65,7 +64,7 @@ export function withCommitWatch(
   };
   try {
     const marker = openCommitMarker(raft);
-    const watching = new CommitWatch({ store, clock, status, save, marker });
+    const watching = new CommitWatchingStore({ store, clock, status, save, marker });
     const snapshots = withSnapshotWatch(stores.snapshots, {
       save,
       committedAtRisk: (end) => watching.committedAtRisk(end),
@@ -79,7 +78,7 @@ export function withCommitWatch(
         );
       },
     });
-    return { ...stores, store: new WrappedLogStore(store, watching), snapshots };
+    return { ...stores, store: watching, snapshots };
   } catch (error) {
     // A server must start on a full disk too.
     log.warn("failed to open the commit marker", { error: messageOf(error) });

@@ -3,8 +3,8 @@ import { logIndex, term } from "../../domain/log-index.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { entryType, type Entry, type LogEnd } from "../core/entry.ts";
-import { CommitWatch } from "./commit-watch.ts";
-import { WrappedLogStore, type LogStore } from "./log-store.ts";
+import { CommitWatchingStore } from "./commit-watch.ts";
+import type { LogStore } from "./log-store.ts";
 import { MemoryLogStore } from "./memory-log-store.ts";
 
 /** Writes one entry, in place of those from its index on. */
@@ -27,7 +27,7 @@ async function open({ markerTerm = 1, canSave = true } = {}) {
   };
   const recorded: LogEnd[] = [];
   const saved: number[] = [];
-  const watch = new CommitWatch({
+  const store = new CommitWatchingStore({
     store: inner,
     clock,
     marker: {
@@ -41,7 +41,7 @@ async function open({ markerTerm = 1, canSave = true } = {}) {
       saved.push(from, inner.lastIndex);
     },
   });
-  return { store: new WrappedLogStore(inner, watch), clock, status, recorded, saved };
+  return { store, clock, status, recorded, saved };
 }
 
 test.each([

@@ -8,8 +8,8 @@ import { logIndex, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
-import type { LogEnd } from "../core/entry.ts";
-import type { LogCommit, LogStore, LogWriter } from "./log-store.ts";
+import type { Entry, HardState, LogEnd } from "../core/entry.ts";
+import type { LogCommit, LogIntegrity, LogStore } from "./log-store.ts";
 
 /** Time by which the marker may trail the commit index. No write waits for it. */
 const recordDelayMs = 25;
@@ -31,7 +31,8 @@ export interface CommitWatchDeps {
   save(from: LogIndex): Promise<void>;
 }
 
-export class CommitWatch implements LogWriter {
+export class CommitWatchingStore implements LogStore {
+  readonly integrity?: LogIntegrity;
   readonly #deps: CommitWatchDeps;
   readonly #store: LogStore;
   #committed: LogEnd | undefined;
@@ -41,6 +42,31 @@ export class CommitWatch implements LogWriter {
     this.#deps = deps;
     this.#store = deps.store;
     this.#committed = deps.marker.atStart;
+    if (deps.store.integrity !== undefined) this.integrity = deps.store.integrity;
+  }
+
+  get hardState(): HardState {
+    return this.#store.hardState;
+  }
+
+  get firstIndex(): LogIndex {
+    return this.#store.firstIndex;
+  }
+
+  get lastIndex(): LogIndex {
+    return this.#store.lastIndex;
+  }
+
+  bytesAfter(index: LogIndex): number {
+    return this.#store.bytesAfter(index);
+  }
+
+  termAt(index: LogIndex): Term | undefined {
+    return this.#store.termAt(index);
+  }
+
+  entries(from: LogIndex, through: LogIndex, bytesMax: number): readonly Entry[] {
+    return this.#store.entries(from, through, bytesMax);
   }
 
   commit(commit: LogCommit): Promise<void> {
@@ -84,7 +110,7 @@ export class CommitWatch implements LogWriter {
   /** Returns `undefined` for a damaged entry, which the store reports to the scrubber. */
   #readableTermAt(index: LogIndex): Term | undefined {
     try {
-      return this.#store.termAt(index);
+      return this.termAt(index);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       return undefined;
@@ -109,13 +135,13 @@ export class CommitWatch implements LogWriter {
   #record(): boolean {
     const status = this.#deps.status();
     if (status === undefined || status.servers.length < 2) return false;
-    const index = logIndex(Math.min(status.commitIndex, this.#store.lastIndex));
+    const index = logIndex(Math.min(status.commitIndex, this.lastIndex));
     const term = this.#readableTermAt(index);
     // A stored entry of an earlier term may be one that a pending write replaces.
     if (term === status.term && !this.#isCommitted(index)) {
       this.#committed = { index, term };
       this.#deps.marker.update(this.#committed);
     }
-    return index < this.#store.lastIndex;
+    return index < this.lastIndex;
   }
 }

@@ -4,7 +4,7 @@
  * A commit is atomic, and durable once its promise resolves. The driver batches the writes that arrive during a commit
  * into the next one, so that they share one fsync.
  */
-import type { LogIndex, Term } from "../../domain/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import type { MsgpackWriter } from "../../wire/msgpack/writer.ts";
 import type { Entry, HardState, LogView } from "../core/entry.ts";
 import type { LogWrite } from "../core/effects.ts";
@@ -55,51 +55,4 @@ export interface EntryCodec {
   encode(writer: MsgpackWriter, entry: Entry): void;
   /** `data` aliases `encoded`. Throws `DecodeError`. */
   decode(encoded: Uint8Array): Entry;
-}
-
-export type LogWriter = Pick<LogStore, "commit" | "close">;
-
-/** Reads from a store, and writes through a writer that wraps it. */
-export class WrappedLogStore implements LogStore {
-  readonly integrity?: LogIntegrity;
-  readonly #store: LogStore;
-  readonly #writer: LogWriter;
-
-  constructor(store: LogStore, writer: LogWriter) {
-    this.#store = store;
-    this.#writer = writer;
-    if (store.integrity !== undefined) this.integrity = store.integrity;
-  }
-
-  get hardState(): HardState {
-    return this.#store.hardState;
-  }
-
-  get firstIndex(): LogIndex {
-    return this.#store.firstIndex;
-  }
-
-  get lastIndex(): LogIndex {
-    return this.#store.lastIndex;
-  }
-
-  bytesAfter(index: LogIndex): number {
-    return this.#store.bytesAfter(index);
-  }
-
-  termAt(index: LogIndex): Term | undefined {
-    return this.#store.termAt(index);
-  }
-
-  entries(from: LogIndex, through: LogIndex, bytesMax: number): readonly Entry[] {
-    return this.#store.entries(from, through, bytesMax);
-  }
-
-  commit(commit: LogCommit): Promise<void> {
-    return this.#writer.commit(commit);
-  }
-
-  close(): Promise<void> {
-    return this.#writer.close();
-  }
 }

@@ -1,8 +1,9 @@
 /** Lets the log and the snapshots draw on the reserve. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import type { LogEnd } from "../../raft/core/entry.ts";
-import { WrappedLogStore, type LogCommit, type LogStore, type LogWriter } from "../../raft/node/log-store.ts";
+import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
+import type { LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
 import type { Chunks } from "../../raft/node/snapshot-store.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { afterIo } from "../clock.ts";
@@ -28,7 +29,7 @@ export function withReserve(
     await awaitCompaction(reserve);
   };
   return {
-    store: new WrappedLogStore(store, new ReservedWriter(store, reserve)),
+    store: new ReservedLog(store, reserve),
     snapshots: {
       ...(snapshots.integrity === undefined ? {} : { integrity: snapshots.integrity }),
       newest: async (skipped) => {
@@ -67,7 +68,8 @@ async function awaitCompaction(reserve: Reserve): Promise<void> {
   }
 }
 
-class ReservedWriter implements LogWriter {
+class ReservedLog implements LogStore {
+  readonly integrity?: LogIntegrity;
   readonly #store: LogStore;
   readonly #reserve: Reserve;
   #unmeasuredBytes = 0;
@@ -75,6 +77,29 @@ class ReservedWriter implements LogWriter {
   constructor(store: LogStore, reserve: Reserve) {
     this.#store = store;
     this.#reserve = reserve;
+    if (store.integrity !== undefined) this.integrity = store.integrity;
+  }
+
+  get hardState(): HardState {
+    return this.#store.hardState;
+  }
+  get firstIndex(): LogIndex {
+    return this.#store.firstIndex;
+  }
+  get lastIndex(): LogIndex {
+    return this.#store.lastIndex;
+  }
+
+  bytesAfter(index: LogIndex): number {
+    return this.#store.bytesAfter(index);
+  }
+
+  termAt(index: LogIndex): Term | undefined {
+    return this.#store.termAt(index);
+  }
+
+  entries(from: LogIndex, through: LogIndex, bytesMax: number): readonly Entry[] {
+    return this.#store.entries(from, through, bytesMax);
   }
 
   commit(commit: LogCommit): Promise<void> {
