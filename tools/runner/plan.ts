@@ -92,7 +92,7 @@ export function affectedBy(changed: readonly string[], graph: ImportGraph): (pat
 }
 
 /**
- * Groups files into processes. One area shares a process, so its imports are loaded and compiled once, and one `test/ui`
+ * Groups files into processes. One area shares a process, so its imports load and compile once, and one `test/ui`
  * directory shares a browser. Outside `src`, a file that starts processes gets its own, so its children exit with it.
  */
 export function groupsOf(files: readonly string[], starters: ReadonlySet<string>): readonly TestGroup[] {
