@@ -4,6 +4,7 @@
  * The leader checks lock delays against the applied state. Without the wait, a holder could acquire the key and be
  * invalidated between that check and the commit.
  */
+import { assert } from "../../../lib/assert.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 
 export interface Acquisition {
@@ -45,6 +46,7 @@ export class Acquisitions {
       if (group.session !== session) group.session = undefined;
       group.count += 1;
       const release = (): void => {
+        assert(this.#inFlight.get(key) === group, "a key is in flight until its last acquisition ends");
         group.count -= 1;
         if (group.count > 0) return;
         this.#inFlight.delete(key);

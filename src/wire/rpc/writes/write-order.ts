@@ -57,7 +57,10 @@ export class WriteOrder {
     const { promise: end, resolve } = Promise.withResolvers<void>();
     for (const { extent, name } of targets) {
       const line = getOrCreate(this.#lines[extent], name, (): Entry[] => []);
-      line.splice(countBefore(line, serial), 0, { serial, end });
+      const at = countBefore(line, serial);
+      // A transaction may name a target twice.
+      assert(line[at]?.serial !== serial || line[at].end === end, "a write has one position in its order");
+      line.splice(at, 0, { serial, end });
     }
     this.#count += 1;
     return () => {

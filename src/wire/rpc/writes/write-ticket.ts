@@ -1,6 +1,7 @@
 /**
  * A write's position among its caller's writes. It lasts through all attempts, and blocks others only while entered.
  */
+import { assert } from "../../../lib/assert.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { parseOrigin } from "../../../lib/load/origin.ts";
@@ -66,7 +67,11 @@ export class WriteTicket {
   enter(): WriteOrder {
     const { orders, clock } = this.#shared;
     const caller = this.#callerName();
-    const onEmpty = (): void => void orders.delete(orders.has(order) ? order : caller);
+    const onEmpty = (): void => {
+      const key = orders.has(order) ? order : caller;
+      assert(orders.get(key) === order, "an empty order removes only itself");
+      orders.delete(key);
+    };
     const order: WriteOrder = (this.#order ??= getOrCreate(orders, caller, () => new WriteOrder(onEmpty)));
     this.#enteredMs = Math.min(this.#enteredMs, clock.monotonicMs());
     this.#remove ??= order.insert(this);
