@@ -3,6 +3,7 @@
  * them. Components whose labels depend on the configuration call `Metrics.declareCounter` themselves.
  */
 import type { MetricLabel } from "../../lib/metrics.ts";
+import { wholeReasons } from "../../wire/rpc/patches/headers.ts";
 
 type Labels = readonly MetricLabel[];
 
@@ -46,11 +47,7 @@ export const knownCounters: readonly CounterSeries[] = [
   ...family("lease", "expired removed"),
   ...family("mirror", "changes errors"),
   ...family("namespace", "rate_limited"),
-  ...family(
-    "rpc",
-    "whole_lists",
-    labelled("reason", "older_agent near no_base base_lost budget large_change"),
-  ),
+  ...family("rpc", "whole_lists", labelled("reason", wholeReasons.join(" "))),
   ...family(
     "grpc.server",
     "connection.count connection.refused request.count stream.count",

@@ -15,7 +15,7 @@ import { features } from "../../wire/gossip/features.ts";
 import type { Dependency } from "../../wire/rpc/dependency.ts";
 import type { RequestHeader } from "../../wire/rpc/framing.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
-import type { ListHeader, ListId } from "../../wire/rpc/patches/headers.ts";
+import type { ListHeader, ListId, WholeReason } from "../../wire/rpc/patches/headers.ts";
 import type { ReplyList } from "../../wire/rpc/patches/reply-list.ts";
 import { audienceOf, collectionOf, isLong, onEachUse, rowsOf, type ListRequest, type Rows } from "./rows.ts";
 
@@ -23,9 +23,6 @@ import { audienceOf, collectionOf, isLong, onEachUse, rowsOf, type ListRequest, 
 const splicesMax = 4_096;
 /** Versions of a series that the peer may yet name. */
 const versionsMax = 16;
-
-/** Labels `rpc.whole_lists`. */
-type WholeReason = "older_agent" | "near" | "no_base" | "base_lost" | "budget" | "large_change";
 
 interface Series {
   readonly id: number;

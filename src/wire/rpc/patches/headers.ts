@@ -8,6 +8,17 @@ import { field, struct } from "../../schema/struct.ts";
 export const ListId = struct("ListID", { Series: counter, Version: counter });
 export type ListId = Infer<typeof ListId>;
 
+/** Reasons for which a server sends a long list without a patch. They label `rpc.whole_lists`. */
+export const wholeReasons = [
+  "older_agent",
+  "near",
+  "no_base",
+  "base_lost",
+  "budget",
+  "large_change",
+] as const;
+export type WholeReason = (typeof wholeReasons)[number];
+
 const Splice = struct("Splice", { addedCount: counter, at: counter, removedCount: counter });
 
 export const ListHeader = struct("ListHeader", {
