@@ -216,3 +216,9 @@ test("a lookup counts as a miss and is timed, and the next use counts as a hit",
   await servers.may("key:read");
   expect(servers.measured).toEqual(["acl.token.cache_miss", "acl.ResolveToken", "acl.token.cache_hit"]);
 });
+
+test("a local token of another datacenter is denied", async () => {
+  const servers = new Servers();
+  servers.known = { ...token, Local: true };
+  expect(await rejection(servers.may("key:read"))).toThrow("This is a local token in datacenter");
+});

@@ -5,6 +5,8 @@ import * as methods from "../wire/rpc/acl-methods.ts";
 import { AclPolicyListRequest } from "../wire/structs/acl-requests.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
+import { allowAll } from "../acl/authorizer.ts";
+import { StateStore } from "../state/store/store.ts";
 
 test("a blocking query survives a token update and fails when the token is deleted", async () => {
   const world = await AclWorld.open();
@@ -42,4 +44,9 @@ test("a resolution stays the same until the token's permissions change", async (
   expect(isSameResolution(known, denied)).toBe(false);
   expect(isSameResolution("ACL not found", caller.resolve())).toBe(true);
   expect(isSameResolution(known, { kind: "pending" })).toBe(false);
+});
+
+test("without ACLs, any token has all permissions", () => {
+  const deps = { access: undefined, scope: new StateStore(), signal: undefined, job: untimedSlicer() };
+  expect(new TokenCaller({ Token: "any" }, deps).resolve()).toEqual({ kind: "known", authorizer: allowAll });
 });

@@ -273,3 +273,26 @@ test("among current servers, the gate neither encodes a write nor lists all memb
   expect(await withWriteGate({ call: sent }, receivers).call(method, requestOf(mesh))).toBe(true);
   expect(unused).not.toHaveBeenCalled();
 });
+
+test.each([
+  ["leader", open().consensus, 0],
+  ["follower", follower, 1],
+])(
+  "a snapshot that passes a %s's check is restored by the leader, without a warning",
+  async (_name, consensus, forwards) => {
+    const options = { tools, store: new StateStore(), clock: stoppedClock, datacenter: "dc1" };
+    const target = { datacenter: "dc1", allowStale: false };
+    const { archive } = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
+    const [restore, onAbsentMachines] = [mock(), mock()];
+    const snapshots = new Snapshots({
+      ...options,
+      consensus,
+      stateCheck: () => (store) =>
+        refuseSnapshotAdditions(store, { ...testContext(options.store, consensus), pool: mixedPool }),
+      forwarder: () => ({ save: sent, authorize: () => Promise.resolve(), restore }),
+    });
+    await snapshots.restore(archive, target, onAbsentMachines);
+    expect(restore).toHaveBeenCalledTimes(forwards);
+    expect(onAbsentMachines).not.toHaveBeenCalled();
+  },
+);

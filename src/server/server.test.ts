@@ -1,6 +1,11 @@
 import { expect, spyOn, test } from "bun:test";
 import { monotonicMs, type Clock } from "../lib/clock.ts";
-import { LeadershipLostError, NoLeaderError, type ConsensusStatus } from "../ports/consensus.ts";
+import {
+  LeadershipLostError,
+  NoLeaderError,
+  type ConsensusStatus,
+  NotLeaderError,
+} from "../ports/consensus.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { ensureNode } from "../state/testing/at-once.ts";
 import { StateStore } from "../state/store/store.ts";
@@ -15,6 +20,9 @@ import { InstantConsensus, testContext } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
 import type { GatedConsensus } from "../fsm/propose.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
+import { RpcError } from "../wire/rpc/method.ts";
+import { restoreInProgress } from "../domain/errors/codes.ts";
+import { isRetryable } from "./routing.ts";
 
 /** Is the leader from the start, but its barrier blocks until `open`. */
 class LateConsensus extends InstantConsensus {
@@ -200,4 +208,17 @@ test("a held request goes on when a leader is known, and a blocking query after 
   expect(forwarded).toMatchObject([{ MinQueryIndex: 0 }]);
   await clock.pass(1_000);
   expect(forwarded).toHaveLength(2);
+});
+
+test("a follower serves a blocking query beyond its max_stale, which applies to the reply", async () => {
+  const store = new StateStore();
+  const server = serverOn(new FollowingConsensus(stateMachine(store)), store, true);
+  ensureNode(store, 5, Node.make({ Node: "n1" }));
+  const blocking = { ...request, AllowStale: true, MaxStaleDuration: 39e6, MinQueryIndex: 1 };
+  expect(await server.call(catalogNodes, blocking)).toMatchObject({ LastContact: 40e6 });
+});
+
+test("a write is retried after a refusal, but not once it may be in the log", () => {
+  const errors = [new NotLeaderError(), new RpcError(restoreInProgress.text), new LeadershipLostError()];
+  expect(errors.map((error) => isRetryable(error, false))).toEqual([true, true, false]);
 });

@@ -47,7 +47,7 @@ function scene(flags = "", status?: { readonly leaderId?: string; readonly serve
     state.isJoined = false;
     sim.spawn(() =>
       joinPools({
-        config: testLoad(`-node=own -retry-join=${name} ${flags}`).config,
+        config: testLoad(`-node=own ${name && `-retry-join=${name}`} ${flags}`).config,
         core: {
           pools: { lan, wan: undefined },
           consensus: status && ({ status: () => status } as unknown as Consensus),
@@ -239,7 +239,7 @@ test("without rejoin_after_leave, the record shows neither retry_join nor a serv
 });
 
 test("an agent that stops during the head start joins nothing", () => {
-  const { sim, own, blue, open, start } = scene();
+  const { sim, state, own, blue, open, start } = scene();
   const peer = open("peer", peerHost, false);
   sim.run(() => peer.lan.join([ownHost], true));
   own.stop();
@@ -250,7 +250,7 @@ test("an agent that stops during the head start joins nothing", () => {
   sim.pass(500);
   again.ending.abort();
   sim.pass(500);
-  expect(again.names()).toBe("own");
+  expect([again.names(), state.isJoined]).toEqual(["own", false]);
 });
 
 test.each([
@@ -301,4 +301,10 @@ test("a server without a leader returns to a slow peer after it has joined only 
   const again = start();
   sim.pass(10_000);
   expect(again.names()).toBe("blue,own");
+});
+
+test("once retry_join is removed, the rejoin is left to the gossip node", () => {
+  const { state, own, start } = scene();
+  own.stop();
+  expect([start("").names(), state.isJoined]).toEqual(["own", true]);
 });

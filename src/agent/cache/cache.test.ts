@@ -374,3 +374,21 @@ describe("a cached prepared query", () => {
     expect(world.cache.size).toBe(count);
   });
 });
+
+test("stale-if-error also covers a datacenter that has long been unreachable", async () => {
+  const world = new World();
+  const { request, reply } = preparedQueryCache.method;
+  void world.cache.get(preparedQueryCache, request.zero);
+  await world.answer({ ...reply.zero, Service: "web" });
+  for (let round = 0; round < 2; round += 1) {
+    world.clock.advance(500_000);
+    const result = world.cache.get(preparedQueryCache, {
+      ...request.zero,
+      MaxAge: 1e9,
+      StaleIfError: 3_600e9,
+    });
+    await settled();
+    await world.fail("No path to datacenter");
+    expect((await result).reply.Service).toBe("web");
+  }
+});

@@ -118,3 +118,22 @@ test("missing DNS names evict only each other", async () => {
   expect(cache.size).toBe(1_001);
   expect(await lookUp("web", [])).toBe(found);
 });
+
+test("a name outlasts the path to its datacenter by 15 minutes", async () => {
+  const { world, rpc } = open();
+  const { method } = preparedQueryCache;
+  const lookUp = () =>
+    rpc.call(method, { ...method.request.zero, AllowStale: true }).then(({ Service }) => Service, String);
+  void lookUp();
+  await world.answer({ ...method.reply.zero, Service: "web" });
+  for (const expected of ["web", "No path to datacenter"]) {
+    world.clock.advance(500_000);
+    const result = lookUp();
+    await settled();
+    await world.fail("No path to datacenter");
+    // Without a value, the lookup fetches once more.
+    await world.clock.pass(1_000);
+    await world.fail("No path to datacenter");
+    expect(await result).toContain(expected);
+  }
+});

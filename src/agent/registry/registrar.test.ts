@@ -326,3 +326,9 @@ test("warns once of an address that is neither an IP address nor a host name", a
     await addService(parts, { Name: "web", Address });
   expect(warned.filter(Boolean)).toEqual(["10.0.0.400", "db:80", "10.0.0.1\n", "pg://u:hidden@db"]);
 });
+
+test("a check without a TTL can be registered as passing", async () => {
+  const parts = await started();
+  await addService(parts, "web", [{ TCP: "127.0.0.1:1", Interval: 10e9, Status: "passing" }]);
+  expect(parts.agent.state.allChecks()).toMatchObject([{ Type: "tcp", Status: "passing" }]);
+});

@@ -131,3 +131,11 @@ describe("rebalancing", () => {
     expect(rebalanceDelayMs({ ...counts, jitterMs: 10_000 })).toBe(expected);
   });
 });
+
+test("calls wait for a join only if no server is known", () => {
+  for (const names of [[], ["s1"]]) {
+    const { router } = routerOf(names);
+    router.expectServers();
+    expect(router.joining !== undefined).toBe(names.length === 0);
+  }
+});

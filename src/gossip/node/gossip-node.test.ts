@@ -1,5 +1,5 @@
 /** Tests complete nodes on loopback with real sockets and time. Polls for conditions instead of sleeping. */
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { describe, expect, setDefaultTimeout, test, mock } from "bun:test";
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
 import type { MemberEvent } from "../../ports/members.ts";
@@ -478,4 +478,11 @@ describe("hostile and foreign input", () => {
     await untilStatus(a, "b", "alive");
     expect(seen(a)).toEqual(["a=alive", "b=alive"]);
   });
+});
+
+test("a node without former peers reports no failed rejoin", async () => {
+  const warn = mock();
+  await using node = await startNode("a", { deps: { serfLog: { ...silentLog, warn } } });
+  await node.rejoin();
+  expect(warn).not.toHaveBeenCalled();
 });

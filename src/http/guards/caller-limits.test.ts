@@ -58,3 +58,13 @@ test("a token's limit is shared across client addresses", async () => {
   ]).toEqual([200, 429, 200]);
   expect([await send("192.0.2.1"), await send("192.0.2.1")]).toEqual([200, 200]);
 });
+
+test.each([
+  [{}, true],
+  [{ perClient: 1 }, false],
+])("with the rates %j, a listener may repeat the response: %p", async (rates, isWanted) => {
+  const repeat = { isWanted: true };
+  const app = setup(rates).limits.guard(() => plainResponse(200, "answered"));
+  await app({ path: "/v1/kv/a", remoteAddress: "192.0.2.1", repeat } as HttpRequest);
+  expect(repeat).toEqual({ isWanted });
+});

@@ -124,3 +124,10 @@ test("a lone server commits its ID with its first entry, and finds it there afte
   commit(restarted);
   expect(restarted.hardState.clusterId).toBe(ours);
 });
+
+test("a snapshot of committed entries is acknowledged at once, and assigns no ID", () => {
+  const server = new TestServer({});
+  server.send(appendFrom({ term: 5, previous: [1, 1], terms: [5, 5, 5, 5, 5, 5, 5, 5], commit: 9 }));
+  expect(server.send(from(ours, snapshot))).toMatchObject({ success: true });
+  expect(server.hardState.clusterId).toBeUndefined();
+});

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, test, spyOn } from "bun:test";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, statSync, symlinkSync } from "node:fs";
@@ -187,4 +187,11 @@ test("flush resolves only after the output has left the process, even with a slo
   const [stderrChunk] = (await once(child.stderr, "data")) as [Uint8Array];
   const full = await text(child.stdout);
   expect([new TextDecoder().decode(stderrChunk), full.length]).toEqual(["told", 2_000_000]);
+});
+
+test("standard input is read only until the text is complete", async () => {
+  using input = spyOn(process.stdin, Symbol.asyncIterator);
+  input.mockReturnValue(parts("a\n", "b\n", "c\n") as never);
+  const read = await host().readStdin({ until: (given) => given === "a\nb\n" });
+  expect(new TextDecoder().decode(read)).toBe("a\nb\n");
 });

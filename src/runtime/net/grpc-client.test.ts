@@ -40,8 +40,8 @@ interface TestServer extends AsyncDisposable {
   hangUp(): void;
 }
 
-async function startServer(name?: string): Promise<TestServer> {
-  const sessions = openGrpcSessions(echo, silentLog, { streamsMax: 10 });
+async function startServer(name?: string, handle = echo): Promise<TestServer> {
+  const sessions = openGrpcSessions(handle, silentLog, { streamsMax: 10 });
   const authority = name === undefined ? undefined : await testAuthority(join(folder, name));
   const shown = name === undefined ? undefined : await authority?.issue([name]);
   const serverTls = {
@@ -131,3 +131,17 @@ test("rejects a server with the wrong name or CA", async () => {
   const authorities = other.target.tls?.authorities ?? [];
   expect(await rejection(open({ authorities }))).toThrow("unknown authority");
 }, 60_000);
+
+test("a message after the end of a call is dropped, and the status arrives", async () => {
+  await using server = await startServer(undefined, async (call) => {
+    // More than the window keeps the stream open.
+    void call.send(encodeGrpcMessage(new Uint8Array(300_000)));
+    call.end(grpcStatus.deadlineExceeded, "too late");
+    await call.send(encodeGrpcMessage(bytes("late")));
+  });
+  const line = await lines.open(server.target, "/a.B/C", 10_000);
+  const responses = line.messages()[Symbol.asyncIterator]();
+  expect((await responses.next()).value).toHaveLength(300_000);
+  expect(await rejection(responses.next())).toThrow("too late");
+  line.close();
+});

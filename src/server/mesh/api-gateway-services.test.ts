@@ -9,9 +9,13 @@ import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { normalizeEntry } from "../../wire/structs/config/rules/entry-rules.ts";
 import { apiGatewayHosts } from "./api-gateway-services.ts";
-import { servicesOfAnyGateway } from "./gateway-services.ts";
+import { servicesOfAnyGateway, gatewaysOfService } from "./gateway-services.ts";
 import { InstantConsensus } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
+import { ensureService } from "../../state/catalog/services.ts";
+import { NodeService } from "../../wire/definitions/service.ts";
+import { Node } from "../../wire/structs/catalog.ts";
 
 test("the services of an API gateway follow its bound routes", async () => {
   const store = new StateStore();
@@ -49,6 +53,11 @@ test("the services of an API gateway follow its bound routes", async () => {
   expect(rows()).toEqual(["api-gateway db 5432 tcp -", "api-gateway shop 443 grpc shop.example,*.example"]);
   expect(apiGatewayHosts(store, "gw")).toEqual(["*.example", "shop.example"]);
   expect(apiGatewayHosts(store, "shop")).toBeUndefined();
+  ensureNode(store, 1, Node.make({ Node: "n1" }));
+  ensureService(store, 2, "n1", NodeService.make({ ID: "gw-1", Service: "gw", Kind: "api-gateway" }));
+  expect(gatewaysOfService(store, { kind: "api-gateway", service: "shop" }).value).toMatchObject([
+    { Service: { ID: "gw-1" } },
+  ]);
   await write({ ...route("two", []), Parents: [] });
   expect(rows()).toContain("api-gateway shop 443 grpc shop.example");
   await write({ Kind: "terminating-gateway", Name: "gw" });

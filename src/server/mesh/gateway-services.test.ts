@@ -11,6 +11,7 @@ import { gatewaysOfService, servicesOfGateway } from "./gateway-services.ts";
 import { InstantConsensus } from "../testing/kit.ts";
 import { ensureService } from "../../state/catalog/services.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 
 test("a gateway maps to its named services, and with * to all reachable ones", async () => {
   const store = new StateStore();
@@ -72,4 +73,16 @@ test("a gateway maps to its named services, and with * to all reachable ones", a
 
 test("an unknown kind has no gateways", () => {
   expect(gatewaysOfService(new StateStore(), { kind: "", service: "web" }).value).toEqual([]);
+});
+
+test("in a namespace without gateways, the index ignores the entries of other namespaces", async () => {
+  const store = new StateStore();
+  const consensus = new InstantConsensus(stateMachine(store));
+  const read = () => completeWork(servicesOfGateway(store, qualify("team", "out")));
+  const before = read();
+  for (const Name of ["a", "b"]) {
+    const Entry = entryFromJson({ Kind: "terminating-gateway", Name });
+    await proposeConfigEntry(consensus, { Datacenter: "dc1", Entry, Op: "upsert", Token: "" });
+  }
+  expect(read()).toEqual(before);
 });

@@ -28,3 +28,13 @@ test("of two followers with the whole log, the one that responds takes over", ()
   server.step({ kind: "transferLeadership", proposalId: 9 });
   expect(server.takeRequests().find(({ message }) => message.kind === "timeoutNow")?.to).toBe(serverId("n3"));
 });
+
+test("a transfer ends the read lease", () => {
+  const server = new TestServer({});
+  server.elect();
+  server.sync();
+  server.acknowledge();
+  expect(server.core.status().leadsUntilMs).toBeGreaterThan(0);
+  server.step({ kind: "transferLeadership", proposalId: 9 });
+  expect(server.core.status().leadsUntilMs).toBe(-Infinity);
+});

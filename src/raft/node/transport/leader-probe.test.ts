@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, test, mock } from "bun:test";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { serverId } from "../../core/entry.ts";
@@ -6,6 +6,8 @@ import { appendFrom, configurationOf, preVoteFrom } from "../../core/testing/clu
 import { openNetEnd } from "../testing/net-end.ts";
 import { probeLeader, type LeaderProbeDeps } from "./leader-probe.ts";
 import { decodeRequest, encodeRequest } from "./message-codec.ts";
+import { systemNet } from "../../../runtime/net/system-net.ts";
+import { until } from "../../../runtime/testing/until.ts";
 
 const id = serverId("n2");
 const status = { leader: { id, address: "n2:8300" }, configuration: configurationOf("n1", "n2", "n3") };
@@ -66,3 +68,23 @@ test.each([{ ...appendFrom({ term: 2 }), repairId: 0 }, preVoteFrom({ term: 2, l
     expect(decodeRequest(message.kind, encodeRequest(message).subarray(1))).toEqual(message);
   },
 );
+
+test("the probe of the leader goes on when another peer's connection closes", async () => {
+  const clock = new ManualClock();
+  const errnos = ["ECONNRESET", "ECONNREFUSED"];
+  const connect = () =>
+    Promise.reject(new NetworkError("", { errno: errnos.shift() ?? "", address: "", cause: undefined }));
+  await using follower = await openNetEnd({ clock, net: { ...systemNet, connect } });
+  const refused = mock();
+  const reply = async () => ({ kind: "error", error: "ignored" }) as const;
+  follower.transport.serve({ request: reply, snapshot: reply }, { status: () => status, refused });
+  const to = { id: serverId("n1"), address: follower.address, lane: "control", timeoutMs: 30_000 } as const;
+  for (const from of ["n2", "n3"]) {
+    const peer = await openNetEnd();
+    await peer.transport.send(to, appendFrom({ term: 2, from }));
+    await peer[Symbol.asyncDispose]();
+    await until("the connection is closed", () => follower.connections.size === 0);
+  }
+  await clock.pass(100);
+  expect(refused.mock.calls).toEqual([[id]]);
+});

@@ -201,3 +201,9 @@ test("another cluster is logged once, with both IDs and last indexes, while its 
   for (; reported.LastIndex < 44; reported.LastIndex += 1) await clock.pass(5_000);
   expect(warnings).toEqual([expect.stringMatching(bothLogs)]);
 });
+
+test("a peer's new address is stored without asking it for its cluster", async () => {
+  const { consensus, open } = leader([peer(2), peer(3)], [movedMember(2, 9), member(3)]);
+  await open({ raftStats: () => Promise.reject(new Error("timeout")) }).addServer(movedPeer(2, 9));
+  expect(consensus.status().servers).toEqual([testServer, movedPeer(2, 9), peer(3)]);
+});

@@ -18,7 +18,7 @@ import { legacyIntentionReplication, migrateLegacyIntentions } from "./intention
 import { stateMachine } from "../../../fsm/state-machine.ts";
 import { txnCommand } from "../../../fsm/txn/commands.ts";
 import { TxnOp, TxnRequest } from "../../../wire/txn/structs.ts";
-import { collectIntentions, collectMatches } from "./intention-reads.ts";
+import { collectIntentions, collectMatches, intentionById } from "./intention-reads.ts";
 import { requireMigratedIntentions } from "./legacy-intentions.ts";
 
 test("a follower applies the transactions with which an old secondary replicates intentions", async () => {
@@ -116,4 +116,16 @@ test("a secondary keeps the legacy intentions that its token cannot read", async
   expect(await dc.round("legacy", { c: "db" }, true)).toBe("b,c");
   expect(await dc.round("config", {}, true)).toBe("b,c");
   expect(legacyIntentions.scan(dc.store).size).toBe(0);
+});
+
+test("a legacy intention is found by its source and its ID before the migration", async () => {
+  const store = new StateStore();
+  const ID = "11111111-0000-4000-8000-000000000001";
+  const row = Intention.make({ ID, SourceName: "web", DestinationName: "db", Action: "deny" });
+  const request = IntentionRequest.make({ Op: "create", Intention: row });
+  await new InstantConsensus(stateMachine(store)).propose(
+    encodeCommand({ type: 12, codec: IntentionRequest }, request),
+  );
+  expect(completeWork(collectMatches(store, { side: "source", name: "web" }))).toMatchObject([{ ID }]);
+  expect(completeWork(intentionById(store, ID))).toMatchObject({ ID });
 });
