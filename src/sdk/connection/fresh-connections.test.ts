@@ -1,6 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { Consul } from "../consul.ts";
-import { denoWarning } from "./fresh-connections.ts";
+import { denoWarning, FreshConnections } from "./fresh-connections.ts";
 
 test("only a Deno before 2.9.6 gets a warning", () => {
   const versions = ["1.46.3", "2.8.0", "2.9.6", "2.10.0", "3.0.0", undefined];
@@ -15,4 +15,8 @@ test("an old Deno gets one warning, also with a custom fetch", async () => {
   await kv.put("a", "1");
   await kv.put("a", "2");
   expect<unknown>(warn.mock.calls).toEqual([[denoWarning("2.8.0")]]);
+});
+
+test("on Bun, a write reuses no connection", () => {
+  expect(new FreshConnections().apply({ method: "PUT" })).toEqual({ method: "PUT", keepalive: false });
 });
