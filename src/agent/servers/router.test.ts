@@ -44,6 +44,8 @@ class TestPool implements MemberPool {
 function routerOf(
   names: readonly string[],
   deaf: readonly string[] = [],
+  // Appends new servers and makes a shuffle move the last one to the front.
+  random = (limit: number) => limit - 1,
 ): { router: Router; pool: TestPool; clock: ManualClock; requests: string[] } {
   const pool = new TestPool(names.map((name) => member(name)));
   const clock = new ManualClock();
@@ -55,8 +57,7 @@ function routerOf(
       requests.push(server.name);
       return Promise.resolve(!deaf.includes(server.name));
     },
-    // Appends new servers and makes a shuffle move the last one to the front.
-    random: (limit) => limit - 1,
+    random,
     clock,
     log: silentLog,
   });
@@ -66,6 +67,18 @@ function routerOf(
 const names = ({ servers }: Router): string[] => servers.map(({ name }) => name);
 
 describe("the server list", () => {
+  test.each([
+    [[], "s3"],
+    [["s3"], "s2"],
+  ])("prefers a server that joins later only once it responds (deaf: %j)", async (deaf, preferred) => {
+    const { router, pool, clock, requests } = routerOf(["s1", "s2"], deaf, () => 0);
+    await clock.pass(10_000);
+    pool.tell("join", member("s3"));
+    expect(names(router)).toEqual(["s2", "s3", "s1"]);
+    await clock.pass(0);
+    expect([names(router)[0], requests]).toEqual([preferred, ["s3"]]);
+  });
+
   test("tracks gossip, for this datacenter's servers only", () => {
     const { router, pool } = routerOf(["s1", "s2"]);
     pool.tell("join", member("s3"));

@@ -39,6 +39,8 @@ export class Router implements Disposable {
   #servers: readonly ServerInfo[] = [];
   #timer: Disposable;
   #isStopped = false;
+  /** When the list stopped being empty. */
+  #firstServerMs = 0;
   #joining: Promise<void> | undefined;
 
   constructor(deps: RouterDeps) {
@@ -149,13 +151,25 @@ export class Router implements Disposable {
       return;
     }
     // A random position spreads agents over the servers before the first rebalance.
-    const position = this.#deps.random(this.#servers.length + 1);
+    const drawn = this.#deps.random(this.#servers.length + 1);
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (this.#servers.length === 0) this.#firstServerMs = nowMs;
+    const needsPing = drawn === 0 && nowMs - this.#firstServerMs > firstJoinMs;
+    if (needsPing) void this.#preferIfResponsive(server);
+    const position = needsPing ? 1 : drawn;
     this.#servers = [...this.#servers.slice(0, position), server, ...this.#servers.slice(position)];
     this.#deps.log.info("adding server", { server: shown(server) });
     if (this.#servers.length > 1) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const wake of waiting) wake();
+  }
+
+  /** A new server refuses the agents' certificates until it has received the log, which would fail a write. */
+  async #preferIfResponsive(server: ServerInfo): Promise<void> {
+    if (!(await this.#deps.ping(server))) return;
+    const rankOf = ({ name }: ServerInfo): number => (name === server.name ? 0 : 1);
+    this.#servers = this.#servers.toSorted((one, other) => rankOf(one) - rankOf(other));
   }
 
   #shuffled(): ServerInfo[] {
