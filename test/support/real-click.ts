@@ -21,11 +21,12 @@ export async function realClick(locator: Locator, share = 0.5): Promise<void> {
     const box = element.getBoundingClientRect();
     const [x, y] = [box.x + box.width * at, box.y + box.height / 2];
     const isHit = element.contains(element.ownerDocument.elementFromPoint(x, y));
-    return isHit && !element.matches(":disabled") ? { x, y } : undefined;
+    return isHit && !element.matches(":disabled") ? { x: x - box.x, y: y - box.y } : undefined;
   };
   const point = await eventually(
     () => locator.evaluate(find, share),
     (found) => found !== undefined,
   );
-  await locator.page().mouse.click(point?.x ?? 0, point?.y ?? 0);
+  // Late data may move the element. This click is then withheld and repeated, unlike one at fixed coordinates.
+  await locator.click({ position: point ?? { x: 0, y: 0 } });
 }

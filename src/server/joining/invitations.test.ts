@@ -226,6 +226,10 @@ test("a revocation right after the use withholds the tokens", async () => {
   const { invite, context } = await open();
   const { join, revoke } = await invite();
   const apply = context.consensus.propose.bind(context.consensus);
-  spyOn(context.consensus, "propose").mockImplementationOnce((...entry) => apply(...entry).finally(revoke));
+  spyOn(context.consensus, "propose").mockImplementationOnce(async (...entry) => {
+    const result = await apply(...entry);
+    await revoke();
+    return result;
+  });
   expect(await rejection(join())).toThrow("revoked");
 });
