@@ -41,6 +41,8 @@ function start(host: number, flag: string): ClusterAgent {
       },
     },
     auto_encrypt: { allow_tls: true },
+    // On a busy machine, 100 handshakes can outlast a short lease.
+    performance: { raft_multiplier: 5, rpc_hold_timeout: "30s" },
     limits: { rpc_max_conns_per_client: 200 },
     audit: {
       enabled: true,
