@@ -8,7 +8,6 @@ import type { TestGroup } from "./process.ts";
 /** `npm test` runs these beside the quick tests. None needs Go. */
 export const coreFiles: readonly string[] = [
   "sim/agents/cluster.test.ts",
-  "sim/cluster/run.test.ts",
   "test/cluster/join.test.ts",
   "test/cluster/operator-session.test.ts",
   "test/cluster/restart.test.ts",
@@ -19,9 +18,10 @@ export const coreFiles: readonly string[] = [
   "test/security/access-matrix.test.ts",
 ];
 
-/** These start no process, but each runs seeded inputs or large stores for many seconds. */
+/** These start no process, but each runs seeded inputs, large stores or fleets for many seconds. */
 const longRunPrefixes: readonly string[] = [
   "sim/",
+  "test/cli/sites-rollout",
   "test/namespaces/cpu-bounds",
   "test/namespaces/storage-bounds",
   "test/visited-rows/",
