@@ -61,6 +61,12 @@ export interface ConsensusStatus {
   readonly configurationIndex: number;
   /** Milliseconds since the last contact with the leader; 0 on the leader, `undefined` if never. */
   readonly lastContactMs: number | undefined;
+  /** Highest commit index that the latest leader has announced, even if this log lags. At least `commitIndex`. */
+  readonly leaderCommitIndex?: number;
+  /** Milliseconds since a leader's last contact with a quorum; 0 for a sole voter, `undefined` in other roles. */
+  readonly quorumContactMs?: number | undefined;
+  /** Milliseconds for which the oldest unfinished log write has waited; 0 if there is none. */
+  readonly diskWaitMs?: number;
   /** Address of the candidate that got this server's vote in `term`. */
   readonly votedFor?: string | undefined;
   /** Set while this server cannot store entries or votes. */

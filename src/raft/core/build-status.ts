@@ -1,14 +1,11 @@
 import { logIndex, term } from "../../domain/log-index.ts";
-import type { FollowerStatus, Role } from "./effects.ts";
+import type { Role } from "./effects.ts";
+import type { LeaderState } from "./leader.ts";
 import type { RaftState } from "./state.ts";
 import type { RaftStatus } from "./status.ts";
 
 /** Builds the status of a core. `followers` is defined only on a leader. */
-export function statusOf(
-  state: RaftState,
-  role: Role,
-  leading: { followers(): readonly FollowerStatus[]; leadsUntilMs(): number } | undefined,
-): RaftStatus {
+export function statusOf(state: RaftState, role: Role, leading: LeaderState | undefined): RaftStatus {
   const followers = leading?.followers();
   const { log, membership, snapshot } = state;
   return {
@@ -23,6 +20,7 @@ export function statusOf(
     lastTerm: log.lastTerm,
     durableIndex: log.durableIndex,
     commitIndex: state.commitIndex,
+    leaderCommitIndex: state.leaderCommitIndex,
     appliedIndex: state.appliedIndex,
     snapshotIndex: snapshot?.index ?? logIndex(0),
     snapshotTerm: snapshot?.term ?? term(0),
@@ -34,6 +32,7 @@ export function statusOf(
     diskProblem: state.isDiskFull ? "full" : state.isDiskHung ? "stalled" : undefined,
     repair: state.repair?.lostEnd,
     followers: followers ?? [],
+    quorumContactMs: leading?.quorumContactMs(),
     leadsUntilMs: leading?.leadsUntilMs() ?? -Infinity,
   };
 }

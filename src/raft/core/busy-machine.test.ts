@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { monotonicMs } from "../../lib/clock.ts";
 import { defaultRaftOptions } from "./options.ts";
-import { TestServer } from "./testing/cluster.ts";
+import { appendFrom, TestServer } from "./testing/cluster.ts";
 
 test("a paused leader checks its lease only after reading the responses that arrived meanwhile", () => {
   const server = new TestServer({ members: ["n1", "n2", "n3"] });
@@ -64,4 +64,15 @@ test("an idle leader sends the heartbeats of all followers in one step, 50 to 10
   const gapsMs = roundsMs.slice(1).map((ms, at) => ms - roundsMs[at]!);
   expect(gapsMs.length).toBeGreaterThan(7);
   expect(gapsMs.filter((ms) => ms < 50 || ms > 100)).toEqual([]);
+});
+
+test("a rejected append announces the commit index, and only a new leader lowers it", () => {
+  const server = new TestServer({});
+  server.send(appendFrom({ term: 2, previous: [90, 2], commit: 80 }));
+  server.send(appendFrom({ term: 2 }));
+  expect(server.core.status()).toMatchObject({ commitIndex: 0, leaderCommitIndex: 80 });
+  server.send(appendFrom({ term: 3, previous: [50, 3], commit: 40 }));
+  expect(server.core.status()).toMatchObject({ leaderCommitIndex: 40 });
+  server.elect();
+  expect(server.core.status()).toMatchObject({ leaderCommitIndex: 0 });
 });

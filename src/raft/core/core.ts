@@ -261,6 +261,7 @@ export class RaftCore {
       return state.outbox.reply(inboundId, { ...late, noRetryBackoff: false });
     }
     this.#acceptLeader(message);
+    state.recordLeaderCommit(message.commitHint ?? message.leaderCommit);
     acceptEntries(state, inboundId, message);
   }
 
@@ -271,6 +272,7 @@ export class RaftCore {
     if (message.term < state.term)
       return state.outbox.reply(inboundId, { ...response, term: state.term, success: false });
     this.#acceptLeader(message);
+    state.recordLeaderCommit(message.lastLogIndex);
     if (isStaleSnapshot(state, message))
       return state.outbox.replyAfterWrite(inboundId, { ...response, term: state.term, success: true });
     state.adoptClusterId(message.header.clusterId);

@@ -45,6 +45,7 @@ export class LeaderState {
   /** The first entry was gone at the election, so nothing shows that a configuration of that index came from it. */
   readonly #mayBeRecovered: boolean;
   #restore: Restore | undefined;
+  #quorumContactMs = Infinity;
 
   /**
    * Appends a no-op (R4). A leader cannot commit entries of earlier terms by counting replicas (§3.6.2), so it learns
@@ -55,6 +56,7 @@ export class LeaderState {
     assert(state.repair === undefined, "a leader is not under repair (R18)");
     this.#state = state;
     this.#term = state.term;
+    state.recordLeaderCommit(state.commitIndex);
     this.#replicator = new Replicator(state);
     this.#transfer = new LeadershipTransfer(state, this.#replicator);
     this.#mayBeRecovered = state.log.firstIndex > recoveredConfigurationIndex;
@@ -199,6 +201,7 @@ export class LeaderState {
     this.#maybeCommit();
     if (this.#state.header.clusterId === undefined) this.#adoptLoggedClusterId();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
+    this.#quorumContactMs = reachedByMajority(this.#contacts(Infinity));
     if (!this.#leaderLeaseHolds()) return "leaseExpired";
     this.#replicateRecoveredConfiguration();
     if (this.#restore === undefined) this.#transfer.offer();
@@ -233,6 +236,11 @@ export class LeaderState {
     if (this.#transfer.isInProgress) return -Infinity;
     const sentMs = this.#replicator.perVoter(Infinity, (progress) => progress.ackedSentMs);
     return reachedByMajority(sentMs) + this.#state.options.leaderLeaseTimeoutMs;
+  }
+
+  /** Returns the time of the last contact with a quorum; infinite for a sole voter. */
+  quorumContactMs(): number {
+    return this.#quorumContactMs;
   }
 
   /** See `RaftCore.lacksRoom`. During a transfer, proposals are refused anyway, and retried at the successor. */
@@ -304,9 +312,7 @@ export class LeaderState {
 
   /** Returns the expiry time of the leader lease. A sole voter's never expires. */
   #leaderLeaseEndMs(): number {
-    const { nowMs, options, membership, id } = this.#state;
-    if (membership.voters.length === 1 && membership.isVoter(id)) return Infinity;
-    return reachedByMajority(this.#contacts(nowMs)) + options.leaderLeaseTimeoutMs + 1;
+    return this.#quorumContactMs + this.#state.options.leaderLeaseTimeoutMs + 1;
   }
 
   /** Uses `lastHeardMs`, so that a paused process first reads the responses already queued (R12). */

@@ -386,6 +386,7 @@ export class Replicator {
       prevLogTerm: log.termAt(o.previous) ?? term(0),
       entries: o.entries,
       leaderCommit: o.isHeartbeat ? logIndex(0) : commitIndex,
+      commitHint: o.isHeartbeat ? commitIndex : undefined,
       repairId: progress.unconfirmedAfter === undefined ? progress.repairId : 0,
       leaseMs: this.#state.options.leaderLeaseTimeoutMs,
     };

@@ -74,6 +74,8 @@ export class RaftState {
   #hardStateIsDirty = false;
   #commitIndex: LogIndex;
   #appliedIndex: LogIndex;
+  /** The highest commit index that the leader of this term has announced. */
+  readonly #announced = { term: term(0), index: logIndex(0) };
 
   constructor(start: RaftStart) {
     this.id = start.id;
@@ -144,6 +146,16 @@ export class RaftState {
   }
   get appliedIndex(): LogIndex {
     return this.#appliedIndex;
+  }
+  get leaderCommitIndex(): LogIndex {
+    return logIndex(Math.max(this.#announced.index, this.#commitIndex));
+  }
+
+  /** Records the leader's commit index. A new leader may lower it, since a recovery can lose committed entries. */
+  recordLeaderCommit(index: LogIndex): void {
+    const announced = this.#announced;
+    if (announced.term !== this.#term || index > announced.index) announced.index = index;
+    announced.term = this.#term;
   }
 
   /** Advances to a higher term and clears the vote (R1). Both are persisted together in the next write. */

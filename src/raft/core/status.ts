@@ -55,6 +55,8 @@ export interface RaftStatus {
   /** Highest durable index. */
   readonly durableIndex: LogIndex;
   readonly commitIndex: LogIndex;
+  /** See `ConsensusStatus`. */
+  readonly leaderCommitIndex: LogIndex;
   /** Highest index handed to the state machine. */
   readonly appliedIndex: LogIndex;
   readonly snapshotIndex: LogIndex;
@@ -71,6 +73,8 @@ export interface RaftStatus {
   readonly repair: LogEnd | undefined;
   /** On a leader only. */
   readonly followers: readonly FollowerStatus[];
+  /** Time of a leader's last contact with a quorum; infinite for a sole voter. */
+  readonly quorumContactMs: number | undefined;
   /** Expiry time of the read lease; `-Infinity` without one. */
   readonly leadsUntilMs: number;
 }

@@ -51,3 +51,22 @@ test("a single server stays leader, reports why it refuses writes, and recovers"
   await cluster.settled(leader.propose(text("c")));
   expect(cluster.members[0]!.machine.items).toEqual(["a", "c"]);
 });
+
+test("a follower whose disk hangs reports its wait and the leader's commit index", async () => {
+  await using cluster = new TestCluster(3, { raft: { appendInflightMax: 1 } });
+  const leader = await cluster.start();
+  await cluster.settled(leader.propose(text("before")));
+  const member = cluster.others(leader)[0]!;
+  const follower = member.node!;
+  const resume = hang(member);
+  for (const item of "abcd") await cluster.settled(leader.propose(text(item)));
+  await until(cluster.clock, () => follower.status().diskWaitMs! > 300);
+  const { commitIndex, quorumContactMs, diskWaitMs } = leader.status();
+  const lagging = follower.status();
+  resume();
+  expect(lagging).toMatchObject({ leaderCommitIndex: commitIndex, quorumContactMs: undefined });
+  expect(lagging.lastIndex).toBeLessThan(commitIndex);
+  expect(quorumContactMs).toBeWithin(0, 101);
+  expect(diskWaitMs).toBe(0);
+  await until(cluster.clock, () => follower.status().diskWaitMs === 0);
+});

@@ -35,8 +35,8 @@ import type { Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
-import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
-import { fromServers, toServers, CurrentServers } from "./status/servers.ts";
+import { readSnapshot } from "./snapshot-store.ts";
+import { fromServers, toConsensusMetadata, CurrentServers } from "./status/servers.ts";
 import { newClusterId } from "../../domain/joining/cluster-id.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
@@ -137,7 +137,7 @@ export class RaftNode implements Consensus {
 
   status(): ConsensusStatus {
     const status = this.#finalStatus ?? this.#core.status();
-    const { lastContactMs } = status;
+    const { lastContactMs, quorumContactMs } = status;
     const nowMs = this.#deps.clock.monotonicMs();
     return {
       role: this.#driver.isStopped ? "shutdown" : status.role,
@@ -161,6 +161,9 @@ export class RaftNode implements Consensus {
       damage: this.#driver.scrubber.damage ?? this.#startDamage(status),
       lastContactMs:
         status.role === "leader" ? 0 : lastContactMs === undefined ? undefined : nowMs - lastContactMs,
+      leaderCommitIndex: status.leaderCommitIndex,
+      quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
+      diskWaitMs: Math.max(0, nowMs - this.#driver.oldestWriteMs),
       leaseMs: this.#driver.isStopped ? 0 : Math.max(0, status.leadsUntilMs - nowMs),
     };
   }
@@ -492,8 +495,3 @@ const emptySnapshotMetadata: SnapshotMetadata = {
   configuration: { servers: [] },
   configurationIndex: logIndex(0),
 };
-
-function toConsensusMetadata(meta: SnapshotMeta): Omit<ConsensusSnapshot, "state"> {
-  const { id, index, configuration, configurationIndex } = meta;
-  return { id, index, term: meta.term, servers: toServers(configuration), configurationIndex };
-}

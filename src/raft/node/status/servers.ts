@@ -1,6 +1,7 @@
 /** Converts between the core's configuration and the servers of the consensus port. */
-import type { ConsensusServer } from "../../../ports/consensus.ts";
+import type { ConsensusServer, ConsensusSnapshot } from "../../../ports/consensus.ts";
 import { serverId, type Configuration } from "../../core/entry.ts";
+import type { SnapshotMeta } from "../snapshot-store.ts";
 
 /** Converts a configuration once: each read asks for the status, and the configuration rarely changes. */
 export class CurrentServers {
@@ -14,7 +15,7 @@ export class CurrentServers {
   }
 }
 
-export function toServers({ servers }: Configuration): readonly ConsensusServer[] {
+function toServers({ servers }: Configuration): readonly ConsensusServer[] {
   return servers.map(({ id, address, suffrage }) => ({ id, address, voter: suffrage === "voter" }));
 }
 
@@ -26,4 +27,9 @@ export function fromServers(servers: readonly ConsensusServer[]): Configuration 
       suffrage: voter ? "voter" : "nonvoter",
     })),
   };
+}
+
+export function toConsensusMetadata(meta: SnapshotMeta): Omit<ConsensusSnapshot, "state"> {
+  const { id, index, configuration, configurationIndex } = meta;
+  return { id, index, term: meta.term, servers: toServers(configuration), configurationIndex };
 }

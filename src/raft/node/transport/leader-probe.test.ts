@@ -61,13 +61,14 @@ test("a transport reports a leader whose sockets have closed", async () => {
   expect(await refusal.promise).toBe(id);
 });
 
-test.each([{ ...appendFrom({ term: 2 }), repairId: 0 }, preVoteFrom({ term: 2, last: [1, 1] })])(
-  "$kind carries the lease",
-  (plain) => {
-    const message = { ...plain, leaseMs: 500 };
-    expect(decodeRequest(message.kind, encodeRequest(message).subarray(1))).toEqual(message);
-  },
-);
+test.each([
+  { ...appendFrom({ term: 2 }), repairId: 0 },
+  { ...appendFrom({ term: 2 }), repairId: 0, commitHint: 7 as never },
+  preVoteFrom({ term: 2, last: [1, 1] }),
+])("$kind carries the lease", (plain) => {
+  const message = { ...plain, leaseMs: 500 };
+  expect(decodeRequest(message.kind, encodeRequest(message).subarray(1))).toEqual(message);
+});
 
 test("the probe of the leader goes on when another peer's connection closes", async () => {
   const clock = new ManualClock();

@@ -5,8 +5,8 @@
  * Peers before raft 1.3.7 do not know `ID` and `Addr`. Both are omitted when empty, and messages that those peers need
  * also carry `Leader` or `Candidate`.
  *
- * `ClusterID`, `LeaseMs`, `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum
- * (`message-checksum.ts`) are additions, which Consul ignores.
+ * `ClusterID`, `CommitHint`, `LeaseMs`, `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the
+ * checksum (`message-checksum.ts`) are additions, which Consul ignores.
  *
  * Source: protocol/raft.md §1, §2.
  */
@@ -95,6 +95,7 @@ const provisionalField = field(bool, { omitEmptyWire: true });
 
 const appendRequest = struct("AppendEntriesRequest", {
   ...header,
+  CommitHint: field(counter, { omitEmptyWire: true }),
   Entries: entriesCodec,
   Leader: byteText,
   LeaderCommitIndex: counter,
@@ -255,6 +256,7 @@ function toAppend(message: AppendEntriesRequest, head: HeaderStruct): Infer<type
     ClusterID: head.ClusterID,
     ID: head.ID,
     ProtocolVersion: head.ProtocolVersion,
+    CommitHint: message.commitHint ?? 0,
     Entries: isHeartbeat ? null : message.entries,
     Leader: message.leader,
     LeaderCommitIndex: message.leaderCommit,
@@ -334,6 +336,7 @@ function fromAppend(value: Infer<typeof appendRequest>): AppendEntriesRequest {
   };
   const { RepairID: repairId, LeaseMs: leaseMs } = value;
   if (repairId === null) return request;
+  if (value.CommitHint > 0) return { ...request, repairId, leaseMs, commitHint: logIndex(value.CommitHint) };
   return leaseMs === 0 ? { ...request, repairId } : { ...request, repairId, leaseMs };
 }
 
