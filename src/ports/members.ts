@@ -29,12 +29,22 @@ export interface MemberEvent {
   readonly member: Member;
 }
 
+/** Recent failures in gossip of members that still answered a server's pings. */
+export interface OverruledFailures {
+  /** Node IDs. */
+  readonly ids: readonly string[];
+  /** Time from the first ack of the series to the latest. */
+  readonly spanMs: number;
+}
+
 /** Read-only view of a gossip pool. */
 export interface MemberPool {
   /** Every member that is not reaped, this node included, in no particular order. */
   members(): readonly Member[];
   /** The servers among the members, from a pool that can list them without a scan. */
   servers?(): readonly Member[];
+  /** Present on a pool that verifies failures. */
+  overruled?(): OverruledFailures;
   /** This node. */
   localMember(): Member;
   /** Calls `listener` after each change, never in the middle of one. Dispose to unsubscribe. */

@@ -164,6 +164,7 @@ export class SwimScenario {
         this.#leaves -= 1;
         continue;
       }
+      if (outcome.kind === "pinged") continue;
       const name = outcome.kind === "joined" ? `joined ${outcome.joinId}` : `updated ${outcome.updateId}`;
       expect(this.#awaited.delete(name), `${name} is told once`);
     }

@@ -20,6 +20,7 @@ import { InboundStreams, type InboundRequest } from "./inbound-streams.ts";
 import { Joiner } from "./joiner.ts";
 import { KeyringHolder } from "./keyring-holder.ts";
 import { PacketIntake } from "./packet-intake.ts";
+import { Pending } from "./pending.ts";
 import { SerfEffectRunner } from "./serf-effect-runner.ts";
 import { StreamClient } from "./stream-client.ts";
 import { SwimEffectRunner } from "./swim-effect-runner.ts";
@@ -33,6 +34,7 @@ export interface GossipDeps {
   readonly inbound: InboundStreams;
   readonly client: StreamClient;
   readonly joiner: Joiner;
+  readonly pings: Pending<boolean>;
   readonly carrier: SerfEffectRunner;
   readonly keys: KeyringHolder;
 }
@@ -81,7 +83,8 @@ export async function assembleGossip(
     stop: extras.stop,
   });
   const send: GossipSockets["send"] = (to, bytes, node) => sockets.send(to, bytes, node);
-  const outcome = (one: SwimOutcome): void => settle(one, joiner, carrier);
+  const pings = new Pending<boolean>();
+  const outcome = (one: SwimOutcome): void => settle(one, { joiner, pings, carrier });
   const swimCarrier = new SwimEffectRunner({
     clock,
     codec,
@@ -102,7 +105,7 @@ export async function assembleGossip(
   });
   cores.input({ kind: "start" });
   later.cores = cores;
-  return { sockets, swim, serf, cores, inbound, client, joiner, carrier, keys };
+  return { sockets, swim, serf, cores, inbound, client, joiner, pings, carrier, keys };
 }
 
 async function openSockets(
@@ -148,10 +151,15 @@ function inputOf({ inboundId, from, message }: InboundRequest): SwimInput {
   }
 }
 
-function settle(outcome: SwimOutcome, joiner: Joiner, carrier: SerfEffectRunner): void {
+function settle(
+  outcome: SwimOutcome,
+  { joiner, pings, carrier }: Pick<GossipDeps, "joiner" | "pings" | "carrier">,
+): void {
   switch (outcome.kind) {
     case "joined":
       return joiner.joined(outcome.joinId, outcome.problem);
+    case "pinged":
+      return pings.settle(outcome.pingId, outcome.isAcked);
     case "updated":
       return carrier.updated(outcome.updateId);
     case "left":

@@ -193,6 +193,18 @@ export class GossipNode implements MemberPool {
     return joining;
   }
 
+  /** Pings a member by name, over TCP and through each relay. Resolves to true at the first ack. Never rejects. */
+  ping(
+    member: Member,
+    options: { readonly relays: readonly Member[]; readonly timeoutMs: number },
+  ): Promise<boolean> {
+    const { cores, pings } = this.#running;
+    const addressOf = ({ address, port }: Member): NetAddress => ({ host: address, port });
+    const relays = options.relays.map((relay) => ({ address: addressOf(relay), node: relay.name }));
+    const request = { to: addressOf(member), node: member.name, relays, timeoutMs: options.timeoutMs };
+    return pings.open((pingId) => cores.input({ kind: "ping", pingId, ...request }));
+  }
+
   /** Leaves gracefully and waits for the leave to propagate. Idempotent. The node stays up until `shutdown`. */
   leave(): Promise<void> {
     this.#leaving ??= this.#running.carrier.leave();
@@ -270,10 +282,11 @@ export class GossipNode implements MemberPool {
   }
 
   async #stop(): Promise<void> {
-    const { cores, serf, sockets, inbound, client, joiner, carrier } = this.#running;
+    const { cores, serf, sockets, inbound, client, joiner, pings, carrier } = this.#running;
     serf.shutdown();
     cores.stop();
     joiner.close(stopped);
+    pings.close(false);
     inbound.close();
     client.close();
     carrier.close(stopped);

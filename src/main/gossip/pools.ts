@@ -13,6 +13,7 @@ import {
 } from "../../gossip/core/swim/options.ts";
 import { wanChecks } from "../../gossip/core/serf/wan-checks.ts";
 import { GossipNode } from "../../gossip/node/gossip-node.ts";
+import { VerifiedPool } from "../../gossip/node/verified-pool.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { parseCidr, type IpNetwork } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
@@ -64,6 +65,13 @@ export async function openLanPool(deps: PoolDeps): Promise<GossipNode> {
     swim: consulLanOptions,
     serf: serfLanDefaults,
   });
+}
+
+/** Starts to verify the failures in a server's LAN pool, until disposed. */
+export function verifyFailures({ config, clock, log, metrics }: PoolDeps, gossip: GossipNode): VerifiedPool {
+  // An interval of 0 turns off only this server's own probes.
+  const timeoutMs = fitSwimTuning(config.gossip.lan).probeIntervalMs || consulLanOptions.probeIntervalMs;
+  return new VerifiedPool({ gossip, timeoutMs, clock, log: log.named("server"), metrics });
 }
 
 /** Opens the WAN pool. Returns `undefined` on clients and if the WAN port is disabled. */

@@ -14,9 +14,10 @@ import {
 import { withWarning } from "../../http/operator/denied-registrations.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { finding } from "../../server/quorum/finding.ts";
+import { findOverruledFailures } from "../../server/quorum/overruled-failures.ts";
 import type { NodeFilter, QuorumService } from "../../server/quorum/server-quorum.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
-import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+import type { QuorumDiagnosis, QuorumFinding } from "../../wire/structs/quorum.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { withRejoinAdvice } from "./rejoin-findings.ts";
 
@@ -59,7 +60,8 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
     };
   }
   const { joinProblems, nameConflict, isShutDown } = core.pools.lan;
-  let diagnosis = surveyed;
+  const overruled = await findOverruledFailures(surveyed.Servers ?? [], core.pools.lan.members(), readable);
+  let diagnosis = withFinding(surveyed, overruled);
   if (
     nameConflict !== undefined &&
     (isShutDown || agent.clock.monotonicMs() - nameConflict.atMs < conflictAgeMaxMs)
@@ -71,10 +73,7 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
     );
   }
   if (diagnosis.Leader !== "") {
-    const missing = await core.findMissingTokens?.(readable);
-    if (missing?.Severity === "warning") diagnosis = withWarning(diagnosis, missing);
-    else if (missing !== undefined)
-      diagnosis = { ...diagnosis, Findings: [...(diagnosis.Findings ?? []), missing] };
+    diagnosis = withFinding(diagnosis, await core.findMissingTokens?.(readable));
     const [token] = await checkAgentToken(agent, core);
     if (token?.isOpen !== true) return diagnosis;
     const fact = `On this agent, ${token.fact}.`;
@@ -91,6 +90,12 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
     finding("critical", "join-failed", { fact: `${problem}.`, remedy: joinRemedy(problem) }),
   );
   return { ...diagnosis, Findings: [...failures, ...(diagnosis.Findings ?? [])] };
+}
+
+function withFinding(diagnosis: QuorumDiagnosis, found: QuorumFinding | undefined): QuorumDiagnosis {
+  if (found === undefined) return diagnosis;
+  if (found.Severity === "warning") return withWarning(diagnosis, found);
+  return { ...diagnosis, Findings: [...(diagnosis.Findings ?? []), found] };
 }
 
 /** Resolves a token that the leader knows, but a follower may still lack. Gives up once `signal` aborts. */

@@ -37,7 +37,7 @@ import { deferredElection } from "./first-election.ts";
 import { floodJoin } from "./flood-join.ts";
 import { federateByGateways, openGatewayFederation, type GatewayFederation } from "./gateway-federation.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
-import { openLanPool, openWanPool, type PoolDeps } from "../gossip/pools.ts";
+import { openLanPool, openWanPool, verifyFailures, type PoolDeps } from "../gossip/pools.ts";
 import { keyringPools } from "./keyring-pools.ts";
 import { readyServers } from "./ready-servers.ts";
 import {
@@ -118,7 +118,8 @@ async function assemble(
   const pool = openRpcPool({ ...deps, net }, { lan, federation });
   const grpc = lazyGrpcCaller(net);
   for (const client of [grpc, pool]) opened.add(() => client.close());
-  opened.adopt(trackServerFailures({ pool, grpc }, lan));
+  const members = opened.adopt(verifyFailures(deps, lan));
+  opened.adopt(trackServerFailures({ pool, grpc }, members));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
   const datacenters = remoteDatacenters(deps, { pool, grpc, timeouts }, wan);
@@ -129,7 +130,7 @@ async function assemble(
     ...deps,
     joining: { ...joining, prune: (name) => pruneMember({ lan, wan }, name, config.datacenter) },
     cluster: {
-      pool: deps.host?.pool(lan) ?? lan,
+      pool: deps.host?.pool(members) ?? members,
       ...(wan && { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
       transport,
       forwarder,
@@ -393,8 +394,9 @@ class Opened {
     this.#closers.push(close);
   }
 
-  adopt(part: Disposable): void {
+  adopt<T extends Disposable>(part: T): T {
     this.add(() => part[Symbol.dispose]());
+    return part;
   }
 
   async closeAll(): Promise<void> {

@@ -139,10 +139,13 @@ export class ServerQuorum implements QuorumService {
     ]);
     const report = this.#report();
     const pause = report.Role === "leader" ? this.#deps.replicationGuard?.status() : undefined;
+    const overruled = this.#deps.pool.overruled?.();
     return {
       ...report,
       Unreachable,
       Refused: refusedServers(this.#deps),
+      Overruled: overruled?.ids ?? [],
+      OverruledSpanMs: overruled?.spanMs ?? 0,
       LostWrites,
       Mismatches,
       Certificates: this.#deps.certificateProblems?.() ?? [],

@@ -32,7 +32,7 @@ export type CallOneServer = <Q, R>(
 ) => Promise<R>;
 
 export interface SurveyDeps {
-  readonly pool: Pick<MemberPool, "members">;
+  readonly pool: Pick<MemberPool, "members" | "overruled">;
   readonly clock: Clock;
   readonly datacenter: string;
   readonly call: CallOneServer;

@@ -55,6 +55,8 @@ export const ServerReport = struct("ServerReport", {
   Alive: list(str),
   Unreachable: list(FailedProbe),
   Refused: list(RefusedServer),
+  Overruled: list(str),
+  OverruledSpanMs: uint,
   Disk: str,
   DiskShort: bool,
   Repairing: bool,

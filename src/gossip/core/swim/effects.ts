@@ -51,6 +51,7 @@ export type SwimInput =
   | { readonly kind: "exchangeFailed"; readonly exchangeId: number; readonly reason: string }
   /** Joins through the node at `to`, named `node` if known. Yields a `joined` outcome. */
   | { readonly kind: "join"; readonly joinId: number; readonly to: NetAddress; readonly node?: string }
+  | PingRequest
   /** Broadcasts the delegate's changed metadata. Yields an `updated` outcome. */
   | { readonly kind: "updateMeta"; readonly updateId: number }
   /** Leaves the pool permanently; the core keeps responding to peers. Yields a `left` outcome. */
@@ -63,6 +64,16 @@ export type SwimInput =
       readonly bytes: Uint8Array;
     };
 
+/** Pings `node` by TCP and through each relay, whatever its state. Yields a `pinged` outcome. */
+export interface PingRequest {
+  readonly kind: "ping";
+  readonly pingId: number;
+  readonly to: NetAddress;
+  readonly node: string;
+  readonly relays: readonly { readonly address: NetAddress; readonly node: string }[];
+  readonly timeoutMs: number;
+}
+
 /** One UDP packet. Multiple messages are wrapped in a compound message. */
 export interface Datagram {
   readonly to: NetAddress;
@@ -74,7 +85,7 @@ export interface Datagram {
   readonly crc: boolean;
 }
 
-/** TCP fallback ping: dial, send `message`, read one message and report it. */
+/** TCP ping: dial, send `message`, read one message and report it. */
 export interface StreamPing {
   readonly seqNo: number;
   readonly to: NetAddress;
@@ -103,6 +114,7 @@ export interface StreamReply {
 export type SwimOutcome =
   /** `problem` is memberlist's error message, or undefined if the states were exchanged and merged. */
   | { readonly kind: "joined"; readonly joinId: number; readonly problem: string | undefined }
+  | { readonly kind: "pinged"; readonly pingId: number; readonly isAcked: boolean }
   /** The metadata broadcast hit its retransmit limit or was superseded, or there are no peers. */
   | { readonly kind: "updated"; readonly updateId: number }
   /** The leave broadcast finished, or there are no peers. */

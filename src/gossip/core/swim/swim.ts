@@ -3,7 +3,7 @@
  * its time and randomness are injected, so a seed reproduces any run (G15).
  *
  *     inputs ──▶ Detector ──── suspects ──▶ Membership ── updates ─▶ Dissemination ──▶ datagrams
- *                Relays                        ▲    │
+ *                Relays, Pings                 ▲    │
  *                Exchanges ─── merged states ──┘    └──▶ SwimDelegate (serf)
  *
  * This file dispatches inputs to the components and computes the next wake-up. The invariants are G1… in
@@ -20,6 +20,7 @@ import { Dissemination } from "./dissemination.ts";
 import type { SwimEffects, SwimInput } from "./effects.ts";
 import { Exchanges } from "./exchanges.ts";
 import { Membership } from "./membership.ts";
+import { Pings } from "./pings.ts";
 import { Relays } from "./relays.ts";
 import { formatAddress, SwimState, type SwimSetup } from "./state.ts";
 
@@ -61,6 +62,7 @@ export class Swim {
   readonly #dissemination: Dissemination;
   readonly #membership: Membership;
   readonly #relays: Relays;
+  readonly #pings: Pings;
   #running: Running | undefined;
 
   /** Throws on invalid options. The node is inactive until the `start` input. */
@@ -68,6 +70,7 @@ export class Swim {
     this.#state = new SwimState(setup);
     this.#dissemination = new Dissemination(this.#state);
     this.#membership = new Membership(this.#state, this.#dissemination);
+    this.#pings = new Pings(this.#state, this.#dissemination);
     this.#relays = new Relays(this.#state, this.#dissemination);
   }
 
@@ -118,8 +121,8 @@ export class Swim {
     const { detector, exchanges, gossipAtMs } = this.#started();
     const roundMs = this.#dissemination.hasBroadcasts ? gossipAtMs : Infinity;
     const suspicionMs = this.#membership.nextSuspicionTimeoutMs() ?? Infinity;
-    const relayMs = this.#relays.nextMs() ?? Infinity;
-    return Math.min(detector.nextMs, exchanges.nextMs, roundMs, suspicionMs, relayMs) as MonotonicMs;
+    const pingMs = Math.min(this.#relays.nextMs() ?? Infinity, this.#pings.nextMs);
+    return Math.min(detector.nextMs, exchanges.nextMs, roundMs, suspicionMs, pingMs) as MonotonicMs;
   }
 
   /** Exposes internals for `checkInvariants`. Callers must not modify them. */
@@ -146,6 +149,7 @@ export class Swim {
       case "streamUser":
         return this.#state.delegate.userMessage(input.bytes, this.#state.nowMs);
       case "streamPingAnswered":
+        if (input.message.kind === "ack" && input.message.seqNo === input.seqNo) this.#pings.ack(input.seqNo);
         return this.#started().detector.handleStreamResponse(input.seqNo, input.message);
       case "streamPingFailed":
         return this.#started().detector.streamFailed(input.seqNo, input.reason);
@@ -155,6 +159,8 @@ export class Swim {
         return this.#started().exchanges.failed(input.exchangeId, input.reason);
       case "join":
         return this.#started().exchanges.join({ joinId: input.joinId, to: input.to, node: input.node });
+      case "ping":
+        return this.#pings.start(input);
       case "updateMeta":
         return this.#updateMeta(input.updateId);
       case "leave":
@@ -173,8 +179,9 @@ export class Swim {
       case "indirectPing":
         return this.#relays.relayPing(message, from);
       case "ack":
-        if (!this.#started().detector.ack(message.seqNo, message.payload)) this.#relays.ack(message.seqNo);
-        return;
+        if (this.#started().detector.ack(message.seqNo, message.payload)) return;
+        this.#pings.ack(message.seqNo);
+        return this.#relays.ack(message.seqNo);
       case "nack":
         return this.#started().detector.nack(message.seqNo);
       case "suspect":
@@ -234,6 +241,7 @@ export class Swim {
   #fire(running: Running): void {
     const { nowMs, options } = this.#state;
     this.#relays.fire();
+    this.#pings.fire();
     running.detector.fire();
     running.exchanges.fire();
     // Run after the detector, whose confirmation may make a suspicion timeout due in this step (G9).

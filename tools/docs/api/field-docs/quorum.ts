@@ -56,6 +56,8 @@ ClockOffsetMs: Milliseconds by which its wall clock is ahead of the cluster time
 Stop: 'waiting' or 'granted' during a request to stop.
 ShuttingDown: True after a signal or a request to leave.
 Leaves: True if the announced stop also gives up the vote.
+Overruled: Node IDs of up to 64 members that answered this server's pings in the last five minutes, although gossip had declared them failed.
+OverruledSpanMs: Milliseconds from the first such answer to the latest. Five minutes without one reset it.
 PausedObjects: Number of objects for which replication is paused; 0 except on the leader of a secondary datacenter.
 ExternalLog: Store that holds the log in place of the servers, if any.
 ExternalLogError: Reason why the server cannot use that store.
