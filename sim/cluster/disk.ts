@@ -24,6 +24,7 @@ import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 import { flipped, StoredData, type StoredSnapshot } from "./stored-data.ts";
 
 const snapshotsMax = 2;
+const hungPollMs = 100;
 
 export interface DiskPlan {
   /** Maximum sync latency. */
@@ -53,6 +54,10 @@ export class SimDisk {
   isFull = false;
   /** The next sync fails. A crash then keeps or drops its commit. */
   failsNextSync = false;
+  /** Added to the latency of each new sync. */
+  extraSyncMs = 0;
+  /** No sync ends while this is set. */
+  isHung = false;
 
   constructor(o: { scheduler: Scheduler; plan: DiskPlan; rng: Rng; clock: Clock }) {
     this.scheduler = o.scheduler;
@@ -100,7 +105,8 @@ export class SimDisk {
   /** Waits for a sync, and runs `done` in the event that ends it. Rejects with `StorageError` instead if it fails. */
   sync(life: ProcessLifetime, done?: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.scheduler.after(this.#syncMs(), life, () => {
+      const end = (): void => {
+        if (this.isHung) return this.scheduler.after(hungPollMs, life, end);
         if (this.isFull) return reject(new StorageError("full", "no space left on the simulated disk"));
         if (this.failsNextSync) {
           this.failsNextSync = false;
@@ -108,7 +114,8 @@ export class SimDisk {
         }
         done?.();
         resolve();
-      });
+      };
+      this.scheduler.after(this.#syncMs() + this.extraSyncMs, life, end);
     });
   }
 

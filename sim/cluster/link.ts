@@ -3,6 +3,9 @@ import { NetworkError } from "../../src/lib/errors/network-error.ts";
 import type { NetAddress } from "../../src/lib/net.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 
+/** Initial TCP retransmission timeout; doubles with each loss. */
+export const retransmitMs = 200;
+
 /** A process lifetime with a network address. */
 export interface Endpoint extends ProcessLifetime {
   readonly address: string;
@@ -11,6 +14,8 @@ export interface Endpoint extends ProcessLifetime {
 /** The network as a stream sees it. */
 export interface Link {
   readonly scheduler: Scheduler;
+  /** TCP retransmits with exponential backoff, and stalls without acks. Otherwise it resumes as soon as a cut heals. */
+  readonly hasTcpBackoff: boolean;
   /** Reports whether the link is currently up. */
   reaches(from: string, to: string): boolean;
   /** Draws the latency of the next stream segment. */

@@ -13,12 +13,12 @@ import {
 } from "../../src/lib/net.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { openStream, type StreamEnd } from "./stream.ts";
-import { failure, type Endpoint, type Link } from "./link.ts";
+import { failure, retransmitMs, type Endpoint, type Link } from "./link.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { Wan } from "./wan.ts";
 
-/** Initial TCP retransmission timeout; doubles with each loss. */
-const retransmitMs = 200;
+/** Initial retransmission timeout of a SYN. */
+const synRetransmitMs = 1_000;
 const firstPort = 20_000;
 
 /** Network fault parameters. Rates are per 1,000. */
@@ -42,6 +42,7 @@ export class SimNetwork implements Link {
   plan: NetworkPlan;
   /** Absent if all hosts are in one place. */
   wan: Wan | undefined;
+  hasTcpBackoff = false;
   readonly #rng: Rng;
   readonly #listeners = new Map<string, Bound>();
   readonly #sockets = new Map<string, Bound>();
@@ -83,6 +84,11 @@ export class SimNetwork implements Link {
   /** Blocks traffic in one direction. */
   cut(from: string, to: string): void {
     this.#cut.add(`${from} ${to}`);
+  }
+
+  /** Ends one `cut`. */
+  restore(from: string, to: string): void {
+    this.#cut.delete(`${from} ${to}`);
   }
 
   heal(): void {
@@ -158,9 +164,11 @@ export class SimNetwork implements Link {
       const roundTrips = 0.5 + (options.datacenter === undefined ? 0 : (this.wan?.tlsRoundTrips ?? 0));
       const handshakeMs = Math.floor(roundTrips * (this.wan?.roundTripMs(from, to.host) ?? 0));
       const delayMs = this.streamDelayMs(from, to.host) + handshakeMs;
-      scheduler.after(delayMs, endpoint, () => {
-        if (delayMs > options.timeoutMs || !this.reaches(from, to.host) || !this.reaches(to.host, from)) {
-          return fail("ETIMEDOUT", Math.ceil(Math.max(0, options.timeoutMs - delayMs)));
+      const attempt = (spentMs: number, backoffMs: number): void => {
+        if (spentMs > options.timeoutMs || !this.reaches(from, to.host) || !this.reaches(to.host, from)) {
+          if (this.hasTcpBackoff && spentMs + backoffMs < options.timeoutMs)
+            return scheduler.after(backoffMs, endpoint, () => attempt(spentMs + backoffMs, 2 * backoffMs));
+          return fail("ETIMEDOUT", Math.ceil(Math.max(0, options.timeoutMs - spentMs)));
         }
         const listener = this.#listeners.get(hostPort(to));
         if (listener === undefined || listener.endpoint.isOver) return fail("ECONNREFUSED", 1);
@@ -170,7 +178,8 @@ export class SimNetwork implements Link {
         });
         scheduler.after(0, listener.endpoint, () => listener.accept?.(far));
         resolve(near);
-      });
+      };
+      scheduler.after(delayMs, endpoint, () => attempt(delayMs, synRetransmitMs));
     });
   }
 

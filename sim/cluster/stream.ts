@@ -5,17 +5,26 @@
  * silent.
  */
 import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/net.ts";
-import { failure, type Endpoint, type Link } from "./link.ts";
+import { failure, retransmitMs, type Endpoint, type Link } from "./link.ts";
 
 /** In-flight bytes above which `write` returns `false`. */
 const highWaterBytes = 64 * 1024;
 /** Retransmission interval during a partition. */
 const retryMs = 250;
+/** Linux's `TCP_RTO_MAX`. */
+const retransmitMsMax = 120_000;
 
 type Item =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array }
   | { readonly kind: "end" }
   | { readonly kind: "reset" };
+
+/** An unacknowledged segment. */
+interface Loss {
+  isStalled: boolean;
+  /** Items that wait for its retransmission. */
+  heldCount: number;
+}
 
 /** One side of a stream. */
 export interface StreamSide {
@@ -56,6 +65,7 @@ export class StreamEnd implements Connection {
   #closing: { readonly error: Error | undefined } | undefined;
   #isClosed = false;
   #inFlightBytes = 0;
+  #loss: Loss | undefined;
 
   constructor(network: Link, { endpoint, local, remote }: StreamSide) {
     this.#network = network;
@@ -120,6 +130,7 @@ export class StreamEnd implements Connection {
   #arrive(): void {
     const peer = this.#peer;
     if (this.#wire.length === 0 || peer === undefined) return;
+    if (this.#network.hasTcpBackoff && this.#holdForRetransmission()) return;
     if (!this.#network.reaches(this.#endpoint.address, peer.#endpoint.address)) {
       this.#network.scheduler.after(retryMs, undefined, () => this.#arrive());
       return;
@@ -130,6 +141,32 @@ export class StreamEnd implements Connection {
     const isUnwanted = peer.#endpoint.isOver || peer.#closing !== undefined;
     if (!isUnwanted) peer.#take(item);
     else if (item.kind === "bytes") peer.#refuse();
+  }
+
+  /** Returns true if the next item must wait. If only acks are lost, items still arrive until the first timeout. */
+  #holdForRetransmission(): boolean {
+    if (this.#loss === undefined) {
+      if (this.#hasRoundTrip()) return false;
+      this.#loss = { isStalled: false, heldCount: 0 };
+      this.#scheduleRetransmission(this.#loss, retransmitMs);
+    }
+    this.#loss.isStalled ||= !this.#network.reaches(this.local.host, this.remote.host);
+    if (this.#loss.isStalled) this.#loss.heldCount += 1;
+    return this.#loss.isStalled;
+  }
+
+  #scheduleRetransmission(loss: Loss, timeoutMs: number): void {
+    this.#network.scheduler.after(timeoutMs, undefined, () => {
+      loss.isStalled = !this.#hasRoundTrip();
+      if (loss.isStalled) return this.#scheduleRetransmission(loss, Math.min(2 * timeoutMs, retransmitMsMax));
+      this.#loss = undefined;
+      for (let count = 0; count < loss.heldCount; count += 1) this.#arrive();
+    });
+  }
+
+  #hasRoundTrip(): boolean {
+    const [near, far] = [this.local.host, this.remote.host];
+    return this.#network.reaches(near, far) && this.#network.reaches(far, near);
   }
 
   get isClosed(): boolean {
