@@ -8,11 +8,13 @@
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
  * - `bun sim/main.ts agents …`, `registry …`, `load …` and `patches …` run whole agents (agents/main.ts).
+ * - `bun sim/main.ts containment …` checks that one sick machine harms no other (agents/containment/main.ts).
  * - `bun sim/main.ts rollouts …` runs roll-outs to many sites (rollouts/main.ts).
  *
  * A failing seed is rerun with its event log printed, and the exit code is 1.
  */
 import { parseArgs } from "node:util";
+import { runContainment } from "./agents/containment/main.ts";
 import { runAgents } from "./agents/main.ts";
 import { runFederation } from "./cluster/federation/main.ts";
 import { runCluster } from "./cluster/main.ts";
@@ -32,6 +34,7 @@ function main(): number | Promise<number> {
   if (area === "federation") return runFederation(rest);
   if (area === "identity") return runIdentity(rest);
   if (area === "mirrors") return runMirrors(rest);
+  if (area === "containment") return runContainment(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "rollouts") return runRollouts(rest);
   if (area === "agents" || area === "registry" || area === "load" || area === "patches")
