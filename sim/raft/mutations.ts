@@ -99,9 +99,25 @@ export const mutations: readonly Mutation[] = [
     harm: "stale reads",
     rules: { readIsConfirmed: () => true },
   }),
-  mutation("ignores its lease", {
+  mutation("never steps down", {
     harm: "a leader that is cut off never notices",
-    rules: { leaderLeaseHolds: () => true },
+    rules: { stepDownMs: () => Infinity },
+  }),
+  mutation("steps down at the end of its lease", {
+    harm: "a short pause causes an election",
+    rules: { stepDownMs: (options) => options.leaderLeaseTimeoutMs },
+  }),
+  mutation("appends while it is cut off", {
+    harm: "writes that a successor could take fail with an unknown outcome",
+    rules: { cutOffMs: () => Infinity },
+  }),
+  mutation("starts its timer before its vote is durable", {
+    harm: "slow disks waste terms",
+    rules: { timerWaitsForDisk: () => false },
+  }),
+  mutation("never lengthens its rounds", {
+    harm: "a candidate never waits for a slower voter",
+    rules: { roundFactor: () => 1 },
   }),
   mutation("does not wait for the lease of a leader that refuses connections", {
     harm: "a leader behind a firewall serves stale reads",

@@ -46,9 +46,35 @@ export interface Plan {
   readonly knowsLostEnd: boolean;
   /** Chance per millisecond that a leader which is down or cut off refuses a follower's connection. */
   readonly refusalRate: number;
+  /** Time that each sync of a server takes in addition, by its index. Lasts until an election after the healing. */
+  readonly slowSyncMs: readonly number[];
+  /** Scales the timeouts and the lease of a server, by its index; 1 if absent. */
+  readonly multipliers: readonly number[];
 }
 
 export function drawPlan(rng: Rng): Plan {
+  const plan = drawFaults(rng);
+  const { electionTimeoutMs, preVote } = plan.options;
+  const perServer = (draw: () => number): number[] => Array.from({ length: plan.serverCount }, draw);
+  const syncMs = rng.below(3 * electionTimeoutMs);
+  return {
+    ...plan,
+    slowSyncMs: preVote && rng.chance(1, 4) ? perServer(() => (rng.chance(2, 3) ? syncMs : 0)) : [],
+    multipliers: preVote && rng.chance(1, 4) ? perServer(() => (rng.chance(1, 2) ? 3 : 1)) : [],
+  };
+}
+
+export function optionsOf({ options, multipliers }: Plan, serverIndex: number): RaftOptions {
+  const multiplier = multipliers[serverIndex] ?? 1;
+  return {
+    ...options,
+    heartbeatTimeoutMs: options.heartbeatTimeoutMs * multiplier,
+    electionTimeoutMs: options.electionTimeoutMs * multiplier,
+    leaderLeaseTimeoutMs: options.leaderLeaseTimeoutMs * multiplier,
+  };
+}
+
+function drawFaults(rng: Rng): Omit<Plan, "slowSyncMs" | "multipliers"> {
   const some = (numerator: number, denominator: number, value: number): number =>
     rng.chance(numerator, denominator) ? 1 + rng.below(value) : 0;
   const serverCount = [1, 3, 3, 3, 5, 5][rng.below(6)] ?? 3;

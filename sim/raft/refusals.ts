@@ -13,6 +13,7 @@ export function injectRefusals(world: World, plan: Plan, rng: Rng): void {
   const { servers, network } = world;
   // A leader that hands over, also for a full disk, asks its followers to ignore the lease.
   const checksLeases = plan.skew <= skewMax && plan.transferRate === 0 && plan.diskFullRate === 0;
+  const leaseMsMax = plan.options.leaderLeaseTimeoutMs * Math.max(1, ...plan.multipliers);
   let [crashCount, uncheckedUntilMs] = [0, 0];
   const tick = (): void => {
     if (world.nowMs < plan.durationMs) world.later(1, tick);
@@ -28,7 +29,7 @@ export function injectRefusals(world: World, plan: Plan, rng: Rng): void {
     }
     // A restarted server has forgotten its leader, and helps a candidate whose normal timeout has expired.
     const crashes = servers.reduce((sum, { incarnation }) => sum + incarnation, 0);
-    if (crashes > crashCount) uncheckedUntilMs = world.nowMs + plan.options.leaderLeaseTimeoutMs + 2;
+    if (crashes > crashCount) uncheckedUntilMs = world.nowMs + leaseMsMax + 2;
     crashCount = crashes;
     if (checksLeases && world.nowMs > uncheckedUntilMs) checkLeases(servers, world.nowMs);
   };

@@ -31,6 +31,8 @@ const healMsBase = 3_000;
 const healMsPerEntry = 40;
 /** Without pre-votes, a removed server with a fast clock takes the votes of most terms. */
 const disruptedFactor = 10;
+/** Deadline of an election with slow disks, in election timeouts. */
+const slowElectionTimeouts = 60;
 const checkMs = 20;
 
 /** Runs one seed. `log` receives every event and does not affect the run. */
@@ -51,6 +53,7 @@ export function runRaftSeed(seed: number, o: { rules?: Rules; log?: (line: strin
     matchLogs(world);
     world.record(undefined, () => "heal");
     workload.stopFaults();
+    if (plan.slowSyncMs.length > 0) electWithSlowDisks(world, workload, plan);
     const goal = world.checkers.appliedIndex + 1;
     const longest = Math.max(...world.servers.map((server) => server.running.status().lastIndex));
     const timeoutMs = healMsBase * (plan.options.preVote ? 1 : disruptedFactor) + healMsPerEntry * longest;
@@ -94,6 +97,18 @@ export function waitUntil(
     o.world.runUntil(o.world.nowMs + checkMs);
   }
   return o.world.nowMs - startMs;
+}
+
+/** Restarts the leader, and heals the disks only once it has a successor (R24). */
+function electWithSlowDisks(world: World, workload: Workload, { options, multipliers }: Plan): void {
+  const leader = workload.leader();
+  if (leader !== undefined) {
+    world.crash(leader);
+    world.restart(leader);
+  }
+  const timeoutMs = slowElectionTimeouts * options.electionTimeoutMs * Math.max(1, ...multipliers);
+  waitUntil({ world, timeoutMs, what: "elected with slow disks" }, () => workload.leader() !== undefined);
+  for (const server of world.servers) server.slowSyncMs = 0;
 }
 
 /** Restarts a random server, which must catch up even without client traffic. */

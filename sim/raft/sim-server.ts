@@ -9,6 +9,7 @@ import type { RaftRequest } from "../../src/raft/core/messages.ts";
 import type { RaftOptions } from "../../src/raft/core/options.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import { SimDisk, type StoredSnapshot } from "./sim-disk.ts";
+import { TimingChecker } from "./timing.ts";
 
 /** A request in flight. */
 export interface Rpc {
@@ -51,6 +52,8 @@ export class SimServer {
   /** Incremented on each crash, which invalidates earlier events. */
   incarnation = 0;
   core: RaftCore | undefined;
+  timing: TimingChecker | undefined;
+  slowSyncMs = 0;
   role: Role = "follower";
   inbox: Input[] = [];
   processAtMs = Infinity;
@@ -115,6 +118,7 @@ export class SimServer {
       wasMember: this.wasWiped,
       nowMs: this.clockMs(nowMs),
     });
+    this.timing = new TimingChecker(this.core, options);
   }
 
   /** Drops all volatile state. The first `survivingWrites` queued disk operations survive. */

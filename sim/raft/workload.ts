@@ -25,6 +25,10 @@ export class Workload {
     this.#plan = plan;
     this.#rng = rng;
     this.#lossRng = rng.fork("storage loss");
+    // Not at once, or a crash could lose every copy of the initial configuration.
+    world.later(2, () => {
+      for (const server of world.servers) server.slowSyncMs = plan.slowSyncMs[server.index] ?? 0;
+    });
     this.#bootstrap();
     injectRefusals(world, plan, rng.fork("refusals"));
     world.later(plan.proposeMs, () => this.#proposeForEver());

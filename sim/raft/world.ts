@@ -21,7 +21,7 @@ import { EventQueue } from "../event-queue.ts";
 import { Checkers, Violation } from "./checkers.ts";
 import { renderMessage, renderWrite } from "./render.ts";
 import { Network } from "./network.ts";
-import type { Plan } from "./plan.ts";
+import { optionsOf, type Plan } from "./plan.ts";
 import type { StoredSnapshot } from "./sim-disk.ts";
 import { SimServer, type Rpc, type Waiting } from "./sim-server.ts";
 import type { OwnEvent, WorldEvent } from "./world-event.ts";
@@ -139,7 +139,7 @@ export class World {
       () =>
         `start with log ${server.disk.firstIndex}…${server.disk.lastIndex}, term ${server.disk.hardState.term}`,
     );
-    server.start(this.nowMs, this.#plan.options, this.#rules);
+    server.start(this.nowMs, optionsOf(this.#plan, server.index), this.#rules);
     this.#processSoon(server);
   }
 
@@ -217,6 +217,7 @@ export class World {
     if (before !== undefined) this.checkers.led(before, server.core);
     const [problem] = checkInvariants(server.core);
     if (problem !== undefined) throw new Violation(`${server.id}: ${problem}`);
+    server.timing?.check(inputs, effects);
     this.#applyEffects(server, effects);
     if (effects.hasMore) this.#processAt(server, this.nowMs);
     if (effects.wakeAtMs !== undefined) this.#processAt(server, server.worldMs(this.nowMs, effects.wakeAtMs));
@@ -262,7 +263,8 @@ export class World {
       this.#crashSoon(server);
     }
     server.lastToken = token;
-    server.syncDueMs = Math.max(server.syncDueMs, this.nowMs + 1 + this.#rng.below(this.#plan.syncMs));
+    const syncMs = 1 + server.slowSyncMs + this.#rng.below(this.#plan.syncMs);
+    server.syncDueMs = Math.max(server.syncDueMs, this.nowMs + syncMs);
     this.#schedule(server, server.syncDueMs - this.nowMs, { kind: "synced", token });
   }
 

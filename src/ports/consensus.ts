@@ -65,6 +65,11 @@ export interface ConsensusStatus {
   readonly leaderCommitIndex?: number;
   /** Milliseconds since a leader's last contact with a quorum; 0 for a sole voter, `undefined` in other roles. */
   readonly quorumContactMs?: number | undefined;
+  /**
+   * True on a leader that has heard no quorum for the length of its lease. It may have a successor, and must decide
+   * nothing. Unlike a `leaseMs` of 0, this excludes a new leader and a leadership transfer.
+   */
+  readonly isCutOff?: boolean;
   /** Milliseconds for which the oldest unfinished log write has waited; 0 if there is none. */
   readonly diskWaitMs?: number;
   /** Address of the candidate that got this server's vote in `term`. */

@@ -265,3 +265,16 @@ test("catalog writes and transactions cannot create a lease, or change its durat
     expect(response).toContain("must be registered with /v1/lease/register");
   for (const response of await write("web", "10s")) expect(response).toStartWith("200");
 });
+
+test("the time in which the leader is cut off does not count against a lease", async () => {
+  const world = await leased();
+  const { consensus } = world.context;
+  const status = consensus.status.bind(consensus);
+  consensus.status = () => ({ ...status(), isCutOff: true });
+  await world.clock.pass(5_000);
+  consensus.status = status;
+  await world.clock.pass(9_000);
+  expect(statusOf(world)).toBe("passing");
+  await world.clock.pass(3_000);
+  expect(statusOf(world)).toBe("critical");
+});

@@ -87,7 +87,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const autopilot = openAutopilot(deps, { consensus: gated, store, pool }, () => quorum.isRestartWaiting());
   const coordinates = openCoordinates(deps, gated);
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, deps, index) });
-  const timers = createSessionTimers({ clock, log, expire: (id) => expireSession(context, id) });
+  const timers = createSessionTimers({ clock, log, consensus, expire: (id) => expireSession(context, id) });
   const remoteDatacenter = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
   const authority = openAuthority(deps, { consensus: gated, store, primary });

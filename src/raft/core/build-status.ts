@@ -33,6 +33,7 @@ export function statusOf(state: RaftState, role: Role, leading: LeaderState | un
     repair: state.repair?.lostEnd,
     followers: followers ?? [],
     quorumContactMs: leading?.quorumContactMs(),
+    cutOffAtMs: leading?.cutOffAtMs() ?? Infinity,
     leadsUntilMs: leading?.leadsUntilMs() ?? -Infinity,
   };
 }

@@ -6,7 +6,7 @@
  *     follower ───────────────────▶ candidate ─────────────────▶ leader
  *        ▲ ▲   higher term, leader     │                            │
  *        │ └───────────────────────────┘                            │
- *        └────────────── higher term, leader lease expired, removed ┘
+ *        └────────────── higher term, quorum lost, removed ─────────┘
  *
  * This file holds the role transitions (Ongaro 2014, §3.3–3.4). The logic of each role is in `votes`, `follower`,
  * `election` and `leader`. The invariants are R1… in docs/internals/raft.md.
@@ -165,7 +165,8 @@ export class RaftCore {
       case "transferLeadership":
       case "planRestore":
       case "verifyLeader":
-        return this.#command(input);
+        if (this.#leading === undefined) return this.#state.outbox.refuse(input.proposalId, "notLeader");
+        return this.#leading.command(input);
       case "restored":
         assert(this.isRestoring(input.proposalId), "only a snapshot with an active plan can be installed");
         return this.#leading?.completeRestore();
@@ -197,30 +198,6 @@ export class RaftCore {
     }
   }
 
-  #command(
-    input: Extract<
-      Input,
-      { kind: "propose" | "changeConfiguration" | "transferLeadership" | "planRestore" | "verifyLeader" }
-    >,
-  ): void {
-    const leading = this.#leading;
-    if (leading === undefined) return this.#state.outbox.refuse(input.proposalId, "notLeader");
-    switch (input.kind) {
-      case "propose":
-        return leading.propose(input.proposalId, input.entries);
-      case "changeConfiguration":
-        return leading.changeConfiguration(input);
-      case "transferLeadership":
-        return leading.transferLeadership(input.proposalId, input.to);
-      case "planRestore":
-        return leading.planRestore(input.proposalId, input.index);
-      case "verifyLeader":
-        return leading.verify(input.proposalId);
-      default:
-        return unreachable(input);
-    }
-  }
-
   /** Validates an RPC before dispatching it, so that an invalid one cannot change the term or any timer (R17). */
   #request(input: InboundRequest): void {
     const { inboundId, message, from } = input;
@@ -236,7 +213,7 @@ export class RaftCore {
       case "requestVote":
         return this.#requestVote(inboundId, message);
       case "requestPreVote":
-        return outbox.reply(inboundId, decidePreVote(this.#state, message));
+        return outbox.reply(inboundId, decidePreVote(this.#state, message, this.#timer.isSyncing));
       case "installSnapshot":
         return this.#installSnapshot(inboundId, { message, from });
       case "timeoutNow":
@@ -314,8 +291,8 @@ export class RaftCore {
       considered && !state.isDiskStuck && this.#leading === undefined && mayGrantVote(state, candidacy);
     if (granted) {
       if (!isProvisional(state, candidacy)) state.endRepair();
-      state.vote(message.candidate);
-      this.#timer.recordContact();
+      this.#timer.recordGrant();
+      this.#vote(message.candidate);
     }
     const response = {
       kind: "requestVoteResponse",
@@ -389,8 +366,9 @@ export class RaftCore {
   #written(token: number): void {
     assert(token <= this.#writeToken, "only writes that were issued become durable");
     this.#state.log.written(token);
-    if (this.#election?.kind === "vote" && this.#voteToken > 0 && token >= this.#voteToken)
-      this.#recordVote(this.#state.id, this.#state.repair !== undefined);
+    if (this.#voteToken === 0 || token < this.#voteToken) return;
+    this.#timer.recordSync();
+    if (this.#election?.kind === "vote") this.#recordVote(this.#state.id, this.#state.repair !== undefined);
   }
 
   /** Campaigns once the election timeout expires. */
@@ -416,14 +394,20 @@ export class RaftCore {
     this.#previousPreVotes =
       kind === "preVote" && this.#election?.kind === "preVote" ? this.#voteRequests : new Map();
     this.#election = election;
-    this.#timer.restart(state.options.electionTimeoutMs);
+    if (leadershipTransfer) this.#timer.waiveLease();
     if (kind === "vote") {
       state.enterTerm(toTerm(state.term + 1));
-      state.vote(state.address);
-      this.#voteToken = 0;
-    }
+      this.#vote(state.address);
+      election.timeoutFactor = this.#timer.roundFactor;
+    } else this.#timer.restart(state.options.electionTimeoutMs);
     this.#voteRequests = requestVotes(state, election, state.membership.voters);
     if (kind === "preVote") this.#recordVote(state.id, state.repair !== undefined);
+  }
+
+  #vote(candidate: string): void {
+    this.#timer.recordVote({ isRepeated: this.#state.votedFor !== undefined });
+    this.#state.vote(candidate);
+    this.#voteToken = 0;
   }
 
   #stopCampaign(): void {
@@ -458,7 +442,7 @@ export class RaftCore {
     this.#leading = undefined;
     wasLeading?.end(false);
     this.#state.leader = undefined;
-    this.#timer.recordContact();
+    this.#timer.recordStepDown();
   }
 
   /** Combines hard state and log changes in one atomic write, so that no entry is durable before its term (R1). */
@@ -466,7 +450,7 @@ export class RaftCore {
     const hardState = this.#state.takeHardState();
     if (hardState === undefined && !this.#state.log.isDirty) return undefined;
     const token = (this.#writeToken += 1);
-    if (hardState !== undefined) this.#voteToken = token;
+    if (hardState !== undefined) this.#voteToken ||= token;
     const { restartAfter, truncateFrom, entries } = this.#state.log.takeDelta(token);
     return { token, hardState, restartAfter, truncateFrom, entries };
   }

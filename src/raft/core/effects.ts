@@ -51,7 +51,7 @@ export type Input =
    * The current time, and the core's only clock. Must not decrease.
    *
    * Every message that arrived by `lastHeardMs` (default `nowMs`) is in this or an earlier step. The election timeout
-   * and the leader lease are checked against it. Otherwise a process paused for longer than a timeout would campaign or
+   * and the step-down are checked against it. Otherwise a process paused for longer than a timeout would campaign or
    * step down while heartbeats wait unread in its sockets.
    */
   | { readonly kind: "clock"; readonly nowMs: MonotonicMs; readonly lastHeardMs?: MonotonicMs }
@@ -73,7 +73,7 @@ export type Input =
   | { readonly kind: "failed"; readonly requestId: number; readonly remoteError?: string }
   /** A server has closed its connections, and refused a new one. Only a hint: it may be false or outdated. */
   | { readonly kind: "connectionRefused"; readonly by: ServerId }
-  /** Appends the entries in order, all or none. Yields a `proposed` or `refused` outcome. */
+  /** Appends the entries in order, all or none. Yields a `proposed` or `refused` outcome, later if it is held (R23). */
   | { readonly kind: "propose"; readonly proposalId: number; readonly entries: readonly Proposal[] }
   /** Same outcomes as `propose`. With `prevIndex`, refused unless the latest configuration is at that index. */
   | {

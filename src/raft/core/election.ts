@@ -28,6 +28,8 @@ export class Election {
   readonly leadershipTransfer: boolean;
   /** See `RequestPreVoteRequest`. */
   readonly leaseMs: number | undefined;
+  /** Scales the timeout of the requests with the length of the round. */
+  timeoutFactor = 1;
   readonly #granted = new Set<ServerId>();
   /** Grants of servers under repair. */
   readonly #provisional = new Set<ServerId>();
@@ -74,7 +76,7 @@ export function requestVotes(
     const draft = {
       to,
       lane: "control",
-      timeoutMs: rpcTimeoutMs(state.options, state.options.electionTimeoutMs),
+      timeoutMs: rpcTimeoutMs(state.options, state.options.electionTimeoutMs * election.timeoutFactor),
       message: election.kind === "preVote" ? preVoteRequest(state, election) : voteRequest(state, election),
     } as const;
     const requestId =

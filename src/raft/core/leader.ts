@@ -4,14 +4,15 @@
  * It is created on election and discarded on step-down, so match indexes and pending reads cannot leak into a later
  * term.
  *
- * The leader lease is etcd/raft's CheckQuorum: it makes a partitioned leader step down, so that clients can retry
- * elsewhere (R12). Consistent reads never rely on it, so their safety does not depend on clocks (R8).
+ * A leader that hears no quorum holds new commands after the length of its lease (R23). After an election timeout it
+ * steps down, as with etcd/raft's CheckQuorum, so that clients can retry elsewhere (R12). Consistent reads rely on
+ * neither, so their safety does not depend on clocks (R8).
  *
  * Source: Ongaro 2014, §3.5–3.6, §3.10, §4, §6.2, §6.4.
  */
-import { assert, must } from "../../lib/assert.ts";
+import { assert, must, unreachable } from "../../lib/assert.ts";
 import { logIndex, type LogIndex, type Term } from "../../domain/log-index.ts";
-import type { ConfigurationChange, FollowerStatus, Proposal } from "./effects.ts";
+import type { ConfigurationChange, FollowerStatus, Input, Proposal } from "./effects.ts";
 import { clusterIdEntry, entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { changedConfiguration, recoveredConfigurationIndex } from "./membership.ts";
@@ -27,8 +28,13 @@ interface Restore {
   readonly metadata: SnapshotMetadata;
 }
 
+type Command = Extract<
+  Input,
+  { kind: "propose" | "changeConfiguration" | "transferLeadership" | "planRestore" | "verifyLeader" }
+>;
+
 /** Reason for stepping down without having seen a higher term. */
-export type StepDownReason = "leaseExpired" | "removed";
+export type StepDownReason = "quorumLost" | "removed";
 
 const nothing = new Uint8Array(0);
 /** Highest accepted index of a user snapshot: beyond any real log, and well below the limit of exact integers. */
@@ -46,6 +52,8 @@ export class LeaderState {
   readonly #mayBeRecovered: boolean;
   #restore: Restore | undefined;
   #quorumContactMs = Infinity;
+  /** Commands that wait, in order, until a quorum responds again. */
+  readonly #held: Command[] = [];
 
   /**
    * Appends a no-op (R4). A leader cannot commit entries of earlier terms by counting replicas (§3.6.2), so it learns
@@ -69,11 +77,35 @@ export class LeaderState {
     );
   }
 
+  /** Runs a command, or holds it while this leader is cut off, so that a step-down can refuse it without effect. */
+  command(input: Command): void {
+    if (input.kind === "verifyLeader") return this.#verify(input.proposalId);
+    if (this.#isCutOff) {
+      // Such a leader may have taken healthy servers for failed.
+      if (input.kind === "changeConfiguration") this.#state.outbox.refuse(input.proposalId, "notLeader");
+      else this.#held.push(input);
+      return;
+    }
+    assert(this.#held.length === 0, "no command overtakes a held one");
+    switch (input.kind) {
+      case "propose":
+        return this.#propose(input.proposalId, input.entries);
+      case "changeConfiguration":
+        return this.#changeConfiguration(input);
+      case "transferLeadership":
+        return this.#transferLeadership(input.proposalId, input.to);
+      case "planRestore":
+        return this.#planRestore(input.proposalId, input.index);
+      default:
+        return unreachable(input);
+    }
+  }
+
   /**
    * Appends the entries, all or none. `uncommittedEntriesMax` applies backpressure, so that the log cannot grow without
    * bound while the quorum is slow or unreachable.
    */
-  propose(proposalId: number, entries: readonly Proposal[]): void {
+  #propose(proposalId: number, entries: readonly Proposal[]): void {
     const { log, commitIndex, options, outbox, term } = this.#state;
     const refusal = this.#refusalReason();
     if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
@@ -94,7 +126,7 @@ export class LeaderState {
    * Appends a single-server change, which takes effect immediately (§4.1). `prevIndex` is a compare-and-swap guard
    * against a caller that acts on an outdated configuration.
    */
-  changeConfiguration(o: { proposalId: number; change: ConfigurationChange; prevIndex?: LogIndex }): void {
+  #changeConfiguration(o: { proposalId: number; change: ConfigurationChange; prevIndex?: LogIndex }): void {
     const { membership, outbox, codec, log, term } = this.#state;
     const { latest } = membership;
     const refusal = this.#refusalReason();
@@ -112,14 +144,14 @@ export class LeaderState {
   }
 
   /** Starts a ReadIndex request (§6.4): records the index that the read must observe and queues it for a round. */
-  verify(proposalId: number): void {
+  #verify(proposalId: number): void {
     // Until the no-op commits, the commit index may lag behind writes that an earlier leader acknowledged.
     const readIndex = logIndex(Math.max(this.#state.commitIndex, this.#termStart));
     this.#reads.add({ proposalId, readIndex });
   }
 
   /** Starts a leadership transfer. Excludes a concurrent restore, because the target would lack the snapshot. */
-  transferLeadership(proposalId: number, to: ServerId | undefined): void {
+  #transferLeadership(proposalId: number, to: ServerId | undefined): void {
     const { outbox } = this.#state;
     if (this.#transfer.isInProgress) return outbox.refuse(proposalId, "transferInProgress");
     if (this.#restore !== undefined) return outbox.refuse(proposalId, "restoreInProgress");
@@ -137,7 +169,7 @@ export class LeaderState {
    * No log has an entry at that index and term. Every follower therefore fails the consistency check and must install
    * the snapshot (R16). Source: hashicorp/raft, restoreUserSnapshot.
    */
-  planRestore(proposalId: number, index: LogIndex): void {
+  #planRestore(proposalId: number, index: LogIndex): void {
     const { outbox, membership, log, term, commitIndex } = this.#state;
     const refusal = this.#refusalReason();
     if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
@@ -202,7 +234,9 @@ export class LeaderState {
     if (this.#state.header.clusterId === undefined) this.#adoptLoggedClusterId();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
     this.#quorumContactMs = reachedByMajority(this.#contacts(Infinity));
-    if (!this.#leaderLeaseHolds()) return "leaseExpired";
+    // Uses `lastHeardMs`, so that a paused process first reads the responses already queued (R12).
+    if (this.#state.lastHeardMs > this.#stepDownAtMs()) return "quorumLost";
+    if (this.#held.length > 0 && !this.#isCutOff) for (const held of this.#held.splice(0)) this.command(held);
     this.#replicateRecoveredConfiguration();
     if (this.#restore === undefined) this.#transfer.offer();
     this.#transfer.advance();
@@ -219,13 +253,14 @@ export class LeaderState {
   end(newerTerm: boolean): void {
     const { outbox, commitIndex } = this.#state;
     for (const read of this.#reads.takeAll()) outbox.refuse(read.proposalId, "leadershipLost");
+    for (const { proposalId } of this.#held) outbox.refuse(proposalId, "notLeader");
     this.#transfer.conclude(newerTerm);
     outbox.lostFrom(logIndex(commitIndex + 1));
   }
 
   /** Returns the deadline of the leader's next timer, or infinity. */
   wakeAtMs(): number {
-    return Math.min(this.#replicator.wakeAtMs(), this.#transfer.deadlineMs, this.#leaderLeaseEndMs());
+    return Math.min(this.#replicator.wakeAtMs(), this.#transfer.deadlineMs, this.#stepDownAtMs() + 1);
   }
 
   /**
@@ -241,6 +276,11 @@ export class LeaderState {
   /** Returns the time of the last contact with a quorum; infinite for a sole voter. */
   quorumContactMs(): number {
     return this.#quorumContactMs;
+  }
+
+  /** Returns the time after which this leader is cut off, unless a quorum responds (R23). */
+  cutOffAtMs(): number {
+    return this.#quorumContactMs + this.#state.rules.cutOffMs(this.#state.options);
   }
 
   /** See `RaftCore.lacksRoom`. During a transfer, proposals are refused anyway, and retried at the successor. */
@@ -263,8 +303,8 @@ export class LeaderState {
   problems(): readonly string[] {
     const found = [...this.#replicator.problems()];
     const { nowMs, lastHeardMs, options } = this.#state;
-    if (lastHeardMs - reachedByMajority(this.#contacts(nowMs)) > options.leaderLeaseTimeoutMs)
-      found.push("the leader's lease has expired");
+    if (lastHeardMs - reachedByMajority(this.#contacts(nowMs)) > options.electionTimeoutMs)
+      found.push("the leader has lost its quorum");
     return found;
   }
 
@@ -310,19 +350,12 @@ export class LeaderState {
     return this.#replicator.perVoter(leaderValue, (progress) => progress.lastContactMs);
   }
 
-  /** Returns the expiry time of the leader lease. A sole voter's never expires. */
-  #leaderLeaseEndMs(): number {
-    return this.#quorumContactMs + this.#state.options.leaderLeaseTimeoutMs + 1;
+  get #isCutOff(): boolean {
+    return this.#state.nowMs > this.cutOffAtMs();
   }
 
-  /** Uses `lastHeardMs`, so that a paused process first reads the responses already queued (R12). */
-  #leaderLeaseHolds(): boolean {
-    const { nowMs, lastHeardMs, rules, options } = this.#state;
-    return rules.leaderLeaseHolds({
-      contacts: this.#contacts(nowMs),
-      nowMs: lastHeardMs,
-      leaseMs: options.leaderLeaseTimeoutMs,
-    });
+  #stepDownAtMs(): number {
+    return this.#quorumContactMs + this.#state.rules.stepDownMs(this.#state.options);
   }
 
   /**

@@ -51,13 +51,13 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     value: 1_000,
     min: 5,
     max: hourMs,
-    help: "A candidate retries after 1 to 2 times this; also the timeout of a leadership transfer.",
+    help: "A candidate retries after 1 to 2 times this, and later after failed votes. A leader without a quorum steps down after it, and a leadership transfer ends.",
   },
   leaderLeaseTimeoutMs: {
     value: 500,
     min: 5,
     max: hourMs,
-    help: "A leader without contact from a quorum for this long steps down. At most the heartbeat timeout.",
+    help: "A leader without contact from a quorum for this long holds reads and proposals. At most the heartbeat timeout.",
   },
   commitTimeoutMs: {
     value: 50,

@@ -454,10 +454,10 @@ describe("§5 log compaction", () => {
 });
 
 describe("§6.2 and §6.4 lease and reads", () => {
-  test("a leader without quorum contact steps down when its lease expires", () => {
+  test("a leader without quorum contact steps down after an election timeout", () => {
     const server = new TestServer({});
     server.elect();
-    server.pass(500);
+    server.pass(1_000);
     expect(server.core.status().role).toBe("leader");
     server.pass(1);
     expect(server.core.status()).toMatchObject({ role: "follower", leader: undefined });

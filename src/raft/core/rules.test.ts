@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { monotonicMs } from "../../lib/clock.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import { defaultRules as rules } from "./rules.ts";
@@ -68,12 +67,4 @@ test.each([
   { entry: undefined, current: term(3), may: false },
 ])("an entry of term $entry in term $current is committed by counting: $may", ({ entry, current, may }) => {
   expect(rules.mayCommitByCounting(entry, current)).toBe(may);
-});
-
-test.each([
-  { contacts: [100, 60, 10], nowMs: 100, holds: true },
-  { contacts: [100, 49, 10], nowMs: 100, holds: false },
-  { contacts: [100], nowMs: 100, holds: true },
-])("a lease of 50 ms at $nowMs with contacts $contacts holds: $holds", ({ contacts, nowMs, holds }) => {
-  expect(rules.leaderLeaseHolds({ contacts, nowMs: monotonicMs(nowMs), leaseMs: 50 })).toBe(holds);
 });

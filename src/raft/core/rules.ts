@@ -6,11 +6,14 @@
  *
  * Source: Ongaro, "Consensus: Bridging Theory and Practice" (2014). Section numbers below refer to it.
  */
-import type { MonotonicMs } from "../../lib/clock.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Entry, LogEnd, ServerId, Server } from "./entry.ts";
+import type { RaftOptions } from "./options.ts";
 import { majority, reachedByMajority } from "./quorum.ts";
 import { areOtherClusters } from "../../domain/joining/cluster-id.ts";
+
+/** With the least election timeout, such a round can outlast any sync that does not count as stalled. */
+export const roundFactorMax = 4;
 
 /** Each comment states the rule and the failure that it prevents. */
 export interface Rules {
@@ -93,8 +96,14 @@ export interface Rules {
    * have committed a write before that round (R8).
    */
   readIsConfirmed(ackedRounds: readonly number[], round: number): boolean;
-  /** §6.2: a leader steps down unless a quorum responded within the leader lease, or it could stall clients. */
-  leaderLeaseHolds(o: { contacts: readonly number[]; nowMs: MonotonicMs; leaseMs: number }): boolean;
+  /** §6.2, etcd's CheckQuorum: time without a quorum after which a leader steps down, or it stalls clients (R12). */
+  stepDownMs(options: RaftOptions): number;
+  /** A leader without a quorum for the length of its lease may have a successor, and appends nothing (R23). */
+  cutOffMs(options: RaftOptions): number;
+  /** The timer of a candidate or voter starts once its vote is durable, since no peer hears of it earlier (R24). */
+  timerWaitsForDisk(): boolean;
+  /** Scales the round after failed real votes, so that it outlasts the sync of a slower voter (R24). */
+  roundFactor(failedCount: number): number;
   /** §6.4.1: time after a leader's message at which its lease has ended, also by a clock that is 5 % slower (R22). */
   leaseWaitMs(leaseMs: number): number;
   /** §5.1: a snapshot retains its last included term for the consistency check of the next entry. */
@@ -132,7 +141,10 @@ export const defaultRules: Rules = Object.freeze({
   applyThrough: (commitIndex) => commitIndex,
   mayChangeConfiguration: (o) => o.commitIndex >= o.configurationIndex && o.commitIndex >= o.termStart,
   readIsConfirmed: (ackedRounds, round) => reachedByMajority(ackedRounds) >= round,
-  leaderLeaseHolds: (o) => o.nowMs - reachedByMajority(o.contacts) <= o.leaseMs,
+  stepDownMs: (options) => options.electionTimeoutMs,
+  cutOffMs: (options) => options.leaderLeaseTimeoutMs,
+  timerWaitsForDisk: () => true,
+  roundFactor: (failedCount) => Math.min(2 ** failedCount, roundFactorMax),
   leaseWaitMs: (leaseMs) => Math.ceil(leaseMs * 1.05) + 1,
   snapshotTerm: (term) => term,
 } satisfies Rules);

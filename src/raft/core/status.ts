@@ -75,6 +75,8 @@ export interface RaftStatus {
   readonly followers: readonly FollowerStatus[];
   /** Time of a leader's last contact with a quorum; infinite for a sole voter. */
   readonly quorumContactMs: number | undefined;
+  /** Time after which a leader is cut off (R23); infinite in other roles. */
+  readonly cutOffAtMs: number;
   /** Expiry time of the read lease; `-Infinity` without one. */
   readonly leadsUntilMs: number;
 }

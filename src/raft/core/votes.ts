@@ -59,11 +59,19 @@ export function mayGrantVote(state: RaftState, candidacy: Candidacy): boolean {
   );
 }
 
-/** Decides on a pre-vote. A grant is not binding, so it is not persisted and ignores `votedFor`. */
-export function decidePreVote(state: RaftState, message: RequestPreVoteRequest): RequestPreVoteResponse {
+/**
+ * Decides on a pre-vote. A grant is not binding, so it is not persisted and ignores `votedFor`. While this server syncs
+ * a vote, the sender cannot know of that election, and would split or outdate it.
+ */
+export function decidePreVote(
+  state: RaftState,
+  message: RequestPreVoteRequest,
+  isSyncingVote: boolean,
+): RequestPreVoteResponse {
   const candidacy = toCandidacy(message);
   const granted =
     !state.isDiskStuck &&
+    !isSyncingVote &&
     message.term >= state.term &&
     !isPremature(state, message) &&
     !hasOtherLeader(state, candidacy) &&

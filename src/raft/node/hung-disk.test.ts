@@ -1,5 +1,6 @@
 /** Stalled disk: another server takes over as leader, and no data is lost. */
 import { expect, test } from "bun:test";
+import { pause } from "../../lib/async/pause.ts";
 import { text, TestCluster, until, type Member } from "./testing/kit.ts";
 
 /** Blocks all commits until the returned function is called. */
@@ -70,3 +71,23 @@ test("a follower whose disk hangs reports its wait and the leader's commit index
   expect(diskWaitMs).toBe(0);
   await until(cluster.clock, () => follower.status().diskWaitMs === 0);
 });
+
+test.each([[[1_200, 1_200]], [[0, 2_500]], [[1_200, 1_200, 1_200, 1_200]]])(
+  "servers with syncs of %j ms replace a dead leader within 30 s",
+  async (syncsMs) => {
+    await using cluster = new TestCluster(syncsMs.length + 1);
+    const { clock } = cluster;
+    const dead = await cluster.start();
+    await cluster.settled(dead.propose(text("before")));
+    for (const [at, { store }] of cluster.others(dead).entries()) {
+      const commit = store.commit.bind(store);
+      store.commit = (one) => pause(clock, syncsMs[at]!).then(() => commit(one));
+    }
+    await dead.close();
+    const startMs = clock.monotonicMs();
+    await cluster.settled((await cluster.leader()).propose(text("after")));
+    const tookMs = clock.monotonicMs() - startMs;
+    await cluster.settled(cluster[Symbol.asyncDispose]());
+    expect(tookMs).toBeLessThan(30_000);
+  },
+);

@@ -9,7 +9,7 @@ import { appendFrom } from "../core/testing/cluster.ts";
 import { MemoryLogStore } from "./memory-log-store.ts";
 import { MemorySnapshotStore } from "./memory-snapshot-store.ts";
 import { openRaftNode } from "./raft-node.ts";
-import { ListMachine } from "./testing/kit.ts";
+import { ListMachine, TestCluster, text } from "./testing/kit.ts";
 import type { Transport, TransportHandler } from "./transport/transport.ts";
 
 test.each([
@@ -66,4 +66,15 @@ test.each([
   expect(sent).toEqual(unread ? [] : ["n2:8300", "n3:8300"]);
   const node = await opening;
   await node.close();
+});
+
+test("a pause of 0.6 s cuts a leader off, but causes no election and fails no write", async () => {
+  await using cluster = new TestCluster(3);
+  const leader = await cluster.start();
+  await cluster.settled(leader.propose(text("before")));
+  const { term } = leader.status();
+  cluster.clock.advance(600);
+  expect(leader.status()).toMatchObject({ isCutOff: true, leaseMs: 0 });
+  await cluster.settled(leader.propose(text("after")));
+  expect(leader.status()).toMatchObject({ isCutOff: false, role: "leader", term });
 });

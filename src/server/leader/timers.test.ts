@@ -42,6 +42,21 @@ describe("session TTL timers", () => {
     return { clock, expired, timers: createSessionTimers({ clock, log: silentLog, expire }) };
   }
 
+  test("start over if they end while the leader is cut off", () => {
+    const clock = new ManualClock();
+    const expiriesMs: number[] = [];
+    const startMs = clock.monotonicMs();
+    const elapsedMs = (): number => clock.monotonicMs() - startMs;
+    createSessionTimers({
+      clock,
+      log: silentLog,
+      consensus: { status: () => ({ isCutOff: elapsedMs() < 21_000 }) },
+      expire: () => void expiriesMs.push(elapsedMs()),
+    }).renew("a", 10_000);
+    clock.advance(60_000);
+    expect(expiriesMs).toEqual([40_000]);
+  });
+
   test("last twice the TTL from the last renewal", async () => {
     const { clock, expired, timers } = sessionTimers();
     timers.renew("a", 10_000);

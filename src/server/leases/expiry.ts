@@ -51,13 +51,14 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
       const beforeMs = clock.monotonicMs();
       await pause(clock, tickMs, signal);
       const nowMs = clock.monotonicMs();
-      if (
-        nowMs - beforeMs > tickMs + lateMs ||
-        (renewals.size > 0 && !server.consensus.gate.has(features.leaseExpiry))
-      )
+      if (nowMs - beforeMs > tickMs + lateMs || (renewals.size > 0 && !acceptsRenewals(server)))
         renewals.discount(beforeMs, nowMs);
     }
   });
+}
+
+function acceptsRenewals({ consensus }: RootContext): boolean {
+  return consensus.gate.has(features.leaseExpiry) && consensus.status().isCutOff !== true;
 }
 
 async function scan(server: RootContext, leases: LeaseStore): Promise<void> {

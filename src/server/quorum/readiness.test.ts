@@ -61,6 +61,7 @@ test("without a leader, the last verdict holds", async () => {
   expect(await verdict({ leaderAddress: undefined })).toBe("false: no leader responds");
   await verdict();
   expect(await verdict({ leaderAddress: undefined })).toStartWith("true: no leader");
+  expect(await verdict({ role: "leader", lastIndex: 10, isCutOff: true })).toStartWith("true: no leader");
   world.leaderIndex = undefined;
   expect(await verdict()).toStartWith("true: no leader");
 });

@@ -48,7 +48,7 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
     await pause(clock, pollMs, new AbortController().signal);
   const status = consensus.status();
   // A leader that has lost its quorum cannot commit.
-  if (status.leaderAddress === undefined) return undefined;
+  if (status.leaderAddress === undefined || status.isCutOff === true) return undefined;
   if (status.appliedIndex < target)
     return {
       Ready: false,

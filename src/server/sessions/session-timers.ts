@@ -9,6 +9,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
 import type { Session } from "../../wire/sessions/structs.ts";
 import type { SessionTimers } from "../context.ts";
 import { type QualifiedId, qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
@@ -20,6 +21,7 @@ const backoff = { firstMs: 10_000, maxMs: 60_000 };
 export interface SessionTimersOptions {
   readonly clock: Clock;
   readonly log: Log;
+  readonly consensus?: { status(): Pick<ConsensusStatus, "isCutOff"> };
   /** Destroys the session with this `qualifiedId`. A rejection is retried while this server is the leader. */
   expire(sessionId: string): void | Promise<void>;
 }
@@ -33,7 +35,12 @@ export interface LeaderSessionTimers extends SessionTimers {
   count(): number;
 }
 
-export function createSessionTimers({ clock, log, expire }: SessionTimersOptions): LeaderSessionTimers {
+export function createSessionTimers({
+  clock,
+  log,
+  expire,
+  consensus,
+}: SessionTimersOptions): LeaderSessionTimers {
   const timers = new Map<string, Disposable>();
 
   const forget = (id: string): void => {
@@ -63,12 +70,14 @@ export function createSessionTimers({ clock, log, expire }: SessionTimersOptions
     }
     if (timers.get(id) === running) timers.delete(id);
   };
+  // A leader that is cut off accepts no renewals, so it starts over like a new one.
+  const start = (id: QualifiedId, delayMs: number): void =>
+    schedule(id, delayMs, () =>
+      consensus?.status().isCutOff === true ? start(id, delayMs) : void end(id, 0),
+    );
 
   return {
-    renew: (sessionId, ttlMs) => {
-      const id = sessionId.toLowerCase();
-      schedule(id, ttlMs * ttlMultiplier, () => void end(id, 0));
-    },
+    renew: (sessionId, ttlMs) => start(sessionId.toLowerCase(), ttlMs * ttlMultiplier),
     forget: (sessionId) => forget(sessionId.toLowerCase()),
     startAll(sessions) {
       for (const { ID, TTL, Namespace } of sessions) {

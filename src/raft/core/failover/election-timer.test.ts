@@ -32,7 +32,7 @@ test.each<[string, Parameters<typeof refused>[0], [number, number]]>([
   ["the first voter", {}, [546, 566]],
   ["the second voter", { start: { id: "n3" } }, [606, 626]],
   ["a leader with a longer lease", { message: { ...older, leaseMs: 800 } }, [861, 881]],
-  ["a lease beyond the timeout", { message: { ...older, leaseMs: 2_500 } }, [1_000, 2_000]],
+  ["a lease beyond the timeout", { message: { ...older, leaseMs: 2_500 } }, [2_626, 2_666]],
   ["an older leader", { message: older }, [1_000, 2_000]],
   ["another server's refusal", { by: "n3" }, [1_000, 2_000]],
   ["no pre-votes", { start: { options: { preVote: false } } }, [1_000, 2_000]],
@@ -100,4 +100,55 @@ test("an early pre-vote is denied within a lease of the voter's start, and for a
   expect(voter.send(early)).toMatchObject({ granted: false });
   candidate.pass(400);
   expect(candidate.takeRequests()[0]!.message).not.toHaveProperty("leaseMs");
+});
+
+test("no follower campaigns within an announced lease, except on TimeoutNow", () => {
+  const [patient, asked] = [new TestServer({ options }), new TestServer({ options })];
+  for (const server of [patient, asked]) {
+    server.send({ ...older, leaseMs: 5_000 });
+    server.send(older);
+  }
+  expect(nextRoundMs(patient)).toBeWithin(5_251, 6_251);
+  asked.send({ kind: "timeoutNow", header: older.header });
+  expect(asked.takeRequests()[0]!.message.kind).toBe("requestVote");
+  expect(nextRoundMs(asked)).toBeWithin(1_000, 2_000);
+});
+
+test.each([
+  ["a candidate", { kind: "timeoutNow", header: older.header } as const],
+  ["a voter", voteFrom({ term: 2, last: [1, 1] })],
+])("%s denies pre-votes during its sync, and then waits as long for its peer's", (_, message) => {
+  const server = new TestServer({ options });
+  const rival = preVoteFrom({ term: 3, from: "n3", last: [1, 1] });
+  server.receive(message);
+  server.pass(3_000);
+  expect(server.replyTo(server.receive(rival))).toMatchObject({ granted: false });
+  expect(server.takeRequests()).toEqual([]);
+  server.sync();
+  expect(server.send(rival)).toMatchObject({ granted: true });
+  server.takeRequests();
+  expect(nextRoundMs(server)).toBeWithin(4_000, 5_000);
+});
+
+test("failed real votes lengthen the rounds up to a limit, until a leader is heard", () => {
+  const server = new TestServer({ options: { ...options, preVote: false } });
+  for (const term of [2, 20]) {
+    server.send(appendFrom({ term }));
+    nextRoundMs(server);
+    for (const ms of [1_000, 2_000, 4_000, 4_000, 4_000]) expect(nextRoundMs(server)).toBeWithin(ms, 2 * ms);
+  }
+});
+
+test("a repeated vote request is no failed vote", () => {
+  const server = new TestServer({ options });
+  for (let count = 0; count < 3; count += 1) server.send(voteFrom({ term: 2, last: [1, 1] }));
+  expect(nextRoundMs(server)).toBeWithin(1_000, 2_000);
+});
+
+test("a leader that has lost its quorum campaigns after its followers", () => {
+  const server = new TestServer({ options });
+  server.elect();
+  server.pass(1_001);
+  server.takeRequests();
+  expect(nextRoundMs(server)).toBeWithin(2_000, 3_000);
 });

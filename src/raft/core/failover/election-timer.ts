@@ -8,8 +8,13 @@
  *     last contact ──── the leader's lease + 5 % ────▶ grants votes ── 20 ms or more ──▶ pre-vote ── 100, 200, … ms ──▶
  *
  * A refusal may be false, as from a firewall. That is safe, because the lease still holds and a quorum must agree.
+ *
+ * A real vote stops the timer until it is durable (R24):
+ *
+ *     vote ── own sync ──▶ sent ── as long again, for the peer's sync ──▶ ── timeout × 1, 2, 4, 4, … ──▶ pre-vote
  */
 import type { ServerId } from "../entry.ts";
+import { roundFactorMax } from "../rules.ts";
 import type { RaftState } from "../state.ts";
 
 /** Width of a voter's time slot. One vote takes about this long in a LAN. */
@@ -25,6 +30,12 @@ export class ElectionTimer {
   #roundMs = Infinity;
   /** The lease that the leader has announced. Consul and earlier releases announce none. */
   #leaseMs: number | undefined;
+  /** End of the leases that this server may have extended. It does not campaign before (R22). */
+  #leaseEndMs = -Infinity;
+  /** Terms in which this server has voted since it heard a leader. */
+  #voteCount = 0;
+  /** Time of a vote that is not durable yet. */
+  #votedMs: number | undefined;
 
   constructor(state: RaftState) {
     this.#state = state;
@@ -41,36 +52,85 @@ export class ElectionTimer {
     return nowMs < lastContactMs + options.heartbeatTimeoutMs ? this.#leaseMs : undefined;
   }
 
-  /** Records a message from the leader, or a granted vote. Either outdates a refusal. */
+  get isSyncing(): boolean {
+    return this.#votedMs !== undefined;
+  }
+
+  /** Scales the round of the latest vote. */
+  get roundFactor(): number {
+    return this.#state.rules.roundFactor(Math.max(0, this.#voteCount - 1));
+  }
+
+  /** Records a message from the leader, which outdates a refusal and all votes. */
   recordContact(leaseMs?: number): void {
     const { nowMs, options, rules } = this.#state;
     this.#state.lastContactMs = nowMs;
     this.#leaseMs = leaseMs;
-    this.#releaseMs = nowMs + Math.max(options.heartbeatTimeoutMs, rules.leaseWaitMs(leaseMs ?? 0));
+    this.#leaseEndMs = Math.max(this.#leaseEndMs, nowMs + rules.leaseWaitMs(leaseMs ?? 0));
+    this.#releaseMs = Math.max(nowMs + options.heartbeatTimeoutMs, this.#leaseEndMs);
     this.#roundMs = Infinity;
+    this.#voteCount = 0;
+    this.#votedMs = undefined;
     this.restart(options.heartbeatTimeoutMs);
+  }
+
+  /** Lets the followers campaign first, since the fault that has cost this leader its quorum may return. */
+  recordStepDown(): void {
+    this.recordContact();
+    this.#campaignMs += this.#state.options.heartbeatTimeoutMs;
+  }
+
+  /** Records that another candidate gets this server's vote, which outdates a refusal. */
+  recordGrant(): void {
+    this.#state.lastContactMs = this.#state.nowMs;
+    this.#leaseMs = undefined;
+    this.#roundMs = Infinity;
+  }
+
+  /** Stops the timer until `recordSync`. */
+  recordVote({ isRepeated }: { readonly isRepeated: boolean }): void {
+    if (!isRepeated) this.#voteCount += 1;
+    this.#votedMs = this.#state.nowMs;
+    this.#campaignMs = Infinity;
+    if (!this.#state.rules.timerWaitsForDisk()) this.recordSync();
+  }
+
+  /** Starts the round of a vote that has become durable. */
+  recordSync(): void {
+    if (this.#votedMs === undefined) return;
+    const { nowMs, options } = this.#state;
+    this.restart(options.electionTimeoutMs * this.roundFactor);
+    this.#campaignMs += Math.min(nowMs - this.#votedMs, options.electionTimeoutMs * roundFactorMax);
+    this.#votedMs = undefined;
+  }
+
+  /** Forgets the lease, which a leader gives up with TimeoutNow. */
+  waiveLease(): void {
+    this.#leaseEndMs = -Infinity;
   }
 
   /** Shortens the wait if `id` is the leader. Voters take turns, since two at once would split the vote. */
   recordRefusal(id: ServerId): void {
-    const { leader, lastContactMs = Infinity, nowMs, membership, options, rules } = this.#state;
+    const { leader, nowMs, membership, options } = this.#state;
     // Without a pre-vote, a false refusal would depose the leader.
     if (leader?.id !== id || this.#leaseMs === undefined || !options.preVote) return;
     const slotMs = Math.min(slotMsMax, Math.ceil(options.electionTimeoutMs / 50));
     const rank = membership.voters.filter((voter) => voter !== id && voter < this.#state.id).length;
-    this.#releaseMs = Math.max(nowMs, lastContactMs + rules.leaseWaitMs(this.#leaseMs));
+    this.#releaseMs = Math.max(nowMs, this.#leaseEndMs);
     const turnMs = this.#releaseMs + 3 * rank * slotMs + this.#state.jitteredMs(slotMs);
     this.#campaignMs = Math.min(this.#campaignMs, turnMs);
     this.#roundMs = firstRetrySlots * slotMs;
   }
 
   restart(timeoutMs: number): void {
-    this.#campaignMs = this.#state.nowMs + this.#state.jitteredMs(Math.min(timeoutMs, this.#roundMs));
+    const { nowMs, rng } = this.#state;
+    const roundMs = Math.min(timeoutMs, this.#roundMs);
+    this.#campaignMs = Math.max(nowMs + roundMs, this.#leaseEndMs) + rng.below(roundMs);
     this.#roundMs *= 2;
   }
 
   expire(): void {
-    this.#campaignMs = this.#state.nowMs;
+    this.#campaignMs = Math.max(this.#state.nowMs, this.#leaseEndMs);
   }
 
   /** Forgets an overdue leader, and reports whether to campaign. Unread heartbeats trigger neither. */
