@@ -1,6 +1,5 @@
 /** Calls one server over net/rpc or gRPC, depending on the method. */
-import { mayRetry, RpcAbandonedError } from "../wire/rpc/error-text.ts";
-import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
+import { RpcAbandonedError } from "../wire/rpc/error-text.ts";
 import type { GrpcCaller } from "./grpc/grpc-caller.ts";
 import { callGrpcMethod, isGrpcMethod } from "./grpc/grpc-method.ts";
 import type { PoolCall, RpcPool } from "./rpc-pool.ts";
@@ -32,10 +31,4 @@ export function callServer<Q, R>(
     };
     callGrpcMethod(grpc, server, { ...call, method, signal: aborting.signal }).then(resolve, reject);
   }).finally(() => signal?.removeEventListener("abort", abort));
-}
-
-/** Reports whether another server might succeed. Endpoint errors are the same on every server. */
-export function isServerFailure(error: unknown): boolean {
-  const isRefusal = error instanceof RpcError || error instanceof PermissionDeniedError;
-  return !isRefusal || mayRetry(error, true);
 }

@@ -10,9 +10,10 @@ import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import { pause } from "../lib/async/pause.ts";
+import { every, pause } from "../lib/async/pause.ts";
 import type { TokenBucket } from "../lib/async/token-bucket.ts";
 import {
+  isServerFailure,
   isUnavailable,
   mayRetry,
   NoServersError,
@@ -21,13 +22,13 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type Rpc, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
+import { isIdempotent, type Rpc, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { withWaitSpent } from "../domain/wait-spent.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
-import { isServerFailure, type ServerCaller } from "./call-server.ts";
+import type { ServerCaller } from "./call-server.ts";
 import { IndexVerifier } from "./index-verifier.ts";
 import { ListServers, type ListRoute } from "./patches/list-servers.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
@@ -39,8 +40,8 @@ import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
-import { noLeader } from "../domain/errors/codes.ts";
-import { hasCode } from "../domain/errors/match.ts";
+import { dialFailed, noLeader } from "../domain/errors/codes.ts";
+import { hasCode, leadingCode } from "../domain/errors/match.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -79,6 +80,9 @@ export interface ClientRpcDeps extends ServerCaller {
 
 /** The first backoff is at most 1/16 of the hold timeout; the bound doubles with each pause. */
 const firstPauseFraction = 16;
+const pollMsMin = 5_000;
+/** Limits the polls of a large cluster to 100 per second. */
+const pollMsPerNode = 10;
 
 interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "signal"> {
   readonly onDependency?: (dependency: Dependency, server: RpcServer) => void;
@@ -102,6 +106,7 @@ export class ClientRpc implements Rpc {
       ...deps,
       alternatives: () => deps.servers.servers,
       onSilent: (server, responder) => this.#replace(server, responder),
+      onReplaced: (server, replacement) => this.#leave(server, replacement),
       callerCount: () => deps.nodeCount?.() ?? 0,
     });
     this.outages = new OutageProbe({
@@ -109,6 +114,18 @@ export class ClientRpc implements Rpc {
       clock: deps.clock,
       servers: () => deps.servers.servers,
       responseTimeoutMs: (server) => this.#monitor.responseTimeoutMs(server),
+    });
+  }
+
+  /** Checks the preferred server until disposed, also while the agent is idle. */
+  startPolling(): Disposable {
+    const { clock, servers, nodeCount } = this.#deps;
+    let dueMs = 0;
+    return every(clock, pollMsMin, () => {
+      const server = servers.findServer();
+      if (server === undefined || clock.monotonicMs() < dueMs) return;
+      dueMs = clock.monotonicMs() + (nodeCount?.() ?? 0) * pollMsPerNode;
+      void this.#monitor.poll(server);
     });
   }
 
@@ -135,9 +152,9 @@ export class ClientRpc implements Rpc {
     admit(deps, deps.clock.monotonicMs());
     const sendToVoters = (variant: Q): Promise<R> =>
       this.#send({ method, request: variant, signal }, "voters");
-    const { replicas, clock, timeouts } = deps;
+    const { replicas, clock, timeouts, random } = deps;
     return readStale(
-      { replicas, clock, timeouts, monitor: this.#monitor, lists: this.#lists },
+      { replicas, clock, timeouts, random, monitor: this.#monitor, lists: this.#lists },
       { method, request, signal, sendToVoters },
     );
   }
@@ -186,7 +203,7 @@ export class ClientRpc implements Rpc {
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
   async #send<Q, R>(call: ClientCall<Q, R>, to: "any" | "voters"): Promise<R> {
     const { method, request, signal } = call;
-    const { servers, clock, log, metrics, timeouts } = this.#deps;
+    const { servers, clock, log, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     if (servers.joining !== undefined) await servers.joining.then(() => signal?.throwIfAborted());
     using list = this.#lists.begin(method, request, to);
@@ -194,16 +211,13 @@ export class ClientRpc implements Rpc {
     let sinceMs = firstMs;
     let tried: Set<string> | undefined;
     let next: RpcServer | undefined;
+    let hasSoughtLeader = false;
     for (let attempt = 1, pauseCount = 0; ; attempt += 1) {
       const server =
         next ??
         (to === "voters" ? this.#voterFor(list, tried) : undefined) ??
         this.#serverFor(method, request, list);
-      if (server === undefined) {
-        metrics.count("client.rpc.failed");
-        metrics.count("client.rpc.unavailable");
-        throw new NoServersError();
-      }
+      if (server === undefined) throw this.#reportFailure(new NoServersError());
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (next === undefined && (to === "any" || attempt > 1)) admit(this.#deps, startMs);
       try {
@@ -240,19 +254,28 @@ export class ClientRpc implements Rpc {
           error instanceof RpcAbandonedError ? timeoutMs : 0,
         );
         if (!mayRetry(error, isIdempotent(method)) || nowMs - sinceMs >= windowMs) {
-          log.error("RPC failed to server", fields);
-          metrics.count("client.rpc.failed");
-          if (isUnavailable(error)) metrics.count("client.rpc.unavailable");
-          throw error;
+          if (!hasSoughtLeader && lacksLeader(error, request, server))
+            next = await this.#monitor.findWithLeader(server);
+          hasSoughtLeader = true;
+          if (next === undefined) throw this.#reportFailure(error, fields);
         }
         log.warn("Retrying RPC to server", fields);
         // Another server has just responded.
         if (error instanceof RpcAbandonedError) continue;
         if (failsOverAtOnce(error, request))
-          next = withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
+          next ??= withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
       }
       if (next === undefined) await this.#pause((pauseCount += 1), signal);
     }
+  }
+
+  /** Counts a failed call, and logs it if it has reached a server. Returns the error. */
+  #reportFailure(error: unknown, fields?: Readonly<Record<string, string>>): unknown {
+    const { log, metrics } = this.#deps;
+    if (fields !== undefined) log.error("RPC failed to server", fields);
+    metrics.count("client.rpc.failed");
+    if (isUnavailable(error)) metrics.count("client.rpc.unavailable");
+    return error;
   }
 
   /** Also skips the servers before the responder, which may be frozen too. */
@@ -263,6 +286,14 @@ export class ClientRpc implements Rpc {
     const skipped = servers.slice(1, Math.max(1, end));
     this.#avoid(silent);
     for (const server of skipped) this.#deps.servers.notifyFailedServer(server);
+  }
+
+  /** Makes the replacement the preferred server, if the one that it replaces was. */
+  #leave(server: RpcServer, replacement: RpcServer): void {
+    const { servers, log } = this.#deps;
+    if (servers.findServer()?.name === server.name)
+      log.warn("leaving a server that is not current", { server: server.name, next: replacement.name });
+    this.#replace(server, replacement);
   }
 
   #avoid(server: RpcServer, list?: ListRoute): void {
@@ -308,6 +339,13 @@ export class ClientRpc implements Rpc {
 function failsOverAtOnce(error: unknown, request: unknown): boolean {
   const { MinQueryIndex = 0 } = (request ?? {}) as ReadRequest;
   return MinQueryIndex === 0 && (error instanceof RpcConnectionError || hasCode(error, noLeader));
+}
+
+/** Matches the refusals of a server that has no leader or cannot dial it. Such a request had no effect. */
+function lacksLeader(error: unknown, request: unknown, { datacenter }: RpcServer): boolean {
+  const { Datacenter = "" } = (request ?? {}) as ReadRequest;
+  if (Datacenter !== "" && Datacenter !== (datacenter ?? Datacenter)) return false;
+  return error instanceof RpcError && leadingCode(error, [noLeader, dialFailed]) !== undefined;
 }
 
 /** Takes a rate limit token, or throws `RateExceededError`. */

@@ -2,6 +2,8 @@
 import type { Clock } from "../lib/clock.ts";
 import { parseHostPort } from "../lib/net.ts";
 import { RpcConnectionError, gettingClientPrefix } from "../wire/rpc/error-text.ts";
+import type { ConsensusStatus } from "../ports/consensus.ts";
+import type { RaftStats } from "../wire/rpc/status-methods.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import type { ServerCaller } from "./call-server.ts";
@@ -19,9 +21,13 @@ export interface ServerAddress {
 export interface LeaderForwarderDeps extends ServerCaller {
   readonly timeouts: CallTimeouts;
   readonly clock: Clock;
-  /** Returns the Raft ID of the current leader, if one is known. */
-  leaderId(): string | undefined;
+  status(): Pick<ConsensusStatus, "leaderId" | "leaderAddress">;
+  /** Uniform integer below `limit`. */
+  random(limit: number): number;
 }
+
+/** A failed server is checked every second, so a running one has sent something within this time. */
+const reachedWithinMs = 2_000;
 
 /** Forwards calls; see `server/forward.ts`. */
 export class LeaderForwarder {
@@ -30,7 +36,31 @@ export class LeaderForwarder {
 
   constructor(deps: LeaderForwarderDeps) {
     this.#deps = deps;
-    this.#monitor = new ServerMonitor({ ...deps, isGone: ({ name }) => (deps.leaderId() ?? name) !== name });
+    this.#monitor = new ServerMonitor({
+      ...deps,
+      isGone: ({ name }) => (deps.status().leaderId ?? name) !== name,
+      successors: () => {
+        const { leaderId: name = "", leaderAddress = "" } = deps.status();
+        const rpc = parseHostPort(leaderAddress);
+        return rpc === undefined ? [] : [{ name, rpc }];
+      },
+    });
+  }
+
+  async statsOf({ id, address }: ServerAddress): Promise<RaftStats | undefined> {
+    const rpc = parseHostPort(address);
+    return rpc && this.#monitor.statsOf({ name: id, rpc });
+  }
+
+  reaches({ id, address }: ServerAddress): boolean {
+    const { clock, pool } = this.#deps;
+    const rpc = parseHostPort(address);
+    if (rpc === undefined) return false;
+    const server = { name: id, rpc };
+    return (
+      this.#monitor.healthy([server]).length > 0 ||
+      clock.monotonicMs() - pool.lastReceivedMs(server) < reachedWithinMs
+    );
   }
 
   async forward<Q, R>(

@@ -4,11 +4,13 @@
  * Successive reads reach different servers, so a blocking query could get an index below the one it sent. Such a reply
  * is replaced by the leader's, or by the error that there is no leader.
  */
+import { pause } from "../lib/async/pause.ts";
+import { moveJitterMs } from "../wire/rpc/freshness.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import { isIdempotent, type RpcMethod } from "../wire/rpc/method.ts";
 import { withWaitSpent } from "../domain/wait-spent.ts";
-import { isServerFailure } from "./call-server.ts";
+import { isServerFailure } from "../wire/rpc/error-text.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import type { ServerMonitor } from "./failover/server-monitor.ts";
@@ -36,6 +38,8 @@ export interface ReplicaReadDeps {
   readonly replicas: ReplicaSource;
   readonly clock: Clock;
   readonly timeouts: CallTimeouts;
+  /** Uniform integer below `limit`. */
+  random(limit: number): number;
 }
 
 export interface ReadRequest {
@@ -105,13 +109,15 @@ async function sendToReplica<Q, R>(
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
   try {
-    const reply = await deps.monitor.call(server, { method, request, signal: aborting.signal, timeoutMs });
+    const call = { method, request, signal: aborting.signal, timeoutMs };
+    const reply = await deps.monitor.call(server, call, "keep");
     list?.record(server, reply);
     const { LastContact = 0 } = (reply ?? {}) as ReadReply;
     return replicas.admitReply(server, LastContact) ? { reply: withConsistency(reply, request) } : undefined;
   } catch (error) {
     if (signal?.aborted === true || !isServerFailure(error)) throw error;
-    replicas.withdraw(server, messageOf(error));
+    if (!aborting.signal.aborted) replicas.withdraw(server, messageOf(error));
+    else if (isBlocking) await pause(deps.clock, deps.random(moveJitterMs), signal);
     return undefined;
   } finally {
     signal?.removeEventListener("abort", abort);

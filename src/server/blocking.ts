@@ -14,6 +14,8 @@ import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { afterWork, type MaybeSliced } from "../lib/async/sliced-work.ts";
+import { knowsLeader } from "./freshness/tracker.ts";
+import { QueryMovedError, type WaitEnd } from "./waiting-queries.ts";
 
 const afterRestoreMs = 2000;
 /** Wait for an index that a restore has discarded or skipped. With 0, a client that keeps its index would spin. */
@@ -129,8 +131,9 @@ async function waitAndRead<T>(
     caller.assertToken?.();
     caller.job.release();
     if (isOvertaken) continue;
-    const { isReleased } = await waitForChange({ server, caller }, watch, { leftMs, interrupt });
-    if (isReleased) deadlineMs = 0;
+    const { end } = await waitForChange({ server, caller }, watch, { options, leftMs, interrupt });
+    if (end === "moved") throw new QueryMovedError();
+    if (end === "released") deadlineMs = 0;
     caller.assertToken?.();
   }
 }
@@ -141,14 +144,15 @@ function isBeyondLog({ consensus }: ServerContext, index: number): boolean {
 }
 
 export interface Wait {
+  readonly options: ReadOptions;
   readonly leftMs: number;
   /** Subscribes to a further reason to end the wait. */
   readonly interrupt?: ((end: () => void) => Disposable) | undefined;
 }
 
 export interface Woken {
-  /** The wait was cut short, and the caller must reply. */
-  readonly isReleased: boolean;
+  /** Set if the wait was cut short, and must not continue here. */
+  readonly end: WaitEnd | undefined;
   /** No row in the watch set changed up to this index of the change log. */
   readonly unchangedThrough: number;
 }
@@ -157,23 +161,23 @@ export interface Woken {
 export async function waitForChange(
   { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
   watch: WatchSet,
-  { leftMs, interrupt }: Wait,
+  { options, leftMs, interrupt }: Wait,
 ): Promise<Woken> {
   const { clock, waitingQueries } = server;
   const { scope } = caller;
-  const woken = { isReleased: false, unchangedThrough: 0 };
+  const woken = { end: undefined as WaitEnd | undefined, unchangedThrough: 0 };
   caller.watchToken?.(scope.cluster.recording(watch));
   const subscribe = (wake: () => void): Disposable => {
     let hasFired = false;
-    const release = (): void => {
-      woken.isReleased = true;
+    const release = (end: WaitEnd = "released"): void => {
+      woken.end = end;
       wake();
     };
     const watching = scope.watches.watch(watch, () => {
       hasFired = true;
       wake();
     });
-    const releasing = waitingQueries.onRelease(release);
+    const releasing = waitingQueries.add(options, release);
     const interrupting = interrupt?.(release);
     return {
       [Symbol.dispose]: () => {
@@ -209,12 +213,16 @@ function waitMs(server: ServerContext, options: ReadOptions): number {
   return wait + server.random(Math.max(1, Math.floor(wait * waitJitterShare)));
 }
 
-/** Returns the server's contact with the leader. */
-export function contactMeta({ consensus }: ServerContext): Pick<ReadMeta, "KnownLeader" | "LastContact"> {
-  const { role, leaderId, leaderAddress, lastContactMs = 0 } = consensus.status();
+/** Returns whether the server knows a leader, and the age of its data. */
+export function contactMeta({
+  consensus,
+  clock,
+  freshness,
+}: ServerContext): Pick<ReadMeta, "KnownLeader" | "LastContact"> {
+  const status = consensus.status();
   return {
-    KnownLeader: leaderId !== undefined || leaderAddress !== undefined,
-    LastContact: role === "leader" ? 0 : lastContactMs * millisecondNs,
+    KnownLeader: knowsLeader(status),
+    LastContact: freshness.ageMs(status, clock.monotonicMs()) * millisecondNs,
   };
 }
 

@@ -135,6 +135,7 @@ describe("without a leader", () => {
       await cluster.clock.pass(7_500);
       expect(await call).toBeInstanceOf(NoLeaderError);
     }
+    server.close();
     expect(cluster.clock.timerCount).toBe(0);
   });
 

@@ -2,6 +2,7 @@
 import type { Clock } from "../lib/clock.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
+import type { RaftStats } from "../wire/rpc/status-methods.ts";
 
 /** A server's Raft ID and address. */
 export interface LeaderAddress {
@@ -28,6 +29,10 @@ export interface Forwarder {
     call: ForwardedCall<Q, R>,
     signal: AbortSignal | undefined,
   ): Promise<R>;
+  /** Resolves with `undefined` if the server does not respond in time. */
+  statsOf(server: LeaderAddress): Promise<RaftStats | undefined>;
+  /** Returns false while calls to the server fail and nothing arrives from it. */
+  reaches(server: LeaderAddress): boolean;
 }
 
 /** The hold timeout of a request that waits for a leader. Expires `ms` after creation or renewal. */

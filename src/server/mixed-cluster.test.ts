@@ -234,6 +234,8 @@ test.each<[string, (pool: typeof testPool) => Rpc]>([
     (pool) =>
       new Server({ ...testContext(new StateStore(), follower), pool }, configEntryEndpoints, {
         forward: sent,
+        reaches: () => true,
+        statsOf: async () => undefined,
       }),
   ],
 ])("%s does not send an addition to servers that would drop it", async (_name, rpcOn) => {

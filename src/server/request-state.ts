@@ -14,8 +14,10 @@ import { PendingWrites } from "./kv/pending-writes.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { CheckedLists } from "./checked-lists.ts";
 import { SharedReads } from "./catalog/shared-reads.ts";
+import { FreshnessTracker } from "./freshness/tracker.ts";
 
 export interface RequestState {
+  readonly freshness: FreshnessTracker;
   readonly sharedReads: SharedReads;
   readonly checkedLists: CheckedLists;
   readonly waitingQueries: WaitingQueries;
@@ -34,6 +36,7 @@ export interface RequestState {
 export function newRequestState(retention: Retention): RequestState {
   const writeWaits = new WriteWaits();
   return {
+    freshness: new FreshnessTracker(),
     waitingQueries: new WaitingQueries(),
     sharedReads: new SharedReads(retention),
     checkedLists: new CheckedLists(retention),

@@ -2,7 +2,12 @@
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isBareCode } from "../domain/errors/match.ts";
 import { ProconsulError } from "../lib/errors.ts";
-import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
+import {
+  LeadershipLostError,
+  NoLeaderError,
+  NotLeaderError,
+  type ConsensusStatus,
+} from "../ports/consensus.ts";
 import type { WatchSet } from "../state/store/watch.ts";
 import { mayRetry } from "../wire/rpc/error-text.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
@@ -11,11 +16,13 @@ import type { WriteTicket } from "../wire/rpc/writes/write-ticket.ts";
 import { contactMeta } from "./blocking.ts";
 import { TokenCaller } from "./caller.ts";
 import type { Endpoint, RootContext } from "./context.ts";
-import type { ForwardedCall } from "./forward.ts";
+import type { ForwardedCall, LeaderAddress } from "./forward.ts";
 
 export interface RoutedCall extends ForwardedCall<unknown, unknown> {
   /** Set for an ordered write once its token is resolved. */
   ticket?: WriteTicket | undefined;
+  /** Start of a blocking query that has already waited at this server. */
+  readonly sinceMs?: number | undefined;
 }
 
 export interface CommonRequest {
@@ -34,9 +41,19 @@ export function datacenterOf(request: unknown): string | undefined {
   return TargetDatacenter;
 }
 
+export function isBlocking(request: unknown): boolean {
+  return ((request as CommonRequest).MinQueryIndex ?? 0) > 0;
+}
+
+/** Returns the leader, unless it is unknown or this server. */
+export function otherLeader({ role, leaderId, leaderAddress }: ConsensusStatus): LeaderAddress | undefined {
+  if (role === "leader" || leaderId === undefined || leaderAddress === undefined) return undefined;
+  return { id: leaderId, address: leaderAddress };
+}
+
 /** Agents check the `LastContact` of a reply, but some reads that cannot block have none. */
 export function withinMaxStale<Q>(context: RootContext, request: Q): Q {
-  if (!hasMaxStale(request) || ((request as CommonRequest).MinQueryIndex ?? 0) > 0) return request;
+  if (!hasMaxStale(request) || isBlocking(request)) return request;
   return exceedsMaxStale(request, contactMeta(context)) ? toLeaderRead(request) : request;
 }
 

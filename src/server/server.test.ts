@@ -197,7 +197,11 @@ test("a held request goes on when a leader is known, and a blocking query after 
   const server = new Server(
     { ...testContext(store, consensus), clock, random: (limit) => limit - 1 },
     catalogEndpoints,
-    { forward: async (_leader, call) => forwarded.push(call.request) as never },
+    {
+      forward: async (_leader, call) => forwarded.push(call.request) as never,
+      reaches: () => true,
+      statsOf: async () => undefined,
+    },
   );
   for (const MinQueryIndex of [5, 0]) void server.call(catalogNodes, { ...request, MinQueryIndex });
   await clock.pass(1);

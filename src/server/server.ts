@@ -37,12 +37,16 @@ import {
   callerOf,
   type CommonRequest,
   datacenterOf,
+  isBlocking,
   isRefusedEarly,
   isRetryable,
+  otherLeader,
   type RoutedCall,
   withinMaxStale,
 } from "./routing.ts";
 import { ReadLease } from "./leader/read-lease.ts";
+import { ReadRelay } from "./freshness/relay.ts";
+import { QueryMovedError } from "./waiting-queries.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -61,6 +65,7 @@ export class Server implements RpcService {
   readonly #namespaces: NamespaceDispatcher;
   readonly #writes: WriteQueue;
   readonly #lease: ReadLease;
+  readonly #relay: ReadRelay | undefined;
   readonly #hasCaughtUp: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
@@ -84,6 +89,7 @@ export class Server implements RpcService {
       isForwarding: () => !this.#isReady,
     });
     this.#lease = new ReadLease(context);
+    this.#relay = forwarder && new ReadRelay(context, forwarder);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -266,14 +272,16 @@ export class Server implements RpcService {
   ): Promise<unknown> {
     identify(caller, call);
     const ticket = (call.ticket = this.#writes.issueTicket(call, caller.job));
+    let sinceMs: number | undefined;
     try {
       if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
+        if (isBlocking(call.request)) sinceMs = this.#context.clock.monotonicMs();
         try {
           return await this.#handle(endpoint, call, caller);
         } catch (error) {
           // A request that had no effect, or is idempotent, can be retried at the next leader.
           const isRepeatable = error instanceof LeadershipLostError && isIdempotent(endpoint.method);
-          if (!isRefusedEarly(error) && !isRepeatable) throw error;
+          if (!isRefusedEarly(error) && !isRepeatable && !(error instanceof QueryMovedError)) throw error;
           this.#isReady &&= this.#context.consensus.status().role === "leader";
           ticket?.requeue();
         } finally {
@@ -281,7 +289,7 @@ export class Server implements RpcService {
         }
       }
       const method = addressedLike(endpoint.method, call.method);
-      return await this.#callLeader(endpoint, { ...call, method }, caller);
+      return await this.#callLeader(endpoint, { ...call, method, sinceMs }, caller);
     } finally {
       ticket?.leave();
     }
@@ -360,13 +368,19 @@ export class Server implements RpcService {
 
   close(): void {
     this.#leading[Symbol.dispose]();
+    this.#relay?.[Symbol.dispose]();
     this.leave();
   }
 
   /** Returns true for requests that need no leader: local ones, and stale reads once caught up. */
   #canServeLocally(endpoint: Endpoint<unknown, unknown>, request: unknown): boolean {
     if (endpoint.method.kind === "local") return true;
-    if (needsLeader(endpoint.method, request)) return false;
+    if (needsLeader(endpoint.method, request) || this.#relay?.takes(endpoint.method, request) === true)
+      return false;
+    return this.#hasCompleteState();
+  }
+
+  #hasCompleteState(): boolean {
     const { lastContactMs, repairFromIndex } = this.#context.consensus.status();
     return lastContactMs !== undefined && repairFromIndex === undefined && this.#hasCaughtUp();
   }
@@ -379,7 +393,7 @@ export class Server implements RpcService {
     const { clock, settings } = this.#context;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
     hold.renew(call.ticket?.heldSinceMs);
-    for (let firstMs: number | undefined; ;) {
+    for (let firstMs = call.sinceMs; ;) {
       if (this.#isLeaving) throw new NoLeaderError();
       const startMs = clock.monotonicMs();
       const rest =
@@ -392,6 +406,10 @@ export class Server implements RpcService {
       try {
         return await this.#attempt(endpoint, rest, caller);
       } catch (error) {
+        if (error instanceof QueryMovedError) {
+          hold.renew();
+          continue;
+        }
         if (!isRetryable(error, isIdempotent(endpoint.method)) || caller.signal?.aborted === true)
           throw error;
         failure = error;
@@ -411,7 +429,7 @@ export class Server implements RpcService {
       if (hold.isOver && !this.#isHoldSuspended)
         throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
       // Blocking queries keep their jitter, or all would reach a new leader at once.
-      const isUrgent = ((call.request as CommonRequest).MinQueryIndex ?? 0) === 0;
+      const isUrgent = !isBlocking(call.request);
       // Skip the pause if its wake-up was missed during the attempt.
       const hasNewLeader = isUrgent && (this.#otherLeader()?.id ?? leader) !== leader;
       if (!hasNewLeader && (wasReady || !this.#isReady)) await this.#pause(caller, isUrgent);
@@ -419,10 +437,11 @@ export class Server implements RpcService {
   }
 
   #attempt(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
-      const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
-      return caller.refresh()?.then(handle) ?? handle();
-    }
+    const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
+    const serve = (): Promise<unknown> => caller.refresh()?.then(handle) ?? handle();
+    if (this.#isReady || this.#canServeLocally(endpoint, call.request)) return serve();
+    if (this.#relay?.takes(call.method, call.request) === true && this.#hasCompleteState())
+      return this.#relay.pass(call, caller).then((passed) => (passed === undefined ? serve() : passed.reply));
     return this.#inOrder(call, caller, () =>
       this.#isReady ? this.#dispatch(endpoint, call, caller) : this.#forward(call, caller),
     );
@@ -439,9 +458,7 @@ export class Server implements RpcService {
   }
 
   #otherLeader(): LeaderAddress | undefined {
-    const { role, leaderId, leaderAddress } = this.#context.consensus.status();
-    if (role === "leader" || leaderId === undefined || leaderAddress === undefined) return undefined;
-    return { id: leaderId, address: leaderAddress };
+    return otherLeader(this.#context.consensus.status());
   }
 
   /**

@@ -8,6 +8,7 @@ import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
+import { freshnessOf } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { Router } from "./router.ts";
 
@@ -136,7 +137,11 @@ export class Replicas implements Disposable {
   }
 }
 
-function lagProblem({ LastContact, LastIndex }: RaftStats, voter: RaftStats | undefined): string | undefined {
+function lagProblem(stats: RaftStats, voter: RaftStats | undefined): string | undefined {
+  const { LastContact, LastIndex, Freshness } = stats;
+  if (Freshness === "current") return undefined;
+  if (Freshness !== "" && voter !== undefined && freshnessOf(voter) === "current")
+    return `it is ${Freshness}`;
   const behindCount = (voter?.LastIndex ?? 0) - LastIndex;
   if (behindCount > trailingLogsMax) return `it is ${behindCount} log entries behind`;
   // "never" is no duration.

@@ -84,7 +84,7 @@ export const networkKeys = [
   ["dns_config.allow_stale", "bool", true, "reload", "DNSAllowStale",
     "Allows any server to answer DNS lookups, not only the leader."],
   ["dns_config.max_stale", "duration", "87600h", "reload", "DNSMaxStale",
-    "Maximum time since a server's last leader contact, before a lookup goes to the leader."],
+    "Maximum age of a server's data, before a lookup goes to the leader."],
   ["dns_config.node_ttl", "duration", "0s", "reload", "DNSNodeTTL",
     "TTL of node records."],
   ["dns_config.service_ttl", "map", {}, "reload", "DNSServiceTTL",

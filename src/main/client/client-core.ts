@@ -80,6 +80,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     limit,
     random,
   });
+  const polling = ungated.startPolling();
   const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
   const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, lan, log, random });
   return {
@@ -103,7 +104,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     },
     leave: () => leave(lan, log),
     close: async () => {
-      for (const part of [certifying, replicas, router, following]) part?.[Symbol.dispose]();
+      for (const part of [certifying, polling, replicas, router, following]) part?.[Symbol.dispose]();
       pool.close();
       grpc.close();
       await lan.shutdown();

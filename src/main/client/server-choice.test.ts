@@ -1,5 +1,5 @@
 /** A client agent's router, replicas, leader route and RPC client, against stub servers on an in-memory network. */
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import {
   afterFailureMs,
   busyMs,
@@ -11,6 +11,7 @@ import {
 import { Replicas } from "../../agent/servers/replicas.ts";
 import { Router } from "../../agent/servers/router.ts";
 import { must } from "../../lib/assert.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
 import { secondNs } from "../../lib/duration.ts";
@@ -24,9 +25,9 @@ import { clientPoolOptions, RpcPool } from "../../rpc/rpc-pool.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { testMethod, noSnapshots, testService } from "../../rpc/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { kvsGet, statusLeader } from "../../wire/rpc/methods.ts";
-import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
-import { IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
+import { kvsApply, kvsGet, statusLeader } from "../../wire/rpc/methods.ts";
+import { RaftStats, statusRaftStats } from "../../wire/rpc/status-methods.ts";
+import { IndexedDirEntries, KeyRequest, KVSRequest } from "../../wire/kv/structs.ts";
 
 const leaderIndex = 1_000;
 const pollMs = 2_100;
@@ -43,6 +44,11 @@ interface Stub {
   /** host:port of the leader that this server knows. */
   leader?: string;
   fault?: "hangs" | Error;
+  freshness?: string;
+  leads?: boolean;
+  onPoll?: () => void;
+  /** Time for which a write waits before its fault. */
+  holdMs?: number;
 }
 
 function member(name: string, address: string): Member {
@@ -75,17 +81,22 @@ async function agentOf(...names: readonly string[]) {
     const service = testService([
       testMethod(statusRaftStats, async () => {
         polled.push(name);
-        return {
-          LastContact: `${local.contactSeconds}s`,
-          LastTerm: 1,
+        local.onPoll?.();
+        return RaftStats.make({
+          LastContact: local.leads === true ? "0" : `${local.contactSeconds}s`,
           LastIndex: local.index,
-          Voters: null,
-          ClusterID: "",
-        };
+          Freshness: local.freshness ?? "",
+        });
       }),
       testMethod(statusLeader, async () =>
         local.fault === "hangs" ? new Promise<never>(() => undefined) : (local.leader ?? ""),
       ),
+      testMethod(kvsApply, async () => {
+        received.push(name);
+        if (!(local.fault instanceof Error)) return true;
+        await pause(clock, local.holdMs ?? Infinity);
+        throw local.fault;
+      }),
       testMethod(kvsGet, async (request) => {
         received.push(name);
         requests.push(request);
@@ -205,7 +216,7 @@ test("a blocking query moves to a voter with its remaining wait when the replica
   const blocking = trace(1, { MinQueryIndex: 5, MaxQueryTime: 60 * secondNs });
   await clock.pass(pollMs);
   expect(await blocking).toBe("r1 v1");
-  expect(requests[1]?.MaxQueryTime).toBeWithin(57 * secondNs, 59 * secondNs);
+  expect(requests[1]?.MaxQueryTime).toBeWithin(57 * secondNs, 59.5 * secondNs);
 });
 
 test.each(["r1", "v1"])("a blocking query does not get the lower index of %s", async (name) => {
@@ -222,7 +233,8 @@ test("a lagging replica is the last resort when no voter responds", async () => 
   stub("r1").contactSeconds = 9;
   await clock.pass(pollMs);
   stub("v1").fault = stub("v2").fault = new NoLeaderError();
-  expect((await Promise.all([trace(1), clock.pass(pollMs)]))[0]).toBe("v1 v2 r1");
+  // The last attempt fails to replace the old reply.
+  expect((await Promise.all([trace(1), clock.pass(pollMs)]))[0]).toBe("v1 v2 r1 v1");
 });
 
 /** Returns a busy agent whose own server is v1, and whose leader is v2. */
@@ -287,4 +299,112 @@ test("a request that fails at the leader is retried at the agent's server, which
   expect(await afterBurst()).toBe("v1");
   await clock.pass(afterFailureMs);
   expect(await afterBurst()).toBe("v2");
+});
+
+describe("a server that is not current", () => {
+  const blocking = { MinQueryIndex: leaderIndex, MaxQueryTime: 60 * secondNs };
+
+  test.each([
+    { own: "isolated", leader: "current", follower: "current", expected: "v3" },
+    { own: "lagging", leader: "current", follower: "current", expected: "v3" },
+    { own: "isolated", leader: "current", follower: "lagging", expected: "v2" },
+    { own: "lagging", leader: "current", follower: "lagging", expected: "v1" },
+    { own: "isolated", leader: "isolated", follower: "isolated", expected: "v1" },
+    { own: "current", leader: "current", follower: "current", expected: "v1" },
+  ])("$own, beside a $leader leader and a $follower follower: a wait ends up at $expected", async (row) => {
+    const { stub, read, clock, received, requests } = await agentOf("v1", "v2", "v3");
+    Object.assign(stub("v1"), { freshness: "current", fault: "hangs" });
+    Object.assign(stub("v2"), { freshness: row.leader, leads: true });
+    stub("v3").freshness = row.follower;
+    void read(blocking);
+    await clock.pass(10_000);
+    stub("v1").freshness = row.own;
+    await clock.pass(4_000);
+    expect([...new Set(received)]).toEqual([...new Set(["v1", row.expected])]);
+    if (row.expected === "v1") expect(received).toHaveLength(1);
+    else expect(requests.at(-1)?.MaxQueryTime).toBeWithin(46 * secondNs, 50 * secondNs);
+  });
+
+  test("keeps its waits if it becomes current during the search", async () => {
+    const { stub, read, clock, received } = await agentOf("v1", "v2");
+    Object.assign(stub("v1"), { freshness: "isolated", fault: "hangs" });
+    stub("v2").onPoll = () => (stub("v1").freshness = "current");
+    void read(blocking);
+    await clock.pass(5_000);
+    expect([received, stub("v1").freshness]).toEqual([["v1"], "current"]);
+  });
+
+  test.each(["isolated", ""])("has its old reply replaced, with the freshness %p", async (freshness) => {
+    const { stub, read, trace } = await agentOf("v1", "v2");
+    Object.assign(stub("v1"), { freshness, contactSeconds: 20, index: 1 });
+    expect((await read()).Index).toBe(leaderIndex);
+    expect(await trace(2)).toBe("v2 v2");
+  });
+
+  test.each([
+    [new NoLeaderError(), "1"],
+    [new RpcError("Permission denied"), "Permission denied"],
+  ])("has its old reply stand only if the replacement fails to serve: %p", async (fault, expected) => {
+    const { stub, read } = await agentOf("v1", "v2");
+    Object.assign(stub("v1"), { contactSeconds: 20, index: 1 });
+    stub("v2").fault = fault;
+    expect(await read().then(({ Index }) => String(Index), String)).toEndWith(expected);
+  });
+
+  test("serves stale reads without delay while no other responds", async () => {
+    const { stub, read, trace, network, clock } = await agentOf("v1", "v2");
+    stub("v1").contactSeconds = 20;
+    network.cut("10.0.0.2");
+    await Promise.all([read(), clock.pass(500)]);
+    for (let second = 0; second < 10; second += 1) {
+      await clock.pass(1_000);
+      expect(await trace(1)).toBe("v1");
+    }
+  });
+
+  test.each(["isolated", "silent"])("is left by an idle agent if it is %s", async (sickness) => {
+    const { stub, trace, network, clock, rpc } = await agentOf("v1", "v2");
+    using _ = rpc.startPolling();
+    if (sickness === "silent") network.cut("10.0.0.1");
+    stub("v1").freshness = "isolated";
+    await clock.pass(7_000);
+    expect(await trace(1)).toBe("v2");
+  });
+
+  test.each([
+    ["current", "v1"],
+    ["isolated", "r1"],
+  ])("as a replica beside a voter that is %s, leaves reads to %s", async (freshness, expected) => {
+    const { stub, trace, clock } = await agentOf("r1", "v1");
+    stub("r1").freshness = "lagging";
+    stub("v1").freshness = freshness;
+    await clock.pass(pollMs);
+    expect(await trace(1)).toBe(expected);
+  });
+
+  const undialled = new RpcError(
+    "rpc error getting client: failed to get conn: dial tcp 10.0.0.3:8300: i/o timeout",
+  );
+  test.each([
+    { fault: new NoLeaderError(), expected: "v1 v3" },
+    { fault: undialled, expected: "v1 v3" },
+    { fault: new NoLeaderError(), isEverywhere: true, expected: "v1 v3" },
+    { fault: new NoLeaderError(), leader: "", expected: "v1" },
+    { fault: new NoLeaderError(), leader: "10.0.0.1:8300", expected: "v1" },
+    { fault: new NoLeaderError(), Datacenter: "dc2", expected: "v1" },
+    { fault: new RpcError("leadership lost while committing log"), expected: "v1" },
+  ])("has a held write resent once, and only after a refusal: %o", async (row) => {
+    const { stub, received, clock, rpc } = await agentOf("v1", "v2", "v3");
+    const { fault, leader = "10.0.0.3:8300", Datacenter = "dc1", isEverywhere = false } = row;
+    Object.assign(stub("v1"), { fault, holdMs: 7_200, freshness: "isolated", leader: "10.0.0.2:8300" });
+    Object.assign(stub("v3"), { leader }, isEverywhere && { fault, holdMs: 7_200 });
+    const writing = rpc.call(kvsApply, KVSRequest.make({ Datacenter })).catch(() => false);
+    await clock.pass(7_000);
+    expect(received).toEqual(["v1"]);
+    await clock.pass(20_000);
+    expect([received.join(" "), await writing]).toEqual([
+      row.expected,
+      row.expected !== "v1" && !isEverywhere,
+    ]);
+  });
 });

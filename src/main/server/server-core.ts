@@ -7,7 +7,7 @@ import { NetTransport } from "../../raft/node/transport/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
 import type { RemoteDatacenters } from "../../rpc/failover/remote-datacenters.ts";
 import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
-import { LeaderForwarder } from "../../rpc/leader-forwarder.ts";
+import { LeaderForwarder, type LeaderForwarderDeps } from "../../rpc/leader-forwarder.ts";
 import type { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { remoteDatacenters } from "./datacenter-rpc.ts";
@@ -123,8 +123,7 @@ async function assemble(
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
   const datacenters = remoteDatacenters(deps, { pool, grpc, timeouts }, wan);
-  const leaderId = (): string | undefined => running.consensus.status().leaderId;
-  const forwarder = new LeaderForwarder({ pool, grpc, timeouts, clock, leaderId });
+  const forwarder = leaderForwarder(deps, { pool, grpc, timeouts, status: () => running.consensus.status() });
   const joining = joiningHost(deps);
   const running: RunningServer = await startServer({
     ...deps,
@@ -179,6 +178,13 @@ async function assemble(
       await opened.closeAll();
     },
   };
+}
+
+function leaderForwarder(
+  { clock, rng }: ServerCoreDeps,
+  deps: Omit<LeaderForwarderDeps, "clock" | "random">,
+): LeaderForwarder {
+  return new LeaderForwarder({ ...deps, clock, random: (limit) => rng.below(limit) });
 }
 
 function openRpcPool(
@@ -237,6 +243,7 @@ function usersSnapshots(
     consensus,
     store: context.store,
     machines: context,
+    freshness: context.freshness,
     log: context.log,
     metrics: context.metrics,
     tools: archiveTools,

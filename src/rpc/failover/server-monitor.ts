@@ -5,14 +5,20 @@
  * quiet while calls wait gets a yamux ping. A server is silent once that ping has timed out and nothing at all has
  * arrived. A slow endpoint is therefore never silent. Silence alone ends no call: the server must also be gone, or
  * another must respond. The timeouts follow the measured round trip; see `round-trip.ts`.
+ *
+ * Reads also leave a server that responds but is not current; see `current-servers.ts`.
  */
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net.ts";
-import { withUnknownOutcome } from "../../wire/rpc/error-text.ts";
-import { isIdempotent } from "../../wire/rpc/method.ts";
+import { isServerFailure, withUnknownOutcome } from "../../wire/rpc/error-text.ts";
+import { isIdempotent, type RpcMethod } from "../../wire/rpc/method.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
-import { callServer, isServerFailure, type ServerCaller } from "../call-server.ts";
+import { freshnessOf, isOldContact, moveJitterMs } from "../../wire/rpc/freshness.ts";
+import { statusRaftStats, type RaftStats } from "../../wire/rpc/status-methods.ts";
+import { CurrentServers } from "./current-servers.ts";
+import { callServer, type ServerCaller } from "../call-server.ts";
 import type { CallHandle, PoolCall } from "../rpc-pool.ts";
 import { tickMs, timeoutMsMin } from "./round-trip.ts";
 import { ServerWatch, type CallKind } from "./server-watch.ts";
@@ -34,6 +40,8 @@ const abandonAfterMsMin = {
     restore: Infinity,
   },
 } as const satisfies Record<string, Record<CallKind, number>>;
+/** Least interval at which a server with waiting calls is asked whether it is current. */
+const reviewMsMin = 2_000;
 const checkIntervalMs = 1_000;
 const checkTimeoutMsMin = 2_000;
 /** Round trips until the first response on a new connection: TCP, up to two for TLS, and the request. */
@@ -45,10 +53,16 @@ export interface ServerMonitorDeps extends ServerCaller {
   readonly clock: Clock;
   /** Returns the servers that could take over this server's calls. May include the server itself. */
   alternatives?(server: RpcServer): readonly RpcServer[];
+  /** Overrides `alternatives` for a server that is not current. */
+  successors?(): readonly RpcServer[];
   /** Reports whether gossip or an election has removed the server from its role. */
   isGone?(server: RpcServer): boolean;
   /** Called repeatedly while a server is silent and another responds. */
   onSilent?(server: RpcServer, responder: RpcServer): void;
+  /** Called repeatedly while a server is not current and another is. */
+  onReplaced?(server: RpcServer, replacement: RpcServer): void;
+  /** Uniform integer below `limit`. */
+  random(limit: number): number;
   /** Estimates the round trip to a server whose connection has no sample. Without it, the least timeouts apply. */
   expectedRoundTripMs?(server: RpcServer): number;
   /** Number of agents that may ping the same server. */
@@ -66,18 +80,36 @@ export class ServerMonitor {
   readonly #watches = new Map<string, ServerWatch>();
   /** Time of the next check, by the name of a failed server. */
   readonly #failures = new Map<string, number>();
+  readonly #current: CurrentServers;
 
   constructor(deps: ServerMonitorDeps) {
     this.#deps = deps;
+    this.#current = new CurrentServers({
+      clock: deps.clock,
+      candidates: (server) => this.#othersThan(server),
+      statsOf: (server) => this.statsOf(server),
+      onReplaced: (server, replacement) => {
+        deps.onReplaced?.(server, replacement);
+        this.#watches.get(server.name)?.abandonReads(() => deps.random(moveJitterMs));
+      },
+    });
   }
 
-  /** Rejects as `callServer` does, or with `RpcAbandonedError`. */
-  async call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
+  /**
+   * `oldReply` applies if the reply shows that its server is not current. Rejects as `callServer` does, or with
+   * `RpcAbandonedError`.
+   */
+  async call<Q, R>(
+    server: RpcServer,
+    call: PoolCall<Q, R>,
+    oldReply: "replace" | "keep" = "replace",
+  ): Promise<R> {
     const { method, request, signal, timeoutMs, onDependency } = call;
     const watch = this.#watchOf(server);
     const handle = watch.add(kindOf(call));
+    let reply: R;
     try {
-      return await callServer(this.#deps, server, {
+      reply = await callServer(this.#deps, server, {
         method,
         request,
         signal,
@@ -91,6 +123,65 @@ export class ServerMonitor {
       throw handle.kind === "write" ? withUnknownOutcome(error) : error;
     } finally {
       watch.remove(handle);
+    }
+    const isOld = isOldContact((reply as { readonly LastContact?: number } | null)?.LastContact ?? 0);
+    return isOld && oldReply === "replace" && handle.kind === "read"
+      ? this.#repeat(server, call, reply)
+      : reply;
+  }
+
+  /** Repeats a read at a current server. Returns the old reply if none serves it. */
+  async #repeat<Q, R>(server: RpcServer, call: PoolCall<Q, R>, old: R): Promise<R> {
+    const replacement = await this.#current.replace(server);
+    if (replacement === undefined) return old;
+    return this.call(replacement, { ...call, onDependency: undefined }, "keep").catch((error: unknown) => {
+      if (!isServerFailure(error) && !isUnknownMethod(error)) throw error;
+      return old;
+    });
+  }
+
+  /** Checks a server at which no call may be waiting, so that the next call does not find it silent or outdated. */
+  async poll(server: RpcServer): Promise<void> {
+    if (this.#othersThan(server).length === 0) return;
+    try {
+      const stats = await this.call(server, { method: statusRaftStats, request: {} }, "keep");
+      if (freshnessOf(stats) !== "current") this.#current.review(server);
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+    }
+  }
+
+  /** Resolves with `undefined` if the server does not respond in time. */
+  statsOf(server: RpcServer): Promise<RaftStats | undefined> {
+    return this.#query(server, statusRaftStats);
+  }
+
+  /** Returns another server that names a leader other than `server`, if one does so in time. */
+  async findWithLeader(server: RpcServer): Promise<RpcServer | undefined> {
+    const asked = this.#othersThan(server).map((other) => ({
+      other,
+      leader: this.#query(other, statusLeader),
+    }));
+    for (const { other, leader } of asked)
+      if (![undefined, "", hostPort(server.rpc)].includes(await leader)) return other;
+    return undefined;
+  }
+
+  #othersThan(server: RpcServer): readonly RpcServer[] {
+    const all = this.#deps.successors?.() ?? this.#deps.alternatives?.(server) ?? [];
+    return all.filter(({ name }) => name !== server.name);
+  }
+
+  /** Calls a status method, with a timeout that covers the dial. */
+  async #query<Q, R>(server: RpcServer, method: RpcMethod<Q, R>): Promise<R | undefined> {
+    const { clock, pool } = this.#deps;
+    const handle: CallHandle = { abandon: undefined };
+    using _ = clock.after(this.responseTimeoutMs(server), () => handle.abandon?.());
+    try {
+      return await pool.call(server, { method, request: method.request.zero, handle });
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+      return undefined;
     }
   }
 
@@ -108,11 +199,11 @@ export class ServerMonitor {
     }
   }
 
-  /** Returns the servers that have not failed. Checks the others in the background, until they name a leader. */
+  /** Returns the servers that have neither failed nor been replaced. Checks the others in the background. */
   healthy<Server extends RpcServer>(servers: readonly Server[]): readonly Server[] {
     return servers.filter((server) => {
       const checkAtMs = this.#failures.get(server.name);
-      if (checkAtMs === undefined) return true;
+      if (checkAtMs === undefined) return !this.#current.isAvoided(server);
       if (this.#deps.clock.monotonicMs() >= checkAtMs) {
         this.#recordFailure(server);
         void this.#check(server);
@@ -161,6 +252,7 @@ export class ServerMonitor {
       callerCount,
       timeoutMs: () => this.responseTimeoutMs(server),
       onSilence: (isRepeatDue) => this.#handleSilence(watch, isRepeatDue),
+      onWaiting: () => this.#current.review(server, reviewMsMin),
       onEnd: () => {
         if (this.#watches.get(name) === watch) this.#watches.delete(name);
       },

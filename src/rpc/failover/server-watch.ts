@@ -26,6 +26,8 @@ export interface ServerWatchDeps {
   timeoutMs(): number;
   /** Called at each tick of a silence. `isRepeatDue` is true at its first, and then once in each timeout. */
   onSilence(isRepeatDue: boolean): void;
+  /** Called at each tick while calls wait. */
+  onWaiting(): void;
   /** Called once, when no call is left. */
   onEnd(): void;
 }
@@ -72,6 +74,14 @@ export class ServerWatch {
     for (const call of this.#calls) if (silentMs >= afterMsMin[call.kind]) call.abandon?.();
   }
 
+  /** Fails the calls that can be repeated elsewhere, each blocking query after its own delay. */
+  abandonReads(delayMs: () => number): void {
+    for (const call of this.#calls) {
+      if (call.kind === "read") call.abandon?.();
+      if (call.kind === "blocking") this.#deps.clock.after(delayMs(), () => call.abandon?.());
+    }
+  }
+
   /** Returns the time since the ping timed out, which is negative if it has not. */
   #overdueMs(): number {
     const ping = this.#ping;
@@ -92,6 +102,7 @@ export class ServerWatch {
   #tick(elapsedMs: number): void {
     const { pool, clock, callerCount, timeoutMs, onSilence, onEnd } = this.#deps;
     if (this.#calls.length === 0) return onEnd();
+    this.#deps.onWaiting();
     const nowMs = clock.monotonicMs();
     if (this.#ping === undefined) {
       if (!this.#hasReceivedSince(nowMs - elapsedMs)) {

@@ -7,15 +7,12 @@
  */
 import { assert } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { secondNs } from "../../lib/duration.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import { seededRng, type Rng } from "../../lib/rng.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import type { RpcServer } from "../service.ts";
 import { isLong, queryOf, type ListRequest } from "./rows.ts";
 
-/** Five heartbeats at the highest `raft_multiplier`. */
-const lastContactMaxNs = 5 * secondNs;
 /** With a wait of ten minutes before the pin and another after the interval, a review still comes within an hour. */
 const reviewMinMs = 15 * 60_000;
 const reviewJitterMs = 20 * 60_000;
@@ -92,7 +89,7 @@ export class ListServers {
         return used && this.#choose(key(), used, healthy());
       },
       record: (server, reply) => {
-        if (!isCurrent(request as ListRequest, reply)) return leave(server);
+        if (isBehind(request as ListRequest, reply)) return leave(server);
         const [pin, repliedAtMs] = [find(), clock.monotonicMs()];
         if (pin?.server === server.name) pin.repliedAtMs = repliedAtMs;
         else if (pin === undefined && isLong(list.get(reply))) {
@@ -144,12 +141,7 @@ export class ListServers {
   }
 }
 
-/** A follower that lags still gets heartbeats, but ends a stale query below the index that another has returned. */
-function isCurrent({ AllowStale = false, MinQueryIndex = 0 }: ListRequest, reply: unknown): boolean {
-  const { Index, KnownLeader, LastContact } = reply as {
-    readonly Index: number;
-    readonly KnownLeader: boolean;
-    readonly LastContact: number;
-  };
-  return KnownLeader && LastContact <= lastContactMaxNs && !(AllowStale && Index < MinQueryIndex);
+/** Consul and earlier releases report no lag, but end a stale query below the index that another has returned. */
+function isBehind({ AllowStale = false, MinQueryIndex = 0 }: ListRequest, reply: unknown): boolean {
+  return AllowStale && (reply as { readonly Index: number }).Index < MinQueryIndex;
 }

@@ -18,6 +18,7 @@ import {
   type ReadResult,
 } from "../blocking.ts";
 import type { Tenant } from "../context.ts";
+import { QueryMovedError } from "../waiting-queries.ts";
 import type { SharedRead } from "./shared-reads.ts";
 
 /** Disposed when the query ends. */
@@ -65,6 +66,7 @@ export async function sharedWait<T, R extends ReadMeta>(query: SharedQuery<T, R>
       job.release();
       await waiter.woken();
       await job.checkpoint("queries");
+      if (waiter.isMoved) throw new QueryMovedError();
       const refreshing = caller.refresh?.();
       if (refreshing !== undefined) await refreshing;
       caller.assertToken?.();
@@ -80,6 +82,7 @@ export async function sharedWait<T, R extends ReadMeta>(query: SharedQuery<T, R>
 class Waiter<T> {
   readonly shared: SharedRead<T>;
   isWoken = false;
+  isMoved = false;
   /** The deadline has passed, the caller has gone, or the server has released its queries. */
   isOver: boolean;
   readonly #signal: AbortSignal | undefined;
@@ -88,8 +91,9 @@ class Waiter<T> {
   #authorizer: Authorizer | undefined;
   #token: SharedRead<void> | undefined;
   #resolve: (() => void) | undefined;
-  readonly #end = (): void => {
-    this.isOver = true;
+  readonly #end = (cause?: unknown): void => {
+    if (cause === "moved") this.isMoved = true;
+    else this.isOver = true;
     this.wake();
   };
 
@@ -101,7 +105,7 @@ class Waiter<T> {
     this.isOver = leftMs <= 0 || caller.signal?.aborted === true;
     this.shared = server.sharedReads.join(this, scope, query.name);
     this.#timer = server.clock.after(Math.max(0, leftMs), this.#end);
-    this.#releasing = server.waitingQueries.onRelease(this.#end);
+    this.#releasing = server.waitingQueries.add(query.request, this.#end);
     (this.#signal = caller.signal)?.addEventListener("abort", this.#end);
   }
 
@@ -116,7 +120,7 @@ class Waiter<T> {
 
   /** Returns no promise after a wake-up during the last reply. */
   woken(): Promise<void> | undefined {
-    return this.isWoken ? undefined : new Promise((resolve) => (this.#resolve = resolve));
+    return this.isWoken || this.isMoved ? undefined : new Promise((resolve) => (this.#resolve = resolve));
   }
 
   wake(): void {

@@ -18,6 +18,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../rpc/service.ts";
 import { RpcAbandonedError } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
+import { FreshnessTracker, knowsLeader } from "../freshness/tracker.ts";
 import type { LeaderAddress } from "../forward.ts";
 import {
   readFullArchive,
@@ -41,6 +42,7 @@ const nonvoterSuffrage = 1;
 export interface SnapshotOptions {
   readonly consensus: Consensus;
   readonly store: Scope;
+  readonly freshness?: FreshnessTracker;
   /** Without it, a restore keeps no tokens. */
   readonly machines?: Machines;
   readonly log?: Log;
@@ -75,7 +77,7 @@ export class Snapshots {
 
   /** Returns the archive and its index. Rejects with `NoLeaderError` or `RpcError`. */
   async save(target: SnapshotTarget): Promise<SavedSnapshot> {
-    const { consensus, tools, clock, datacenter } = this.#options;
+    const { consensus, tools, clock, datacenter, freshness = new FreshnessTracker() } = this.#options;
     const leader = this.#leaderFor(target);
     if (leader !== undefined) {
       return leader.save(target).catch((error: unknown) => {
@@ -96,8 +98,8 @@ export class Snapshots {
     return {
       archive,
       index,
-      knownLeader: status.leaderId !== undefined || status.leaderAddress !== undefined,
-      lastContactMs: status.role === "leader" ? 0 : (status.lastContactMs ?? 0),
+      knownLeader: knowsLeader(status),
+      lastContactMs: freshness.ageMs(status, clock.monotonicMs()),
     };
   }
 

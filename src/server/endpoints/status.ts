@@ -23,7 +23,10 @@ const ping = endpoint({ method: statusPing, ...unauthenticated, handle: async ()
 const raftStats = endpoint({
   method: statusRaftStats,
   ...unauthenticated,
-  handle: async ({ consensus }) => raftStatsOf(consensus.status()),
+  handle: async ({ consensus, clock, freshness }) => {
+    const status = consensus.status();
+    return raftStatsOf(status, freshness.report(status, clock.monotonicMs()));
+  },
 });
 
 export const statusEndpoints: readonly AnyEndpoint[] = [leader, peers, ping, raftStats];

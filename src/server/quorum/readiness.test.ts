@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
+import { FreshnessTracker } from "../freshness/tracker.ts";
 import { checkServer, withLastVerdict } from "./readiness.ts";
 
 const follower: ConsensusStatus = {
@@ -22,10 +23,12 @@ const follower: ConsensusStatus = {
 function setUp(isStandby = false) {
   const clock = new ManualClock();
   const world = { status: follower, leaderIndex: 9 as number | undefined, requestCount: 0 };
+  const freshness = new FreshnessTracker();
   const send = withLastVerdict(() =>
     checkServer({
       ownId: "b",
       clock,
+      freshness,
       consensus: { status: () => world.status },
       mayStandBy: () => isStandby,
       lastIndexAt: async () => {
@@ -54,6 +57,17 @@ test("a server is ready once it votes and has the leader's entries", async () =>
   world.leaderIndex = 50;
   expect(await verdict()).toBe("false: this server is 41 entries behind the leader");
   expect(await setUp(true).verdict({ servers: [] })).toStartWith("true");
+});
+
+test("a server is not ready until it is current again", async () => {
+  const { verdict } = setUp();
+  expect(await verdict()).toStartWith("true");
+  expect(await verdict({ diskProblem: "stalled" })).toBe(
+    "false: this server is not current: its disk is stalled",
+  );
+  expect(await verdict()).toBe("false: this server is not current: it has lagged behind the leader");
+  await verdict();
+  expect(await verdict()).toStartWith("true");
 });
 
 test("without a leader, the last verdict holds", async () => {

@@ -3,6 +3,7 @@ import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { serversFormQuorum, type Consensus } from "../../ports/consensus.ts";
 import type { ReadyVerdict } from "../../wire/structs/quorum.ts";
+import type { FreshnessTracker } from "../freshness/tracker.ts";
 
 /** Returns `undefined` if no leader responds. Never rejects. */
 export type ReadyCheck = () => Promise<ReadyVerdict | undefined>;
@@ -27,6 +28,7 @@ export interface ServerReadinessDeps {
   readonly ownId: string;
   readonly consensus: Pick<Consensus, "status">;
   readonly clock: Clock;
+  readonly freshness: FreshnessTracker;
   /** Asks the server at `address` for its last log index. Returns `undefined` if it does not respond. */
   lastIndexAt(address: string): Promise<number | undefined>;
   /** Reports whether this server may stay a non-voter: as a read replica, or as a standby. */
@@ -56,6 +58,13 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
     };
   if (status.repairFromIndex !== undefined)
     return { Ready: false, Reason: "this server's log is not complete yet" };
+  if (deps.freshness.assess(status, clock.monotonicMs()) === "lagging") {
+    const cause =
+      status.diskProblem === undefined
+        ? "it has lagged behind the leader"
+        : `its disk is ${status.diskProblem}`;
+    return { Ready: false, Reason: `this server is not current: ${cause}` };
+  }
   const isVoter = status.servers.some(({ id, voter }) => id === ownId && voter);
   return isVoter || !serversFormQuorum(status) || deps.mayStandBy()
     ? { Ready: true, Reason: "this server has caught up with the leader" }

@@ -17,6 +17,7 @@ import {
   type SurveyedServer,
 } from "../../wire/structs/quorum.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
+import type { FreshnessTracker } from "../freshness/tracker.ts";
 import type { ExpiryClock } from "../expiry-clock.ts";
 import { serverMembers } from "../known-servers.ts";
 import { refusedServers } from "../rollback/obstacles.ts";
@@ -54,6 +55,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly consensus: Pick<Consensus, "status">;
   readonly store: Scope;
   readonly expiryClock: ExpiryClock;
+  readonly freshness: FreshnessTracker;
   readonly log: Log;
   readonly joining?: JoiningHost | undefined;
   readonly replicationGuard?: ReplicationGuard;

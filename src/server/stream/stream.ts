@@ -92,12 +92,14 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     }
     const watch = new WatchSet();
     for (const { topic } of subscription.topics) watchTopic(caller.scope.recording(watch), topic);
-    const interrupt = (end: () => void): Disposable => onOutdated(context, request, end);
-    const { isReleased, unchangedThrough } = await waitForChange({ server, caller }, watch, {
+    const interrupt = (release: () => void): Disposable => onOutdated(context, request, release);
+    const { end, unchangedThrough } = await waitForChange({ server, caller }, watch, {
+      options: request,
       leftMs,
       interrupt,
     });
-    if (isReleased) deadlineMs = 0;
+    // A stream moves with its next request, whose index is then recent enough to resume from.
+    if (end !== undefined) deadlineMs = 0;
     // Skips other topics' commits, which may have been evicted meanwhile.
     from = Math.max(from, unchangedThrough);
   }

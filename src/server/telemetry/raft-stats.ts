@@ -2,17 +2,20 @@
 import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { parseDuration, millisecondNs } from "../../lib/duration.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
+import type { Freshness } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { ServerLogStats } from "../leader/autopilot/autopilot-core.ts";
 
 /** Builds this server's Status.RaftStats response. */
-export function raftStatsOf(status: ConsensusStatus): RaftStats {
+export function raftStatsOf(status: ConsensusStatus, freshness: Freshness | "" = ""): RaftStats {
   return {
     LastContact: lastContactText(status),
     LastTerm: status.lastTerm,
     LastIndex: status.lastIndex,
     Voters: status.servers.flatMap(({ id, voter }) => (voter ? [id] : [])),
     ClusterID: status.clusterId ?? "",
+    Freshness: freshness,
+    AppliedIndex: status.appliedIndex,
   };
 }
 

@@ -12,6 +12,7 @@ import { StateStore } from "../../state/store/store.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { DirEntry, KeyRequest, KVSRequest } from "../../wire/kv/structs.ts";
 import { catalogWriteEndpoints } from "../catalog/catalog-writes.ts";
+import { healthEndpoints } from "../catalog/health.ts";
 import { kvEndpoints } from "../kv/kv.ts";
 import { Server } from "../server.ts";
 import { statusEndpoints } from "../endpoints/status.ts";
@@ -89,8 +90,8 @@ export class Cluster {
     const context = { ...testContext(store, consensus), clock, random };
     const server = new Server(
       context,
-      [...kvEndpoints, ...statusEndpoints, ...catalogWriteEndpoints],
-      new LeaderForwarder({ pool, timeouts, clock, leaderId: () => consensus.status().leaderId }),
+      [...kvEndpoints, ...statusEndpoints, ...catalogWriteEndpoints, ...healthEndpoints],
+      new LeaderForwarder({ pool, timeouts, clock, random, status: () => consensus.status() }),
     );
     const snapshots = {
       save: () => Promise.reject(new RpcError("no")),

@@ -121,3 +121,9 @@ const transientCodes = [...retryableCodes, codes.tryLater, codes.leadershipLost]
 export function isTransient(error: unknown): boolean {
   return isUnavailable(error) || (error instanceof RpcError && hasCode(error, ...transientCodes));
 }
+
+/** Reports whether another server might succeed. Endpoint errors are the same on every server. */
+export function isServerFailure(error: unknown): boolean {
+  const isRefusal = error instanceof RpcError || error instanceof PermissionDeniedError;
+  return !isRefusal || mayRetry(error, true);
+}

@@ -18,6 +18,9 @@ export const RaftStats = struct("RaftStats", {
   Voters: field(list(str), { omitEmptyJson: true, omitEmptyWire: true }),
   /** A Proconsul extension. */
   ClusterID: field(str, { omitEmptyJson: true, omitEmptyWire: true }),
+  /** Proconsul extensions; see `freshness.ts`. */
+  Freshness: field(str, { omitEmptyJson: true, omitEmptyWire: true }),
+  AppliedIndex: field(uint, { omitEmptyJson: true, omitEmptyWire: true }),
 });
 export type RaftStats = Infer<typeof RaftStats>;
 

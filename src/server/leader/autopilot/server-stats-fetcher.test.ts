@@ -11,7 +11,15 @@ import { testPool } from "../../testing/kit.ts";
 
 const info = must(parseServer(testPool.localMember()), "the test's member is a server");
 const server = (id: string): ServerInfo => ({ ...info, id, name: `node-${id}` });
-const response: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7, Voters: null, ClusterID: "" };
+const response: RaftStats = {
+  LastContact: "12.5ms",
+  LastTerm: 3,
+  LastIndex: 7,
+  Voters: null,
+  ClusterID: "",
+  Freshness: "",
+  AppliedIndex: 0,
+};
 
 test("timely responses count, and a hanging server is queried only once", async () => {
   const clock = new ManualClock();
@@ -58,6 +66,8 @@ test("last contact is formatted as a Go duration", () => {
     LastIndex: 9,
     Voters: [],
     ClusterID: "",
+    Freshness: "",
+    AppliedIndex: status.appliedIndex,
   });
   expect(toLogStats({ ...response, LastContact: "never" }).lastContactMs).toBe(0);
   expect(toLogStats({ ...response, LastContact: "0" }).lastContactMs).toBe(0);

@@ -1,0 +1,101 @@
+/**
+ * Decides whether this server is current, and how old its data is. It has no timer: the caller passes the time.
+ *
+ * Each contact with the leader announces a commit index. The data is as old as the last contact whose index has been
+ * applied, so heartbeats alone do not make it fresh.
+ *
+ *     contact     a        b        c      now
+ *     index       7        9       12                  applied: 8
+ *                 ├──────────── age ────────┤
+ *                          ├─────── lag ────┤
+ *
+ * Only lag has hysteresis. An election interrupts the contact of all servers, and must leave no trace.
+ */
+import { assert } from "../../lib/assert.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
+import { currentAgeMsMax, type Freshness } from "../../wire/rpc/freshness.ts";
+
+/** A server that has lagged is current again once its lag has stayed below half the limit for this long. */
+export const recoveryMs = 5_000;
+const announcementSpacingMs = 50;
+/** Later announcements are skipped, which can only overstate the age. */
+const announcementsMax = 1_024;
+
+interface Announcement {
+  readonly index: number;
+  readonly contactMs: number;
+  readonly seenMs: number;
+}
+
+export class FreshnessTracker {
+  /** Set while the leader's heartbeats arrive, but RPCs to it get no response. */
+  isLeaderUnreachable = false;
+  /** Set while another server answers this one's stale reads. Reporting that rules out a cycle of such servers. */
+  isRelaying = false;
+  /** The announcements that are not applied yet, oldest first. */
+  readonly #pending: Announcement[] = [];
+  #confirmedMs: number | undefined;
+  /** Stands in for `#confirmedMs` until the server has caught up for the first time. */
+  #startMs: number | undefined;
+  #laggingUntilMs = -Infinity;
+  #wasCurrent = false;
+
+  /** Returns the age of the data, which is a reply's `LastContact`. It is 0 on a leader with a lease. */
+  ageMs(status: ConsensusStatus, nowMs: number): number {
+    const silentMs = silenceOf(status);
+    const contactMs = nowMs - silentMs;
+    const { appliedIndex, commitIndex, leaderCommitIndex = 0 } = status;
+    const pending = this.#pending;
+    while (pending[0] !== undefined && pending[0].index <= appliedIndex)
+      this.#confirmedMs = pending.shift()?.contactMs;
+    if (knowsLeader(status)) {
+      // A leader applies a write before it acknowledges it.
+      const index = status.role === "leader" ? 0 : Math.max(commitIndex, leaderCommitIndex);
+      if (index <= appliedIndex) {
+        if (pending.length > 0) pending.length = 0;
+        this.#confirmedMs = contactMs;
+        return silentMs;
+      }
+      const isDue = nowMs - (pending.at(-1)?.seenMs ?? -Infinity) >= announcementSpacingMs;
+      if (isDue && pending.length < announcementsMax) pending.push({ index, contactMs, seenMs: nowMs });
+      assert(pending.length > 0, "a server that is behind has a pending announcement");
+    }
+    return Math.max(silentMs, nowMs - (this.#confirmedMs ?? (this.#startMs ??= contactMs)));
+  }
+
+  /** Judges the data alone, without `isRelaying`. */
+  assess(status: ConsensusStatus, nowMs: number): Freshness {
+    const ageMs = this.ageMs(status, nowMs);
+    if (!hasContact(status) || this.isLeaderUnreachable) return "isolated";
+    const oldest = this.#pending[0];
+    const lagMs = oldest === undefined ? 0 : nowMs - oldest.seenMs;
+    const lagMsMax = nowMs < this.#laggingUntilMs ? currentAgeMsMax / 2 : currentAgeMsMax;
+    const isBehind = lagMs > lagMsMax || status.diskProblem !== undefined;
+    // Catching up after a start is no reason to distrust a server.
+    if (isBehind && this.#wasCurrent) this.#laggingUntilMs = nowMs + recoveryMs;
+    if (this.#confirmedMs === undefined) return "lagging";
+    if (isBehind || ageMs > currentAgeMsMax || nowMs < this.#laggingUntilMs) return "lagging";
+    this.#wasCurrent = true;
+    return "current";
+  }
+
+  /** Returns the freshness that other agents are told. */
+  report(status: ConsensusStatus, nowMs: number): Freshness {
+    const freshness = this.assess(status, nowMs);
+    return freshness === "current" && this.isRelaying ? "lagging" : freshness;
+  }
+}
+
+export function knowsLeader({ leaderId, leaderAddress }: ConsensusStatus): boolean {
+  return leaderId !== undefined || leaderAddress !== undefined;
+}
+
+/** Tests whether a follower hears its leader, or a leader its quorum. */
+export function hasContact(status: ConsensusStatus): boolean {
+  return knowsLeader(status) && silenceOf(status) <= currentAgeMsMax;
+}
+
+function silenceOf({ role, leaseMs, quorumContactMs = 0, lastContactMs = 0 }: ConsensusStatus): number {
+  if (role !== "leader") return lastContactMs;
+  return leaseMs === 0 ? quorumContactMs : 0;
+}
