@@ -7,8 +7,8 @@ import { http, textOf, type Reply, type Sending } from "../http.ts";
 import type { History, Observer, Request, Subject } from "./history.ts";
 import { pathOf, topicOf, viewOf, writeOf, type Row } from "./subjects.ts";
 
-const readIntervalMs = 5_000;
-const writeIntervalMs = 3_000;
+const readIntervalMs = 7_000;
+const writeIntervalMs = 5_000;
 const retryMs = 500;
 /** The default of Consul's lock library. */
 const sessionTtlMs = 15_000;

@@ -24,7 +24,7 @@ const sicknesses = {
   }),
 } satisfies Record<string, (rng: Rng) => Sickness | Timing>;
 
-const oneWayPeers = ["all", "all", "servers", "clients"] as const;
+const oneWayPeers = ["all", "servers", "servers", "clients"] as const;
 const cells = Object.entries(sicknesses).flatMap(([name, draw]) =>
   victims.map((victim) => ({ cell: `${victim}/${name}`, victim, draw })),
 );

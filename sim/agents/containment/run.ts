@@ -9,7 +9,8 @@ import { drawPlan, type Plan } from "./plan.ts";
 import { configureTiming } from "./sickness.ts";
 import { World } from "./world.ts";
 
-const sickMs = 45_000;
+/** Long enough for a cut connection to time out, and for `rpc_hold_timeout` to pass after that. */
+const sickMs = 50_000;
 
 export interface ContainmentVerdict extends Verdict {
   readonly cell: string;
@@ -76,5 +77,7 @@ function play(world: World, plan: Plan, roles: string[]): void {
   roles.push(`onset at ${cluster.scheduler.nowMs} ms`);
   if (sickness.kind !== "timing") world.sicken(victim, sickness);
   else if (plan.victim === "leader") world.elect(victim);
+  // A client that has left the victim may return to it.
+  for (const client of clients) world.rebalance(client, 20_000 + rng.below(15_000));
   cluster.pass(sickMs);
 }

@@ -22,7 +22,7 @@ const operatorHeaders = { "x-consul-token": managementSecret };
 const healthPollMs = 250;
 /** The longest time between two changes of a subject. */
 const changeMsMax: Readonly<Record<Subject, number>> = {
-  key: 3_000,
+  key: 5_000,
   quiet: 36_000,
   web: 10_000,
   fleet: 20_000,
@@ -128,6 +128,12 @@ export class World {
     assert(router.findServer()?.name === server.name, "the client prefers the server");
   }
 
+  /** Shuffles the client's servers after `delayMs`, as its own timer does every few minutes. */
+  rebalance(client: SimHost, delayMs = 0): void {
+    const { scheduler, fail } = this.cluster;
+    scheduler.after(delayMs, client.life, () => void routerOf(client).rebalance().catch(fail));
+  }
+
   /** Each `healthy` machine must keep its health and a lock. The `active` ones run all other applications too. */
   startApplications(healthy: readonly SimHost[], active = healthy): void {
     const { cluster } = this;
@@ -167,7 +173,8 @@ export class World {
   /** Returns the violations so far. `withExcepted` adds those that the table of exceptions covers. */
   findings({ withExcepted = false } = {}): readonly Finding[] {
     const endMs = this.cluster.scheduler.nowMs;
-    const findings = check(this.history, { onsetMs: this.#onsetMs ?? 0, endMs });
+    const onsetMs = this.#onsetMs ?? this.history.requests[0]?.startMs ?? endMs;
+    const findings = check(this.history, { onsetMs, endMs });
     return findings.filter(({ exception }) => withExcepted || exception === undefined);
   }
 
