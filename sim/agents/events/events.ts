@@ -4,12 +4,13 @@ import type { Consensus } from "../../../src/ports/consensus.ts";
 import type { SimHost } from "../../cluster/host.ts";
 import type { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
+import type { refusalKinds } from "./refusals.ts";
 import type { requestKinds } from "./requests.ts";
 
 interface Exception {
   readonly reason: string;
   /** Default: all kinds. */
-  readonly kinds?: readonly (keyof typeof requestKinds)[];
+  readonly kinds?: readonly (keyof typeof requestKinds | keyof typeof refusalKinds)[];
   readonly outcome: RegExp;
 }
 
@@ -23,6 +24,17 @@ const earlyReturn = {
   kinds: ["idle blocking query", "woken blocking query"],
   outcome: /^(?:returned early|wrong result: first)/u,
 } as const;
+
+/** The state machine decides these, so they pass through the log. */
+const loggedRefusals = [
+  "failed check-and-set",
+  "failed conditional delete",
+  "failed transaction",
+  "held lock without a delay",
+  "expired wait for a lock",
+  "release of another's lock",
+  "lock with an unknown session",
+] as const;
 
 function command(cluster: SimCluster, host: SimHost, line: string): void {
   const { status, text } = cluster.run(() => http(host, line));
@@ -90,8 +102,8 @@ export const plannedEvents: Readonly<Record<string, PlannedEvent>> = {
       { reason: "a restore replaces the holder", kinds: ["lock"], outcome: /^wrong result: false/u },
       {
         reason: "a restore discards the writes that are in the log",
-        kinds: ["write", "transaction", "lock"],
-        outcome: /^500 .*snapshot restored while committing/u,
+        kinds: ["write", "transaction", "lock", ...loggedRefusals],
+        outcome: /^(?:500|wrong result:) .*snapshot restored while committing/u,
       },
       { reason: "any result may have changed, so all watchers read again", ...earlyReturn },
     ],

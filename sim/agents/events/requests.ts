@@ -7,18 +7,21 @@ export const waitMsMax = 25_000;
 /** The servers' jitter, and a retry. */
 const lateMsMax = 3_000;
 
+/** `gapless` keeps a request in flight at the start of the event, where a leader steps down within one round trip. */
+export type Pace = "random" | "gapless";
+
 export interface Application {
   /** Unique name for its keys and services. */
   readonly name: string;
   /** Resolves when the event is over. */
   readonly ended: Promise<void>;
   nowMs(): number;
-  /** Sends a request to the client agent. Rejects unless the status is 200. */
-  send(line: string, body?: string | object): Promise<Reply>;
+  /** Sends a request to the client agent. Rejects unless it gets `status`, by default 200. */
+  send(line: string, body?: string | object, status?: number): Promise<Reply>;
   /** Returns the number of DNS answers. */
   resolve(question: string): Promise<number>;
   /** Repeats a step from just before the event until it is over. Rounds count from 1. */
-  repeat(step: (round: number) => Promise<unknown>): Promise<void>;
+  repeat(step: (round: number) => Promise<unknown>, pace?: Pace): Promise<void>;
 }
 
 export interface RequestKind {
@@ -27,11 +30,11 @@ export interface RequestKind {
   run(app: Application, option: string): Promise<void>;
 }
 
-function expectText({ text }: Reply, expected: string): void {
+export function expectText({ text }: Reply, expected: string): void {
   if (!text.includes(expected)) throw new Error(`wrong result: ${text.trim()} lacks ${expected}`);
 }
 
-async function createSession(app: Application, body: object = {}): Promise<string> {
+export async function createSession(app: Application, body: object = {}): Promise<string> {
   return (JSON.parse((await app.send("PUT /v1/session/create", body)).text) as { ID: string }).ID;
 }
 
@@ -40,7 +43,7 @@ function register(app: Application, Tags: readonly string[] = [], option = ""): 
   return app.send(`PUT /v1/agent/service/register?${option}`, { Name: app.name, Tags, Check });
 }
 
-async function createKey(app: Application): Promise<Reply> {
+export async function createKey(app: Application): Promise<Reply> {
   await app.send(`PUT /v1/kv/${app.name}`, "first");
   return app.send(`GET /v1/kv/${app.name}`);
 }

@@ -7,10 +7,12 @@ import { dig } from "../dns.ts";
 import { http } from "../http.ts";
 import type { RunOptions } from "../scenario.ts";
 import type { PlannedEvent } from "./events.ts";
+import { refusalKinds } from "./refusals.ts";
 import { defaultWaitMs, requestKinds, waitMsMax, type Application } from "./requests.ts";
 
 /** Longer than the margin of an RPC's timeout, so that a wait that starts over fails. */
 const eventAtMs = 5_000;
+const gaplessMs = 60;
 const config = {
   default_query_time: `${defaultWaitMs}ms`,
   max_query_time: `${waitMsMax}ms`,
@@ -57,7 +59,7 @@ class World {
   }
 
   #startApplications(host: SimHost): void {
-    for (const [kind, { options, run }] of Object.entries(requestKinds))
+    for (const [kind, { options, run }] of Object.entries({ ...requestKinds, ...refusalKinds }))
       for (const option of ["", ...options]) {
         const cell = `${kind} ?${option}`;
         const report = (error: unknown): void => {
@@ -83,9 +85,9 @@ class World {
       name,
       ended: this.#ended.promise,
       nowMs: () => cluster.scheduler.nowMs,
-      send: async (line, body) => {
+      send: async (line, body, status = 200) => {
         const reply = await http(host, line, { body });
-        if (reply.status === 200) return reply;
+        if (reply.status === status) return reply;
         throw new Error(reply.status === 0 ? "no response" : `${reply.status} ${reply.text}`);
       },
       resolve: async (question) => {
@@ -93,10 +95,12 @@ class World {
         if (resolution === undefined) throw new Error("no response");
         return resolution.answers.length;
       },
-      repeat: async (step) => {
+      repeat: async (step, pace) => {
         await this.#begun.promise;
+        const begunMs = cluster.scheduler.nowMs;
         for (let round = 1; !this.#isOver; round += 1) {
-          await cluster.sleep(this.#pauseMs());
+          const isGapless = pace === "gapless" && cluster.scheduler.nowMs < begunMs + gaplessMs;
+          await cluster.sleep(isGapless ? 1 + cluster.rng.below(2) : this.#pauseMs());
           await step(round).catch(report);
         }
       },

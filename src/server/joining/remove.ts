@@ -11,6 +11,7 @@ import { machineRemove, MachineRemoval } from "../../wire/joining/removal.ts";
 import { DeregisterRequest } from "../../wire/structs/catalog.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { nodeStatusOf, serverById } from "../known-servers.ts";
 import { revokeTokens, tokensOfMachine } from "./tokens.ts";
 
@@ -30,7 +31,7 @@ export const removeEndpoint: AnyEndpoint = endpoint({
   handle: async (server, { Node }, caller) => {
     const { consensus, pool, clock, settings } = server;
     const [{ scope }, name] = [caller, foldName(Node)];
-    await consensus.verifyLeader();
+    await verifyBeforeWrite(consensus);
     const Stamp = changeStamp(server, { caller });
     const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name));
     const members = pool.members().filter((one) => foldName(one.name) === name);

@@ -10,6 +10,7 @@ import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.t
 import { KVSRequest, type DirEntry, type KeyListRequest } from "../../wire/kv/structs.ts";
 import { blockingRead, type Read } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { type SlicedWork, afterWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
@@ -47,7 +48,7 @@ async function apply(server: ServerContext, request: KVSRequest, caller: Caller)
   if (!isPossible || (Op === "lock" && isHeldWithDelay(caller.scope, DirEnt))) {
     admitKeyWrite(leader, keyWrite);
     // A deposed leader may have missed the release.
-    if (isPossible) await server.consensus.verifyLeader();
+    if (isPossible) await verifyBeforeWrite(server.consensus);
     return false;
   }
   const result = await proposeKeyWrite(leader, keyWrite);

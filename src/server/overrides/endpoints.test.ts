@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { LeadershipLostError } from "../../ports/consensus.ts";
+import { LeadershipLostError, NoLeaderError } from "../../ports/consensus.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { overrideApply, overrideApplyNode } from "../../wire/overrides/methods.ts";
 import { OverrideRequest } from "../../wire/overrides/structs.ts";
@@ -29,6 +29,9 @@ test.each([
     const request = OverrideRequest.make({ Op: "undrain", Node: "n", ServiceName });
     expect(await server.call(method, request)).toEqual({ Overrides: [] });
     consensus.isDeposed = true;
-    expect(await rejection(server.call(method, request))).toThrow(LeadershipLostError);
+    const reply = server.call(method, request);
+    // Ends the wait for the next leader.
+    server.leave();
+    expect(await rejection(reply)).toThrow(NoLeaderError);
   },
 );

@@ -1,6 +1,7 @@
 /** The `Override.*` endpoints. Like maintenance mode, they work on a short disk: the catalog bounds their records. */
 import * as codes from "../../domain/errors/codes.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { type Authorizer, requirePermission } from "../../acl/authorizer.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceWrite } from "../../wire/acl/row-checks.ts";
@@ -73,7 +74,7 @@ const applyToNode = endpoint({
 
 /** A deposed leader must not answer that there is nothing to end. */
 async function currentView({ consensus }: ServerContext, { scope }: Caller): Promise<Scope> {
-  await consensus.verifyLeader();
+  await verifyBeforeWrite(consensus);
   return scope.unwatched("a write does not block").frozen();
 }
 

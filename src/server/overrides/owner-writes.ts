@@ -1,5 +1,6 @@
 /** Handles the catalog writes that meet an override. Consul's and older agents send them at each full sync. */
 import type { Caller, ServerContext } from "../context.ts";
+import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 import { serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
@@ -76,7 +77,8 @@ const waitMsMax = 2000;
 
 /**
  * Tests if a write may be acknowledged without a log entry: this server still leads, and the write changes nothing
- * even after the entries in flight, which may be earlier updates of the same agent. Rejects like a proposal.
+ * even after the entries in flight, which may be earlier updates of the same agent. Rejects like a proposal, and must
+ * precede the request's own.
  */
 export async function confirmNoOp(
   server: ServerContext,
@@ -85,7 +87,7 @@ export async function confirmNoOp(
 ): Promise<boolean> {
   const { consensus, clock, updateOrder } = server.unbound ?? server;
   if (sequence !== undefined) updateOrder.admit(sequence);
-  await consensus.verifyLeader();
+  await verifyBeforeWrite(consensus);
   // Updates without a sequence number have no order to keep.
   const lastIndex = sequence === undefined ? 0 : consensus.status().lastIndex;
   for (let waitedMs = 0; consensus.status().appliedIndex < lastIndex; waitedMs += pollMs) {
