@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { monotonicMs } from "../../../lib/clock.ts";
 import { serverId } from "../entry.ts";
 import type { AppendEntriesRequest } from "../messages.ts";
 import { appendFrom, preVoteFrom, TestServer, voteFrom, type TestStart } from "../testing/cluster.ts";
@@ -151,4 +152,12 @@ test("a leader that has lost its quorum campaigns after its followers", () => {
   server.pass(1_001);
   server.takeRequests();
   expect(nextRoundMs(server)).toBeWithin(2_000, 3_000);
+});
+
+test("the end of an earlier write does not start the timer of a vote", () => {
+  const server = new TestServer({ options });
+  server.receive(heartbeat);
+  server.receive({ kind: "timeoutNow", header: older.header });
+  expect(server.step({ kind: "written", token: 1 }).wakeAtMs).toBe(monotonicMs(1_000));
+  expect(server.pass(1_000).wakeAtMs).toBeUndefined();
 });
