@@ -16,7 +16,8 @@ import {
 } from "../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
-import { statusPing } from "../wire/rpc/status-methods.ts";
+import { isSteady } from "../wire/rpc/freshness.ts";
+import { statusRaftStats } from "../wire/rpc/status-methods.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
 import type { ClientStream } from "./client-stream.ts";
 import type { RoundTrip } from "./failover/round-trip.ts";
@@ -210,14 +211,9 @@ export class RpcPool {
     });
   }
 
-  /** Reports whether the server responds. Never rejects. */
-  async ping(server: RpcServer, timeoutMs?: number): Promise<boolean> {
-    try {
-      await this.call(server, { method: statusPing, request: statusPing.request.zero, timeoutMs });
-      return true;
-    } catch {
-      return false;
-    }
+  /** Reports whether the server responds, and has been current for a while. Never rejects. */
+  ping(server: RpcServer): Promise<boolean> {
+    return this.call(server, { method: statusRaftStats, request: {} }).then(isSteady, () => false);
   }
 
   /** Sends a yamux ping. The response advances `lastReceivedMs`, and a failed dial does not. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { http } from "../http.ts";
 import { testReplay, timeoutMs } from "../testing/suites.ts";
 import { check } from "./checker.ts";
 import { History, type Observer, type Request } from "./history.ts";
@@ -16,6 +17,37 @@ function violationTimes(history: History): readonly number[] {
 function view(version: number, atMs: number, index = version): Observer["views"][number] {
   return { version, atMs, index };
 }
+
+// Hung disks in each role, a cut-off leader and replica, and a client and a replica that drop off the network.
+test.each([1, 2, 3, 9, 11, 32, 67])(
+  "seed %d harms no healthy machine",
+  (seed) => expect(runContainmentSeed(seed).failure).toBeUndefined(),
+  timeoutMs,
+);
+
+test(
+  "applications stay current while all followers lag",
+  () => {
+    const world = new World().start();
+    const { cluster, clients, followers } = world;
+    for (const [at, client] of clients.entries()) world.prefer(client, followers[at]!);
+    world.startApplications(clients);
+    world.markOnset();
+    // They still store the log, so writes commit.
+    for (const { core } of followers) {
+      const status = core!.consensus!.status.bind(core!.consensus);
+      const { appliedIndex } = status();
+      core!.consensus!.status = () => ({ ...status(), appliedIndex });
+    }
+    cluster.pass(25_000);
+    expect(world.findings()).toEqual([]);
+    for (const host of followers) {
+      const { headers } = cluster.run(() => http(host, "GET /v1/catalog/nodes?stale"));
+      expect(headers).toMatchObject({ "X-Consul-Lastcontact": "0" });
+    }
+  },
+  timeoutMs,
+);
 
 describe("the checker", () => {
   test.each<[string, Partial<Request>, number[]]>([

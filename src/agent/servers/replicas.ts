@@ -8,7 +8,7 @@ import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
-import { freshnessOf } from "../../wire/rpc/freshness.ts";
+import { freshnessOf, isSteady } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { Router } from "./router.ts";
 
@@ -123,7 +123,11 @@ export class Replicas implements Disposable {
     const reference = voter === undefined ? undefined : await raftStats(voter).catch(() => undefined);
     await Promise.all(
       replicas.map(async (server) => {
-        const problem = await raftStats(server).then((stats) => lagProblem(stats, reference), messageOf);
+        const problem = await raftStats(server).then((stats) => {
+          // An election interrupts the voter too.
+          const isOnProbation = stats.IsUnsteady && isSteady(reference) && !this.#healthy.has(server.name);
+          return isOnProbation ? "it has just recovered" : lagProblem(stats, reference);
+        }, messageOf);
         if (problem === undefined) this.#use(server);
         else this.withdraw(server, problem);
       }),

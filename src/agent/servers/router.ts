@@ -24,7 +24,7 @@ export interface RouterDeps {
   readonly members: MemberPool;
   /** Servers of other datacenters are ignored. */
   readonly datacenter: string;
-  /** Resolves to true if the server responds. Never rejects. */
+  /** Resolves to true if the server responds, and has been current for a while. Never rejects. */
   ping(server: ServerInfo): Promise<boolean>;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
@@ -92,7 +92,7 @@ export class Router implements Disposable {
     return { [Symbol.dispose]: () => this.#waiting.delete(wake) };
   }
 
-  /** Shuffles the list and puts a responsive server first. Changes nothing if none responds. */
+  /** Shuffles the list and puts a server first that passes `ping`. Changes nothing if none does. */
   async rebalance(): Promise<void> {
     const { log, ping } = this.#deps;
     const order = this.#shuffled();

@@ -45,6 +45,7 @@ interface Stub {
   leader?: string;
   fault?: "hangs" | Error;
   freshness?: string;
+  isUnsteady?: boolean;
   leads?: boolean;
   onPoll?: () => void;
   /** Time for which a write waits before its fault. */
@@ -85,6 +86,7 @@ async function agentOf(...names: readonly string[]) {
         return RaftStats.make({
           LastContact: local.leads === true ? "0" : `${local.contactSeconds}s`,
           LastIndex: local.index,
+          IsUnsteady: local.isUnsteady ?? false,
           Freshness: local.freshness ?? "",
         });
       }),
@@ -381,6 +383,23 @@ describe("a server that is not current", () => {
     await clock.pass(pollMs);
     expect(await trace(1)).toBe(expected);
   });
+
+  test.each([
+    ["lagging", false, "v1"],
+    ["lagging", true, "r1"],
+    ["current", false, "r1"],
+  ])(
+    "as an unsteady replica that was %s, with the voter unsteady %p, leaves reads to %s",
+    async (before, isUnsteady, expected) => {
+      const { stub, trace, clock } = await agentOf("r1", "v1");
+      stub("r1").freshness = before;
+      await clock.pass(pollMs);
+      Object.assign(stub("r1"), { freshness: "current", isUnsteady: true });
+      stub("v1").isUnsteady = isUnsteady;
+      await clock.pass(pollMs);
+      expect(await trace(1)).toBe(expected);
+    },
+  );
 
   const undialled = new RpcError(
     "rpc error getting client: failed to get conn: dial tcp 10.0.0.3:8300: i/o timeout",

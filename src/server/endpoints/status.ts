@@ -25,7 +25,7 @@ const raftStats = endpoint({
   ...unauthenticated,
   handle: async ({ consensus, clock, freshness }) => {
     const status = consensus.status();
-    return raftStatsOf(status, freshness.report(status, clock.monotonicMs()));
+    return { ...raftStatsOf(status), ...freshness.report(status, clock.monotonicMs()) };
   },
 });
 

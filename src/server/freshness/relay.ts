@@ -22,7 +22,7 @@ import { hasContact } from "./tracker.ts";
 /** Stale reads in flight at the destination. Separate, so that blocking queries leave room for DNS. */
 export const relayedMax = { blocking: 4_096, immediate: 1_024 } as const;
 const tickMs = 100;
-const soleServerTickMs = 1_000;
+const soleServerTickMs = currentAgeMsMax / 2;
 const surveyIntervalMs = 500;
 /** Time for which the leader must ignore RPCs while its heartbeats arrive. */
 const unreachableAfterMs = 2_000;

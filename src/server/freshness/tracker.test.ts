@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
-import { FreshnessTracker, recoveryMs } from "./tracker.ts";
+import { FreshnessTracker, recoveryMs, unsteadyMs } from "./tracker.ts";
 
 type Changes = Partial<ConsensusStatus>;
 const follower = { role: "follower", leaderId: "a", commitIndex: 9, appliedIndex: 9, lastContactMs: 0 };
@@ -73,4 +73,11 @@ test("an index that a recovered cluster never reaches is forgotten", () => {
   const run = sampler();
   run(200_000, { leaderCommitIndex: 50 });
   expect(run(recoveryMs, { leaderCommitIndex: 9 })).toBe("current 0");
+});
+
+test("a server is unsteady for a while after a pause, but not after its start", () => {
+  const tracker = new FreshnessTracker();
+  const isUnsteadyAt = (nowMs: number) => tracker.report(follower as ConsensusStatus, nowMs).IsUnsteady;
+  expect([5_000, 6_000].map(isUnsteadyAt)).toEqual([false, false]);
+  for (let ms = 0; ms <= unsteadyMs; ms += 1_000) expect(isUnsteadyAt(7_500 + ms)).toBe(ms < unsteadyMs);
 });

@@ -14,9 +14,12 @@
 import { assert } from "../../lib/assert.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { currentAgeMsMax, type Freshness } from "../../wire/rpc/freshness.ts";
+import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 
 /** A server that has lagged is current again once its lag has stayed below half the limit for this long. */
 export const recoveryMs = 5_000;
+/** A server that has paused or lost contact may do so again, and attracts no further callers for this long. */
+export const unsteadyMs = 30_000;
 const announcementSpacingMs = 50;
 /** Later announcements are skipped, which can only overstate the age. */
 const announcementsMax = 1_024;
@@ -38,7 +41,9 @@ export class FreshnessTracker {
   /** Stands in for `#confirmedMs` until the server has caught up for the first time. */
   #startMs: number | undefined;
   #laggingUntilMs = -Infinity;
-  #wasCurrent = false;
+  #unsteadyUntilMs = -Infinity;
+  /** The time of the data at the last verdict `current`. */
+  #currentMs: number | undefined;
 
   /** Returns the age of the data, which is a reply's `LastContact`. It is 0 on a leader with a lease. */
   ageMs(status: ConsensusStatus, nowMs: number): number {
@@ -72,17 +77,21 @@ export class FreshnessTracker {
     const lagMsMax = nowMs < this.#laggingUntilMs ? currentAgeMsMax / 2 : currentAgeMsMax;
     const isBehind = lagMs > lagMsMax || status.diskProblem !== undefined;
     // Catching up after a start is no reason to distrust a server.
-    if (isBehind && this.#wasCurrent) this.#laggingUntilMs = nowMs + recoveryMs;
+    if (isBehind && this.#currentMs !== undefined) this.#laggingUntilMs = nowMs + recoveryMs;
     if (this.#confirmedMs === undefined) return "lagging";
     if (isBehind || ageMs > currentAgeMsMax || nowMs < this.#laggingUntilMs) return "lagging";
-    this.#wasCurrent = true;
+    if (nowMs - (this.#currentMs ?? nowMs) > currentAgeMsMax) this.#unsteadyUntilMs = nowMs + unsteadyMs;
+    this.#currentMs = this.#confirmedMs;
     return "current";
   }
 
-  /** Returns the freshness that other agents are told. */
-  report(status: ConsensusStatus, nowMs: number): Freshness {
+  /** Returns the verdict for other agents. */
+  report(status: ConsensusStatus, nowMs: number): Pick<RaftStats, "Freshness" | "IsUnsteady"> {
     const freshness = this.assess(status, nowMs);
-    return freshness === "current" && this.isRelaying ? "lagging" : freshness;
+    return {
+      Freshness: freshness === "current" && this.isRelaying ? "lagging" : freshness,
+      IsUnsteady: nowMs < this.#unsteadyUntilMs,
+    };
   }
 }
 

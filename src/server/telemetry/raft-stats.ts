@@ -2,19 +2,19 @@
 import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { parseDuration, millisecondNs } from "../../lib/duration.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
-import type { Freshness } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { ServerLogStats } from "../leader/autopilot/autopilot-core.ts";
 
-/** Builds this server's Status.RaftStats response. */
-export function raftStatsOf(status: ConsensusStatus, freshness: Freshness | "" = ""): RaftStats {
+/** Builds this server's Status.RaftStats response, without its freshness. */
+export function raftStatsOf(status: ConsensusStatus): RaftStats {
   return {
     LastContact: lastContactText(status),
     LastTerm: status.lastTerm,
     LastIndex: status.lastIndex,
     Voters: status.servers.flatMap(({ id, voter }) => (voter ? [id] : [])),
     ClusterID: status.clusterId ?? "",
-    Freshness: freshness,
+    Freshness: "",
+    IsUnsteady: false,
     AppliedIndex: status.appliedIndex,
   };
 }

@@ -18,6 +18,11 @@ export function freshnessOf({ Freshness: reported, LastContact }: RaftStats): Fr
   return isOldContact(parseDuration(LastContact) ?? Infinity) ? "isolated" : "current";
 }
 
+/** Tests whether a caller whose server works may move here: the server is current, and has been for a while. */
+export function isSteady(stats: RaftStats | undefined): boolean {
+  return stats !== undefined && freshnessOf(stats) === "current" && !stats.IsUnsteady;
+}
+
 /** Tests whether a `LastContact` shows that its server is not current. */
 export function isOldContact(lastContactNs: number): boolean {
   return lastContactNs > currentAgeMsMax * millisecondNs;

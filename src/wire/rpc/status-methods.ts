@@ -1,6 +1,6 @@
 /** Status RPCs, which every server handles locally. Source: protocol reference, RPC section 8. */
 import type { Infer } from "../schema/codec.ts";
-import { int, str, uint } from "../schema/scalars.ts";
+import { bool, int, str, uint } from "../schema/scalars.ts";
 import { list } from "../schema/collections.ts";
 import { field, struct } from "../schema/struct.ts";
 import { ChecksumsRequest, ServerChecksums } from "../checksums/structs.ts";
@@ -20,6 +20,7 @@ export const RaftStats = struct("RaftStats", {
   ClusterID: field(str, { omitEmptyJson: true, omitEmptyWire: true }),
   /** Proconsul extensions; see `freshness.ts`. */
   Freshness: field(str, { omitEmptyJson: true, omitEmptyWire: true }),
+  IsUnsteady: field(bool, { omitEmptyJson: true, omitEmptyWire: true }),
   AppliedIndex: field(uint, { omitEmptyJson: true, omitEmptyWire: true }),
 });
 export type RaftStats = Infer<typeof RaftStats>;

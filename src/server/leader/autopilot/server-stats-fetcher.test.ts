@@ -18,6 +18,7 @@ const response: RaftStats = {
   Voters: null,
   ClusterID: "",
   Freshness: "",
+  IsUnsteady: false,
   AppliedIndex: 0,
 };
 
@@ -67,6 +68,7 @@ test("last contact is formatted as a Go duration", () => {
     Voters: [],
     ClusterID: "",
     Freshness: "",
+    IsUnsteady: false,
     AppliedIndex: status.appliedIndex,
   });
   expect(toLogStats({ ...response, LastContact: "never" }).lastContactMs).toBe(0);
