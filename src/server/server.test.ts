@@ -186,6 +186,23 @@ test("a leader without a lease asks its quorum before a default read, and repeat
   expect([dependency?.confirm(), checks.mock.calls.length]).toEqual([undefined, 1]);
 });
 
+test("a leader that is cut off holds a write before its endpoint", async () => {
+  const [store, clock] = [new StateStore(), new ManualClock()];
+  const consensus = new InstantConsensus(stateMachine(store));
+  const server = new Server({ ...testContext(store, consensus), clock }, catalogEndpoints);
+  const cutOff = { ...consensus.status(), leaseMs: 0, isCutOff: true };
+  const status = spyOn(consensus, "status").mockReturnValue(cutOff);
+  const proposals = spyOn(consensus, "propose");
+  const write = server.call(catalogRegister, RegisterRequest.make({ Node: "a", Address: "10.0.0.1" }));
+  await clock.pass(100);
+  await server.call(catalogNodes, { ...request, AllowStale: true });
+  expect(proposals).not.toHaveBeenCalled();
+  status.mockRestore();
+  await clock.pass(1_000);
+  await write;
+  expect(proposals).toHaveBeenCalledTimes(1);
+});
+
 test("a held request goes on when a leader is known, and a blocking query after its jitter", async () => {
   const [store, clock] = [new StateStore(), new ManualClock()];
   const listeners: (() => void)[] = [];

@@ -339,6 +339,9 @@ export class Server implements RpcService {
       endpoint.readsPeers === true || caller.scope.peerName === "",
       "only an endpoint that reads peers gets a peer's scope",
     );
+    // A write may answer from the state alone: with a denial, or because it changes nothing.
+    if (needsLeader(endpoint.method, request) && this.#lease.isCutOff())
+      return Promise.reject(new NoLeaderError());
     return traceEndpoint(caller, call, () =>
       this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
     );

@@ -12,6 +12,11 @@ export class ReadLease {
     this.#deps = deps;
   }
 
+  /** See `ConsensusStatus`. Reads no status while the lease holds. */
+  isCutOff(): boolean {
+    return !this.holds() && this.#deps.consensus.status().isCutOff === true;
+  }
+
   holds(): boolean {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs >= this.#untilMs)
