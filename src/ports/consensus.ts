@@ -70,8 +70,6 @@ export interface ConsensusStatus {
    * nothing. Unlike a `leaseMs` of 0, this excludes a new leader and a leadership transfer.
    */
   readonly isCutOff?: boolean;
-  /** Milliseconds for which the oldest unfinished log write has waited; 0 if there is none. */
-  readonly diskWaitMs?: number;
   /** Address of the candidate that got this server's vote in `term`. */
   readonly votedFor?: string | undefined;
   /** Set while this server cannot store entries or votes. */

@@ -51,9 +51,6 @@ export class CommitQueue {
   readonly #mayHoldUp: () => boolean;
   /** Start time of the commit in progress. */
   #commitStartedMs: number | undefined;
-  /** Arrival time of the oldest write in `#waiting`, and of the oldest in the commit in progress. */
-  #waitingSinceMs = Infinity;
-  #takenSinceMs = Infinity;
   #isHung = false;
   #watch: Disposable | undefined;
   #waiting: LogWrite[] = [];
@@ -80,14 +77,8 @@ export class CommitQueue {
     return this.#isRunning;
   }
 
-  /** Arrival time of the oldest write that is not durable; infinite without one. */
-  get oldestWriteMs(): number {
-    return Math.min(this.#takenSinceMs, this.#waitingSinceMs);
-  }
-
   /** Queues a write. `start` begins the commit. */
   push(write: LogWrite): void {
-    if (this.#waiting.length === 0) this.#waitingSinceMs = this.#clock.monotonicMs();
     this.#waiting.push(write);
     this.#issued = write.token;
   }
@@ -136,8 +127,6 @@ export class CommitQueue {
   async #run(): Promise<void> {
     while (!this.#isStopped && this.#hasWork()) {
       const writes = this.#takeWrites();
-      this.#takenSinceMs = this.#waitingSinceMs;
-      if (this.#waiting.length === 0) this.#waitingSinceMs = Infinity;
       const newest = writes.at(-1)?.token ?? 0;
       const commit: LogCommit = {
         changes: writes,
@@ -149,7 +138,6 @@ export class CommitQueue {
       } catch (error) {
         if (!(await this.#retryWhileFull(commit, error))) return;
       }
-      this.#takenSinceMs = Infinity;
       if (newest <= this.#durable) continue;
       this.#durable = newest;
       this.#release();

@@ -216,10 +216,6 @@ export class Driver {
     return this.#isStopped;
   }
 
-  get oldestWriteMs(): number {
-    return this.#commits.oldestWriteMs;
-  }
-
   get #uncommittedCount(): number {
     const { appliedIndex, backlog } = this.applier;
     return this.#isLeading ? this.#progress.appendedIndex - appliedIndex - backlog : 0;

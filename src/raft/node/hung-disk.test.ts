@@ -53,7 +53,7 @@ test("a single server stays leader, reports why it refuses writes, and recovers"
   expect(cluster.members[0]!.machine.items).toEqual(["a", "c"]);
 });
 
-test("a follower whose disk hangs reports its wait and the leader's commit index", async () => {
+test("a follower whose disk hangs reports the leader's commit index", async () => {
   await using cluster = new TestCluster(3, { raft: { appendInflightMax: 1 } });
   const leader = await cluster.start();
   await cluster.settled(leader.propose(text("before")));
@@ -61,15 +61,14 @@ test("a follower whose disk hangs reports its wait and the leader's commit index
   const follower = member.node!;
   const resume = hang(member);
   for (const item of "abcd") await cluster.settled(leader.propose(text(item)));
-  await until(cluster.clock, () => follower.status().diskWaitMs! > 300);
-  const { commitIndex, quorumContactMs, diskWaitMs } = leader.status();
+  await until(cluster.clock, () => follower.status().leaderCommitIndex === leader.status().commitIndex);
+  const { commitIndex, quorumContactMs } = leader.status();
   const lagging = follower.status();
   resume();
   expect(lagging).toMatchObject({ leaderCommitIndex: commitIndex, quorumContactMs: undefined });
   expect(lagging.lastIndex).toBeLessThan(commitIndex);
   expect(quorumContactMs).toBeWithin(0, 101);
-  expect(diskWaitMs).toBe(0);
-  await until(cluster.clock, () => follower.status().diskWaitMs === 0);
+  await until(cluster.clock, () => follower.status().appliedIndex === commitIndex);
 });
 
 test.each([[[1_200, 1_200]], [[0, 2_500]], [[1_200, 1_200, 1_200, 1_200]]])(

@@ -164,7 +164,6 @@ export class RaftNode implements Consensus {
       leaderCommitIndex: status.leaderCommitIndex,
       quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
       isCutOff: nowMs > status.cutOffAtMs,
-      diskWaitMs: Math.max(0, nowMs - this.#driver.oldestWriteMs),
       leaseMs: this.#driver.isStopped ? 0 : Math.max(0, status.leadsUntilMs - nowMs),
     };
   }
