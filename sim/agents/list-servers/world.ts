@@ -20,7 +20,7 @@ import { noSnapshots as snapshots, testMethod, testService } from "../../../src/
 import { NodeService } from "../../../src/wire/definitions/service.ts";
 import type { Rpc } from "../../../src/wire/rpc/method.ts";
 import { healthServiceNodes, statusLeader } from "../../../src/wire/rpc/methods.ts";
-import { statusPing, statusRaftStats } from "../../../src/wire/rpc/status-methods.ts";
+import { statusRaftStats } from "../../../src/wire/rpc/status-methods.ts";
 import {
   HealthCheck,
   IndexedCheckServiceNodes,
@@ -171,7 +171,10 @@ export class World {
 
   #serve({ name, address: host }: Member): void {
     const plain = testService([
-      testMethod(statusPing, async () => statusPing.reply.zero),
+      testMethod(statusRaftStats, async () => {
+        const isLagging = "LastContact" in (this.faults.get(name) ?? {});
+        return { ...statusRaftStats.reply.zero, Freshness: isLagging ? "lagging" : "current" };
+      }),
       testMethod(statusLeader, async () => "10.0.0.1:8300"),
       testMethod(healthServiceNodes, async ({ ServiceName, MinQueryIndex, MaxQueryTime }) => {
         if ((this.servedBy.get(ServiceName) ?? name) !== name) this.moveCount += 1;
