@@ -14,6 +14,10 @@ interface BlockingRequest {
 /** After a shorter time, the server still applies its own limits, which may differ from this agent's. */
 const limitedAfterMs = 2_000;
 
+export function isBlocking(request: unknown): boolean {
+  return ((request as BlockingRequest | null)?.MinQueryIndex ?? 0) > 0;
+}
+
 /** Returns the wait of a blocking query, without jitter. */
 export function queryWaitMs({ MaxQueryTime = 0 }: BlockingRequest, limits: WaitLimits): number {
   const requestedMs = MaxQueryTime <= 0 ? limits.defaultQueryTimeMs : MaxQueryTime / millisecondNs;

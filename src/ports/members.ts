@@ -45,6 +45,8 @@ export interface MemberPool {
   servers?(): readonly Member[];
   /** Present on a pool that verifies failures. */
   overruled?(): OverruledFailures;
+  /** Pings a failed member again, and announces it as alive if it acks. Never rejects. */
+  recheck?(member: Member): Promise<void>;
   /** This node. */
   localMember(): Member;
   /** Calls `listener` after each change, never in the middle of one. Dispose to unsubscribe. */

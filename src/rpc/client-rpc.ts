@@ -14,7 +14,9 @@ import { every, pause } from "../lib/async/pause.ts";
 import type { TokenBucket } from "../lib/async/token-bucket.ts";
 import {
   isServerFailure,
+  isThrottled,
   isUnavailable,
+  lacksLeader,
   mayRetry,
   NoServersError,
   RateExceededError,
@@ -22,10 +24,10 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type Rpc, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
+import { isIdempotent, type Rpc, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
-import { withWaitSpent } from "../domain/wait-spent.ts";
+import { isBlocking, queryWaitMs, withWaitSpent } from "../domain/wait-spent.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import type { ServerCaller } from "./call-server.ts";
@@ -40,8 +42,8 @@ import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
-import { dialFailed, noLeader } from "../domain/errors/codes.ts";
-import { hasCode, leadingCode } from "../domain/errors/match.ts";
+import { noLeader } from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -86,6 +88,24 @@ const pollMsPerNode = 10;
 
 interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "signal"> {
   readonly onDependency?: (dependency: Dependency, server: RpcServer) => void;
+}
+
+/** The state of a call after its first failure. */
+interface Retries {
+  readonly tried: Set<string>;
+  readonly firstMs: number;
+  /** Start of the retry window. */
+  sinceMs: number;
+  pauseCount: number;
+  /** Set once a blocking query has lost the server at which it waited. It then waits out rate limits. */
+  hasMoved?: true;
+  hasSoughtLeader?: true;
+}
+
+interface FailedAttempt {
+  readonly server: RpcServer;
+  readonly startMs: number;
+  readonly error: unknown;
 }
 
 export class ClientRpc implements Rpc {
@@ -203,19 +223,17 @@ export class ClientRpc implements Rpc {
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
   async #send<Q, R>(call: ClientCall<Q, R>, to: "any" | "voters"): Promise<R> {
     const { method, request, signal } = call;
-    const { servers, clock, log, timeouts } = this.#deps;
+    const { servers, clock, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     if (servers.joining !== undefined) await servers.joining.then(() => signal?.throwIfAborted());
     using list = this.#lists.begin(method, request, to);
     const firstMs = clock.monotonicMs();
-    let sinceMs = firstMs;
-    let tried: Set<string> | undefined;
+    let retries: Retries | undefined;
     let next: RpcServer | undefined;
-    let hasSoughtLeader = false;
-    for (let attempt = 1, pauseCount = 0; ; attempt += 1) {
+    for (let attempt = 1; ; attempt += 1) {
       const server =
         next ??
-        (to === "voters" ? this.#voterFor(list, tried) : undefined) ??
+        (to === "voters" ? this.#voterFor(list, retries?.tried) : undefined) ??
         this.#serverFor(method, request, list);
       if (server === undefined) throw this.#reportFailure(new NoServersError());
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
@@ -237,36 +255,54 @@ export class ClientRpc implements Rpc {
           this.#indexes.connectionLost();
           this.#avoid(server, list);
         }
-        const nowMs = clock.monotonicMs();
-        // Restart the retry window after a long blocking query whose server went away, or after a slow first attempt to
-        // reach a server that is down.
-        tried ??= new Set();
-        const isFirst = !tried.has(server.name);
-        tried.add(server.name);
-        next = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
-        if (next !== undefined) continue;
-        const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);
-        if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) sinceMs = nowMs;
-        const fields = { method: method.name, server: server.name, error: messageOf(error) };
-        // Overloaded servers stall in turn. Abandoning them must not fail a call that waiting would have completed.
-        const windowMs = Math.max(
-          timeouts.rpcHoldTimeoutMs,
-          error instanceof RpcAbandonedError ? timeoutMs : 0,
-        );
-        if (!mayRetry(error, isIdempotent(method)) || nowMs - sinceMs >= windowMs) {
-          if (!hasSoughtLeader && lacksLeader(error, request, server))
-            next = await this.#monitor.findWithLeader(server);
-          hasSoughtLeader = true;
-          if (next === undefined) throw this.#reportFailure(error, fields);
-        }
-        log.warn("Retrying RPC to server", fields);
-        // Another server has just responded.
-        if (error instanceof RpcAbandonedError) continue;
-        if (failsOverAtOnce(error, request))
-          next ??= withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
+        retries ??= { tried: new Set(), firstMs, sinceMs: firstMs, pauseCount: 0 };
+        next = await this.#retry(call, retries, { server, startMs, error });
       }
-      if (next === undefined) await this.#pause((pauseCount += 1), signal);
     }
+  }
+
+  /** Waits until the next attempt, and returns its server if it needs a certain one. Throws if there is no next one. */
+  async #retry<Q, R>(
+    { method, request, signal }: ClientCall<Q, R>,
+    retries: Retries,
+    { server, startMs, error }: FailedAttempt,
+  ): Promise<RpcServer | undefined> {
+    const { servers, clock, log, timeouts } = this.#deps;
+    const { tried } = retries;
+    const nowMs = clock.monotonicMs();
+    const isFirst = !tried.has(server.name);
+    tried.add(server.name);
+    let next = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
+    if (next !== undefined) return next;
+    // Restart the retry window after a blocking query whose server went away, or after a slow first attempt to reach a
+    // server that is down.
+    const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);
+    if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) retries.sinceMs = nowMs;
+    if (retries.hasMoved !== true && isBlocking(request) && wasInFlight(error)) {
+      retries.hasMoved = true;
+      retries.sinceMs = nowMs;
+    }
+    const fields = { method: method.name, server: server.name, error: messageOf(error) };
+    const isAbandoned = error instanceof RpcAbandonedError;
+    // Overloaded servers stall in turn. Abandoning them must not fail a call that waiting would have completed.
+    const windowMs = Math.max(timeouts.rpcHoldTimeoutMs, isAbandoned ? callTimeoutMs(request, timeouts) : 0);
+    const mayRepeat =
+      retries.hasMoved === true && isThrottled(error)
+        ? nowMs - retries.firstMs < queryWaitMs(request as ReadRequest, timeouts)
+        : mayRetry(error, isIdempotent(method)) && nowMs - retries.sinceMs < windowMs;
+    if (!mayRepeat) {
+      if (retries.hasSoughtLeader !== true && lacksLeader(error) && isLocal(request, server))
+        next = await this.#monitor.findWithLeader(server);
+      retries.hasSoughtLeader = true;
+      if (next === undefined) throw this.#reportFailure(error, fields);
+    }
+    if (!isAbandoned || !this.#monitor.isReplaced(server)) log.warn("Retrying RPC to server", fields);
+    // Another server has just responded.
+    if (isAbandoned) return undefined;
+    if (failsOverAtOnce(error, request))
+      next ??= withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
+    if (next === undefined) await this.#pause((retries.pauseCount += 1), signal);
+    return next;
   }
 
   /** Counts a failed call, and logs it if it has reached a server. Returns the error. */
@@ -337,15 +373,13 @@ export class ClientRpc implements Rpc {
 
 /** Matches a dead or stopping server. Blocking queries keep their jitter, or all would reach the next one at once. */
 function failsOverAtOnce(error: unknown, request: unknown): boolean {
-  const { MinQueryIndex = 0 } = (request ?? {}) as ReadRequest;
-  return MinQueryIndex === 0 && (error instanceof RpcConnectionError || hasCode(error, noLeader));
+  return !isBlocking(request) && (error instanceof RpcConnectionError || hasCode(error, noLeader));
 }
 
-/** Matches the refusals of a server that has no leader or cannot dial it. Such a request had no effect. */
-function lacksLeader(error: unknown, request: unknown, { datacenter }: RpcServer): boolean {
+/** For another datacenter, the local server has already tried a second server there. */
+function isLocal(request: unknown, { datacenter }: RpcServer): boolean {
   const { Datacenter = "" } = (request ?? {}) as ReadRequest;
-  if (Datacenter !== "" && Datacenter !== (datacenter ?? Datacenter)) return false;
-  return error instanceof RpcError && leadingCode(error, [noLeader, dialFailed]) !== undefined;
+  return Datacenter === "" || Datacenter === (datacenter ?? Datacenter);
 }
 
 /** Takes a rate limit token, or throws `RateExceededError`. */

@@ -8,12 +8,13 @@
 import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { queryWaitMs } from "../domain/wait-spent.ts";
 import { millisecondNs } from "../lib/duration.ts";
-import { pauseOrChange } from "../lib/async/pause.ts";
+import { pause, pauseOrChange } from "../lib/async/pause.ts";
 import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { afterWork, type MaybeSliced } from "../lib/async/sliced-work.ts";
+import { moveJitterMs } from "../wire/rpc/freshness.ts";
 import { knowsLeader } from "./freshness/tracker.ts";
 import { QueryMovedError, type WaitEnd } from "./waiting-queries.ts";
 
@@ -190,10 +191,16 @@ export async function waitForChange(
   };
   caller.job.release();
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
+  if (woken.end === "moved") await pauseBeforeMove({ server, caller });
   await caller.job.checkpoint("queries");
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
   return woken;
+}
+
+/** Spreads the arrivals of moved queries at their next server. */
+export function pauseBeforeMove({ server, caller }: Reader): Promise<void> {
+  return pause(server.clock, server.random(moveJitterMs), caller.signal);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The stateless parts of a server's dispatch: reads a request's options, and classifies its failures. */
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isBareCode } from "../domain/errors/match.ts";
+import { isBlocking } from "../domain/wait-spent.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import {
   LeadershipLostError,
@@ -39,10 +40,6 @@ export interface CommonRequest {
 export function datacenterOf(request: unknown): string | undefined {
   const { Datacenter, TargetDatacenter = Datacenter } = request as CommonRequest;
   return TargetDatacenter;
-}
-
-export function isBlocking(request: unknown): boolean {
-  return ((request as CommonRequest).MinQueryIndex ?? 0) > 0;
 }
 
 /** Returns the leader, unless it is unknown or this server. */

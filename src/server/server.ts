@@ -11,13 +11,13 @@ import * as codes from "../domain/errors/codes.ts";
 import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
-import { pauseOrChange } from "../lib/async/pause.ts";
-import { RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
+import { pause } from "../lib/async/pause.ts";
+import { isThrottled, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
-import { withWaitSpent } from "../domain/wait-spent.ts";
+import { isBlocking, queryWaitMs, withWaitSpent } from "../domain/wait-spent.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
@@ -37,21 +37,21 @@ import {
   callerOf,
   type CommonRequest,
   datacenterOf,
-  isBlocking,
   isRefusedEarly,
   isRetryable,
   otherLeader,
   type RoutedCall,
   withinMaxStale,
 } from "./routing.ts";
+import { HeldRequests } from "./leader/held-requests.ts";
 import { ReadLease } from "./leader/read-lease.ts";
 import { ReadRelay } from "./freshness/relay.ts";
 import { QueryMovedError } from "./waiting-queries.ts";
 
-/** Retry jitter is at most the hold timeout divided by this. */
-const retryFraction = 16;
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
+/** A blocking query that has moved waits out rate limits, with retries at random intervals up to this. */
+const throttledRetryMsMax = 4000;
 
 export class Server implements RpcService {
   readonly #context: RootContext;
@@ -60,7 +60,7 @@ export class Server implements RpcService {
   readonly #paths = new Map<string, RpcMethod<unknown, unknown>>();
   readonly #services = new Set<string>();
   readonly #leading: Disposable;
-  readonly #waiting = new Set<() => void>();
+  readonly #held: HeldRequests;
   readonly #replies: RetainedReplies;
   readonly #namespaces: NamespaceDispatcher;
   readonly #writes: WriteQueue;
@@ -88,6 +88,7 @@ export class Server implements RpcService {
       timeouts: context.settings,
       isForwarding: () => !this.#isReady,
     });
+    this.#held = new HeldRequests(context);
     this.#lease = new ReadLease(context);
     this.#relay = forwarder && new ReadRelay(context, forwarder);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
@@ -147,7 +148,7 @@ export class Server implements RpcService {
     assert(!this.#isReady, "a leader becomes ready once for each election or restore");
     this.#isReady = true;
     this.#isRestored = false;
-    this.#wakeAll();
+    this.#held.wakeAll();
   }
 
   get context(): RootContext {
@@ -352,7 +353,7 @@ export class Server implements RpcService {
     if (this.#isReady || this.#isLeaving) return;
     let watching: Disposable | undefined;
     this.#isHoldSuspended = true;
-    await Promise.race([limit, new Promise<void>((wake) => (watching = this.#onWake(wake)))]);
+    await Promise.race([limit, new Promise<void>((wake) => (watching = this.#held.onWake(wake)))]);
     this.#isHoldSuspended = false;
     watching?.[Symbol.dispose]();
   }
@@ -361,7 +362,7 @@ export class Server implements RpcService {
   leave(): void {
     this.#isLeaving = true;
     this.#replies.outdateAll();
-    this.#wakeAll();
+    this.#held.wakeAll();
   }
 
   /** Ends the waiting blocking queries with their current results. Returns their number. */
@@ -393,7 +394,9 @@ export class Server implements RpcService {
     call: RoutedCall,
     caller: TokenCaller,
   ): Promise<unknown> {
-    const { clock, settings } = this.#context;
+    const { clock, random, settings } = this.#context;
+    const isWait = isBlocking(call.request);
+    let hasMoved = call.sinceMs !== undefined;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
     hold.renew(call.ticket?.heldSinceMs);
     for (let firstMs = call.sinceMs; ;) {
@@ -409,20 +412,30 @@ export class Server implements RpcService {
       try {
         return await this.#attempt(endpoint, rest, caller);
       } catch (error) {
-        if (error instanceof QueryMovedError) {
+        const leftMs = hasMoved
+          ? firstMs + queryWaitMs(call.request as CommonRequest, settings) - startMs
+          : 0;
+        if (leftMs > 0 && isThrottled(error) && caller.signal?.aborted !== true) {
+          await pause(clock, Math.min(leftMs, 1 + random(throttledRetryMsMax)), caller.signal);
           hold.renew();
           continue;
         }
-        if (!isRetryable(error, isIdempotent(endpoint.method)) || caller.signal?.aborted === true)
-          throw error;
+        const mayRepeat =
+          isRetryable(error, isIdempotent(endpoint.method)) && caller.signal?.aborted !== true;
+        if (!mayRepeat && !(error instanceof QueryMovedError)) throw error;
         failure = error;
         call.ticket?.requeue();
         setForwarded(caller.job, false);
       } finally {
         endEndpoint(caller);
       }
-      // A successor has been elected.
-      if (failure instanceof RpcAbandonedError) {
+      // The time that a blocking query has spent at a working leader is no wait for a leader.
+      if (isWait && !hasMoved && wasInFlight(failure) && !isRefusedEarly(failure)) {
+        hasMoved = true;
+        hold.renew();
+      }
+      // Another server is known to work.
+      if (failure instanceof RpcAbandonedError || failure instanceof QueryMovedError) {
         hold.renew();
         continue;
       }
@@ -432,10 +445,10 @@ export class Server implements RpcService {
       if (hold.isOver && !this.#isHoldSuspended)
         throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
       // Blocking queries keep their jitter, or all would reach a new leader at once.
-      const isUrgent = !isBlocking(call.request);
+      const isUrgent = !isWait;
       // Skip the pause if its wake-up was missed during the attempt.
       const hasNewLeader = isUrgent && (this.#otherLeader()?.id ?? leader) !== leader;
-      if (!hasNewLeader && (wasReady || !this.#isReady)) await this.#pause(caller, isUrgent);
+      if (!hasNewLeader && (wasReady || !this.#isReady)) await this.#held.pause(caller, isUrgent);
     }
   }
 
@@ -462,32 +475,5 @@ export class Server implements RpcService {
 
   #otherLeader(): LeaderAddress | undefined {
     return otherLeader(this.#context.consensus.status());
-  }
-
-  /**
-   * Sleeps until this server is ready as leader, the retry is due, or the caller cancels. An urgent call also wakes
-   * when another leader is known.
-   */
-  #pause({ signal, job }: TokenCaller, isUrgent: boolean): Promise<void> {
-    const { clock, settings, random } = this.#context;
-    const delayMs = 1 + random(Math.max(1, Math.floor(settings.rpcHoldTimeoutMs / retryFraction)));
-    const subscribe = (wake: () => void): Disposable => {
-      const all = new DisposableStack();
-      all.use(this.#onWake(wake));
-      if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
-      return all;
-    };
-    const paused = pauseOrChange(subscribe, { clock, delayMs, signal });
-    job.trace?.during("leader", paused);
-    return paused;
-  }
-
-  #onWake(wake: () => void): Disposable {
-    this.#waiting.add(wake);
-    return { [Symbol.dispose]: () => void this.#waiting.delete(wake) };
-  }
-
-  #wakeAll(): void {
-    for (const wake of this.#waiting) wake();
   }
 }

@@ -23,13 +23,13 @@ export class WaitingQueries {
     return ends.length;
   }
 
-  /** Schedules the moves of at most `room` queries of each consistency mode. */
-  move(room: Readonly<Record<Mode, number>>, schedule: (move: () => void) => void): void {
+  /** Moves at most `room` queries of each consistency mode. */
+  move(room: Readonly<Record<Mode, number>>): void {
     const left = { ...room };
     for (const [end, mode] of this.#waiting) {
       if (left[mode] <= 0) continue;
       left[mode] -= 1;
-      schedule(() => this.#waiting.has(end) && end("moved"));
+      end("moved");
     }
   }
 }

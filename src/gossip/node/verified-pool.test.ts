@@ -167,3 +167,36 @@ test("the other live servers relay in turn", async () => {
   await world.clock.pass(2_000);
   expect(world.pings.toSorted()).toEqual(["server-1,server-2", "server-1,server-3", "server-2,server-3"]);
 });
+
+test.each([
+  [true, ["failed failed", "join alive"]],
+  [false, ["failed failed"]],
+])("a recheck revives a confirmed failure only if the member responds: %p", async (responds, events) => {
+  const world = new World();
+  world.gossip("failed");
+  await world.clock.pass(60_000);
+  if (responds) world.responding.add("a");
+  await Promise.all([world.pool.recheck(world.pool.members()[1]!), world.clock.pass(5_000)]);
+  expect(world.events).toEqual(events);
+});
+
+test("a recheck does not undo a later event", async () => {
+  const world = new World();
+  world.gossip("failed");
+  await world.clock.pass(2_000);
+  world.responding.add("a");
+  const rechecking = world.pool.recheck(world.pool.members()[1]!);
+  world.gossip("leave");
+  await rechecking;
+  expect(world.events).toEqual(["failed failed", "leave left"]);
+});
+
+test("a mass death does not crowd out a member that has acked", async () => {
+  const world = new World([], 4_000);
+  world.responding.add("a");
+  world.gossip("failed");
+  await world.clock.pass(1_900);
+  for (let at = 0; at < 600; at += 1) world.gossip("failed", `dead-${at}`);
+  await world.clock.pass(20_000);
+  expect(world.statusOf("a")).toBe("alive");
+});

@@ -19,6 +19,8 @@ import { Listeners } from "./listeners.ts";
 const repeatMs = 2_000;
 const pingsMax = 256;
 const queuedMsMax = 5_000;
+/** A member that has acked outlasts the dead ones ahead of it in the queue. */
+const ackedQueuedMsMax = 4 * queuedMsMax;
 /** The second relay covers a lost datagram, or a server whose failure is not yet known. */
 const relaysMax = 2;
 /** Limits the pings that pauses can void, so that a starved server still detects failures. */
@@ -78,6 +80,14 @@ export class VerifiedPool implements MemberPool, Disposable {
     return this.#listeners.add(listener);
   }
 
+  async recheck(member: Member): Promise<void> {
+    if (!this.#confirmed.has(member) || !(await this.#responds(member, new AbortController().signal))) return;
+    if (!this.#deps.gossip.members().includes(member) || !this.#confirmed.delete(member)) return;
+    this.#view = undefined;
+    void this.#verify(member);
+    this.#listeners.notify({ kind: "join", member: asAlive(member) });
+  }
+
   overruled(): OverruledFailures {
     const sinceMs = this.#deps.clock.monotonicMs() - reportedForMs;
     const ids = [...this.#ackedAtMs].flatMap(([id, atMs]) => (atMs > sinceMs ? [id] : []));
@@ -114,7 +124,11 @@ export class VerifiedPool implements MemberPool, Disposable {
     const verification = new AbortController();
     const { signal } = verification;
     this.#verifying.set(member.name, verification);
-    for (let isFirst = true; await this.#responds(member, signal); isFirst = false) {
+    for (
+      let isFirst = true;
+      await this.#responds(member, signal, isFirst ? queuedMsMax : ackedQueuedMsMax);
+      isFirst = false
+    ) {
       this.#recordAck(member, isFirst);
       await pause(this.#deps.clock, repeatMs, signal);
     }
@@ -126,11 +140,11 @@ export class VerifiedPool implements MemberPool, Disposable {
   }
 
   /** Repeats a ping during which this process paused, because the ack may be unread. */
-  async #responds(member: Member, signal: AbortSignal): Promise<boolean> {
+  async #responds(member: Member, signal: AbortSignal, waitMsMax = queuedMsMax): Promise<boolean> {
     const { gossip, clock, timeoutMs } = this.#deps;
     const ping = async (): Promise<boolean> =>
       !signal.aborted && gossip.ping(member, { relays: this.#nextRelays(member), timeoutMs });
-    const queue = { clock, waitMsMax: queuedMsMax, error: () => new GossipError("too many pings") };
+    const queue = { clock, waitMsMax, error: () => new GossipError("too many pings") };
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       using watch = watchPauses(clock, timeoutMs / 2);
       if (await this.#slots.run(ping, queue).catch(() => false)) return true;

@@ -10,6 +10,8 @@ import {
 } from "../../agent/servers/leader-route.ts";
 import { Replicas } from "../../agent/servers/replicas.ts";
 import { Router } from "../../agent/servers/router.ts";
+import { errorText } from "../../domain/errors/code.ts";
+import { namespaceRateExceeded } from "../../domain/errors/codes.ts";
 import { must } from "../../lib/assert.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
@@ -325,6 +327,18 @@ describe("a server that is not current", () => {
     expect([...new Set(received)]).toEqual([...new Set(["v1", row.expected])]);
     if (row.expected === "v1") expect(received).toHaveLength(1);
     else expect(requests.at(-1)?.MaxQueryTime).toBeWithin(46 * secondNs, 50 * secondNs);
+  });
+
+  test("loses a wait to a server whose quota it then waits out", async () => {
+    const { stub, read, clock } = await agentOf("v1", "v2");
+    Object.assign(stub("v1"), { freshness: "isolated", fault: "hangs" });
+    stub("v2").fault = new RpcError(errorText(namespaceRateExceeded, "team", 10));
+    const moved = read(blocking);
+    await clock.pass(20_000);
+    expect(await read(blocking).catch(String)).toContain("quota");
+    delete stub("v2").fault;
+    await clock.pass(8_000);
+    expect((await moved).Index).toBe(leaderIndex);
   });
 
   test("keeps its waits if it becomes current during the search", async () => {

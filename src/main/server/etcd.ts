@@ -11,6 +11,7 @@ import { markerPath, readLogId, refuseRaftData, writeLogId } from "../../runtime
 import { readPasswordFile } from "../../runtime/etcd/password-file.ts";
 import { systemUuid } from "../../runtime/random.ts";
 import { systemSha256 } from "../../runtime/sha256.ts";
+import { currentAgeMsMax } from "../../wire/rpc/freshness.ts";
 import { EtcdError, isWrongLog } from "../../wire/etcd/errors.ts";
 import type { PoolDeps } from "../gossip/pools.ts";
 import type { ExternalEngine } from "./server-deps.ts";
@@ -73,7 +74,10 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
           mayLead: config.settings.bool("read_replica") !== true,
           leaseTtlMs,
           // Autopilot must see a contact within its threshold.
-          heartbeatMs: Math.max(50, Math.min(config.autopilot.lastContactThresholdMs / 2, leaseTtlMs / 10)),
+          heartbeatMs: Math.max(
+            50,
+            Math.min(config.autopilot.lastContactThresholdMs / 2, leaseTtlMs / 10, currentAgeMsMax / 4),
+          ),
           payloadBytesMax: Math.min(payloadBytesMax, etcd.requestBytesMax - overheadBytes),
           compacts: etcd.compacts,
         },

@@ -9,6 +9,7 @@
  * Reads also leave a server that responds but is not current; see `current-servers.ts`.
  */
 import { isUnknownMethod } from "../../domain/errors/match.ts";
+import { isBlocking } from "../../domain/wait-spent.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net.ts";
@@ -42,6 +43,8 @@ const abandonAfterMsMin = {
 } as const satisfies Record<string, Record<CallKind, number>>;
 /** Least interval at which a server with waiting calls is asked whether it is current. */
 const reviewMsMin = 2_000;
+/** Limits those requests to 200 per second in a large cluster. */
+const reviewMsPerCaller = 5;
 const checkIntervalMs = 1_000;
 const checkTimeoutMsMin = 2_000;
 /** Round trips until the first response on a new connection: TCP, up to two for TLS, and the request. */
@@ -199,11 +202,16 @@ export class ServerMonitor {
     }
   }
 
+  /** Tests whether calls have left the server for a current one, and it has not been current since. */
+  isReplaced(server: RpcServer): boolean {
+    return this.#current.isAvoided(server);
+  }
+
   /** Returns the servers that have neither failed nor been replaced. Checks the others in the background. */
   healthy<Server extends RpcServer>(servers: readonly Server[]): readonly Server[] {
     return servers.filter((server) => {
       const checkAtMs = this.#failures.get(server.name);
-      if (checkAtMs === undefined) return !this.#current.isAvoided(server);
+      if (checkAtMs === undefined) return !this.isReplaced(server);
       if (this.#deps.clock.monotonicMs() >= checkAtMs) {
         this.#recordFailure(server);
         void this.#check(server);
@@ -252,7 +260,8 @@ export class ServerMonitor {
       callerCount,
       timeoutMs: () => this.responseTimeoutMs(server),
       onSilence: (isRepeatDue) => this.#handleSilence(watch, isRepeatDue),
-      onWaiting: () => this.#current.review(server, reviewMsMin),
+      onWaiting: () =>
+        this.#current.review(server, Math.max(reviewMsMin, (callerCount?.() ?? 0) * reviewMsPerCaller)),
       onEnd: () => {
         if (this.#watches.get(name) === watch) this.#watches.delete(name);
       },
@@ -283,7 +292,5 @@ export class ServerMonitor {
 
 function kindOf<Q, R>({ method, request }: PoolCall<Q, R>): CallKind {
   if (!isIdempotent(method)) return "write";
-  return ((request as { readonly MinQueryIndex?: number } | null)?.MinQueryIndex ?? 0) > 0
-    ? "blocking"
-    : "read";
+  return isBlocking(request) ? "blocking" : "read";
 }

@@ -1,15 +1,15 @@
 import type { Clock } from "../../lib/clock.ts";
-import { mayRetry, RpcConnectionError } from "../../wire/rpc/error-text.ts";
+import { lacksLeader, mayRetry, RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import type { RpcServer } from "../service.ts";
 import { findNewerServers } from "./newer-servers.ts";
 import type { ServerMonitor } from "./server-monitor.ts";
 
-/** Least time for a refusal. A server that takes longer has waited for a leader, and the next would wait again. */
+/** Least time for a refusal. A server that takes longer has waited for a leader, so the next must name one. */
 const refusalTimeoutMsMin = 1_000;
 
 export interface ServerChoice {
   readonly clock: Clock;
-  readonly monitor: Pick<ServerMonitor, "responseTimeoutMs">;
+  readonly monitor: Pick<ServerMonitor, "responseTimeoutMs" | "findWithLeader">;
   servers(): readonly RpcServer[];
   /** Throws if there is no candidate. */
   choose(candidates: readonly RpcServer[]): RpcServer;
@@ -29,6 +29,7 @@ export async function tryEach<T>(
 ): Promise<T> {
   const tried = new Set<string>();
   let spentMs = 0;
+  let hasSoughtLeader = false;
   for (let left = servers(); ;) {
     const server = choose(left);
     const refusalTimeoutMs = Math.max(refusalTimeoutMsMin, monitor.responseTimeoutMs(server));
@@ -42,6 +43,11 @@ export async function tryEach<T>(
       tried.add(server.name);
       const untried = withoutNames(servers(), tried);
       left = !wasHeld && mayRetry(error, isIdempotent) ? untried : findNewerServers(error, server, untried);
+      if (left.length === 0 && untried.length > 0 && !hasSoughtLeader && lacksLeader(error)) {
+        hasSoughtLeader = true;
+        const found = await monitor.findWithLeader(server);
+        left = untried.filter(({ name }) => name === found?.name);
+      }
       if (left.length === 0) throw error;
       spentMs += tookMs;
     }

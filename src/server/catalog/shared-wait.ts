@@ -11,6 +11,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import {
   blockingRead,
   deadlineOf,
+  pauseBeforeMove,
   readMeta,
   verifyLeader,
   type ReadMeta,
@@ -66,12 +67,14 @@ export async function sharedWait<T, R extends ReadMeta>(query: SharedQuery<T, R>
       job.release();
       await waiter.woken();
       await job.checkpoint("queries");
-      if (waiter.isMoved) throw new QueryMovedError();
+      if (waiter.isMoved) break;
       const refreshing = caller.refresh?.();
       if (refreshing !== undefined) await refreshing;
       caller.assertToken?.();
       waiter.watchToken(query);
     }
+    await pauseBeforeMove(query);
+    throw new QueryMovedError();
   } finally {
     waiter?.leave();
     query[Symbol.dispose]();

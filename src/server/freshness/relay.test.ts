@@ -1,4 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
+import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
@@ -188,12 +189,80 @@ test("without a leader the destination stays, and without any other server stale
   expect(await peek(reading)).toBe("sick");
 });
 
-test("the destination's denial stands, and its rate limit leaves the read to the sick server", async () => {
-  const { healthy, sick } = await setUpAhead();
-  const call = spyOn(healthy.server, "call").mockRejectedValue(new PermissionDeniedError());
+test("the destination's denial stands, also while the next destination is sought", async () => {
+  const { cluster, healthy, sick, pass } = await setUp();
+  sick.follow({ leaderCommitIndex: 99 });
+  await pass(2_000);
+  spyOn(healthy.server, "call").mockRejectedValue(new PermissionDeniedError());
   expect(await failure(sick.get())).toBeInstanceOf(PermissionDeniedError);
-  call.mockRejectedValue(new RpcError(codes.tryOtherServer.text));
+  cluster.network.cut("10.0.0.2");
+  const reading = sick.get();
+  await pass(1_500);
+  expect(await peek(reading)).toBe("waiting");
+});
+
+test("a method that the destination lacks is served locally", async () => {
+  const { healthy, sick } = await setUpAhead();
+  spyOn(healthy.server, "methodNamed").mockReturnValue(undefined);
   expect(await sick.get()).toBe("sick");
+});
+
+test.each([codes.tryOtherServer.text, errorText(codes.namespaceRateExceeded, "team", 10)])(
+  "a moved wait outlasts the refusal %p, and a new one gets it",
+  async (text) => {
+    const { healthy, sick, pass, waiting } = await setUp();
+    spyOn(sick.server.context, "random").mockImplementation((limit) => limit - 1);
+    const serve = healthy.server.call.bind(healthy.server);
+    const limited = spyOn(healthy.server, "call").mockImplementation((method, request) =>
+      method.kind === "local" ? serve(method, request) : Promise.reject(new RpcError(text)),
+    );
+    const moved = sick.get(waiting);
+    sick.follow(stalled);
+    await pass(1_000);
+    const added = failure(sick.get(waiting));
+    await pass(20_000);
+    expect([await peek(moved), String(await peek(added))]).toEqual([
+      "waiting",
+      expect.stringContaining(text),
+    ]);
+    limited.mockRestore();
+    await healthy.advance();
+    await pass(4_000);
+    expect(await peek(moved)).toBe("healthy");
+  },
+);
+
+test("a destination that has restarted without a leader delays no stale read", async () => {
+  const { cluster, healthy, sick, pass } = await setUpAhead();
+  cluster.network.cut("10.0.0.1");
+  sick.follow(cutOff);
+  healthy.follow({ ...cutOff, lastContactMs: undefined });
+  await pass(4_000);
+  expect(await peek(sick.get())).toBe("sick");
+});
+
+test("a wait that is about to move does not return this server's older change", async () => {
+  const { sick, pass, waiting } = await setUp();
+  spyOn(sick.server.context, "random").mockImplementation((limit) => limit - 1);
+  const watching = sick.get(waiting);
+  sick.follow(stalled);
+  await pass(200);
+  await sick.advance();
+  expect(await peek(watching)).toBe("waiting");
+});
+
+test("a forwarded wait has the whole hold time for an election, whatever its age", async () => {
+  const { leader, healthy, pass, waiting } = await setUp();
+  spyOn(healthy.server.context, "random").mockImplementation((limit) => limit - 1);
+  const watching = healthy.get({ ...waiting, AllowStale: false });
+  await pass(6_000);
+  healthy.follow(cutOff);
+  healthy.pool.lost({ host: "10.0.0.1", port: 8300 });
+  await pass(3_000);
+  healthy.follow();
+  await leader.advance();
+  await pass(500);
+  expect(await peek(watching)).toBe("leader");
 });
 
 test("a retained reply is outdated while its server passes reads on", async () => {

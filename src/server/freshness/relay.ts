@@ -4,18 +4,22 @@
  * All stale reads go to one destination, so that they never go back in time. Their replies raise the floor: the index
  * that the next destination, or this server, must have applied before it answers them.
  */
-import { isUnknownMethod } from "../../domain/errors/match.ts";
+import { noLeader } from "../../domain/errors/codes.ts";
+import { hasCode, isUnknownMethod } from "../../domain/errors/match.ts";
+import { isBlocking } from "../../domain/wait-spent.ts";
 import { assert } from "../../lib/assert.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { shuffled } from "../../lib/collections/shuffled.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
-import { isServerFailure } from "../../wire/rpc/error-text.ts";
+import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import { traceRemote } from "../../wire/load/traced-calls.ts";
-import { currentAgeMsMax, freshnessOf, moveJitterMs, type Freshness } from "../../wire/rpc/freshness.ts";
+import { currentAgeMsMax, freshnessOf, type Freshness } from "../../wire/rpc/freshness.ts";
 import { isIdempotent, needsLeader, RpcError } from "../../wire/rpc/method.ts";
 import type { Caller, RootContext } from "../context.ts";
 import type { Forwarder, LeaderAddress } from "../forward.ts";
-import { isBlocking, otherLeader, type RoutedCall } from "../routing.ts";
+import { pauseBeforeMove } from "../blocking.ts";
+import { forOlderLeader } from "../older-consul.ts";
+import { otherLeader, type RoutedCall } from "../routing.ts";
 import { QueryMovedError } from "../waiting-queries.ts";
 import { hasContact } from "./tracker.ts";
 
@@ -64,42 +68,52 @@ export class ReadRelay implements Disposable {
   }
 
   /**
-   * Returns the destination's reply, or `undefined` if it refuses to serve, as under a rate limit. Rejects with the
-   * endpoint's error, or with `QueryMovedError` if the read must be routed again.
+   * Returns the destination's reply, or `undefined` if it lacks the method. Rejects with its refusal, or with
+   * `QueryMovedError` if the read must be routed again.
    */
-  async pass(call: RoutedCall, { signal, job }: Caller): Promise<{ readonly reply: unknown } | undefined> {
-    assert(this.takes(call.method, call.request), "the relay has room for the read");
-    const { clock, consensus, metrics, random } = this.#context;
-    const destination = this.#destination;
-    const inFlight = this.#inFlight[kindOf(call.request)];
+  async pass(
+    { method, request }: RoutedCall,
+    caller: Caller,
+  ): Promise<{ readonly reply: unknown } | undefined> {
+    assert(this.takes(method, request), "the relay has room for the read");
+    const server = this.#context;
+    const { signal, job } = caller;
+    const inFlight = this.#inFlight[kindOf(request)];
     const aborting = new AbortController();
     const abort = (): void => aborting.abort();
     if (signal?.aborted === true) return undefined;
     signal?.addEventListener("abort", abort);
     inFlight.add(aborting);
     try {
-      if (destination === undefined) await pause(clock, tickMs, aborting.signal);
+      if (this.#destination === undefined) await pause(server.clock, tickMs, aborting.signal);
       else {
-        metrics.count("rpc.relayed_reads");
-        const plain = { method: call.method, request: call.request };
-        const forwarding = this.#forwarder.forward(destination, plain, aborting.signal);
-        const reply = await traceRemote(job.trace, plain, forwarding);
-        if (!aborting.signal.aborted) {
-          const index = (reply as { readonly Index?: number } | null)?.Index;
-          this.#floorIndex = Math.max(this.#floorIndex, index || (consensus.status().leaderCommitIndex ?? 0));
-          return { reply };
-        }
+        server.metrics.count("rpc.relayed_reads");
+        const call = forOlderLeader(server, { method, request });
+        const forwarding = this.#forwarder.forward(this.#destination, call, aborting.signal);
+        const reply = await traceRemote(job.trace, call, forwarding);
+        this.#raiseFloor((reply as { readonly Index?: number } | null)?.Index);
+        if (!aborting.signal.aborted) return { reply };
       }
     } catch (error) {
-      if (!isServerFailure(error) && !isUnknownMethod(error)) throw error;
-      if (error instanceof RpcError) return undefined;
+      if (isUnknownMethod(error)) return undefined;
+      if (!(error instanceof RpcConnectionError) && !hasCode(error, noLeader)) {
+        this.#raiseFloor();
+        throw error;
+      }
       if (!aborting.signal.aborted) this.#use(undefined);
+      if (error instanceof RpcError) throw error;
     } finally {
       inFlight.delete(aborting);
       signal?.removeEventListener("abort", abort);
     }
-    if (isBlocking(call.request)) await pause(clock, random(moveJitterMs), signal);
+    if (isBlocking(request)) await pauseBeforeMove({ server, caller });
     throw new QueryMovedError();
+  }
+
+  /** A denial or a filtered reply also shows changes of tokens, which its index does not cover. */
+  #raiseFloor(replyIndex = 0): void {
+    const { leaderCommitIndex = 0 } = this.#context.consensus.status();
+    this.#floorIndex = Math.max(this.#floorIndex, replyIndex, leaderCommitIndex);
   }
 
   #tick(): void {
@@ -137,6 +151,9 @@ export class ReadRelay implements Disposable {
     const status = consensus.status();
     const freshness = tracker.assess(status, clock.monotonicMs());
     if (this.#timer === undefined || !this.#needsDestination(freshness, status)) return;
+    // A restarted server holds stale reads until it has heard a leader.
+    if (reports[others.findIndex(({ id }) => id === this.#destination?.id)]?.LastContact === "never")
+      this.#use(undefined);
     const current = others.flatMap((server, at) => {
       const stats = reports[at];
       if (stats === undefined || freshnessOf(stats) !== "current") return [];
@@ -156,7 +173,7 @@ export class ReadRelay implements Disposable {
       stale: relayedMax.blocking - this.#inFlight.blocking.size,
       leader: freshness === "lagging" && followers.length < current.length ? Infinity : 0,
     };
-    waitingQueries.move(room, (move) => clock.after(random(moveJitterMs), move));
+    waitingQueries.move(room);
   }
 
   /** Changes the destination, and recalls the reads in flight. */

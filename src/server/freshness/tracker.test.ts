@@ -3,7 +3,14 @@ import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { FreshnessTracker, recoveryMs, unsteadyMs } from "./tracker.ts";
 
 type Changes = Partial<ConsensusStatus>;
-const follower = { role: "follower", leaderId: "a", commitIndex: 9, appliedIndex: 9, lastContactMs: 0 };
+const follower = {
+  role: "follower",
+  leaderId: "a",
+  lastIndex: 99,
+  commitIndex: 9,
+  appliedIndex: 9,
+  lastContactMs: 0,
+};
 const leaderless = { leaderId: undefined };
 
 /** Returns a function that samples a status every 100 ms for a time, and returns the last verdict and age. */
@@ -60,6 +67,13 @@ test("the first heartbeat after a partition does not make the data fresh, and th
   run(20_000, leaderless);
   expect(run(100, { leaderCommitIndex: 50 })).toBe("lagging 20100");
   expect(run(100, { leaderCommitIndex: 50, appliedIndex: 50 })).toBe("current 0");
+});
+
+test("a lagging server does not become fresh by its election", () => {
+  const run = sampler();
+  run(20_000, { commitIndex: 50 });
+  expect(run(100, { role: "leader", commitIndex: 51 })).toBe("lagging 20100");
+  expect(run(100, { role: "leader", commitIndex: 51, appliedIndex: 50 })).toEndWith(" 0");
 });
 
 test("a starting server is current as soon as it has caught up", () => {

@@ -54,8 +54,11 @@ export class FreshnessTracker {
     while (pending[0] !== undefined && pending[0].index <= appliedIndex)
       this.#confirmedMs = pending.shift()?.contactMs;
     if (knowsLeader(status)) {
-      // A leader applies a write before it acknowledges it.
-      const index = status.role === "leader" ? 0 : Math.max(commitIndex, leaderCommitIndex);
+      // A leader applies its own writes before it acknowledges them, so only its backlog as a follower counts.
+      const index =
+        status.role === "leader"
+          ? Math.min(pending.at(-1)?.index ?? 0, status.lastIndex)
+          : Math.max(commitIndex, leaderCommitIndex);
       if (index <= appliedIndex) {
         if (pending.length > 0) pending.length = 0;
         this.#confirmedMs = contactMs;

@@ -90,10 +90,15 @@ export class Reconciler {
    * established. Returns false if work remains.
    */
   async reconcileAll(leaderForMs: number): Promise<boolean> {
-    const { pool, clock, metrics } = this.#deps;
+    const { pool, clock, metrics, store } = this.#deps;
     const startMs = clock.monotonicMs();
     const members = pool.members();
     using changes = watchMembers(pool);
+    // This server may have seen these failures while it was itself cut off.
+    const unrecorded = members.filter(
+      ({ name, status }) => status === "failed" && getCheck(store, name, gossipCheckId)?.Status === "passing",
+    );
+    if (unrecorded.length > 0) await Promise.all(unrecorded.map(async (member) => pool.recheck?.(member)));
     const reconcile = (member: Member): Promise<boolean> =>
       this.#reconcile({ member, reaped: false }, changes);
     let succeeded = true;

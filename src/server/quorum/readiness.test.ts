@@ -68,6 +68,7 @@ test("a server is not ready until it is current again", async () => {
   expect(await verdict()).toBe("false: this server is not current: it has lagged behind the leader");
   await verdict();
   expect(await verdict()).toStartWith("true");
+  expect(await verdict({ role: "leader", diskProblem: "full" })).toStartWith("true");
 });
 
 test("without a leader, the last verdict holds", async () => {

@@ -58,7 +58,8 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
     };
   if (status.repairFromIndex !== undefined)
     return { Ready: false, Reason: "this server's log is not complete yet" };
-  if (deps.freshness.assess(status, clock.monotonicMs()) === "lagging") {
+  // A leader with a full disk has found no successor, and may be the last server that serves reads.
+  if (status.role !== "leader" && deps.freshness.assess(status, clock.monotonicMs()) === "lagging") {
     const cause =
       status.diskProblem === undefined
         ? "it has lagged behind the leader"

@@ -127,3 +127,13 @@ export function isServerFailure(error: unknown): boolean {
   const isRefusal = error instanceof RpcError || error instanceof PermissionDeniedError;
   return !isRefusal || mayRetry(error, true);
 }
+
+/** Matches the refusals of a server that has no leader or cannot dial it. Such a request had no effect. */
+export function lacksLeader(error: unknown): boolean {
+  return error instanceof RpcError && leadingCode(error, [codes.noLeader, codes.dialFailed]) !== undefined;
+}
+
+/** Matches a namespace's or a server's rate limit, which blocking queries can exceed merely by moving together. */
+export function isThrottled(error: unknown): boolean {
+  return hasCode(error, codes.namespaceRateExceeded, codes.tryOtherServer, codes.tryLater);
+}
