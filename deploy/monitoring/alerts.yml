@@ -81,6 +81,13 @@ groups:
         annotations:
           summary: "the server at {{ $labels.instance }} has no disk space for new data"
 
+      - alert: ProconsulServerNotCurrent
+        expr: consul_server_current == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "the server at {{ $labels.instance }} lags, or cannot reach the leader"
+
       - alert: ProconsulDataDamaged
         expr: increase(consul_raft_storage_damage[1h]) > 0 or consul_raft_storage_repairing == 1
         for: 1m

@@ -467,6 +467,9 @@ export class Server implements RpcService {
     assert(call.method.kind !== "local", "a local method is never forwarded");
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
+    // A refused write can go to another server, but one that was sent in vain cannot.
+    if (this.#context.freshness.isLeaderUnreachable && !isIdempotent(call.method))
+      return Promise.reject(new NoLeaderError());
     refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
     const reply = this.#forwarder.forward(leader, forOlderLeader(this.#context, call), caller.signal);
     setForwarded(caller.job, true);

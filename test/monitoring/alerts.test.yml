@@ -348,6 +348,18 @@ tests:
             exp_annotations: { summary: "the server at a has no disk space for new data" }
       - { eval_time: 25m, alertname: ProconsulDiskShort, exp_alerts: [] }
 
+  - name: a server that is not current
+    interval: 1m
+    input_series:
+      - { series: 'consul_server_current{instance="a"}', values: "1x10 0x10 1x10" }
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ProconsulServerNotCurrent
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations: { summary: "the server at a lags, or cannot reach the leader" }
+      - { eval_time: 25m, alertname: ProconsulServerNotCurrent, exp_alerts: [] }
+
   - name: damaged data
     interval: 1m
     input_series:

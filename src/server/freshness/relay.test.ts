@@ -283,4 +283,7 @@ test("a follower that hears the leader but cannot call it is isolated", async ()
   expect(await sick.report()).toBe("current");
   await pass(2_000);
   expect(await sick.report()).toBe("isolated");
+  const writing = failure(sick.server.call(kvsApply, write("held")));
+  await pass(7_100);
+  expect(String(await peek(writing))).toEndWith(codes.noLeader.text);
 });

@@ -124,6 +124,10 @@ export class ReadRelay implements Disposable {
     const leader = otherLeader(status);
     const isIgnored = leader !== undefined && hasContact(status) && !this.#forwarder.reaches(leader);
     this.#unreachableMs = isIgnored ? this.#unreachableMs + tickMs : 0;
+    if (this.#unreachableMs === unreachableAfterMs)
+      this.#context.log.warn("this server hears the leader, but cannot reach its RPC port", {
+        leader: leader?.address,
+      });
     tracker.isLeaderUnreachable = this.#unreachableMs >= unreachableAfterMs;
     const freshness = tracker.assess(status, nowMs);
     metrics.gauge("server.current", freshness === "current" ? 1 : 0);

@@ -55,6 +55,7 @@ const updateIntervalMs = 2_000;
 /** Fake gossip that converges instantly. */
 class Gossip {
   readonly #members = new Map<string, Member>();
+  readonly #misjudged = new Set<string>();
   readonly #listeners = new Set<(event: MemberEvent) => void>();
 
   set(kind: MemberEventKind, name: string, over: Partial<Member> = {}): void {
@@ -74,6 +75,12 @@ class Gossip {
     this.#members.delete(name);
   }
 
+  /** Lists a live member as failed, without an event, until it is rechecked. */
+  misjudge(name: string): void {
+    this.#members.set(name, { ...must(this.#members.get(name), "the member has joined"), status: "failed" });
+    this.#misjudged.add(name);
+  }
+
   is(name: string, status: MemberStatus): boolean {
     return this.#members.get(name)?.status === status;
   }
@@ -82,6 +89,7 @@ class Gossip {
     return {
       members: () => [...this.#members.values()],
       localMember: () => must(this.#members.get(name), "the server has joined"),
+      recheck: async (member) => void (this.#misjudged.delete(member.name) && this.join(member.name)),
       onMember: (listener) => {
         this.#listeners.add(listener);
         return { [Symbol.dispose]: () => this.#listeners.delete(listener) };
@@ -498,6 +506,19 @@ test("a renamed server stays in the Raft configuration", async () => {
   await cluster.pass(30_000);
   expect(votersOf(leader)).toContain(old.id);
   expect(leader.autopilot.view?.servers.get(old.id)).toMatchObject({ name: "renamed", healthy: true });
+});
+
+test("a new leader pings a member again before it records a failure that it saw earlier", async () => {
+  const leader = await cluster.start("n1", "n2", "n3");
+  const next = cluster.servers.find((one) => one !== leader)!;
+  const check = () => getCheck(next.store, "web-1", "serfHealth");
+  cluster.gossip.join("web-1", client());
+  await cluster.until(() => check()?.Status === "passing", "it is passing");
+  const before = check();
+  cluster.gossip.misjudge("web-1");
+  await settled(cluster.clock, leader.consensus.transferLeadership(next.id));
+  await cluster.pass(5_000);
+  expect([check(), cluster.gossip.is("web-1", "alive")]).toEqual([before, true]);
 });
 
 test("clients join, fail, recover and leave; a node unknown to gossip turns critical, then is reaped", async () => {
