@@ -18,7 +18,7 @@ import { AgentTls } from "../../../runtime/tls/agent-tls.ts";
 import { tlsConfig } from "../../../runtime/tls/testing/authority.ts";
 import { clusterDescribe, clusterJoin, clusterVerify } from "../../../wire/joining/methods.ts";
 import { JoinReply, VerifyReply } from "../../../wire/joining/structs.ts";
-import { joinCluster } from "../join.ts";
+import { joinCluster } from "../join/join.ts";
 import { authoritiesByHash } from "../progress.ts";
 import { TestMachine } from "./machine.ts";
 

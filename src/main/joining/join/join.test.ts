@@ -1,9 +1,9 @@
 import { expect, spyOn, test } from "bun:test";
-import { joinRefused } from "../../domain/errors/codes.ts";
-import { systemNet } from "../../runtime/net/system-net.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
-import { invited, joined } from "./testing/cluster.ts";
-import { bug, throwBug } from "./testing/machine.ts";
+import { joinRefused } from "../../../domain/errors/codes.ts";
+import { systemNet } from "../../../runtime/net/system-net.ts";
+import { RpcError } from "../../../wire/rpc/method.ts";
+import { invited, joined } from "../testing/cluster.ts";
+import { bug, throwBug } from "../testing/machine.ts";
 
 test("a mistaken command, another cluster and a wrong clock write nothing", async () => {
   await using world = await invited();
