@@ -32,7 +32,7 @@ const host = openCliHost({
   },
   loadClusterSetup: async () => ({
     init: (await import("./main/joining/init.ts")).initCluster,
-    join: (await import("./main/joining/join.ts")).joinCluster,
+    join: (await import("./main/joining/join/join.ts")).joinCluster,
   }),
   loadSnapshotTools: async () => (await import("./main/snapshot-tools.ts")).snapshotTools,
 });
