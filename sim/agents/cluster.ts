@@ -30,6 +30,8 @@ export interface ClusterOptions {
   /** Default: one server and one client agent, without faults. */
   readonly plan?: Partial<ClusterPlan>;
   readonly replicaCount?: number;
+  /** Turns off the checks that assume one log. */
+  readonly hasTwoClusters?: boolean;
   /** The contents of a JSON configuration file for all agents. */
   readonly config?: object;
   readonly log?: ((line: string) => void) | undefined;
@@ -48,9 +50,18 @@ export class SimCluster {
   /** The highest term that has had a leader. */
   term = 0;
   readonly checkers = new ClusterCheckers();
+  readonly #hasTwoClusters: boolean;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor({ seed = 1, plan, replicaCount = 0, config, log }: ClusterOptions = {}) {
+  constructor({
+    seed = 1,
+    plan,
+    replicaCount = 0,
+    config,
+    log,
+    hasTwoClusters = false,
+  }: ClusterOptions = {}) {
+    this.#hasTwoClusters = hasTwoClusters;
     this.rng = seededRng(seed);
     this.plan = { ...drawClusterPlan(seed, this.rng.fork("plan")), ...calmPlan, ...plan };
     this.network = new SimNetwork(this.scheduler, this.plan.network, this.rng.fork("network"));
@@ -137,7 +148,7 @@ export class SimCluster {
 
   #worldOf(index: number, isLogged: boolean): HostWorld {
     const { scheduler, network, plan, log, checkers } = this;
-    const isReplicated = plan.serverCount > 1 && plan.datacenters === undefined;
+    const isReplicated = plan.serverCount > 1 && plan.datacenters === undefined && !this.#hasTwoClusters;
     return {
       scheduler,
       network,
@@ -148,7 +159,7 @@ export class SimCluster {
       joinAddresses: Array.from({ length: plan.serverCount }, (_, at) => at)
         .filter((at) => this.#datacenterOf(at) === this.#datacenterOf(index))
         .map((at) => `10.0.0.${at + 1}:8301`),
-      peersAreCorrect: true,
+      peersAreCorrect: !this.#hasTwoClusters,
       raftRules: undefined,
       watch: (host, machine) => (isReplicated ? checkers.watch(host, machine) : machine),
       pool: (_host, pool) => pool,

@@ -41,6 +41,8 @@ export interface AgentCore {
   readonly gatherLoad?: GatherLoad | undefined;
   /** Holds RPCs briefly, until the first join finds a server. Clients only. */
   readonly expectServers?: () => void;
+  /** Resets a client's choice of cluster, after an operator has made it join this address. */
+  readonly onJoined?: (address: string) => Promise<void>;
   /** Servers that clients can be directed to. Servers only. */
   readonly readyServers: ReadyServers | undefined;
   /** Limits the xDS sessions of proxies that can use any server. Servers only. */

@@ -38,6 +38,7 @@ export interface AgentHostDeps {
   readonly consensus?: () => ConsensusStatus;
   /** Returns the number of servers that a client knows. */
   readonly knownServers: () => number;
+  readonly onJoined?: ((address: string) => Promise<void>) | undefined;
   /** Returns the configuration of the latest reload. */
   currentConfig(): Config;
   debugConfig(): JsonObject;
@@ -57,6 +58,7 @@ export function createAgentHost(deps: AgentHostDeps): AgentHost {
     members: ({ wan }) => (wan ? (pools.wan?.members() ?? []) : pools.lan.members()).map(toAgentMember),
     join: async (address, { wan }) => {
       await poolOf(pools, wan).join([address], true);
+      await deps.onJoined?.(address);
     },
     forceLeave: (name, { wan, prune }) =>
       forceLeave(pools, { name, datacenter: config.datacenter, wanOnly: wan, prune }),

@@ -196,7 +196,12 @@ function openCore(
   };
   // A new leader's first writes would delay the listeners. Requests wait for the election.
   if (config.server) return host.startServerCore({ ...coreDeps, defersElection: !config.devMode });
-  return host.startClientCore({ ...coreDeps, ...(configured === undefined ? {} : { configured }) });
+  const clusterIdFile = host.openPrivateFile("cluster-id");
+  return host.startClientCore({
+    ...coreDeps,
+    clusterIdFile,
+    ...(configured === undefined ? {} : { configured }),
+  });
 }
 
 function hostDeps(deps: AgentProcessDeps, core: AgentCore, current: Assembly["current"]): AgentHostDeps {
@@ -208,6 +213,7 @@ function hostDeps(deps: AgentProcessDeps, core: AgentCore, current: Assembly["cu
     pools: core.pools,
     ...(consensus === undefined ? {} : { consensus: () => consensus.status() }),
     knownServers: () => core.knownServers(),
+    onJoined: core.onJoined,
     currentConfig: () => current.config,
     debugConfig: () => deps.debugConfig(),
     quorum: core.quorum,

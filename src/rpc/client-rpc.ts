@@ -37,7 +37,7 @@ import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "
 import type { PoolCall } from "./rpc-pool.ts";
 import { findNewerServers } from "./failover/newer-servers.ts";
 import { OutageProbe } from "./failover/outage-probe.ts";
-import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
+import { ServerMonitor, type ServerMonitorDeps, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
@@ -64,7 +64,7 @@ export interface LeaderSource {
   notifyFailedServer(server: RpcServer): void;
 }
 
-export interface ClientRpcDeps extends ServerCaller {
+export interface ClientRpcDeps extends ServerCaller, Pick<ServerMonitorDeps, "admit"> {
   readonly servers: ServerSource;
   readonly replicas: ReplicaSource;
   readonly leader?: LeaderSource;

@@ -224,6 +224,11 @@ export class RpcPool {
     );
   }
 
+  /** Returns the open connection to the server, if there is one. */
+  connectionOf(server: RpcServer): { close(): void } | undefined {
+    return this.#connections.get(keyOf(server));
+  }
+
   /** Returns when bytes last arrived on the open connection to the server, or `-Infinity`. */
   lastReceivedMs(server: RpcServer): number {
     return this.#connections.get(keyOf(server))?.lastReceivedMs ?? -Infinity;
@@ -273,12 +278,7 @@ export class RpcPool {
   }
 
   async #route(server: RpcServer, handle: CallHandle | undefined): Promise<Route> {
-    const connect = (): Promise<PoolConnection> =>
-      new Promise((resolve, reject) => {
-        if (handle !== undefined)
-          handle.abandon = () => reject(new RpcAbandonedError({ mayHaveArrived: false }));
-        this.#connection(server).then(resolve, reject);
-      });
+    const connect = (): Promise<PoolConnection> => orAbandoned(this.#connection(server), handle);
     const connection = await connect();
     const stream = connection.take();
     if (stream !== undefined) return { server, connection, stream };
@@ -339,6 +339,14 @@ export class RpcPool {
     const key = keyOf(server);
     if (this.#connections.get(key) === connection) this.#connections.delete(key);
   }
+}
+
+/** Lets the handle end the wait for a step that precedes the request. */
+export function orAbandoned<T>(step: Promise<T>, handle: CallHandle | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
+    if (handle !== undefined) handle.abandon = () => reject(new RpcAbandonedError({ mayHaveArrived: false }));
+    step.then(resolve, reject);
+  });
 }
 
 function keyOf({ name, rpc }: RpcServer): string {

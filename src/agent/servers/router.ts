@@ -36,6 +36,7 @@ export class Router implements Disposable {
   readonly #deps: RouterDeps;
   readonly #watching: Disposable;
   readonly #waiting = new Set<() => void>();
+  readonly #excluded = new Set<string>();
   #servers: readonly ServerInfo[] = [];
   #timer: Disposable;
   #isStopped = false;
@@ -84,6 +85,18 @@ export class Router implements Disposable {
     if (failed === undefined || this.#servers.length === 1) return;
     this.#servers = [...this.#servers.filter((one) => one !== failed), failed];
     this.#deps.log.debug("cycled away from server", { server: shown(failed) });
+  }
+
+  /** Keeps a server of another cluster out of the list, or admits it again. */
+  setExcluded(name: string, isExcluded: boolean): void {
+    if (isExcluded) {
+      this.#excluded.add(name);
+      this.#servers = this.#servers.filter((one) => one.name !== name);
+      return;
+    }
+    this.#excluded.delete(name);
+    const member = this.#deps.members.members().find((one) => one.name === name);
+    if (member?.status === "alive") this.#add(member);
   }
 
   /** Calls `wake` once, when the list stops being empty. Disposing cancels that. */
@@ -138,7 +151,7 @@ export class Router implements Disposable {
 
   #add(member: Member): void {
     const server = parseServer(member);
-    if (server === undefined) return;
+    if (server === undefined || this.#excluded.has(server.name)) return;
     if (server.datacenter !== this.#deps.datacenter) {
       this.#deps.log.warn("server has joined the wrong cluster: wrong datacenter", {
         server: shown(server),

@@ -32,11 +32,15 @@ import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { originHeader } from "../../rpc/origins.ts";
 import type { GatherLoad } from "../../wire/load/methods.ts";
 import { gatherLoad } from "../../server/load/gather.ts";
+import type { PrivateFile } from "../../agent/files.ts";
+import type { ClusterGuard } from "../../agent/servers/cluster-guard.ts";
+import { nameAt, openClusterGuard, withChoice } from "./cluster-guard.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */
   readonly configured?: AutoConfigResponse;
   readonly retention?: Retention;
+  readonly clusterIdFile?: PrivateFile | undefined;
 }
 
 /** Rejects when the gossip address cannot be bound. */
@@ -55,14 +59,9 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   );
   const grpc = lazyGrpcCaller(net);
   const following = trackServerFailures({ pool, grpc }, lan);
-  const router = new Router({
-    members: lan,
-    datacenter: config.datacenter,
-    ping: (server) => pool.ping(server),
-    random,
-    clock,
-    log: log.named("manager"),
-  });
+  const routing = { members: lan, datacenter: config.datacenter, random, clock, log: log.named("manager") };
+  const router = new Router({ ...routing, ping: (server) => pool.ping(server) });
+  const guard = await openClusterGuard({ ...routing, pool, router, file: deps.clusterIdFile });
   const replicas = trackReplicas(deps, { router, pool, lan });
   const timeouts = new ConfiguredTimeouts(config);
   const limit = new TokenBucket(callLimit(config));
@@ -70,6 +69,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     pool,
     grpc,
     servers: router,
+    admit: (server) => guard.admit(server),
     nodeCount: () => lan.members().length,
     replicas,
     leader: routeToLeader(deps, { router, pool }),
@@ -93,18 +93,19 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     ),
     pools: { lan, wan: undefined },
     consensus: undefined,
-    quorum: clientQuorum(deps, { lan, pool, rpc }),
+    quorum: clientQuorum(deps, { lan, pool, rpc }, guard),
     gatherLoad: loadGatherer(deps, lan, pool),
     readyServers: undefined,
     knownServers: () => router.servers.length,
     expectServers: () => router.expectServers(),
+    onJoined: (address) => guard.reset(nameAt(lan, address)),
     reload: (next) => {
       limit.configure(callLimit(next));
       timeouts.reload(next);
     },
     leave: () => leave(lan, log),
     close: async () => {
-      for (const part of [certifying, polling, replicas, router, following]) part?.[Symbol.dispose]();
+      for (const part of [certifying, polling, guard, replicas, router, following]) part?.[Symbol.dispose]();
       pool.close();
       grpc.close();
       await lan.shutdown();
@@ -153,6 +154,7 @@ const readyTimeoutMs = 3_000;
 function clientQuorum(
   { config, clock, ownCertificates }: ClientCoreDeps,
   { lan, pool, rpc }: { readonly lan: GossipNode; readonly pool: RpcPool; readonly rpc: AgentCore["rpc"] },
+  guard: ClusterGuard,
 ): AgentCore["quorum"] {
   const deps: SurveyDeps = {
     pool: lan,
@@ -162,11 +164,9 @@ function clientQuorum(
   };
   return {
     diagnose: async () =>
-      (await import("../../server/quorum/diagnosis.ts")).diagnoseCluster(
-        deps,
-        undefined,
-        ownCertificates?.report(clock.wallMs()),
-      ),
+      (await import("../../server/quorum/diagnosis.ts"))
+        .diagnoseCluster(deps, undefined, ownCertificates?.report(clock.wallMs()))
+        .then((diagnosis) => withChoice(diagnosis, guard)),
     readiness: withLastVerdict(async () => {
       const request = DCSpecificRequest.make({ Datacenter: config.datacenter });
       using timeout = new RequestTimeout(clock, new AbortController().signal, readyTimeoutMs);

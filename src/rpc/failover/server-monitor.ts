@@ -20,7 +20,7 @@ import { freshnessOf, isOldContact, moveJitterMs } from "../../wire/rpc/freshnes
 import { statusRaftStats, type RaftStats } from "../../wire/rpc/status-methods.ts";
 import { CurrentServers } from "./current-servers.ts";
 import { callServer, type ServerCaller } from "../call-server.ts";
-import type { CallHandle, PoolCall } from "../rpc-pool.ts";
+import { orAbandoned, type CallHandle, type PoolCall } from "../rpc-pool.ts";
 import { tickMs, timeoutMsMin } from "./round-trip.ts";
 import { ServerWatch, type CallKind } from "./server-watch.ts";
 import type { RpcServer } from "../service.ts";
@@ -56,6 +56,8 @@ export interface ServerMonitorDeps extends ServerCaller {
   readonly clock: Clock;
   /** Returns the servers that could take over this server's calls. May include the server itself. */
   alternatives?(server: RpcServer): readonly RpcServer[];
+  /** Precedes each call. Returns `undefined` if it may be sent now, and rejects if it must not. */
+  admit?(server: RpcServer): Promise<void> | undefined;
   /** Overrides `alternatives` for a server that is not current. */
   successors?(): readonly RpcServer[];
   /** Reports whether gossip or an election has removed the server from its role. */
@@ -112,6 +114,8 @@ export class ServerMonitor {
     const handle = watch.add(kindOf(call));
     let reply: R;
     try {
+      const admitting = this.#deps.admit?.(server);
+      if (admitting !== undefined) await orAbandoned(admitting, handle);
       reply = await callServer(this.#deps, server, {
         method,
         request,
@@ -193,6 +197,8 @@ export class ServerMonitor {
     const watch = this.#watchOf(server);
     const handle = watch.add(kind);
     try {
+      const admitting = this.#deps.admit?.(server);
+      if (admitting !== undefined) await orAbandoned(admitting, handle);
       return await send(server, handle);
     } catch (error) {
       if (isServerFailure(error)) this.#recordFailure(server);

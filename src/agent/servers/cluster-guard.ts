@@ -1,0 +1,225 @@
+/**
+ * Keeps a client agent's requests in one cluster, by the rules of `cluster-choice.ts`.
+ *
+ * A process keeps its cluster ID, but gossip may not show that another has taken its address. So the agent asks each
+ * new connection for the ID before the first request. It asks all servers only while it sees several clusters.
+ */
+import { areOtherClusters } from "../../domain/joining/cluster-id.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import { externalLogTag, type MemberEvent, type MemberPool } from "../../ports/members.ts";
+import { featureLevelOf, parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
+import { features } from "../../wire/gossip/features.ts";
+import { gettingClientPrefix, RpcConnectionError } from "../../wire/rpc/error-text.ts";
+import { freshnessOf } from "../../wire/rpc/freshness.ts";
+import type { RaftStats } from "../../wire/rpc/status-methods.ts";
+import type { PrivateFile } from "../files.ts";
+import { nextChoice, noChoice, renderChoice, type ClusterChoice, type Sighting } from "./cluster-choice.ts";
+
+/** Longer than an election with the default `raft_multiplier`. */
+export const electionMs = 15_000;
+const surveyMs = 1_000;
+/** Interval for a server that still has no ID, or does not respond. */
+const surveyMsMax = 240_000;
+/** Spreads the surveys of a large cluster to 100 per second. */
+const jitterMsPerNode = 10;
+const surveyTimeoutMs = 2_000;
+
+type Server = Pick<ServerInfo, "name" | "rpc">;
+
+export interface ClusterGuardDeps {
+  readonly members: Pick<MemberPool, "members" | "onMember">;
+  readonly datacenter: string;
+  readonly file: PrivateFile | undefined;
+  raftStats(server: Server): Promise<RaftStats>;
+  /** Identifies the open connection to the server, if there is one. */
+  connectionOf(server: Server): object | undefined;
+  /** Takes a server out of the agent's list, or puts it back. */
+  setExcluded(server: Server, isExcluded: boolean): void;
+  /** Uniform integer below `limit`. */
+  random(limit: number): number;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** A live server of a release that has cluster IDs. */
+interface Tracked {
+  server: Server;
+  /** Its last answer. */
+  id: string;
+  connection?: object | undefined;
+  answeredMs: number;
+  /** Set until a survey has recorded its ID, and again after each gossip event. */
+  isDue: boolean;
+  isExcluded: boolean;
+  admitting?: Promise<void> | undefined;
+}
+
+export class ClusterGuard implements Disposable {
+  readonly #deps: ClusterGuardDeps;
+  readonly #tracked = new Map<string, Tracked>();
+  #watching: Disposable | undefined;
+  #choice: ClusterChoice;
+  #timer: Disposable | undefined;
+  #surveying: Promise<void> = Promise.resolve();
+  #repeatCount = 0;
+  #leaderlessSinceMs: number | undefined;
+
+  constructor(deps: ClusterGuardDeps, stored: ClusterChoice) {
+    this.#deps = deps;
+    this.#choice = stored;
+    this.#watching = deps.members.onMember((event) => this.#handle(event));
+    for (const member of deps.members.members())
+      if (member.status === "alive") this.#handle({ kind: "join", member });
+  }
+
+  [Symbol.dispose](): void {
+    this.#watching?.[Symbol.dispose]();
+    this.#watching = undefined;
+    this.#timer?.[Symbol.dispose]();
+  }
+
+  /** Names the agent's cluster and the servers of others. Returns `undefined` if there are none. */
+  describeOthers(): string | undefined {
+    const others = this.#others().map(({ server, id }) => `${server.name} (cluster ID ${id})`);
+    if (others.length === 0) return undefined;
+    return `This agent uses cluster ID ${this.#choice.id}, and sends no requests to ${others.join(", ")}.`;
+  }
+
+  /** Returns `undefined` if a request may go to the server now. Rejects with `RpcConnectionError` if none may. */
+  admit(server: Server): Promise<void> | undefined {
+    const { clock, connectionOf } = this.#deps;
+    const tracked = this.#tracked.get(server.name);
+    if (tracked === undefined || this.#choice.id === "") return undefined;
+    const isAdmitted =
+      tracked.connection !== undefined &&
+      tracked.connection === connectionOf(server) &&
+      (tracked.id === ""
+        ? clock.monotonicMs() - tracked.answeredMs < surveyMs
+        : tracked.id === this.#choice.id);
+    if (isAdmitted) return tracked.admitting;
+    return (tracked.admitting ??= this.#identify(tracked).finally(() => (tracked.admitting = undefined)));
+  }
+
+  /** Chooses again, preferably the cluster of the named server. Without a leader, the next one decides. */
+  reset(joined: string | undefined): Promise<void> {
+    return this.#survey({ joined });
+  }
+
+  async #identify(tracked: Tracked): Promise<void> {
+    await this.#query(tracked).catch((cause: unknown) => {
+      throw new RpcConnectionError(messageOf(cause), { mayHaveArrived: false, cause });
+    });
+    if (!areOtherClusters(tracked.id, this.#choice.id)) return;
+    await this.#survey();
+    if (!areOtherClusters(tracked.id, this.#choice.id)) return;
+    const text = `${gettingClientPrefix}${tracked.server.name} belongs to another cluster`;
+    throw new RpcConnectionError(text, { mayHaveArrived: false });
+  }
+
+  async #query(tracked: Tracked): Promise<Sighting> {
+    const { clock, connectionOf, raftStats } = this.#deps;
+    const { server } = tracked;
+    const stats = await raftStats(server);
+    tracked.id = stats.ClusterID;
+    tracked.connection = connectionOf(server);
+    tracked.answeredMs = clock.monotonicMs();
+    return { name: server.name, id: stats.ClusterID, hasLeader: freshnessOf(stats) !== "isolated" };
+  }
+
+  #handle({ kind, member }: MemberEvent): void {
+    const server = parseServer(member);
+    if (server?.datacenter !== this.#deps.datacenter) return;
+    const { name } = server;
+    const known = this.#tracked.get(name);
+    const hasIds = featureLevelOf(member) >= features.clusterId.level && !(externalLogTag in member.tags);
+    if (hasIds && (kind === "join" || kind === "update")) {
+      const tracked = known ?? { id: "", answeredMs: -Infinity, isExcluded: false };
+      this.#tracked.set(name, Object.assign(tracked, { server, isDue: true }));
+    } else {
+      this.#tracked.delete(name);
+      if (known?.isExcluded === true) this.#deps.setExcluded(server, false);
+    }
+    if (kind === "leave")
+      this.#store({ ...this.#choice, servers: this.#choice.servers.filter((one) => one !== name) });
+    this.#repeatCount = 0;
+    this.#schedule(0);
+  }
+
+  #schedule(delayMs: number): void {
+    const { clock, members, random } = this.#deps;
+    this.#timer?.[Symbol.dispose]();
+    const jitterMs = random(1 + members.members().length * jitterMsPerNode);
+    this.#timer = clock.after(delayMs + jitterMs, () => void this.#survey());
+  }
+
+  /** Runs after the survey in progress. Never rejects. */
+  #survey(reset?: { readonly joined: string | undefined }): Promise<void> {
+    return (this.#surveying = this.#surveying.then(async () => {
+      const all = [...this.#tracked.values()];
+      const isOpen = (): boolean =>
+        reset !== undefined || this.#choice.id === "" || this.#others().length > 0;
+      let sightings = isOpen() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
+      if (isOpen()) sightings = await this.#collect(all);
+      if (this.#watching === undefined) return;
+      const facts = { sightings, mayBeElecting: this.#mayBeElecting(sightings), ...reset };
+      this.#store(nextChoice(reset === undefined ? this.#choice : noChoice, facts));
+      this.#updateExclusions();
+      if (this.#others().length > 0 || reset !== undefined) this.#repeatCount = 0;
+      if (isOpen() || [...this.#tracked.values()].some(({ isDue }) => isDue))
+        this.#schedule(backoffMs({ firstMs: surveyMs, maxMs: surveyMsMax }, this.#repeatCount++));
+    }));
+  }
+
+  async #collect(servers: readonly Tracked[]): Promise<readonly Sighting[]> {
+    const late = Promise.withResolvers<undefined>();
+    using _ = this.#deps.clock.after(surveyTimeoutMs, () => late.resolve(undefined));
+    const answers = servers.map(async (tracked) => {
+      const sighting = await Promise.race([this.#query(tracked).catch(() => undefined), late.promise]);
+      tracked.isDue = sighting === undefined || sighting.id === "";
+      return sighting ?? [];
+    });
+    return (await Promise.all(answers)).flat();
+  }
+
+  /** Gives the agent's cluster time for an election, while gossip shows a server that may belong to it. */
+  #mayBeElecting(sightings: readonly Sighting[]): boolean {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const members = sightings.filter(({ id }) => id === this.#choice.id);
+    const isLeaderless = this.#others().length > 0 && !members.some(({ hasLeader }) => hasLeader);
+    this.#leaderlessSinceMs = isLeaderless ? (this.#leaderlessSinceMs ?? nowMs) : undefined;
+    const mayRun = members.length > 0 || sightings.length < this.#tracked.size;
+    return mayRun && nowMs - (this.#leaderlessSinceMs ?? nowMs) < electionMs;
+  }
+
+  #others(): readonly Tracked[] {
+    return [...this.#tracked.values()].filter(({ id }) => areOtherClusters(id, this.#choice.id));
+  }
+
+  #updateExclusions(): void {
+    for (const tracked of this.#tracked.values()) {
+      const isExcluded = areOtherClusters(tracked.id, this.#choice.id);
+      if (isExcluded === tracked.isExcluded) continue;
+      tracked.isExcluded = isExcluded;
+      this.#deps.setExcluded(tracked.server, isExcluded);
+      const fields = { server: tracked.server.name, cluster_id: tracked.id, own_cluster_id: this.#choice.id };
+      if (isExcluded) this.#deps.log.warn("not using a server of another cluster", fields);
+    }
+  }
+
+  #store(next: ClusterChoice): void {
+    const { file, log } = this.#deps;
+    const before = this.#choice;
+    this.#choice = next;
+    if (areOtherClusters(before.id, next.id)) {
+      this.#leaderlessSinceMs = undefined;
+      log.warn("moving to another cluster", { from: before.id, to: next.id });
+    }
+    if (renderChoice(next) === renderChoice(before)) return;
+    file
+      ?.write(renderChoice(next))
+      .catch((error: unknown) => log.warn("failed to store the cluster ID", { error: messageOf(error) }));
+  }
+}
