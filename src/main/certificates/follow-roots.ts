@@ -46,20 +46,32 @@ export async function followRoots(
   identity: AgentIdentity,
   signal: AbortSignal,
 ): Promise<void> {
-  const { config, rpc, clock, log } = deps;
+  const { config, rpc, tokens, clock, log } = deps;
   let dueMs = dueOf(deps, identity);
   let scheduledMs = clock.wallMs();
   let index = 0;
+  let hasFailed = false;
+  /** The agent token at the last success. */
+  let token = tokens.agent;
+  const renew = async (): Promise<void> => {
+    const used = tokens.agent;
+    await identity.renew(signal);
+    token = used;
+    scheduledMs = clock.wallMs();
+    dueMs = Math.max(dueOf(deps, identity), clock.wallMs() + lifeMinMs);
+    log.info("renewed the certificate of this agent");
+  };
   await runBlockingQueries({
     clock,
     signal,
     query: async () => {
       // Comes first, because an expired certificate cannot query the roots.
-      if (clock.wallMs() >= dueMs || isInFuture(scheduledMs, clock.wallMs())) {
-        await identity.renew(signal);
-        scheduledMs = clock.wallMs();
-        dueMs = Math.max(dueOf(deps, identity), clock.wallMs() + lifeMinMs);
-        log.info("renewed the certificate of this agent");
+      if (clock.wallMs() >= dueMs || isInFuture(scheduledMs, clock.wallMs())) await renew();
+      else if (hasFailed && tokens.agent !== token) {
+        // The new token may come from a rebuilt cluster, which refuses the certificates of the lost CA.
+        await renew().catch((error: unknown) =>
+          log.debug("the new agent token obtained no certificate", { error: messageOf(error) }),
+        );
       }
       const waitMs = Math.min(waitMaxMs, Math.max(1_000, dueMs - clock.wallMs()));
       const request = DCSpecificRequest.make({
@@ -68,6 +80,8 @@ export async function followRoots(
         MaxQueryTime: Math.round(waitMs) * millisecondNs,
       });
       const roots = await rpc.call(connectCaRoots, request, signal);
+      hasFailed = false;
+      token = tokens.agent;
       const isOther = roots.ActiveRootID !== identity.activeRootId();
       // Spread out renewals after a root rotation, because servers rate-limit signing.
       if (isOther) dueMs = Math.min(dueMs, clock.wallMs() + deps.random(rotationSpreadMs));
@@ -75,6 +89,7 @@ export async function followRoots(
       index = roots.Index;
     },
     failed: (error) => {
+      hasFailed = true;
       // Failures before renewal is due are harmless: no server may be known yet.
       const level = clock.wallMs() < dueMs ? "debug" : "warn";
       log[level]("the agent certificate has not been renewed yet, will retry", { error: messageOf(error) });
