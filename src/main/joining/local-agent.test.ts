@@ -54,3 +54,22 @@ test("an agent without HTTP is not checked", async () => {
   using machine = await TestMachine.configured("ports { http = -1 }");
   expect(await start(machine)).toContain("health is not checked");
 });
+
+test("a clone does not pass with the health of its original", async () => {
+  using machine = await TestMachine.configured();
+  const timeout = new AbortController();
+  using _ = spyOn(AbortSignal, "timeout").mockReturnValue(timeout.signal);
+  machine.respond = ({ target }) => {
+    if (machine.requests.length > 4) timeout.abort();
+    timeout.signal.throwIfAborted();
+    return target.includes("/catalog/") ? { Node: { Address: "127.0.0.2" } } : [{}];
+  };
+  expect(await start(machine)).toContain("at 127.0.0.2, and this machine is at 127.0.0.1");
+});
+
+test("an agent whose flags override its address is healthy there", async () => {
+  using machine = await TestMachine.configured();
+  machine.respond = ({ target }) =>
+    target.includes("/health/") ? [{}] : { Node: { Address: "127.0.0.2" }, Member: { Addr: "127.0.0.2" } };
+  expect(await start(machine)).toContain("healthy client");
+});

@@ -7,7 +7,7 @@ import type { SetupResult } from "../../cli/host.ts";
 import type { ListenAddress } from "../../config/config.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { errnoOf, messageOf, ProconsulError } from "../../lib/errors.ts";
-import { hostPort } from "../../lib/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
 import { liveOwnerPid } from "../../runtime/data/lock-owner.ts";
 import { SetupError, type Machine } from "./machine.ts";
@@ -20,6 +20,7 @@ const startTimeoutMs = 180_000;
 const runningTimeoutMs = 30_000;
 const requestTimeoutMs = 10_000;
 const pollMs = 200;
+const aliveStatus = 1;
 
 export function isAgentRunning({ dataDir }: Machine): boolean {
   try {
@@ -93,11 +94,20 @@ export async function poll(
   return problem;
 }
 
-async function requireHealthy(client: HttpClient, node: string, signal: AbortSignal): Promise<void> {
+async function requireHealthy(machine: Machine, client: HttpClient, signal: AbortSignal): Promise<void> {
+  const { nodeName: node, addresses } = loadWrittenConfig(machine).config;
   const query = { filter: 'CheckID == "serfHealth" and Status == "passing"' };
   const checks = await client.json({ ...apiRoute("GET /v1/health/node/{node}", { node }), query, signal });
   if (!Array.isArray(checks) || checks.length === 0)
     throw new SetupError("the catalog does not list it as alive");
+  // On a clone, that check is the original's.
+  const entry = await client.json({ ...apiRoute("GET /v1/catalog/node/{node}", { node }), signal });
+  const listed = (entry as { Node?: { Address?: string } } | null)?.Node?.Address ?? "no address";
+  // The agent's flags may override its files.
+  if (listed !== addresses.advertiseLan && listed !== (await advertisedAddress(machine)))
+    throw new SetupError(
+      `the catalog lists ${node} at ${listed}, and this machine is at ${addresses.advertiseLan}. If both run an agent, one is a clone`,
+    );
 }
 
 /** Uses the running agent's API with its recovery token. Returns `undefined` after a failure. */
@@ -135,6 +145,28 @@ export async function advertisedAddress(machine: Machine): Promise<string | unde
   return (self as { Member?: { Addr?: string } } | undefined)?.Member?.Addr;
 }
 
+/** Makes a client agent choose its cluster again. A running one prefers that of `server`, an RPC address. */
+export async function resetClusterChoice(machine: Machine, server: NetAddress): Promise<void> {
+  if (!isAgentRunning(machine)) return machine.host.files.remove(join(machine.dataDir, "cluster-id"));
+  await tryLocalApi(machine, async (client) => {
+    const signal = AbortSignal.timeout(requestTimeoutMs);
+    const members = (await client.json({ ...apiRoute("GET /v1/agent/members"), signal })) as readonly {
+      Addr: string;
+      Port: number;
+      Status: number;
+      Tags: { port?: string };
+    }[];
+    // Any other address may be that of a restored copy, whose gossip pool a join would merge with this one.
+    const member = members.find(
+      ({ Addr, Status, Tags }) =>
+        Status === aliveStatus && Addr === server.host && Tags.port === `${server.port}`,
+    );
+    if (member === undefined) return;
+    const address = hostPort({ host: member.Addr, port: member.Port });
+    await client.send({ ...apiRoute("PUT /v1/agent/join/{address}", { address }), signal });
+  });
+}
+
 async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<void> {
   const { out, hasUnit } = machine;
   const [{ config }, tokens] = [loadWrittenConfig(machine), await effectiveTokens(machine)];
@@ -148,7 +180,7 @@ async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<vo
   const check = async (signal: AbortSignal): Promise<void> => {
     await api.client.send({ ...apiRoute("GET /v1/agent/ready"), signal });
     if (awaitsRestore) return;
-    await requireHealthy(api.client, config.nodeName, signal);
+    await requireHealthy(machine, api.client, signal);
     if (tokens.dns) await readOwnToken(dns.client, { signal });
   };
   const problem = await poll(machine, check, hasUnit ? undefined : AbortSignal.timeout(runningTimeoutMs));

@@ -6,6 +6,7 @@ import { bug, throwBug } from "./testing/machine.ts";
 
 const valid = {
   ...VerifyReply.make({ HasAgentToken: true, HasDNSToken: true, HasGossipKey: true }),
+  server: { host: "", port: 0 },
   sourceAddress: "",
 };
 

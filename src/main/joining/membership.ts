@@ -27,7 +27,7 @@ export type Membership =
 
 /** Reports whether the CAs accept what the machine signs. */
 type SignerCheck = (authorities: readonly string[]) => boolean;
-type Response = VerifyReply & { readonly sourceAddress: string };
+type Response = VerifyReply & { readonly server: NetAddress; readonly sourceAddress: string };
 
 export const unconfirmedWarning = "Warning: no server has confirmed its tokens and its gossip key.";
 
@@ -90,7 +90,11 @@ export async function checkMembership(
     try {
       const connection = await openJoinChannel(server, trust);
       return [
-        { sourceAddress: connection.local.host, ...(await callOnce(connection, machine.host.clock, call)) },
+        {
+          server,
+          sourceAddress: connection.local.host,
+          ...(await callOnce(connection, machine.host.clock, call)),
+        },
       ];
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;

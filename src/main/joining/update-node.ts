@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { apiRoute } from "../../client/http/route.ts";
 import { notedAddress } from "../../config/address/detected-address.ts";
 import type { Config } from "../../config/config.ts";
+import { hostPort } from "../../lib/net.ts";
 import { flatten } from "./file-findings.ts";
 import { advertisedAddress, isAgentRunning, stopAgent, tryLocalRequests } from "./local-agent.ts";
 import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
@@ -43,7 +44,7 @@ async function runsAt(
     : machine.host.canConnect(serfLanBind, probeTimeoutMs);
 }
 
-/** Returns whether it changed the node file. `servers` are the gossip addresses of the live servers. */
+/** Returns whether it changed the node file. `servers` are the gossip addresses of the servers. */
 export async function updateNode(
   machine: Machine,
   given: Omit<NodePlan, "retryJoin">,
@@ -51,11 +52,13 @@ export async function updateNode(
 ): Promise<boolean> {
   const { previous, securityText = "" } = machine;
   const known = [...previous.strings("retry_join"), ...(await rememberedServers(machine))];
+  const own = hostPort(loadWrittenConfig(machine).config.addresses.serfLanAdvertise);
+  const others = servers.filter((one) => one !== own);
   const findsServers =
-    servers.length === 0 ||
-    servers.some((one) => known.includes(one)) ||
+    others.length === 0 ||
+    others.some((one) => known.includes(one)) ||
     (await tryLocalRequests(machine, [apiRoute("GET /v1/agent/ready")]));
-  const added = findsServers ? [] : servers;
+  const added = findsServers ? [] : others;
   const plan = { ...given, isSameMachine: true, retryJoin: [...previous.strings("retry_join"), ...added] };
   const node = nodeSettings(machine, plan);
   // A user's file that sorts later would override a flag.

@@ -87,3 +87,49 @@ test("a client of a cluster on etcd needs no further settings", async () => {
   world.script.replies = { ExternalLog: "etcd" };
   for (const output of [await world.join(), await world.join()]) expect(output).toContain("Start the agent");
 });
+
+test("a new -address enters retry_join once, unless a server with a leader responds", async () => {
+  await using world = await joined("server");
+  const { machine, script, join, address, port } = world;
+  const moved = `127.0.0.2:${port}`;
+  script.replies = { HasLeader: true, RetryJoin: ["127.0.0.1:2"] };
+  await join({ addresses: [address, moved] });
+  expect(machine.read("config/cluster-node.hcl")).not.toContain("127.0.0.2");
+  const addresses = [moved, "provider=none"];
+  expect(await join({ addresses })).toStartWith("Updated");
+  expect(machine.read("config/cluster-node.hcl")).toContain('"127.0.0.1:2","127.0.0.2:1","provider=none"]');
+  expect(await join({ addresses })).toContain("No file has changed");
+  expect(await join({ addresses: [moved, `127.0.0.3:${port}`] })).toStartWith("Updated");
+});
+
+test("a stopped client chooses its cluster again only after a server has accepted it", async () => {
+  await using world = await joined();
+  const { machine, script, join, address, port } = world;
+  const keepsChoice = async (at: string): Promise<boolean> => {
+    machine.write("data/cluster-id", "id");
+    await join({ addresses: [at] });
+    return machine.has("data/cluster-id");
+  };
+  expect(await keepsChoice(address)).toBe(false);
+  expect(await keepsChoice(`127.0.0.2:${port}`)).toBe(true);
+  script.replies = { HasDNSToken: false };
+  expect(await keepsChoice(address)).toBe(false);
+  script.onJoin = () => Promise.reject(new RpcError("used up"));
+  expect(await keepsChoice(address)).toBe(true);
+});
+
+test.each([
+  [{}, 1],
+  [{ Status: 4 }, 0],
+  [{ Addr: "127.0.0.2" }, 0],
+  [{ Tags: {} }, 0],
+])("a running client joins the accepting server only within its own pool: %j", async (changes, count) => {
+  await using world = await joined();
+  const { machine, join, port } = world;
+  const { respond } = machine;
+  const member = { Addr: "127.0.0.1", Port: 1, Status: 1, Tags: { port: `${port}` }, ...changes };
+  machine.respond = (request) => (request.target.endsWith("/members") ? [member] : respond(request));
+  machine.markRunning();
+  expect(await join()).toContain("healthy client");
+  expect(machine.requests.filter((one) => one.startsWith("PUT /v1/agent/join/"))).toHaveLength(count);
+});

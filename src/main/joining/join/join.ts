@@ -9,7 +9,7 @@ import { join } from "node:path";
 import type { JoinOptions, SetupContext, SetupResult } from "../../../cli/host.ts";
 import { apiRoute } from "../../../client/http/route.ts";
 import type { Config } from "../../../config/config.ts";
-import { assert, unreachable } from "../../../lib/assert.ts";
+import { assert, must, unreachable } from "../../../lib/assert.ts";
 import { hostPort, parseHostPort } from "../../../lib/net.ts";
 import { requireServerSupport } from "../../../runtime/windows/system.ts";
 import { findInvitation } from "../../../domain/joining/invitation-text.ts";
@@ -17,7 +17,13 @@ import type { JoinReply } from "../../../wire/joining/structs.ts";
 import { enroll, parseServerAddress, type FoundCluster } from "../enroll.ts";
 import { inspectJoin, withAdvice, type Attempt, type Findings } from "./join-facts.ts";
 import { joinStep, type EnrollStep } from "./join-step.ts";
-import { isAgentRunning, startAgent, stopAgent, tryLocalRequests } from "../local-agent.ts";
+import {
+  isAgentRunning,
+  resetClusterChoice,
+  startAgent,
+  stopAgent,
+  tryLocalRequests,
+} from "../local-agent.ts";
 import { describeIdentities, foreignData, inspectLog, moveAsideCommand, setDataAside } from "../local-log.ts";
 import {
   fileNames,
@@ -61,6 +67,23 @@ function retryJoinOf(addresses: readonly string[], { RetryJoin }: JoinReply): re
     return port === undefined || /^[\d.]+$|:/u.test(host) ? [] : [hostPort({ host, port })];
   });
   return [...new Set([...lasting, ...servers])];
+}
+
+/** Returns the `addresses` that neither `listed` nor `retry_join` has, with the gossip port of those. */
+function newJoinAddresses(
+  machine: Machine,
+  addresses: readonly string[],
+  listed: readonly string[],
+): readonly string[] {
+  const { config } = loadWrittenConfig(machine);
+  const known = [...listed, ...config.join.retryLan];
+  const hosts = new Set(known.map((text) => parseServerAddress(text).host));
+  const port = known.flatMap((text) => parseHostPort(text)?.port ?? [])[0] ?? config.ports.serfLan;
+  return addresses.flatMap((text) => {
+    const { host } = parseServerAddress(text);
+    if (hosts.has(host)) return [];
+    return text.includes("provider=") ? [text] : [hostPort({ host, port })];
+  });
 }
 
 async function conflictError(machine: Machine, reasons: readonly string[]): Promise<SetupError> {
@@ -228,6 +251,7 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
   if (isServer) await requireEngine(machine, reply.ExternalLog);
+  else await resetClusterChoice(machine, must(cluster.servers[0], "a server has responded"));
   return "changed";
 }
 
@@ -235,8 +259,12 @@ async function keepMember(machine: Machine, attempt: Attempt, membership: Member
   const reply = membership.kind === "valid" ? membership.reply : undefined;
   const detectedAddress = reply?.sourceAddress ?? detectAddress(machine.host.network);
   const plan = { isServer: attempt.isServer, detectedAddress };
-  const hasChanged = await updateNode(machine, plan, reply?.RetryJoin ?? []);
+  const listed = reply?.RetryJoin ?? [];
+  // Servers that have all moved elect no leader until they find each other, and may verify nothing without one.
+  const given = reply?.HasLeader === true ? [] : newJoinAddresses(machine, attempt.addresses, listed);
+  const hasChanged = await updateNode(machine, plan, [...listed, ...given]);
   if (attempt.isServer) await requireEngine(machine, reply?.ExternalLog);
+  else if (reply !== undefined) await resetClusterChoice(machine, reply.server);
   if (!hasChanged) machine.out("This machine has already joined. No file has changed.");
   if (membership.kind === "unknown") machine.out(unconfirmedWarning);
   return hasChanged ? "changed" : "unchanged";

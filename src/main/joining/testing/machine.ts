@@ -29,7 +29,10 @@ export class TestMachine implements Disposable {
   /** Method and target of each request to the agent. */
   readonly requests: string[] = [];
   /** Returns the agent's JSON body, or the status of a failure. */
-  respond: (request: HttpRequest) => object | number = ({ target }) => (target.includes("/acl/") ? {} : [{}]);
+  respond: (request: HttpRequest) => object | number = ({ target }) => {
+    if (target.includes("/catalog/")) return { Node: { Address: "127.0.0.1" } };
+    return target.includes("/acl/") ? {} : [{}];
+  };
 
   readonly flags: { -readonly [Name in keyof SetupContext["flags"]]: SetupContext["flags"][Name] } = {
     node: "web",
