@@ -29,6 +29,8 @@ export interface RpcServer {
 export interface SnapshotTarget extends RestoreOptions {
   /** This server awaits the restore. Its tokens come from its files, and may have been revoked. Never forwarded. */
   readonly isAwaited?: boolean;
+  /** Receives the RPC addresses in the snapshot's Raft configuration, and rejects to refuse it. Never forwarded. */
+  readonly checkServers?: (addresses: readonly string[]) => Promise<void>;
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;

@@ -1,7 +1,7 @@
 /** Recoveries of a cluster from `cluster init`. Each test builds on the ones before. */
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { execSync } from "node:child_process";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { LocalMachine } from "./local-machine.ts";
 
 setDefaultTimeout(180_000);
@@ -43,14 +43,20 @@ test("-restore and -empty keep a usable log, and refuse beside a known server", 
   expect(await first.setUp(init)).toMatch(/^0: .*awaits a restore/su);
   expect(await first.setUp([...init, "-empty"])).toContain("from the data directory, is running");
   rmSync(first.path("data"), { recursive: true });
-  expect(await first.setUp(restore)).toContain("from the snapshot, is running");
+  expect(await first.setUp(restore)).toMatch(/from the snapshot, is running.*restore-drill/su);
 });
 
-test("a server that awaits its restore refuses applications", async () => {
+test("a server that awaits its restore refuses applications, and a restore beside a survivor", async () => {
   await first.setUp(init);
   await first.start();
   for (const path of ["kv/a?stale", "snapshot", "agent/diagnose"])
     expect(await (await first.manage(first, path)).text()).toContain("awaits a restore");
+  const refusal = await first.manage(
+    first,
+    "snapshot",
+    Uint8Array.from(readFileSync(first.path("backup.snap"))).buffer,
+  );
+  expect(await refusal.text()).toContain("has a log. Nothing was restored");
   await Promise.all([first.kill(), second.kill()]);
 });
 

@@ -203,3 +203,7 @@ export const unexpectedCommand: ErrorCode = { text: "unexpected command", at: "a
 export const invalidInvitation: StatusCode = { text: "Cannot invite", status: 400 };
 export const noInvitation: StatusCode = { text: "No such invitation", status: 404 };
 export const joinRefused: StatusCode = { text: "Join refused", status: 403 };
+export const handshakeClosed: ErrorCode = {
+  text: "the peer closed the connection during the handshake",
+  at: "anywhere",
+};

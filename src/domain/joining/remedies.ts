@@ -39,13 +39,26 @@ export function absentMachinesText(names: string): string {
 
 export const awaitsRestoreText = "this server has lost its data, and awaits a restore";
 
+const leaderlessRemedy =
+  'An invitation needs a leader. If that cluster has none, stop any agent here, and first recover the quorum as "proconsul operator diagnose" there advises.';
+
+/** Follows the refusal to start a cluster beside a running server. */
+export function survivorRemedy(nodeName: string): string {
+  return [
+    "To test a backup, leave that cluster running, and follow the restore drill in the manual: docs/operate/restore-drill.md.",
+    `To add this machine to that cluster, run "proconsul cluster invite -server -node=${nodeName}" there, stop any agent here, and run the printed "cluster join".`,
+    leaderlessRemedy,
+    "Only to replace that cluster and discard its data, stop all its servers first.",
+  ].join("\n");
+}
+
 /** Lists the ways to end the wait for a restore. `flags` follow `cluster init`, each after a space. */
 export function awaitsRestoreRemedies(
   nodeName: string,
   { flags = "", restoreFlags = "" } = {},
 ): readonly string[] {
   return [
-    `If another server has the data, run "proconsul cluster invite -server -node=${nodeName}" there, stop this agent, and run the printed "cluster join" here.`,
+    `If another server has the data, run "proconsul cluster invite -server -node=${nodeName}" there, stop this agent, and run the printed "cluster join" here. ${leaderlessRemedy}`,
     `If every server is lost, run "proconsul snapshot restore${restoreFlags} FILE" with the management token while this agent runs.`,
     `To start without data, stop this agent, and run "proconsul cluster init -empty${flags}".`,
   ];

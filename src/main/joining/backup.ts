@@ -11,9 +11,12 @@ import { readFullArchive } from "../../wire/snapshot/archive.ts";
 import { fileNames, readManagementToken, SetupError, type Machine } from "./machine.ts";
 import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
 import { archiveBytesMax, unpackedBytesMax } from "../rpc-settings.ts";
+import { originOf } from "../../client/snapshot/origin.ts";
 
 export interface Backup {
   readonly archive: Uint8Array;
+  /** "" if its catalog has no server. */
+  readonly datacenter: string;
   /** RPC addresses in its Raft configuration. */
   readonly servers: readonly string[];
   readonly aclResetIndex: number;
@@ -53,6 +56,7 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
     const token = managementToken === undefined ? undefined : findTokenBySecret(store, managementToken);
     return {
       archive,
+      datacenter: originOf({ index: meta.Index, state }).datacenter,
       servers: (meta.Configuration.Servers ?? []).map(({ Address }) => Address),
       aclResetIndex: store.maxIndex(bootstrapIndex),
       hasManagementToken:

@@ -13,7 +13,7 @@ const member: InitFacts = {
 
 test.each<[Partial<InitFacts>, InitStep]>([
   [{}, "keep"],
-  [{ ownsData: false }, "refuse-foreign"],
+  [{ ownsData: false }, "verify-log"],
   [{ flag: "restore" }, "refuse-usable"],
   [{ flag: "empty", isComplete: false }, "refuse-usable"],
   [{ log: "none" }, "rebuild"],

@@ -14,7 +14,7 @@ export interface InitFacts {
   readonly flag: "restore" | "empty" | undefined;
 }
 
-export type InitStep = "create" | "rebuild" | "keep" | "refuse-foreign" | "refuse-usable" | "refuse-damaged";
+export type InitStep = "create" | "rebuild" | "keep" | "verify-log" | "refuse-usable" | "refuse-damaged";
 
 export function initStep({
   log,
@@ -32,7 +32,7 @@ export function initStep({
   // A member whose cluster runs gets its log from the leader.
   if (log === "none") return ownsData && isComplete && hasLiveVoter ? "keep" : "rebuild";
   if (log === "awaits-restore") return isComplete ? "keep" : "rebuild";
-  if (!ownsData) return "refuse-foreign";
+  if (!ownsData) return "verify-log";
   // With other voters, the agent repairs its log at the start.
   return log === "damaged" && !hasOtherVoters ? "refuse-damaged" : "keep";
 }

@@ -10,6 +10,11 @@ import { loadBackup } from "./backup.ts";
 import { initCluster } from "./init.ts";
 import { clusterId, joined } from "./testing/cluster.ts";
 import { bug, TestMachine, throwBug } from "./testing/machine.ts";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { AclWorld } from "../../server/acl/testing/kit.ts";
+import { RegisterRequest } from "../../wire/structs/catalog.ts";
+import { NodeService } from "../../wire/definitions/service.ts";
 
 /** `agent` is a shell command in place of the temporary agent, whose API the machine scripts. */
 function init(machine: TestMachine, options: Partial<InitOptions> = {}, agent = "exec sleep 60") {
@@ -83,4 +88,23 @@ test("a log without a matching record needs a cluster ID, and a server that conf
   expect(await init(machine)).toContain("needs an invitation");
   machine.write("data/cluster-setup", "another CA");
   expect(await init(machine)).toContain("another cluster's data");
+});
+
+test.each([
+  [undefined, /^Restored.*Created the datacenter ams/su],
+  ["fra", /^Warning: restoring a snapshot of ams as fra/u],
+])("-restore with the datacenter %p", async (datacenter, expected) => {
+  using machine = await TestMachine.create();
+  const { context, store } = new AclWorld();
+  const Service = NodeService.make({ ID: "consul", Service: "consul" });
+  await propose(
+    context.consensus,
+    registerCommand,
+    RegisterRequest.make({ Datacenter: "ams", Node: "a", Service }),
+  );
+  const state = Buffer.concat([...stateMachine(store).snapshot()]);
+  const options = { position: SnapshotMeta.zero, modifiedSeconds: 0 };
+  machine.write("backup", await writeArchive(archiveTools, state, options));
+  machine.respond = () => ({});
+  expect(await init(machine, { datacenter, restore: machine.path("backup") })).toMatch(expected);
 });

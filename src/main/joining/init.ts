@@ -54,6 +54,7 @@ const hourMs = 3_600_000;
 async function createSecrets(
   machine: Machine,
   datacenter: string | undefined,
+  backup: Backup | undefined,
 ): Promise<Record<string, string>> {
   const { host, user, configDir } = machine;
   const nowMs = host.clock.wallMs();
@@ -61,7 +62,7 @@ async function createSecrets(
     throw new SetupError(
       `the clock shows ${new Date(nowMs).toISOString()}, which is before this release: set it first`,
     );
-  const Datacenter = (datacenter ?? user.text("datacenter") ?? "dc1").toLowerCase();
+  const Datacenter = (datacenter ?? user.text("datacenter") ?? (backup?.datacenter || "dc1")).toLowerCase();
   const recoveryToken = randomUUID();
   const settings = securitySettings(machine, {
     isServer: true,
@@ -113,7 +114,7 @@ async function createCluster(
   const renewSecret = (text: string, secret: string): string => text.replaceAll(secret, randomUUID());
   const secrets: Record<string, string> =
     securityText === undefined
-      ? await createSecrets(machine, datacenter)
+      ? await createSecrets(machine, datacenter, backup)
       : { [fileNames.security]: (backup?.unknownSecrets ?? []).reduce(renewSecret, securityText) };
   const nodeFile = { [fileNames.node]: await renderNodeFile(machine, plan) };
   const { config } = previewConfig(machine, {
@@ -131,6 +132,10 @@ async function createCluster(
   if ((await inspectLog(machine)).kind !== log.kind) return converge(machine, options);
   assert(!isRebuild || log.kind !== "usable", "a rebuild replaces no usable log");
   await requireFreePorts(config);
+  if (backup !== undefined && backup.datacenter !== config.datacenter)
+    out(
+      `Warning: restoring a snapshot of ${backup.datacenter || "an unknown datacenter"} as ${config.datacenter}. Node identities are valid only in the datacenter that they name.`,
+    );
 
   // The record precedes the configuration, which alone would look like that of a lost cluster.
   const [caHash = ""] = authoritiesByHash(secrets[fileNames.ca] ?? (await read(fileNames.ca)) ?? "").keys();
@@ -246,7 +251,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
         log.kind === "awaits-restore" ? undefined : await checkMembership(machine, log, []),
         hasOtherVoters,
       );
-    case "refuse-foreign":
+    case "verify-log":
       return keepUnrecorded(machine, log, hasOtherVoters);
     case "refuse-usable":
       if (await host.files.exists(markerPath(dataDir)))

@@ -10,6 +10,7 @@ import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { withIsolation } from "./isolation.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
 
 const at = { host: "127.0.0.1", port: 1 };
 const target = { datacenter: "dc1", allowStale: false };
@@ -41,10 +42,13 @@ async function start(dataDir: string, path: string) {
     },
   };
   const config = { dataDir, addresses: { http: [{ kind: "unix", path }] } } as unknown as Config;
-  const core = await withIsolation({ config, net, log: silentLog }, async (deps) => {
-    ({ net } = deps);
-    return { rpc, admission: { rpc }, snapshots } as unknown as AgentCore;
-  });
+  const core = await withIsolation(
+    { config, net, clock: new ManualClock(), log: silentLog },
+    async (deps) => {
+      ({ net } = deps);
+      return { rpc, admission: { rpc }, snapshots } as unknown as AgentCore;
+    },
+  );
   const attempt = async (name: string, work: Promise<unknown> | undefined) =>
     work?.then(note(name), (error: unknown) => expect(String(error)).toContain("awaits a restore"));
   const tryAll = async (): Promise<string> => {

@@ -1,5 +1,4 @@
 /** Isolates a server that awaits its restore from other agents and from applications: its cluster may still exist. */
-import type { Config } from "../../config/config.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
@@ -10,10 +9,9 @@ import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/re
 import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
 import type { AgentCore } from "../agent-core.ts";
+import { requireNoOtherLog, type RestoreGuardDeps } from "./restore-guard.ts";
 
-interface IsolationDeps {
-  readonly config: Config;
-  readonly net: Net;
+interface IsolationDeps extends RestoreGuardDeps {
   readonly log: Log;
 }
 
@@ -77,9 +75,12 @@ export async function withIsolation<Deps extends IsolationDeps>(
     save: (target) => (isOpen ? core.snapshots.save(target) : refuse()),
     authorize: (target) => core.snapshots.authorize(target),
     restore: async (archive, target, onAbsentMachines) => {
+      // `cluster init` has looked for survivors itself.
+      const checkServers = async (addresses: readonly string[]): Promise<void> =>
+        isOpen || isSetup ? undefined : requireNoOtherLog(deps, addresses);
       const raise = await core.snapshots.restore(
         archive,
-        { ...target, isAwaited: !isOpen },
+        { ...target, isAwaited: !isOpen, checkServers },
         onAbsentMachines,
       );
       if (isOpen || isSetup) return raise;

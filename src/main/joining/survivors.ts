@@ -9,6 +9,7 @@ import { readRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { SetupError, type Machine } from "./machine.ts";
+import { survivorRemedy } from "../../domain/joining/remedies.ts";
 
 export const probeTimeoutMs = 2_000;
 
@@ -43,9 +44,7 @@ export async function requireNoSurvivor(
     for (const to of ips.map((ip) => ({ host: ip, port })))
       if (!own.includes(hostPort(to)) && (await host.canConnect(to, probeTimeoutMs)))
         throw new SetupError(
-          `the agent at ${hostPort(to)}, from ${source}, is running. No file has changed.\n` +
-            `To add this machine to its cluster, run "${host.programName} cluster invite -server -node=${nodeName}" there, and the printed "cluster join" here.\n` +
-            `If that cluster has no leader, "${host.programName} operator diagnose" there says why. To rebuild it, stop all its servers first.`,
+          `the agent at ${hostPort(to)}, from ${source}, is running. No file has changed.\n${survivorRemedy(nodeName)}`,
         );
   };
   await Promise.all(

@@ -18,7 +18,7 @@ import { withReserve } from "../../runtime/raft-store/reserved-stores.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
 import { withOlderCandidates } from "./older-candidates.ts";
 import type { StateStore } from "../../state/store/store.ts";
-import { knownVotersOf } from "./former-cluster.ts";
+import { knownVotersOf, yieldToCluster } from "./former-cluster.ts";
 import { publishTermStarts, withCommitWatch } from "./lost-writes.ts";
 import { withRepairedStores } from "./raft-stores.ts";
 import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
@@ -87,8 +87,9 @@ async function startRaft(
   const address = hostPort(config.addresses.rpcAdvertise);
   const { raft } = config;
   const formerVoters = knownVotersOf(deps);
-  // A former member of a larger cluster asks the others first.
-  const bootstraps = config.devMode || (config.bootstrap && (formerVoters ?? []).length === 0);
+  // A former member of a larger cluster waits for the others, in `bootstrapAfterFormerCluster`.
+  const isFirst = config.bootstrap && (formerVoters ?? []).length === 0 && stores.store.hardState.term === 0;
+  const bootstraps = config.devMode || (isFirst && !(await yieldToCluster(deps)));
   const opened: { node?: RaftNode } = {};
   const transport =
     deps.cluster === undefined

@@ -1,4 +1,4 @@
-/** Tells a server with empty Raft stores about the cluster that it belonged to. */
+/** Tells a server with empty Raft stores about the cluster that it belonged to, or that its `retry_join` names. */
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, parseHostPort } from "../../lib/net.ts";
@@ -6,9 +6,15 @@ import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { skippedBootstrapRemedy } from "../../server/leader/absence.ts";
 import { responseTimeoutMs, withTimeout } from "../../server/quorum/survey.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
-import type { Engine, ServerDeps } from "./server-deps.ts";
+import type { Member } from "../../ports/members.ts";
+import { parseServer } from "../../wire/gossip/agent-tags.ts";
+import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
+import type { Engine, ServerCluster, ServerDeps } from "./server-deps.ts";
 
 const retryMs = 1_000;
+/** Rounds of `retryMs` in which `retry_join` is asked. */
+const searchRounds = 3;
+const cloudTimeoutMs = 10_000;
 
 /** Returns the data directory if it holds the log. */
 export function raftDataDir({ config, host }: Pick<ServerDeps, "config" | "host">): string | undefined {
@@ -45,6 +51,7 @@ export function bootstrapAfterFormerCluster(
           server,
         });
       const silent = voters.filter((_, at) => responses[at] === undefined);
+      if (silent.length === 0 && (await yieldToCluster(deps))) return;
       if (silent.length === 0 && isPristine()) {
         await consensus.bootstrap?.([{ id, address: hostPort(config.addresses.rpcAdvertise), voter: true }]);
         return consensus.campaignIfAlone?.();
@@ -62,6 +69,57 @@ export function bootstrapAfterFormerCluster(
   if (config.bootstrap && voters.length > 0)
     run().catch((error: unknown) => log.error("Failed to bootstrap cluster", { error: messageOf(error) }));
   return { [Symbol.dispose]: () => stopping.abort() };
+}
+
+/**
+ * Leaves bootstrap mode, and returns true, if `retry_join` leads to a server of this datacenter that has a log. Only
+ * previews the pools, so it merges no gossip.
+ */
+export async function yieldToCluster(deps: ServerDeps): Promise<boolean> {
+  const { config, clock, log, cluster } = deps;
+  const own = config.addresses.serfLanAdvertise;
+  const entries = config.join.retryLan.filter((entry) => entry !== own.host && entry !== hostPort(own));
+  if (cluster === undefined || entries.length === 0) return false;
+  const { lan } = cluster;
+  log.info("looking for an existing cluster in retry_join before bootstrapping");
+  const cloud = new AbortController();
+  using _ = clock.after(cloudTimeoutMs, () => cloud.abort());
+  const addresses = await resolveJoinAddresses({ clock, log, signal: cloud.signal }, entries);
+  const server = await findServerWithLog(deps, lan, addresses);
+  if (server === undefined) return false;
+  log.warn("retry_join leads to an existing cluster, disabling bootstrap mode", { server });
+  // A leader adds no server with this tag while another has it.
+  const tags = Object.entries(lan.localMember().tags).filter(([name]) => name !== "bootstrap");
+  lan
+    .setTags(Object.fromEntries(tags))
+    .catch((error: unknown) => log.debug("failed to announce the tags", { error: messageOf(error) }));
+  return true;
+}
+
+/** Does not wait for a round's responses, so that a silent address delays no other. */
+async function findServerWithLog(
+  deps: ServerDeps,
+  lan: ServerCluster["lan"],
+  addresses: readonly string[],
+): Promise<string | undefined> {
+  const found: string[] = [];
+  const over = new AbortController();
+  const query = async (member: Member): Promise<void> => {
+    const server = parseServer(member);
+    if (over.signal.aborted || server?.datacenter !== deps.config.datacenter) return;
+    if ((await hasLog(deps, hostPort(server.rpc))) !== true) return;
+    found.push(member.name);
+    over.abort();
+  };
+  for (let round = 0; round < searchRounds && found.length === 0; round += 1) {
+    for (const address of addresses)
+      void lan.preview(address, (pool) => {
+        if ("alive" in pool) for (const member of pool.alive) void query(member);
+      });
+    await pause(deps.clock, retryMs, over.signal);
+  }
+  over.abort();
+  return found[0];
 }
 
 /** Resolves with `undefined` if the server does not respond. */

@@ -130,6 +130,7 @@ async function assemble(
     joining: { ...joining, prune: (name) => pruneMember({ lan, wan }, name, config.datacenter) },
     cluster: {
       pool: deps.host?.pool(members) ?? members,
+      lan,
       ...(wan && { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
       transport,
       forwarder,

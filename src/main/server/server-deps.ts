@@ -2,6 +2,7 @@
 import type { AgentTokens } from "../../agent/access/tokens.ts";
 import type { Config } from "../../config/config.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
@@ -106,6 +107,7 @@ export interface ServerHost {
 /** A server's connections to the rest of the cluster. */
 export interface ServerCluster {
   readonly pool: MemberPool;
+  readonly lan: Pick<GossipNode, "preview" | "localMember" | "setTags">;
   /** Calls Status.RaftStats of another server. */
   raftStats(server: ServerInfo): Promise<RaftStats>;
   /** Calls Status.Leader and Status.Peers of another server. */

@@ -1,10 +1,11 @@
 /** TLS handshake error messages. They match Go's where possible, because operators search for those. */
 import { messageOf } from "../../lib/errors.ts";
 import { networkErrorMessage } from "../checks/error-messages.ts";
+import { handshakeClosed } from "../../domain/errors/codes.ts";
 
 export const handshakeTimeoutMessage = "tls: handshake timed out";
 export const notHandshakeMessage = "tls: first record does not look like a TLS handshake";
-export const peerClosedMessage = "the peer closed the connection during the handshake";
+export const peerClosedMessage = handshakeClosed.text;
 
 const reasons: Readonly<Record<string, string>> = {
   ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: "tls: client didn't provide a certificate",

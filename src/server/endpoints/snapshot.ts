@@ -131,6 +131,7 @@ export class Snapshots {
     await this.#authorize(target);
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
     const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state: saved }) => {
+      await target.checkServers?.((meta.Configuration.Servers ?? []).map(({ Address }) => Address));
       const state = await clock.slicer.run(withoutInvitations(saved));
       if (leader === undefined) return clock.slicer.run(this.#plan({ state, index: meta.Index }, target));
       await clock.slicer.run(stateMachine(new StateStore()).prepare(state, check));

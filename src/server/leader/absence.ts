@@ -25,7 +25,7 @@ const repeatMaxMs = 3_600_000;
 
 /** Remedy for a server in bootstrap mode that has no configuration, because its former cluster may have data. */
 export const skippedBootstrapRemedy =
-  'Start its servers, and join them with "proconsul join ADDRESS". To start a new cluster instead, delete known-voters in the data directory, and restart the server.';
+  'Start its servers, and join them with "proconsul join ADDRESS". To start a new cluster instead, delete known-voters in the data directory, and restart the server without that cluster in retry_join.';
 
 export interface LeaderAbsenceDeps {
   readonly consensus: Pick<Consensus, "status">;

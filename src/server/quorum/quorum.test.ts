@@ -393,3 +393,11 @@ test("the remedy for a replaced server names its member", () => {
   const { Findings } = diagnose([up("a"), up("b"), up("c"), down("d", { Address: addressOf("c") })]);
   expect(Findings?.[0]?.Remedy).toContain('"proconsul force-leave d"');
 });
+
+test.each([
+  ["the peer closed the connection during the handshake", true],
+  ["x509: certificate has expired", false],
+])("after %p, an awaited restore is suspected: %p", (text, isSuspected) => {
+  const { Findings } = diagnose([up("a"), up("b"), down("c", { Error: text })]);
+  expect(JSON.stringify(Findings).includes("awaits a restore")).toBe(isSuspected);
+});

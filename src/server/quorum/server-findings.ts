@@ -1,5 +1,6 @@
 /** Finds problems of single servers and between servers, with or without a leader. Pure. */
-import { isTlsFailure } from "../../domain/errors/match.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode, isTlsFailure } from "../../domain/errors/match.ts";
 import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
 import { mismatchFindings } from "../checksums/mismatch-findings.ts";
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
@@ -109,7 +110,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   if (isTlsFailure(error))
     return finding("warning", "tls", {
       fact: `${who} fails the TLS handshake: ${error}.`,
-      remedy: tlsRemedy,
+      remedy: hasCode(error, codes.handshakeClosed) ? closedRemedy : tlsRemedy,
     });
   if (Gossip === "alive")
     return finding("warning", "rpc", {
@@ -128,6 +129,10 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
 
 const tlsRemedy =
   'Run "proconsul validate -strict CONFIG-DIR" on both sides, and check that tls.internal_rpc has the same CA on both.';
+
+const closedRemedy =
+  'A server closes all connections while it awaits a restore: "proconsul operator diagnose" there shows that. ' +
+  `If so, it has no data: stop it, and treat it as lost. Otherwise the TLS settings may differ. ${tlsRemedy}`;
 
 /** Reports the servers that respond to this agent, but not to `from`. */
 function linkFindings({ responding }: ClusterFacts, from: RespondingServer): readonly QuorumFinding[] {
