@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { must } from "../../../lib/assert.ts";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import { serfCodec } from "../../../wire/gossip/serf-codec.ts";
@@ -112,4 +113,14 @@ describe("a serf with a snapshot", () => {
     expect(text.endsWith("leave\n")).toBe(true);
     expect(nodes(open(text))).toEqual([]);
   });
+});
+
+test("an update is recorded only if the member has moved", () => {
+  const member = must(new TestPool(serfCodec).start("a").serf.localMember(), "it has started");
+  const snapshot = open("alive: a 10.0.0.99:1\n");
+  snapshot.member({ kind: "update", member });
+  expect(snapshot.take()?.text).toBe(`alive: a ${member.address}:${member.port}\n`);
+  snapshot.member({ kind: "update", member });
+  snapshot.member({ kind: "update", member: { ...member, name: "failed" } });
+  expect(snapshot.take()).toBeUndefined();
 });

@@ -47,6 +47,15 @@ const utf8 = new TextEncoder();
 const ignorePrefix = "# ignore: ";
 const acceptLine = "# accept-all";
 
+/** Returns the last `host:port` that a snapshot's text has for a node, even if it has left since. */
+export function lastAddressOf(text: string, name: string): string | undefined {
+  const prefix = `alive: ${name} `;
+  const lines = text.split("\n").slice(0, -1);
+  return lines
+    .findLast((line) => line.startsWith(prefix) && !line.includes(" ", prefix.length))
+    ?.slice(prefix.length);
+}
+
 export class SerfSnapshot {
   readonly #alive = new Map<string, string>();
   /** Nodes that the replayed file records after its last leave. */
@@ -123,8 +132,11 @@ export class SerfSnapshot {
   member({ kind, member }: MemberEvent): void {
     if (this.#hasLeft || member.name.includes("\n")) return;
     switch (kind) {
-      case "join": {
+      case "join":
+      case "update": {
         const address = hostPort({ host: member.address, port: member.port });
+        // A member that moves before it is declared dead causes only an update.
+        if (kind === "update" && (this.#alive.get(member.name) ?? address) === address) return;
         this.#alive.set(member.name, address);
         this.#ignored.delete(address);
         return this.#append(`alive: ${member.name} ${address}`);
@@ -133,7 +145,6 @@ export class SerfSnapshot {
       case "failed":
         this.#alive.delete(member.name);
         return this.#append(`not-alive: ${member.name}`);
-      case "update":
       case "reap":
         return;
     }
