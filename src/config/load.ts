@@ -25,7 +25,7 @@ import {
   type ConfigSource,
 } from "./sources.ts";
 import { splitTokens } from "./build/tokens.ts";
-import { withCurrentAddress } from "./address/detected-address.ts";
+import { findDetectedAddress, withCurrentAddress, type DetectedAddress } from "./address/detected-address.ts";
 
 /** The version reported to clients. */
 export interface VersionInfo {
@@ -66,6 +66,7 @@ export interface LoadedConfig {
   readonly warnings: readonly string[];
   /** Files and directories that it was read from, for watching. */
   readonly paths: readonly string[];
+  readonly detected?: DetectedAddress | undefined;
 }
 
 function freezeDeep(value: unknown): void {
@@ -173,7 +174,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   checkHost(context, sources, config);
   problems.throwIfAny();
   freezeDeep(config);
-  return { config, tokens, warnings: problems.warnings, paths: args.configPaths };
+  const detected = findDetectedAddress(found.sources, sources.network);
+  return { config, tokens, warnings: problems.warnings, paths: args.configPaths, detected };
 }
 
 /** Like `loadConfig`, but also rejects service and check definitions that the agent could not register. */

@@ -82,6 +82,7 @@ const agentFiles: ReadonlySet<string> = new Set([
   "acl-tokens.json",
   "auto-config.json",
   "checkpoint-signature",
+  "clone-of",
   "cluster-id",
   "node-id",
   "proconsul.lock",

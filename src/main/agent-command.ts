@@ -16,7 +16,7 @@ import { loadAgentConfig, type LoadedConfig } from "../config/load.ts";
 import { ConfigError } from "../config/problems.ts";
 import { restartWarnings } from "../config/reload.ts";
 import { leavesAtRestart } from "../config/restart/leave.ts";
-import type { SettingTree } from "../config/settings.ts";
+import { settingAt, type SettingTree } from "../config/settings.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
 import { FlagError, UnknownFlagError } from "../lib/go/flags.ts";
 import type { Log } from "../lib/log.ts";
@@ -136,6 +136,14 @@ function nodeIdOf(config: Config): string {
     : loadOrCreateNodeId(config.dataDir, config.nodeId, makeId);
 }
 
+async function refuseClone({ config, detected }: LoadedConfig, args: AgentArgs): Promise<void> {
+  const { dataDir } = config;
+  if (detected === undefined || dataDir === undefined) return;
+  const { requireNoOriginal } = await import("./clones/original.ts");
+  const hasBindFlag = settingAt(args.values, "bind_addr") !== undefined;
+  await requireNoOriginal({ config, dataDir, detected, network: configHost().network, hasBindFlag });
+}
+
 class StillStartingError extends ProconsulError {
   readonly code = "still-starting";
   constructor() {
@@ -213,6 +221,7 @@ class Session implements Disposable {
       this.#undo.add(claimDataDir(given.dataDir));
       markDataFormat(given.dataDir);
     }
+    await refuseClone(this.#loaded, this.#args);
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
     const { config, tokens, warnings } = this.#loaded;

@@ -76,3 +76,27 @@ export function withCurrentAddress(
     .replace(`# Detected ${old}`, `# Detected ${current}`);
   return { ...source, text };
 }
+
+export interface DetectedAddress {
+  /** Path of the node file. */
+  readonly file: string;
+  readonly recorded: string;
+  /** The replacement of `recorded`, or else `recorded` itself. */
+  readonly current: string;
+}
+
+export function findDetectedAddress(
+  sources: readonly ConfigSource[],
+  network: HostNetwork,
+): DetectedAddress | undefined {
+  for (const source of sources) {
+    const recorded = notedAddress(source.text);
+    if (recorded === undefined) continue;
+    return {
+      file: source.name,
+      recorded,
+      current: notedAddress(withCurrentAddress(source, network).text) ?? recorded,
+    };
+  }
+  return undefined;
+}

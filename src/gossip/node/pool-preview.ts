@@ -23,7 +23,12 @@ interface PreviewDeps {
   readonly timeoutMs: number;
 }
 
-const request: PushPullMessage = { kind: "pushPull", join: false, nodes: [], userState: new Uint8Array() };
+export const previewRequest: PushPullMessage = {
+  kind: "pushPull",
+  join: false,
+  nodes: [],
+  userState: new Uint8Array(),
+};
 
 /** Asks all addresses of `[node/]host[:port]` at once, and reports each result as it arrives. Never rejects. */
 export async function previewPool(
@@ -41,7 +46,7 @@ export async function previewPool(
 async function previewOne({ client, timeoutMs }: PreviewDeps, target: JoinTarget): Promise<PoolPreview> {
   const address = hostPort(target.to);
   const failed = (reason: string): PoolPreview => ({ problem: `Failed to join ${address}: ${reason}` });
-  const response = await client.call({ ...target, message: request, timeoutMs });
+  const response = await client.call({ ...target, message: previewRequest, timeoutMs });
   if (response.kind !== "answered") return failed(response.text);
   const { message } = response;
   if (message.kind === "pushPull") return { address, alive: aliveMembers(message) };

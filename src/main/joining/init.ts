@@ -9,6 +9,7 @@ import { markerPath } from "../../runtime/etcd/marker.ts";
 import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
+import { refuseClone } from "../clones/setup.ts";
 import { loadBackup, type Backup } from "./backup.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { initStep } from "./init-step.ts";
@@ -276,6 +277,7 @@ export async function initCluster(context: SetupContext, options: InitOptions): 
   requireServerSupport();
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
+  await refuseClone(machine);
   const { previous, configDir, securityText, flags } = machine;
   if (securityText !== undefined) {
     if (previous.bool("server") === false)

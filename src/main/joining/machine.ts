@@ -27,7 +27,7 @@ export const fileNames = {
   recoveryToken: "recovery.token",
 } as const;
 
-const packageConfigDir = "/etc/proconsul.d";
+export const packageConfigDir = "/etc/proconsul.d";
 export const packageDataDir = "/var/lib/proconsul";
 /** The first words of the configuration files that deploy/packages/after-install.sh generates. */
 const generatedHeaders: Readonly<Record<string, string>> = {

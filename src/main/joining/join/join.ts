@@ -15,6 +15,7 @@ import { requireServerSupport } from "../../../runtime/windows/system.ts";
 import { findInvitation } from "../../../domain/joining/invitation-text.ts";
 import type { JoinReply } from "../../../wire/joining/structs.ts";
 import { enroll, parseServerAddress, type FoundCluster } from "../enroll.ts";
+import { refuseClone } from "../../clones/setup.ts";
 import { inspectJoin, withAdvice, type Attempt, type Findings } from "./join-facts.ts";
 import { joinStep, type EnrollStep } from "./join-step.ts";
 import {
@@ -315,6 +316,7 @@ export async function joinCluster(context: SetupContext, options: JoinOptions): 
   if (options.isServer) requireServerSupport();
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
+  await refuseClone(machine);
   const attempt = { ...options, invitation };
   for (let count = 0; count < inspectionsMax; count++) {
     const outcome = await runStep(machine, attempt, await inspectJoin(machine, attempt));
