@@ -31,7 +31,7 @@ async function cloneOf({ address }: GossipNode, recorded = address.host): Promis
   machine.write("config/own.json", JSON.stringify({ ports: { serf_lan: address.port } }));
   machine.write(
     nodeFile,
-    `# Detected ${recorded} on eth0. If it is gone\nbind_addr = "${recorded}"\nnode_name = "web"\ndata_dir = "${machine.path("data")}"\n`,
+    `# Detected ${recorded} on scripted0. If it is gone\nbind_addr = "${recorded}"\nnode_name = "web"\ndata_dir = "${machine.path("data")}"\n`,
   );
   machine.write("config/cluster-security.hcl", `encrypt = "${toBase64(key)}"`);
   machine.write("data/node-id", id);
@@ -42,7 +42,14 @@ function contextAt({ context, host }: TestMachine, address: string): TestMachine
   const network: HostNetwork = {
     ...noNetwork,
     interfaces: () => [
-      { name: "eth0", index: 1, mtu: 1500, hardwareAddress: "", flags: ["up"], addresses: [`${address}/8`] },
+      {
+        name: "scripted0",
+        index: 1,
+        mtu: 1500,
+        hardwareAddress: "",
+        flags: ["up"],
+        addresses: [`${address}/8`],
+      },
     ],
   };
   return { ...context, host: { ...host, network } };
