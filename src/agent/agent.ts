@@ -268,6 +268,11 @@ export class Agent {
     return this.host.leave();
   }
 
+  /** Suspends the catalog writes of anti-entropy, or resumes them with a full sync. */
+  suspendSync(isSuspended: boolean): void {
+    this.#sync.suspend(isSuspended);
+  }
+
   /** Schedules a full sync after a server or leader change. */
   serverUp(): void {
     this.#sync.serverUp();

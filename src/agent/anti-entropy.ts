@@ -100,6 +100,7 @@ export class AntiEntropy {
   #wanted: "none" | "changes" | "full" = "none";
   #running: Promise<void> | undefined;
   #stopped = true;
+  #isSuspended = false;
   /** A pass covers all changes counted before it started. */
   #changeCount = 0;
   #passes: Waiter[] = [];
@@ -130,6 +131,15 @@ export class AntiEntropy {
     this.#release(Number.POSITIVE_INFINITY);
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
+  }
+
+  suspend(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
+    this.#trigger("full");
+  }
+
+  get #isHalted(): boolean {
+    return this.#stopped || this.#isSuspended;
   }
 
   /** Updates the node metadata and syncs it if it changed. */
@@ -171,13 +181,13 @@ export class AntiEntropy {
   }
 
   #trigger(kind: "changes" | "full"): void {
-    if (this.#stopped) return;
+    if (this.#isHalted) return;
     if (this.#wanted !== "full") this.#wanted = kind;
     if (this.#running !== undefined) return;
     this.#running = this.#run().finally(() => {
       this.#running = undefined;
       // A change may arrive between the loop's last check and this callback.
-      if (this.#wanted === "none" || this.#stopped) this.#release(Number.POSITIVE_INFINITY);
+      if (this.#wanted === "none" || this.#isHalted) this.#release(Number.POSITIVE_INFINITY);
       else this.#trigger(this.#wanted);
     });
   }
@@ -191,7 +201,7 @@ export class AntiEntropy {
   async #run(): Promise<void> {
     // Lets the triggering registration finish, so that a service and its checks sync together.
     await Promise.resolve();
-    while (this.#wanted !== "none" && !this.#stopped) {
+    while (this.#wanted !== "none" && !this.#isHalted) {
       const kind = this.#wanted;
       this.#wanted = "none";
       const through = this.#changeCount;
@@ -234,7 +244,7 @@ export class AntiEntropy {
     }
     this.#isInterrupted = false;
     const isDone = await this.#syncChanges();
-    if (!this.#isInterrupted && !this.#stopped) this.#deps.onFullSync?.();
+    if (!this.#isInterrupted && !this.#isHalted) this.#deps.onFullSync?.();
     return isDone;
   }
 
@@ -307,7 +317,7 @@ export class AntiEntropy {
     );
     if (!sent) arrived = false;
     if (!(await this.#sendChecks(checks))) arrived = false;
-    if (await this.#denied.report(() => this.#stopped)) return arrived;
+    if (await this.#denied.report(() => this.#isHalted)) return arrived;
     this.#isInterrupted = true;
     return false;
   }
@@ -349,7 +359,7 @@ export class AntiEntropy {
     fields: LogFields,
     send: () => Promise<Denial>,
   ): Promise<boolean> {
-    if (this.#stopped) return false;
+    if (this.#isHalted) return false;
     try {
       const refusal = await send();
       if (refusal === undefined) this.#deps.log.info(done, fields);

@@ -21,7 +21,6 @@ import { Gzip } from "../runtime/http/gzip.ts";
 import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";
-import { parseServer } from "../wire/gossip/agent-tags.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { programRunner } from "../runtime/run-program.ts";
@@ -45,6 +44,8 @@ import { openClientListeners, type ClientListeners } from "./listeners/listeners
 import { dnsDomains } from "./listeners/dns.ts";
 import { joinPools } from "./gossip/join-pools.ts";
 import { startsUnsynced, syncAnnouncers } from "./gossip/unsynced.ts";
+import { watchServers } from "./gossip/watch-servers.ts";
+import { NameWatch } from "./clones/name-watch.ts";
 import { openUpdateSequencer } from "./update-sequencer.ts";
 import { ProcessProfiles } from "./process-profiles.ts";
 import type { ProcessHost } from "./process-host.ts";
@@ -259,13 +260,15 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     agent.serverUp();
     watches.serverUp();
   });
+  const nameWatch = new NameWatch({ lan: core.pools.lan, agent, clock: host.clock, log });
   const reporting = startReporting(assembly);
   const external = new ExternalChecks({ host, core, agent, log, rng, metrics: telemetry.registry });
   const sweeping = assembly.retention.sweepWith(host.clock);
   let clientListeners: ClientListeners | undefined;
   const closeListeners = async (): Promise<void> => {
     ending.abort();
-    for (const part of [watches, watching, reporting, external, sweeping, renewal]) part[Symbol.dispose]();
+    for (const part of [watches, watching, nameWatch, reporting, external, sweeping, renewal])
+      part[Symbol.dispose]();
     using _ = agent.registrar.pauseProbes();
     await clientListeners?.close();
     await agent.stop();
@@ -474,27 +477,5 @@ function httpContext({ deps, log, core, telemetry }: Assembly): AppOptions["cont
     dnsDomains: dnsDomains(config.dns),
     discoveryMaxStaleNs: (config.queryTimes.discoveryMaxStaleMs ?? 0) * millisecondNs,
     snapshots: core.snapshots,
-  };
-}
-
-/** Calls `up` when this agent may have found a server, or a leader. */
-function watchServers({ consensus, pools, pendingRestore }: AgentCore, up: () => void): Disposable {
-  void pendingRestore?.()?.then(up);
-  const watching = [
-    pools.lan.onMember(({ kind, member }) => {
-      if (kind === "join" && parseServer(member) !== undefined) up();
-    }),
-    ...(consensus === undefined
-      ? []
-      : [
-          consensus.onLeadership((isLeader) => {
-            if (isLeader) up();
-          }),
-        ]),
-  ];
-  return {
-    [Symbol.dispose]: () => {
-      for (const one of watching) one[Symbol.dispose]();
-    },
   };
 }

@@ -246,6 +246,7 @@ export class GossipStack {
         return this.kill(node);
       case "shutdown":
         return this.kill(node);
+      case "nameVote":
       case "queryDone":
       case "keyOperation":
       case "keyringAnswered":

@@ -274,6 +274,7 @@ export class PoolScenario {
         return;
       case "log":
         return silentLog[effect.level](effect.message);
+      case "nameVote":
       case "member":
       case "userEvent":
       case "queryAck":

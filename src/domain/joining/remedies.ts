@@ -2,6 +2,9 @@
 
 export const nameConflictRemedy = "Give the newer agent another node_name, and restart it.";
 
+export const lostNameRemedy =
+  "If this machine is a clone, stop its agent, and set it up again with an empty data directory and another node name. To keep the name, stop the other agent for good, and restart this one.";
+
 /** Matches text, because Consul's agents send these errors too. Specific causes precede network errors. */
 const joinRemedies: readonly (readonly [RegExp, string])[] = [
   [

@@ -117,6 +117,20 @@ export class GossipNode implements MemberPool {
     return previewPool({ ...deps, timeoutMs: this.#streamTimeoutMs }, address, report);
   }
 
+  /** Returns the live members according to each peer that responds. Works after the shutdown too. Never rejects. */
+  async readMemberLists(
+    peers: readonly Member[],
+    timeoutMs: number,
+  ): Promise<readonly (readonly Member[])[]> {
+    const deps = { net: this.#deps.net, client: this.#running.client.fork(), portDefault: 0, timeoutMs };
+    const lists: (readonly Member[])[] = [];
+    const collect = (preview: PoolPreview): void => {
+      if ("alive" in preview) lists.push(preview.alive);
+    };
+    await Promise.all(peers.map((peer) => previewPool(deps, gossipAddressOf(peer), collect)));
+    return lists;
+  }
+
   get isShutDown(): boolean {
     return this.#stopping !== undefined;
   }
@@ -151,6 +165,11 @@ export class GossipNode implements MemberPool {
   /** Subscribes to queries whose filters match this node. */
   onQuery(listener: (query: IncomingQuery) => void): Disposable {
     return this.#running.carrier.queryListeners.add(listener);
+  }
+
+  /** Subscribes to the start of each vote on this node's name, by any claimant. */
+  onNameVote(listener: (remainingMs: number) => void): Disposable {
+    return this.#running.carrier.nameVoteListeners.add(listener);
   }
 
   /** Subscribes to the shutdown that follows a lost name conflict vote. */

@@ -66,6 +66,7 @@ export class SerfEffectRunner {
   readonly memberListeners: Listeners<MemberEvent>;
   readonly eventListeners: Listeners<ReceivedUserEvent>;
   readonly queryListeners: Listeners<IncomingQuery>;
+  readonly nameVoteListeners: Listeners<number>;
   readonly shutdownListeners: Listeners<void>;
   readonly #deps: SerfEffectRunnerDeps;
   readonly #collected = new Map<number, Collected>();
@@ -86,6 +87,7 @@ export class SerfEffectRunner {
     this.memberListeners = new Listeners(deps.log);
     this.eventListeners = new Listeners(deps.log);
     this.queryListeners = new Listeners(deps.log);
+    this.nameVoteListeners = new Listeners(deps.log);
     this.shutdownListeners = new Listeners(deps.log);
   }
 
@@ -207,6 +209,8 @@ export class SerfEffectRunner {
         return this.#leaveSwim();
       case "left":
         return this.#leaves.settle(this.#leaveId ?? 0, undefined);
+      case "nameVote":
+        return this.nameVoteListeners.notify(effect.remainingMs);
       case "shutdown":
         this.#deps.stop();
         return this.shutdownListeners.notify();

@@ -70,6 +70,11 @@ export class StreamClient {
     return reading;
   }
 
+  /** Returns a client that `close` of this one does not affect. */
+  fork(): StreamClient {
+    return new StreamClient(this.#deps);
+  }
+
   /** Aborts in-flight requests and fails later ones. */
   close(): void {
     this.#isClosed = true;

@@ -25,6 +25,11 @@ test.each<[string, Parameters<typeof open>[0], string]>([
   ["an unknown token", { secret: crypto.randomUUID() }, "agent-token"],
   ["an empty reply for its token", { more: { rpc: { call: async () => ({ Token: null }) } } }, "agent-token"],
   ["a pending restore", { more: { pendingRestore: () => Promise.resolve() } }, "awaits-restore"],
+  [
+    "a vote lost to its original",
+    { more: { pools: { lan: { members: () => [], isShutDown: true } } } },
+    "name-conflict",
+  ],
   ["no known server", { survey: { Leader: "" } }, "join-failed"],
   ["a leaderless server", { survey: { Leader: "", Servers: [{ Name: "s1", Report: null }] } }, ""],
 ])("the findings of an agent with %s", async (_name, given, kinds) => {

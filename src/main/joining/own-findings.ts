@@ -9,6 +9,7 @@ import {
   awaitsRestoreRemedies,
   awaitsRestoreText,
   joinRemedy,
+  lostNameRemedy,
   nameConflictRemedy,
 } from "../../domain/joining/remedies.ts";
 import { withWarning } from "../../http/operator/denied-registrations.ts";
@@ -71,6 +72,9 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
       diagnosis,
       finding("warning", "name-conflict", { fact, remedy: nameConflictRemedy }),
     );
+  } else if (isShutDown) {
+    const fact = `Another node with this agent's ID has claimed its name, ${nodeName}. This agent has stopped gossiping.`;
+    diagnosis = withWarning(diagnosis, finding("warning", "name-conflict", { fact, remedy: lostNameRemedy }));
   }
   if (diagnosis.Leader !== "") {
     diagnosis = withFinding(diagnosis, await core.findMissingTokens?.(readable));

@@ -87,6 +87,8 @@ export type SerfEffect =
   | { readonly kind: "leaveSwim" }
   /** The leave propagation delay has elapsed; the node may shut down. */
   | { readonly kind: "left" }
+  /** This node or another claimant has started a vote on this node's name. */
+  | { readonly kind: "nameVote"; readonly remainingMs: number }
   /** This node lost a name conflict vote: shut down without leaving. */
   | { readonly kind: "shutdown" }
   /** Append to the snapshot; each line ends in a newline. */

@@ -90,7 +90,8 @@ export class InternalQueries {
   #handleConflictQuery(query: ReceivedQuery): void {
     const name = new TextDecoder().decode(query.payload);
     // The contested node does not vote.
-    if (name === this.#context.nodeName) return;
+    if (name === this.#context.nodeName)
+      return this.#context.push({ kind: "nameVote", remainingMs: query.deadlineMs - this.#context.nowMs });
     this.#context.log("debug", `Got conflict resolution query for '${name}'`);
     const member = this.#deps.members.get(name);
     const body = member === undefined ? null : toConflictMember(member);
