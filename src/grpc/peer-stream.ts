@@ -25,7 +25,11 @@ export function peerStreamService(rpc: Rpc, acceptor: PeerStreamAcceptor): GrpcS
       ),
       StreamResources: streaming((call) =>
         acceptor.accept(
-          { messages: () => call.messages(messageBytesMax), send: (message) => reply(call, message) },
+          {
+            messages: () => call.messages(messageBytesMax),
+            send: (message) => reply(call, message),
+            ping: (onAck) => call.ping?.(onAck),
+          },
           call.signal,
         ),
       ),

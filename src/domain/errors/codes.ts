@@ -178,6 +178,7 @@ export const invalidCsr: ErrorCode = { text: "CSR", at: "anywhere" };
 export const invalidSpiffeId: ErrorCode = { text: "SPIFFE ID", at: "anywhere" };
 export const intentionNotFound: StatusCode = { text: "Intention not found", status: 404 };
 export const invalidUuid: StatusCode = { text: "UUID", status: 400, at: "anywhere" };
+export const activePeeringStream: ErrorCode = { text: "there is an active stream for the given PeerID" };
 export const peeringNameTaken: ErrorCode = { text: "A peering already exists with the name" };
 
 // Streams and operations

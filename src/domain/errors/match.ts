@@ -108,6 +108,13 @@ export function parseSessionTtlMin(error: unknown): string | undefined {
     : undefined;
 }
 
+/** Returns the cluster whose open stream made a peer refuse another. Consul names none. */
+export function parseActiveCluster(error: unknown): string | undefined {
+  return hasCode(error, codes.activePeeringStream)
+    ? /from cluster (\S+);/u.exec(messageOf(error))?.[1]
+    : undefined;
+}
+
 type Groups = Readonly<Record<string, string>> | undefined;
 
 /** Returns the `right` and the quoted `name` that a denial asks for. */

@@ -21,6 +21,8 @@ export interface GrpcCall {
    * Sends response bytes. Resolves when more can be sent or the caller is gone. `headers` apply only to the first send.
    */
   send(bytes: Uint8Array, headers?: Metadata): Promise<void>;
+  /** Sends an HTTP/2 PING. Never calls `onAck` if the connection fails. */
+  ping?(onAck: () => void): void;
   /**
    * Ends the call with a status from `wire/grpc/framing.ts`. `details` is an encoded `google.rpc.Status`. Later calls
    * are ignored.

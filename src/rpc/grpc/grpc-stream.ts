@@ -10,6 +10,8 @@ export interface GrpcStream {
   messages(): AsyncIterable<Uint8Array>;
   /** Resolves when more can be sent or the stream has ended. */
   send(message: Uint8Array): Promise<void>;
+  /** See `GrpcCall.ping`. Only the server end has it. */
+  ping?(onAck: () => void): void;
 }
 
 /** Client end of a stream. */

@@ -91,6 +91,19 @@ for (const name of [undefined, "server.dc1.peering.x.consul"]) {
   }, 60_000);
 }
 
+test("the client acknowledges a server's ping, and a ping after the disconnect does nothing", async () => {
+  const acknowledged = Promise.withResolvers<GrpcCall>();
+  await using server = await startServer(undefined, async (call) =>
+    call.ping?.(() => acknowledged.resolve(call)),
+  );
+  const line = await lines.open(server.target, "/a.B/C", 10_000);
+  const call = await acknowledged.promise;
+  const gone = new Promise((resolve) => call.signal.addEventListener("abort", resolve));
+  line.close();
+  await gone;
+  expect(() => call.ping?.(() => undefined)).not.toThrow();
+}, 60_000);
+
 test("reports a clean end, an error status and a lost connection", async () => {
   await using serverTls = await startServer();
   const endOf = async (word: string): Promise<unknown> => {

@@ -64,6 +64,12 @@ export function toGrpcCall(
       if (buffered(bytes.length)) await response.send(bytes, headers);
       buffered(-bytes.length);
     },
+    ping: (onAck) => {
+      if (stream.session?.destroyed !== false) return;
+      stream.session.ping((error: Error | null) => {
+        if (error === null) onAck();
+      });
+    },
     end: (status, message, details) => response.end(status, message, details),
   };
 }

@@ -10,7 +10,8 @@ import type { RootContext } from "../context.ts";
 import { admit } from "./admission.ts";
 import type { PeeringStreams } from "./peer-streams.ts";
 import { notLeader } from "./not-leader.ts";
-import { replicationMessage } from "./running-stream.ts";
+import { activeStreamError, unknownDialer, yieldsTo } from "./precedence.ts";
+import { replicationMessage, type RunningStream } from "./running-stream.ts";
 
 /** The first message has the secret, and so is decoded for any caller. */
 const openBytesMax = 64 * 1024;
@@ -30,7 +31,7 @@ export class StreamAcceptor {
 
   /** Serves a stream until it ends. Rejects with the error to send to the peer. */
   async accept(line: GrpcStream): Promise<void> {
-    const { consensus, store } = this.#context;
+    const { consensus } = this.#context;
     if (!this.#streams.isLeading) throw notLeader(notHereText, consensus.status().leaderAddress ?? "");
     const messages = line.messages()[Symbol.asyncIterator]();
     const first = await this.#withTimeout(messages.next());
@@ -41,20 +42,35 @@ export class StreamAcceptor {
     if (first.value.length > openBytesMax)
       throw new GrpcError("resourceExhausted", "the stream's first message is too large");
     const { Open: open } = replicationMessage.decode(first.value);
-    const admission = admit(store, open);
+    await this.#serve({ ...line, messages: () => ({ [Symbol.asyncIterator]: () => messages }) }, open);
+  }
+
+  /** Runs the stream unless a live one has precedence. `silent` is a stream that has failed its probe. */
+  async #serve(line: GrpcStream, open: ReplicationMessage["Open"], silent?: RunningStream): Promise<void> {
+    const admission = admit(this.#context.store, open);
     if (admission.kind === "refused") {
       if (admission.shouldNotifyPeer)
         await line.send(replicationMessage.encode(ReplicationMessage.make({ Terminated: {} })));
       throw admission.error;
     }
     const { peering, promoted } = admission;
-    if (promoted !== "") await this.#promote({ ...peering, Remote: open?.Remote ?? null }, promoted);
-    await this.#streams.run({
+    const dialer = open?.Dialer ?? unknownDialer;
+    const current = this.#streams.get(peering.ID);
+    if (promoted !== "") {
+      await this.#promote({ ...peering, Remote: open?.Remote ?? null }, promoted);
+    } else if (current?.dialer !== undefined && current !== silent && !yieldsTo(current.dialer, dialer)) {
+      const holder = current.dialer;
+      if (await current.probe()) throw activeStreamError(holder, dialer);
+      // The peering, its secret or its stream may have changed during the probe.
+      return this.#serve(line, open, current);
+    }
+    return this.#streams.run({
       peering,
       remoteId: "",
-      messages: { [Symbol.asyncIterator]: () => messages },
+      messages: line.messages(),
       send: (message) => line.send(message),
       finish: () => undefined,
+      inbound: { dialer, ping: (onAck) => line.ping?.(onAck) },
     });
   }
 

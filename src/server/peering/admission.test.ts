@@ -21,7 +21,7 @@ add({ ID: "no-secrets", Name: "d" });
 add({ ID: "unused", Name: "e" }, { ActiveSecretID: "", PendingSecretID: "" });
 
 const openWith = (PeerID: string, StreamSecretID: string): ReturnType<typeof admit> =>
-  admit(store, { PeerID, StreamSecretID, Remote: null });
+  admit(store, { PeerID, StreamSecretID, Remote: null, Dialer: null });
 
 test("a valid secret is admitted, and a pending one replaces the active one", () => {
   expect(openWith(ID, "active")).toMatchObject({ kind: "admitted", peering: { Name: "west" }, promoted: "" });

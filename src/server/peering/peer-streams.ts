@@ -33,10 +33,11 @@ export class PeeringStreams {
     return [...this.#open.keys()];
   }
 
-  /**
-   * Runs a stream until it ends; rejects unless it closed gracefully. Replaces an existing stream of the peering, which
-   * is stale after a leader change in the peer.
-   */
+  get(id: string): RunningStream | undefined {
+    return this.#open.get(id);
+  }
+
+  /** Runs a stream until it ends; rejects unless it closed gracefully. Replaces an existing stream of the peering. */
   async run(call: OpenedCall): Promise<void> {
     const { ID } = call.peering;
     if (!this.#isLeading) throw new GrpcError("failedPrecondition", "this server is not the leader");

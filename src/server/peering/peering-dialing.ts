@@ -19,11 +19,13 @@ import { dialAddresses } from "./dial-addresses.ts";
 import { dialFirst, type Dialed } from "./dial-first.ts";
 import { targetOf } from "./dialer.ts";
 import type { PeeringStreams } from "./peer-streams.ts";
+import { withRefusal } from "./precedence.ts";
 import { heartbeatMs } from "./session.ts";
 import { retryDelayMs } from "./retry-delay.ts";
 import { replicationMessage } from "./running-stream.ts";
 import type { StreamTracker } from "./tracker.ts";
 import { leaderController } from "../leader/controller.ts";
+import { historyIdOf } from "../leader/history-id.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -91,9 +93,14 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
   let round = 0;
   // The addresses that this round has not reached yet. One of them may be the leader, however slow it is.
   let left: readonly string[] = [];
+  let yieldsTo: readonly string[] = [];
+  let secret = "";
   while (!signal.aborted) {
     const dialParams = dialParamsOf(deps.context.store, id);
     if (dialParams === undefined) return;
+    // A new secret makes this cluster the original.
+    if (dialParams.secret !== secret) yieldsTo = [];
+    ({ secret } = dialParams);
     const beganMs = clock.monotonicMs();
     const peer = dialParams.peering.Name;
     const groups = dialParams.addresses;
@@ -104,7 +111,7 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
     try {
       const dialed = await dial(deps, dialParams.peering, candidates);
       ({ address, others: left } = dialed);
-      await stream(deps, dialed.connection, { ...dialParams, signal });
+      await stream(deps, dialed.connection, { ...dialParams, yieldsTo, signal });
       log.info("closed outbound stream", { peer });
       return;
     } catch (error) {
@@ -112,6 +119,7 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
       // Start afresh after a long-lived stream: any server may lead now.
       if (clock.monotonicMs() - beganMs > heartbeatMs) [failedCount, round, left] = [0, 0, []];
       failedCount += 1;
+      yieldsTo = withRefusal(yieldsTo, error);
       const delayMs = retryDelayMs(failedCount, error);
       const reason = messageOf(error);
       tracker.record(id, { kind: "unreachable", reason });
@@ -144,18 +152,30 @@ async function dial(
   return dialed;
 }
 
+interface StreamParams extends DialParams {
+  readonly yieldsTo: readonly string[];
+  readonly signal: AbortSignal;
+}
+
 /** Runs one stream. Resolves when the peering ends; rejects on any other disconnect. */
 async function stream(
   { context, streams }: PeeringWorkDeps,
   line: GrpcClientStream,
-  { peering, secret: StreamSecretID, signal }: DialParams & { readonly signal: AbortSignal },
+  { peering, secret: StreamSecretID, yieldsTo: YieldsTo, signal }: StreamParams,
 ): Promise<void> {
   const { PeerID, Partition } = peering;
   try {
     if (signal.aborted) return;
     const { datacenter: Datacenter, locality: Locality = null } = context.settings;
+    // The history ID stands in with etcd and beside older servers. A copy inherits neither ID.
+    const ClusterID = context.consensus.status().clusterId ?? historyIdOf(context.store);
     const open = ReplicationMessage.make({
-      Open: { PeerID, StreamSecretID, Remote: { Partition, Datacenter, Locality } },
+      Open: {
+        PeerID,
+        StreamSecretID,
+        Remote: { Partition, Datacenter, Locality },
+        Dialer: { ClusterID, YieldsTo },
+      },
     });
     await line.send(replicationMessage.encode(open));
     await streams.run({

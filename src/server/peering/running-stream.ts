@@ -3,7 +3,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log, LogFields } from "../../lib/log.ts";
-import { ReplicationMessage } from "../../wire/peering/stream.ts";
+import { ReplicationMessage, type DialerInfo } from "../../wire/peering/stream.ts";
 import type { Peering } from "../../wire/peering/structs.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
 import type { PeerExports, PeerImports } from "./deps.ts";
@@ -12,6 +12,7 @@ import type { StreamTracker } from "./tracker.ts";
 
 /** Maximum in-flight imports, which are batched into the Raft log. */
 const storingMax = 256;
+const probeTimeoutMs = 2_000;
 const done = Promise.resolve();
 
 export const replicationMessage = structMessage(ReplicationMessage);
@@ -35,6 +36,8 @@ export interface OpenedCall {
   send(message: Uint8Array): Promise<void>;
   /** Half-closes the stream. No-op on the accepting side, whose owner can only end the whole call. */
   finish(): void;
+  /** Present on the accepting side. */
+  readonly inbound?: { readonly dialer: DialerInfo; ping(onAck: () => void): void };
 }
 
 export class RunningStream {
@@ -47,11 +50,29 @@ export class RunningStream {
   readonly #storing = new Set<Promise<void>>();
   #terminated: Promise<void> = Promise.resolve();
   #timer: { readonly atMs: number; readonly handle: Disposable } | undefined;
+  #probe: PromiseWithResolvers<boolean> | undefined;
 
   constructor(deps: StreamDeps, call: OpenedCall) {
     this.#deps = deps;
     this.#call = call;
     this.#session = new PeerSession({ remoteId: call.remoteId, nowMs: deps.clock.monotonicMs() });
+  }
+
+  /** The remote end of an inbound stream; `undefined` once the stream is over. */
+  get dialer(): DialerInfo | undefined {
+    return this.#session.wakeAtMs === undefined ? undefined : this.#call.inbound?.dialer;
+  }
+
+  /** Pings the dialer. Returns false if it stays silent or the stream ends. Concurrent calls share one ping. */
+  async probe(): Promise<boolean> {
+    if (this.#probe !== undefined) return this.#probe.promise;
+    const probe = Promise.withResolvers<boolean>();
+    this.#probe = probe;
+    using _ = this.#deps.clock.after(probeTimeoutMs, () => probe.resolve(false));
+    this.#call.inbound?.ping(() => probe.resolve(true));
+    const isAlive = await probe.promise;
+    this.#probe = undefined;
+    return isAlive;
   }
 
   /** Settles once all received resources are stored. */
@@ -81,6 +102,8 @@ export class RunningStream {
   async #read(): Promise<void> {
     try {
       for await (const bytes of this.#call.messages) {
+        // On a slow link, the ping's ACK waits behind these messages.
+        this.#probe?.resolve(true);
         const message = replicationMessage.decode(bytes);
         void this.#execute(this.#session.receive(message, this.#deps.clock.monotonicMs()));
         // Backpressure applies to imports only. Waiting on sends could deadlock both sides.
@@ -172,6 +195,7 @@ export class RunningStream {
       this.#log("warn", "peering stream ended", { reason: error.message });
     this.#following.abort();
     this.#timer?.handle[Symbol.dispose]();
+    this.#probe?.resolve(false);
     // Record the termination first, or the caller would redial.
     void this.#terminated.then(() => this.#settle(error));
   }

@@ -43,10 +43,25 @@ const Status = struct("Status", { Code: int, Message: str });
 export const StatusWithDetails = struct("Status", { Code: int, Message: str, Details: list(Any) });
 const Nothing = struct("Nothing", {});
 
+/** Distinguishes a cluster from its restored copies. A Proconsul extension, which other peers skip. */
+const DialerInfo = struct("DialerInfo", {
+  ClusterID: str,
+  /** The clusters beside whose streams this dialer was refused. */
+  YieldsTo: list(str),
+});
+export type DialerInfo = Infer<typeof DialerInfo>;
+
 /** Exactly one field is set. */
 export const ReplicationMessage = struct("ReplicationMessage", {
   /** The dialer's first message. */
-  Open: ptr(struct("Open", { PeerID: str, StreamSecretID: str, Remote: ptr(RemoteInfo) })),
+  Open: ptr(
+    struct("Open", {
+      PeerID: field(str, { proto: 1 }),
+      StreamSecretID: field(str, { proto: 2 }),
+      Remote: field(ptr(RemoteInfo), { proto: 3 }),
+      Dialer: field(ptr(DialerInfo), { proto: 1000 }),
+    }),
+  ),
   /** Subscribes to a resource type or, with a nonce, ACKs or NACKs a response. */
   Request: ptr(
     struct("Request", {
