@@ -54,7 +54,7 @@ import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
 import { features } from "../wire/gossip/features.ts";
 import { sharedQueryTimes } from "./rpc-settings.ts";
-import { checkAgentToken, withOwnFindings } from "./joining/own-findings.ts";
+import { checkAcls, withOwnFindings } from "./joining/own-findings.ts";
 
 export interface AgentProcessDeps {
   readonly host: ProcessHost;
@@ -391,7 +391,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
           current.config,
           await hostExposure(config.dataDir, await deps.secretFiles(current.config)),
         ),
-        ...(await checkAgentToken(agent, core)),
+        ...(await checkAcls(agent, core, config.primaryDatacenter)),
       ]),
     ],
     context: {

@@ -285,7 +285,7 @@ test.each([
     const options = { tools, store: new StateStore(), clock: stoppedClock, datacenter: "dc1" };
     const target = { datacenter: "dc1", allowStale: false };
     const { archive } = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
-    const [restore, onAbsentMachines] = [mock(), mock()];
+    const [restore, onReport] = [mock(), mock()];
     const snapshots = new Snapshots({
       ...options,
       consensus,
@@ -293,8 +293,8 @@ test.each([
         refuseSnapshotAdditions(store, { ...testContext(options.store, consensus), pool: mixedPool }),
       forwarder: () => ({ save: sent, authorize: () => Promise.resolve(), restore }),
     });
-    await snapshots.restore(archive, target, onAbsentMachines);
+    await snapshots.restore(archive, target, onReport);
     expect(restore).toHaveBeenCalledTimes(forwards);
-    expect(onAbsentMachines).not.toHaveBeenCalled();
+    expect(onReport).not.toHaveBeenCalled();
   },
 );

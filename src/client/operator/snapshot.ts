@@ -3,7 +3,7 @@ import type { IndexRaise, RestoreOptions } from "../../domain/index-raise.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readQuery, readRequest, readText } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
-import type { AbsentMachinesListener } from "../../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../../domain/joining/machine-tokens.ts";
 
 /** Takes a snapshot. `index` is the last Raft index that it includes. */
 export async function snapshotSave(
@@ -22,8 +22,7 @@ export async function snapshotSave(
 export async function snapshotRestore(
   client: HttpClient,
   archive: AsyncIterable<Uint8Array>,
-  options: Pick<ReadOptions, "signal"> &
-    RestoreOptions & { readonly onAbsentMachines?: AbsentMachinesListener } = {},
+  options: Pick<ReadOptions, "signal"> & RestoreOptions & { readonly onReport?: RestoreListener } = {},
 ): Promise<IndexRaise | undefined> {
   const reply = await client.request({
     ...apiRoute("PUT /v1/snapshot"),
@@ -35,8 +34,10 @@ export async function snapshotRestore(
     ...readRequest(options),
   });
   await readText(reply.body);
-  const absent = reply.header("x-proconsul-absent-machines");
-  if (absent !== undefined) options.onAbsentMachines?.(absent);
+  options.onReport?.({
+    absent: reply.header("x-proconsul-absent-machines") ?? "",
+    warning: reply.header("x-proconsul-restore-warning") ?? "",
+  });
   const [from, to] = [reply.header("x-proconsul-raised-from"), reply.header("x-proconsul-raised-to")];
   return to === undefined ? undefined : { from: Number(from), to: Number(to) };
 }

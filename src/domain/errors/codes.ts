@@ -86,6 +86,9 @@ export const authMethodMissing: ErrorCode = { text: "auth method does not exist"
 export const bindingRuleMissing: ErrorCode = { text: "binding rule does not exist", at: "anywhere" };
 export const unknownAuthMethod: ErrorCode = { text: 'auth method "%s" not found' };
 export const aclDisabled: StatusCode = { text: "ACL support disabled", status: 401 };
+export const bootstrapOpen: ErrorCode = {
+  text: "ACL system must be bootstrapped before making any requests that require authorization",
+};
 export const bootstrapDone: StatusCode = { text: "ACL bootstrap no longer allowed", status: 403 };
 export const tokenReplicationOff: ErrorCode = {
   text: "replication is required for auth methods to function",

@@ -41,5 +41,12 @@ export function parseMachineLabels({ Name, Description }: Labels): MachineLabel 
   return Name === nameOf(purpose, node) ? { purpose, node, isEphemeral: match[4] !== undefined } : undefined;
 }
 
-/** Receives, as text, the machines that have tokens in a restored snapshot but are not members, if there are any. */
-export type AbsentMachinesListener = (names: string) => void;
+/** Effects of a restore on access. Each field is one line of text, or "". */
+export interface RestoreReport {
+  /** Machines that have tokens in the snapshot but are not members. */
+  readonly absent: string;
+  readonly warning: string;
+}
+
+/** Need not be called with an empty report. */
+export type RestoreListener = (report: RestoreReport) => void;

@@ -1,6 +1,7 @@
 /** `/v1/snapshot`: saves and restores snapshot archives. Source: Consul's HTTP API. */
 import * as codes from "../../domain/errors/codes.ts";
 import { raisedIndexMax } from "../../domain/index-raise.ts";
+import type { RestoreReport } from "../../domain/joining/machine-tokens.ts";
 import { snapshotApi } from "../../wire/api/cluster.ts";
 import { withStatus } from "../errors/status.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
@@ -38,9 +39,12 @@ async function restore(request: RoutedRequest, context: HttpContext): Promise<Ht
   const options = { raisesIndex: request.query.has("raise-index"), raiseIndexBy: parseAmount(request) };
   const archive = await request.body(archiveBytesMax);
   const headers: Record<string, string> = {};
-  const onAbsentMachines = (names: string): void => void (headers["X-Proconsul-Absent-Machines"] = names);
+  const onReport = ({ absent, warning }: RestoreReport): void => {
+    if (absent !== "") headers["X-Proconsul-Absent-Machines"] = absent;
+    if (warning !== "") headers["X-Proconsul-Restore-Warning"] = warning;
+  };
   const raise = await snapshots
-    .restore(archive, { ...target, ...options }, onAbsentMachines)
+    .restore(archive, { ...target, ...options }, onReport)
     .catch((error: unknown) => {
       throw withStatus(error, [codes.invalidIndexRaise]);
     });

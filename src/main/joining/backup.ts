@@ -1,5 +1,4 @@
 /** The snapshot of `cluster init -restore`. */
-import { globalManagement } from "../../acl/rules/built-in.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { settingAt, type SettingTree } from "../../config/settings.ts";
 import { parseSource } from "../../config/sources.ts";
@@ -12,6 +11,7 @@ import { fileNames, readManagementToken, SetupError, type Machine } from "./mach
 import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
 import { archiveBytesMax, unpackedBytesMax } from "../rpc-settings.ts";
 import { originOf } from "../../client/snapshot/origin.ts";
+import { isPermanentManagement } from "../../server/joining/tokens.ts";
 
 export interface Backup {
   readonly archive: Uint8Array;
@@ -59,8 +59,7 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
       datacenter: originOf({ index: meta.Index, state }).datacenter,
       servers: (meta.Configuration.Servers ?? []).map(({ Address }) => Address),
       aclResetIndex: store.maxIndex(bootstrapIndex),
-      hasManagementToken:
-        token?.ExpirationTime === null && (token.Policies ?? []).some(({ ID }) => ID === globalManagement.id),
+      hasManagementToken: token !== undefined && isPermanentManagement(token),
       unknownSecrets: unknownIn(tree),
     };
   } catch (cause) {

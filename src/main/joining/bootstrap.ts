@@ -78,7 +78,10 @@ async function restore(machine: Machine, request: TokenRequest, backup: Backup):
   })();
   const raise = await snapshotRestore(api.client, chunks, {
     signal,
-    onAbsentMachines: (names) => machine.out(absentMachinesText(names)),
+    onReport: (report) => {
+      if (report.absent !== "") machine.out(absentMachinesText(report.absent));
+      if (report.warning !== "") machine.out(`Warning: ${report.warning}`);
+    },
   });
   machine.out(
     `Restored the snapshot${raise ? `, and raised the index from ${raise.from} to ${raise.to}` : ""}.`,

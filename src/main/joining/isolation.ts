@@ -74,14 +74,14 @@ export async function withIsolation<Deps extends IsolationDeps>(
     // Scheduled backups of the empty state would replace the good ones.
     save: (target) => (isOpen ? core.snapshots.save(target) : refuse()),
     authorize: (target) => core.snapshots.authorize(target),
-    restore: async (archive, target, onAbsentMachines) => {
+    restore: async (archive, target, onReport) => {
       // `cluster init` has looked for survivors itself.
       const checkServers = async (addresses: readonly string[]): Promise<void> =>
         isOpen || isSetup ? undefined : requireNoOtherLog(deps, addresses);
       const raise = await core.snapshots.restore(
         archive,
         { ...target, isAwaited: !isOpen, checkServers },
-        onAbsentMachines,
+        onReport,
       );
       if (isOpen || isSetup) return raise;
       // No write is acknowledged while the marker says that the log may be replaced.

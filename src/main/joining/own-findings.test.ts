@@ -6,7 +6,8 @@ import { AclWorld, rootSecret } from "../../server/acl/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
 import type { AgentCore } from "../agent-core.ts";
-import { checkAgentToken, withOwnFindings } from "./own-findings.ts";
+import { checkAclBootstrap, checkAgentToken, withOwnFindings } from "./own-findings.ts";
+import { bootstrapIndex } from "../../state/acl/tables.ts";
 
 /** Returns an agent whose last join has failed. */
 async function open({ secret = rootSecret, survey = {}, more = {} } = {}) {
@@ -48,4 +49,14 @@ test.each([
   const items = checkAgentToken(agent, { ...core, rpc });
   for (let step = 0; step < 2; step++) await clock.pass(100);
   expect(await items).toHaveLength(count);
+});
+
+test("an open ACL bootstrap is reported in the primary datacenter", async () => {
+  const { clock, server, context, store } = await AclWorld.open();
+  const core = { rpc: server, access: context.access } as unknown as AgentCore;
+  const check = (primary: string) => checkAclBootstrap({ clock } as unknown as Agent, core, primary);
+  expect(await check("dc1")).toEqual([]);
+  store.setIndex(bootstrapIndex, 0);
+  expect(await check("dc1")).toMatchObject([{ name: "acl bootstrap", isOpen: true }]);
+  expect(await check("dc0")).toEqual([]);
 });

@@ -157,3 +157,34 @@ export async function checkAgentToken(
     return hasCode(error, codes.aclNotFound) ? unknown : [];
   }
 }
+
+/** Returns an item only if the bootstrap is open. Servers, also Consul's, reveal that when they refuse a token. */
+export async function checkAclBootstrap(
+  { clock }: Agent,
+  { rpc, access }: AgentCore,
+  primaryDatacenter: string,
+): Promise<readonly ExposurePoint[]> {
+  if (access?.settings.datacenter !== primaryDatacenter) return [];
+  using timeout = new RequestTimeout(clock, new AbortController().signal, tokenTimeoutMs);
+  const probe = { Datacenter: primaryDatacenter, Token: "bootstrap-probe", TokenIDType: "accessor" };
+  const isOpen = await rpc
+    .call(aclTokenRead, { ...aclTokenRead.request.zero, ...probe }, timeout.signal)
+    .then(
+      () => false,
+      (error: unknown) => hasCode(error, codes.bootstrapOpen),
+    );
+  const fact = "any caller can obtain a management token";
+  return isOpen
+    ? [{ name: "acl bootstrap", title: "ACL bootstrap", isOpen, fact, remedy: '"proconsul acl bootstrap"' }]
+    : [];
+}
+
+/** Returns the items of `operator security` that need a server's response. */
+export async function checkAcls(
+  agent: Agent,
+  core: AgentCore,
+  primaryDatacenter: string,
+): Promise<readonly ExposurePoint[]> {
+  const checks = [checkAgentToken(agent, core), checkAclBootstrap(agent, core, primaryDatacenter)];
+  return (await Promise.all(checks)).flat();
+}

@@ -6,8 +6,7 @@ import { nodeIdProblem } from "../../config/node-id.ts";
 import { pemSections, renderPem } from "../../lib/tls/pem.ts";
 import { createDirectory, readOwned, writeOwned } from "../../runtime/joining/files.ts";
 import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
-
-const fileName = "cluster-setup";
+import { setupRecordName } from "../../runtime/joining/setup-record.ts";
 
 /** Stored as one line for each field. */
 export interface Progress {
@@ -31,7 +30,7 @@ export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
 }
 
 export async function readProgress(machine: Machine): Promise<Progress | undefined> {
-  const text = await readOwned(join(machine.dataDir, fileName));
+  const text = await readOwned(join(machine.dataDir, setupRecordName));
   if (text === undefined) return undefined;
   const [caHash = "", machineKey = "", completedBy = "", startedBy = "", clusterId = ""] = text.split("\n");
   return { caHash, machineKey, completedBy, startedBy, clusterId };
@@ -63,7 +62,7 @@ export async function writeDataFile(
 export function saveProgress(machine: Machine, progress: Progress): Promise<void> {
   return writeDataFile(
     machine,
-    fileName,
+    setupRecordName,
     `${progress.caHash}\n${progress.machineKey}\n${progress.completedBy}\n${progress.startedBy}\n${progress.clusterId}\n`,
   );
 }

@@ -61,6 +61,7 @@ import { originHeader } from "../../rpc/origins.ts";
 import { joiningHost } from "../joining/admission.ts";
 import { pruneMember } from "../gossip/force-leave.ts";
 import { findMissingTokens } from "../../server/joining/findings.ts";
+import { hasSetupRecord } from "../../runtime/joining/setup-record.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -231,7 +232,7 @@ function loadBalancing(
 }
 
 function usersSnapshots(
-  { config, clock }: ServerCoreDeps,
+  { config, clock, host }: ServerCoreDeps,
   { consensus, context }: RunningServer,
   {
     pool,
@@ -244,6 +245,8 @@ function usersSnapshots(
     consensus,
     store: context.store,
     machines: context,
+    hasSetupRecord: async () =>
+      host === undefined && config.dataDir !== undefined && hasSetupRecord(config.dataDir),
     freshness: context.freshness,
     log: context.log,
     metrics: context.metrics,

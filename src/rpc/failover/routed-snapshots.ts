@@ -18,11 +18,11 @@ export function routedSnapshots(
         { kind: "read", send: (to, handle) => client.authorize(to, { ...target, handle }) },
         target.datacenter,
       ),
-    restore: (archive, target, onAbsentMachines) =>
+    restore: (archive, target, onReport) =>
       route(
         {
           kind: "restore",
-          send: (to, handle) => client.restore(to, archive, { ...target, handle, onAbsentMachines }),
+          send: (to, handle) => client.restore(to, archive, { ...target, handle, onReport }),
         },
         target.datacenter,
       ),

@@ -15,7 +15,7 @@ import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { RpcServer, SavedSnapshot, SnapshotTarget } from "../service.ts";
-import type { AbsentMachinesListener } from "../../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../../domain/joining/machine-tokens.ts";
 
 const responseBytesMax = 64 * 1024;
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
@@ -69,14 +69,15 @@ export class SnapshotClient {
   async restore(
     server: RpcServer,
     archive: Uint8Array,
-    target: MonitoredTarget & { readonly onAbsentMachines?: AbsentMachinesListener | undefined },
+    target: MonitoredTarget & { readonly onReport?: RestoreListener | undefined },
   ): Promise<IndexRaise | undefined> {
     const {
       RaisedFrom: from,
       RaisedTo: to,
-      AbsentMachines,
+      AbsentMachines: absent,
+      Warning: warning,
     } = (await this.#exchange(server, target, archive)).response;
-    if (AbsentMachines !== "") target.onAbsentMachines?.(AbsentMachines);
+    target.onReport?.({ absent, warning });
     return to === 0 ? undefined : { from, to };
   }
 

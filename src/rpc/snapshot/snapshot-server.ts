@@ -31,6 +31,7 @@ export interface SnapshotServing {
 interface Outcome {
   readonly saved?: SavedSnapshot;
   readonly absent?: string;
+  readonly warning?: string;
   readonly raise?: IndexRaise | undefined;
 }
 
@@ -130,10 +131,10 @@ class SnapshotConnection {
         return { saved: await snapshots.save(target) };
       case snapshotOp.restore: {
         await this.#authorized;
-        let absent = "";
+        let report = { absent: "", warning: "" };
         const archive = (await this.#archive?.take(clock)) ?? new Uint8Array();
-        const raise = await snapshots.restore(archive, target, (names) => void (absent = names));
-        return { raise, absent };
+        const raise = await snapshots.restore(archive, target, (given) => void (report = given));
+        return { raise, ...report };
       }
       default:
         throw new RpcError(`unrecognized snapshot op '${Op}'`);
@@ -152,10 +153,11 @@ function targetOf(request: SnapshotRequest): SnapshotTarget {
   };
 }
 
-function responseOf({ saved, raise, absent = "" }: Outcome, failure: string): SnapshotResponse {
+function responseOf({ saved, raise, absent = "", warning = "" }: Outcome, failure: string): SnapshotResponse {
   return SnapshotResponse.make({
     Error: failure,
     AbsentMachines: absent,
+    Warning: warning,
     RaisedFrom: raise?.from ?? 0,
     RaisedTo: raise?.to ?? 0,
     ...(saved === undefined

@@ -66,7 +66,7 @@ export function serverSecret(scope: Scope): string {
   return getSystemMetadata(scope, serverTokenKey) ?? "";
 }
 
-const notBootstrapped = `ACL system must be bootstrapped before making any requests that require authorization: ${codes.aclNotFound.text}`;
+const notBootstrapped = `${codes.bootstrapOpen.text}: ${codes.aclNotFound.text}`;
 
 interface CacheEntry extends Disposable {
   readonly authorizer: Authorizer;

@@ -23,6 +23,7 @@ import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkHolderSize } from "../../acl/rules-limit.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
+import { parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
 
 /** Minimum token lifetime. */
 const lifeMinMs = 60_000;
@@ -95,7 +96,9 @@ export async function updateToken({ server, scope }: ScopedContext, given: AclTo
     ExpirationTime,
     CreateTime,
   };
-  return write({ server, scope }, { ...given, ...immutableFields }, {});
+  // Clients of Consul 1.16 know no name, and `cluster remove` needs it.
+  const Name = given.Name === "" && parseMachineLabels(before) !== undefined ? before.Name : given.Name;
+  return write({ server, scope }, { ...given, Name, ...immutableFields }, {});
 }
 
 /** Throws `RpcError` if this datacenter cannot write a token of this locality. */

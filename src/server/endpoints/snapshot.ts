@@ -32,12 +32,18 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
 import { withLaterMachines, withoutInvitations, type Machines } from "../joining/restore.ts";
-import type { AbsentMachinesListener } from "../../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../../domain/joining/machine-tokens.ts";
+import { findEndedInvitations, withClosedBootstrap } from "../joining/restored-access.ts";
 
 /** Bounds an HTTP header. */
 const namesShownMax = 50;
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
+
+interface AccessChanges {
+  readonly absent: readonly string[];
+  readonly warnings: readonly string[];
+}
 
 export interface SnapshotOptions {
   readonly consensus: Consensus;
@@ -45,6 +51,8 @@ export interface SnapshotOptions {
   readonly freshness?: FreshnessTracker;
   /** Without it, a restore keeps no tokens. */
   readonly machines?: Machines;
+  /** Returns true if `cluster init` or `cluster join` set up this server. */
+  readonly hasSetupRecord?: () => Promise<boolean>;
   readonly log?: Log;
   readonly metrics?: Metrics;
   readonly tools: ArchiveTools;
@@ -115,7 +123,7 @@ export class Snapshots {
   async restore(
     archive: Uint8Array,
     target: SnapshotTarget,
-    onAbsentMachines?: AbsentMachinesListener,
+    onReport?: RestoreListener,
   ): Promise<IndexRaise | undefined> {
     const { tools, clock, datacenter, requireAmountSupport, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
@@ -127,21 +135,24 @@ export class Snapshots {
     if (leader !== undefined && isLocal && target.raiseIndexBy !== undefined) requireAmountSupport?.();
     // A follower checks too, since its leader may be the older server.
     const check = isLocal ? this.#stateCheck() : undefined;
-    if (leader !== undefined && check === undefined) return leader.restore(archive, target, onAbsentMachines);
+    if (leader !== undefined && check === undefined) return leader.restore(archive, target, onReport);
     await this.#authorize(target);
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
     const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state: saved }) => {
       await target.checkServers?.((meta.Configuration.Servers ?? []).map(({ Address }) => Address));
+      if (leader === undefined) {
+        const hasSetupRecord = (await this.#options.hasSetupRecord?.()) ?? false;
+        return clock.slicer.run(this.#plan({ state: saved, index: meta.Index }, target, hasSetupRecord));
+      }
       const state = await clock.slicer.run(withoutInvitations(saved));
-      if (leader === undefined) return clock.slicer.run(this.#plan({ state, index: meta.Index }, target));
       await clock.slicer.run(stateMachine(new StateStore()).prepare(state, check));
       return undefined;
     });
     try {
       const local = await plan;
-      if (local === undefined) return await leader?.restore(archive, target, onAbsentMachines);
+      if (local === undefined) return await leader?.restore(archive, target, onReport);
       const raise = await this.#install(local, check);
-      this.#reportAbsent(local.absent, onAbsentMachines);
+      this.#report(local, onReport);
       return raise;
     } catch (error) {
       if (error instanceof DecodeError) throw new RpcError(error.message, { cause: error });
@@ -150,21 +161,35 @@ export class Snapshots {
   }
 
   *#plan(
-    backup: Omit<RestorePlan, "raise">,
+    { state: saved, index }: Omit<RestorePlan, "raise">,
     target: SnapshotTarget,
-  ): SlicedWork<RestorePlan & { readonly absent: readonly string[] }> {
-    const { store, consensus, machines } = this.#options;
-    const { state, absent } =
+    hasSetupRecord: boolean,
+  ): SlicedWork<RestorePlan & AccessChanges> {
+    const { store, consensus, machines, access, clock } = this.#options;
+    const ended = yield* findEndedInvitations(store, saved, clock.wallMs());
+    const backup = { state: yield* withoutInvitations(saved), index };
+    const kept =
       machines === undefined ? { ...backup, absent: [] } : yield* withLaterMachines(machines, backup, target);
+    const { state, warnings } =
+      machines === undefined || access === undefined
+        ? { state: kept.state, warnings: [] }
+        : yield* withClosedBootstrap(machines, kept.state, { secret: target.token ?? "", hasSetupRecord });
     const cluster = () => ({ store, lastIndex: consensus.status().lastIndex });
-    return { ...(yield* planRestore(cluster, { ...backup, state }, target)), absent };
+    const plan = yield* planRestore(cluster, { state, index }, target);
+    return { ...plan, absent: kept.absent, warnings: [...warnings, ...ended] };
   }
 
-  #reportAbsent(nodes: readonly string[], onAbsentMachines?: AbsentMachinesListener): void {
-    if (nodes.length === 0) return;
-    this.#options.log?.warn("restored tokens of machines that are not members", { nodes: nodes.join(",") });
-    const more = nodes.length > namesShownMax ? ["and more in the leader's log"] : [];
-    onAbsentMachines?.([...nodes.slice(0, namesShownMax), ...more].join(", "));
+  #report({ absent, warnings }: AccessChanges, onReport?: RestoreListener): void {
+    if (absent.length + warnings.length === 0) return;
+    const { log } = this.#options;
+    for (const warning of warnings) log?.warn(warning);
+    if (absent.length > 0)
+      log?.warn("restored tokens of machines that are not members", { nodes: absent.join(",") });
+    const more = absent.length > namesShownMax ? ["and more in the leader's log"] : [];
+    onReport?.({
+      absent: [...absent.slice(0, namesShownMax), ...more].join(", "),
+      warning: warnings.join(" "),
+    });
   }
 
   #stateCheck(): StateCheck | undefined {

@@ -25,6 +25,8 @@ import { findMissingTokens } from "./findings.ts";
 import { markRegistrations } from "./reservations.ts";
 import { withLaterMachines, withoutInvitations } from "./restore.ts";
 import { asMachineToken } from "./tokens.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
+import { AclRole } from "../../wire/structs/acl.ts";
 
 const root = { Datacenter: "dc1", Token: rootSecret };
 const hourMs = 3_600_000;
@@ -292,4 +294,45 @@ test("only an ephemeral client returns after its removal, and spends a use", asy
   expect(count(tokens)).toBe(2);
   await remove("web");
   expect(await rejection(repeat())).toThrow("used up");
+});
+
+test("an update without a name keeps only that of a machine's token", async () => {
+  const { world, join, store } = await open();
+  const token = must(aclTokens.byAlias(store, (await join("web")).AgentToken), "it exists");
+  expect((await world.token({ ...token, Name: "" })).Name).toBe("agent-web");
+  expect((await world.token({ ...token, Name: "mine" })).Name).toBe("mine");
+  expect((await world.token({ ...token, Name: "" })).Name).toBe("");
+});
+
+test("a removal lists the other tokens with the node's identity, and keeps them", async () => {
+  const { world, context, clock, join, remove } = await open();
+  await join("web");
+  const NodeIdentities = [{ NodeName: "web", Datacenter: "dc1" }];
+  const Roles = [
+    AclRole.make({ ID: crypto.randomUUID(), Name: "web", NodeIdentities }),
+    AclRole.make({ ID: crypto.randomUUID(), Name: "other" }),
+  ];
+  await proposeAcl(context.consensus, aclWrites.setRoles, { Roles });
+  const listed = [
+    await world.token({ NodeIdentities }),
+    await world.token({ Roles: [{ ID: "", Name: "web" }] }),
+    await world.token({ TemplatedPolicies: [templated("node", "web")] }),
+    await world.token({ TemplatedPolicies: [templated("node", "web", ["dc1"])] }),
+  ].map(({ AccessorID }) => AccessorID);
+  await world.token({ NodeIdentities, ExpirationTTL: 60e9 });
+  await world.token({
+    Roles: [{ ID: "", Name: "other" }],
+    NodeIdentities: [
+      { NodeName: "web", Datacenter: "dc2" },
+      { NodeName: "db", Datacenter: "dc1" },
+    ],
+    TemplatedPolicies: [
+      templated("service", "web"),
+      templated("node", "db"),
+      templated("node", "web", ["dc2"]),
+    ],
+  });
+  clock.advance(hourMs);
+  expect((await remove("Web")).RemainingTokens).toEqual(listed);
+  expect(await remove("web")).toMatchObject({ Changed: false, RemainingTokens: listed });
 });

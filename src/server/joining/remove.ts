@@ -9,11 +9,15 @@ import { foldName } from "../../state/store/fold-name.ts";
 import { isServer } from "../../wire/gossip/agent-tags.ts";
 import { machineRemove, MachineRemoval } from "../../wire/joining/removal.ts";
 import { DeregisterRequest } from "../../wire/structs/catalog.ts";
+import type { AclRole } from "../../wire/structs/acl.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { changeStamp } from "../change-stamp.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } from "../context.ts";
 import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { nodeStatusOf, serverById } from "../known-servers.ts";
 import { revokeTokens, tokensOfMachine } from "./tokens.ts";
+import { isExpired } from "../../acl/token-expiration.ts";
+import { aclRoles, aclTokens } from "../../state/acl/tables.ts";
 
 export function isLive(member: Member | undefined): boolean {
   return member !== undefined && nodeStatusOf(member.status) === "alive";
@@ -26,14 +30,35 @@ function costsQuorum({ consensus, pool }: ServerContext, removedId: string): boo
   return serversFormQuorum(status) && live.length * 2 <= voters.length;
 }
 
+/** Returns accessor IDs. Includes the identity from the template `builtin/node`, and from roles. */
+function* findTokensWithIdentity({ server, scope }: ScopedContext, name: string): SlicedWork<string[]> {
+  const { datacenter } = server.settings;
+  const hasIdentity = (holder: Pick<AclRole, "NodeIdentities" | "TemplatedPolicies">): boolean =>
+    (holder.NodeIdentities ?? []).some((one) => one?.NodeName === name && one.Datacenter === datacenter) ||
+    (holder.TemplatedPolicies ?? []).some(
+      (one) =>
+        one?.TemplateName === "builtin/node" &&
+        one.TemplateVariables?.Name === name &&
+        (!one.Datacenters?.length || one.Datacenters.includes(datacenter)),
+    );
+  const roles = new Set(yield* aclRoles.collect(scope, (role) => (hasIdentity(role) ? role.ID : undefined)));
+  const accessors = yield* aclTokens.collect(scope, (token) => {
+    const isHolder = hasIdentity(token) || (token.Roles ?? []).some(({ ID }) => roles.has(ID));
+    return isHolder && !isExpired(token, server.clock.wallMs()) ? token.AccessorID : undefined;
+  });
+  return accessors.toSorted();
+}
+
 export const removeEndpoint: AnyEndpoint = endpoint({
   method: machineRemove,
   handle: async (server, { Node }, caller) => {
     const { consensus, pool, clock, settings } = server;
-    const [{ scope }, name] = [caller, foldName(Node)];
+    const { scope } = caller;
+    const name = foldName(Node);
     await verifyBeforeWrite(consensus);
     const Stamp = changeStamp(server, { caller });
     const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name));
+    const RemainingTokens = await clock.slicer.run(findTokensWithIdentity({ server, scope }, name));
     const members = pool.members().filter((one) => foldName(one.name) === name);
     const node = getNode(scope, Node);
     const ids = [node?.ID, ...members.map(({ tags }) => tags["id"])];
@@ -46,6 +71,7 @@ export const removeEndpoint: AnyEndpoint = endpoint({
       Server: peer !== undefined || members.some(isServer),
       Changed: RevokedTokens.length > 0,
       RevokedTokens,
+      RemainingTokens,
       Invitations: invitations
         .all(scope)
         .flatMap(({ ID, ExpiresAt }) => (ExpiresAt > clock.wallMs() ? [ID] : [])),

@@ -18,7 +18,7 @@ import { asMachineToken, listMachineTokens, type MachineToken } from "./tokens.t
 const stepBytes = 32 * 1024;
 
 /** Visits each record with its offsets. Returns false for a corrupt state, which the restore reports. */
-function* visitRecords(
+export function* visitRecords(
   state: Uint8Array,
   visit: (type: number, start: number, end: number) => void,
 ): SlicedWork<boolean> {
@@ -43,14 +43,22 @@ function* visitRecords(
 }
 
 /** Drops a snapshot's invitations, which may have been used or revoked since, and its outdated markers. */
-export function* withoutInvitations(state: Uint8Array): SlicedWork<Uint8Array> {
+export function withoutInvitations(state: Uint8Array): SlicedWork<Uint8Array> {
+  return withoutRecords(state, (type, bytes) =>
+    type === commandType.systemMetadata
+      ? decodeMsgpack(SystemMetadataEntry, bytes).Key.startsWith(markerPrefix)
+      : type === invitationRecords.invitation || type === invitationRecords.use,
+  );
+}
+
+export function* withoutRecords(
+  state: Uint8Array,
+  drops: (type: number, bytes: Uint8Array) => boolean,
+): SlicedWork<Uint8Array> {
   const parts: Uint8Array[] = [];
   let partStart = 0;
   yield* visitRecords(state, (type, start, end) => {
-    const isMarker =
-      type === commandType.systemMetadata &&
-      decodeMsgpack(SystemMetadataEntry, state.subarray(start + 1, end)).Key.startsWith(markerPrefix);
-    if (!isMarker && type !== invitationRecords.invitation && type !== invitationRecords.use) return;
+    if (!drops(type, state.subarray(start + 1, end))) return;
     if (start > partStart) parts.push(state.subarray(partStart, start));
     partStart = end;
   });

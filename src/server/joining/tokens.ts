@@ -8,6 +8,7 @@ import type { AclToken } from "../../wire/structs/acl.ts";
 import type { ScopedContext, ServerContext, ServerSettings } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
+import { globalManagement } from "../../acl/rules/built-in.ts";
 
 export interface MachineToken extends MachineLabel {
   readonly token: AclToken;
@@ -51,4 +52,8 @@ export async function revokeTokens(
       "Failed to revoke tokens: ",
     );
   return TokenIDs;
+}
+
+export function isPermanentManagement({ ExpirationTime, Policies }: AclToken): boolean {
+  return ExpirationTime === null && (Policies ?? []).some(({ ID }) => ID === globalManagement.id);
 }

@@ -281,7 +281,8 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
       errors: [codes.invalidIndexRaise],
       details: `If the restore raises the index, \`X-Proconsul-Raised-From\` has the higher of the cluster's and the snapshot's
 index. The log continues after the index in \`X-Proconsul-Raised-To\`. \`X-Proconsul-Absent-Machines\` names
-the machines that have tokens in the snapshot but are not members, and the tokens that members have replaced since.`,
+the machines that have tokens in the snapshot but are not members, and the tokens that members have replaced since.
+\`X-Proconsul-Restore-Warning\` reports an open ACL bootstrap in the snapshot, and the end of invitations.`,
       body: { media: "application/x-gzip", description: "The snapshot archive." },
       response: nothing,
       example: "curl -X PUT --data-binary @backup.snap 'http://127.0.0.1:8500/v1/snapshot'",

@@ -11,6 +11,7 @@ export const MachineRemoval = struct("MachineRemoval", {
   Changed: bool,
   Obstacle: str,
   RevokedTokens: list(str),
+  RemainingTokens: list(str),
   Invitations: list(str),
 });
 

@@ -273,8 +273,8 @@ describe("traffic captured from Consul", () => {
     });
     const response = decodeMsgpack(SnapshotResponse, Buffer.from(vector?.response_header_hex ?? "", "hex"));
     // Added in a later release than the capture.
-    const { ResultsFilteredByACLs: _, RaisedFrom, RaisedTo, AbsentMachines, ...recorded } = response;
-    expect([RaisedFrom, RaisedTo, AbsentMachines]).toEqual([0, 0, ""]);
+    const { ResultsFilteredByACLs: _, RaisedFrom, RaisedTo, AbsentMachines, Warning, ...recorded } = response;
+    expect([RaisedFrom, RaisedTo, AbsentMachines, Warning]).toEqual([0, 0, "", ""]);
     expect(vector?.response).toMatchObject(recorded);
   });
 });

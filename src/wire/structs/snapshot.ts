@@ -27,5 +27,6 @@ export const SnapshotResponse = struct("SnapshotResponse", {
   RaisedFrom: field(uint, { omitEmptyWire: true }),
   RaisedTo: field(uint, { omitEmptyWire: true }),
   AbsentMachines: field(str, { omitEmptyWire: true }),
+  Warning: field(str, { omitEmptyWire: true }),
 });
 export type SnapshotResponse = Infer<typeof SnapshotResponse>;

@@ -36,11 +36,14 @@ function* describe({
   Changed,
   Obstacle,
   RevokedTokens,
+  RemainingTokens,
   Invitations,
 }: Removal): Iterable<string> {
   for (const accessor of RevokedTokens) yield `Revoked token ${accessor}.`;
   if (Obstacle === "")
     yield Changed ? `Removed ${Node}.` : `Nothing to remove: this datacenter has no machine ${Node}.`;
+  if (RemainingTokens.length > 0)
+    yield `These tokens have the identity of ${Node}, and stay valid until "acl token delete -accessor-id=ID": ${RemainingTokens.join(", ")}.`;
   yield "A removal cannot take back these secrets. If the machine was stolen, keep it cut off, and replace them:";
   yield "- The gossip key, and any other tokens on the machine.";
   if (Invitations.length > 0)

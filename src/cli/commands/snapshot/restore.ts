@@ -107,7 +107,7 @@ Enterprise namespace or partition.`,
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;
-    let absent = "";
+    let report = { absent: "", warning: "" };
     const raise = await longWork(
       host,
       ({ progress, stop }) => {
@@ -122,7 +122,7 @@ Enterprise namespace or partition.`,
             signal: stop,
             raisesIndex: flags["raise-index"],
             raiseIndexBy,
-            onAbsentMachines: (names) => void (absent = names),
+            onReport: (given) => void (report = given),
           }),
           (reason) => `Error restoring snapshot: ${reason}`,
         );
@@ -136,7 +136,8 @@ Enterprise namespace or partition.`,
     if (raise !== undefined) reportRaise(context, raise);
     else if ((raiseIndexBy ?? 0) > 0)
       context.err("Warning: the agent or the leader runs an older release, which ignores -raise-index-by");
-    if (absent !== "") context.out(absentMachinesText(absent));
+    if (report.absent !== "") context.out(absentMachinesText(report.absent));
+    if (report.warning !== "") context.err(`Warning: ${report.warning}`);
     if (skipped !== "") context.out(`Skipped records of unknown types: ${skipped}`);
     return 0;
   },

@@ -18,6 +18,7 @@ Server: The cluster still knew it as a server.
 Changed: This request revoked or removed something.
 Obstacle: Empty if the machine is removed. With \`alive\` or \`quorum\`, only its tokens are revoked.
 RevokedTokens: Accessor IDs of the tokens that this request revoked.
+RemainingTokens: Accessor IDs of the tokens that still have the node's identity.
 Invitations: IDs of the invitations that remain valid.
 
 [IssuedInvitation]
