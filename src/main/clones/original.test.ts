@@ -10,6 +10,7 @@ import { toBase64 } from "../../lib/bytes/base64.ts";
 import { Keyring, renderKeyringFile } from "../../wire/gossip/keyring.ts";
 import { initCluster } from "../joining/init.ts";
 import { inspectMachine } from "../joining/machine.ts";
+import { joined } from "../joining/testing/cluster.ts";
 import { TestMachine } from "../joining/testing/machine.ts";
 import { refuseClone } from "./setup.ts";
 
@@ -139,4 +140,13 @@ test("the machine's own agent is not its original", async () => {
   using machine = await cloneOf(own);
   machine.markRunning();
   expect(await check(machine)).toBe("");
+});
+
+test("join refuses too", async () => {
+  await using world = await joined();
+  const { machine } = world;
+  machine.flags.bind = undefined;
+  machine.write(nodeFile, `# Detected 127.0.0.1 on scripted0. If it is gone\n${machine.read(nodeFile)}`);
+  machine.write(record, `${machine.read("data/node-id").trim()}\n127.0.0.1:8301\n`);
+  expect(await world.join()).toContain(refusal);
 });
