@@ -84,3 +84,10 @@ scenario("it bootstraps at once unless retry_join names another address", (world
     expectOwnCluster(world, host, 1_000);
   }
 });
+
+scenario("it asks retry_join too if no former voter has a log", (world, host) => {
+  host.disk.knownVoters = [`${host.address}:8300`];
+  reinstall(host);
+  world.finish();
+  expect(host.core?.pools.lan.localMember().tags).not.toContainKey("bootstrap");
+});

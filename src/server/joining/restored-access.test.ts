@@ -11,6 +11,12 @@ import { AclWorld, rootSecret, templated } from "../acl/testing/kit.ts";
 import { Snapshots, type SnapshotOptions } from "../endpoints/snapshot.ts";
 import { Server } from "../server.ts";
 import { invitationEndpoints } from "./endpoints.ts";
+import { withClosedBootstrap } from "./restored-access.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { str, uint } from "../../wire/schema/scalars.ts";
+import { struct } from "../../wire/schema/struct.ts";
 
 const target = { datacenter: "dc1", allowStale: false };
 const fromInit = { hasSetupRecord: async () => true };
@@ -116,4 +122,21 @@ test("a restore warns of the open invitations of the snapshot or the cluster", a
   other.clock.advance(1e9);
   expect(await restore(other, {}, { source: inviting })).toBe("");
   expect(await restore(inviting, {}, { source: other })).toContain("ended all invitations");
+});
+
+test("records are told apart by type, and the management policy is stored once", async () => {
+  const { context, store } = await AclWorld.open();
+  store.setIndex(bootstrapIndex, 0);
+  const Lookalike = struct("Lookalike", { Key: str, Value: uint, SecretID: str });
+  const record = Buffer.from(
+    encodeMsgpack(Lookalike, { Key: bootstrapIndex.name, Value: 1, SecretID: rootSecret }),
+  );
+  const saved = Buffer.concat([...stateMachine(store).snapshot(), Uint8Array.of(200), record]);
+  const plan = completeWork(
+    withClosedBootstrap(context, saved, { secret: rootSecret, hasSetupRecord: true }),
+  );
+  const state = Buffer.from(plan.state);
+  expect(plan.warnings).toHaveLength(1);
+  expect(state.includes(record)).toBe(true);
+  expect(state.toString().split(globalManagement.rules)).toHaveLength(2);
 });
