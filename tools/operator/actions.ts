@@ -1,5 +1,5 @@
 /** The operator's actions and mishaps. Each begins with a healthy cluster. */
-import { assert } from "../../src/lib/assert.ts";
+import { assert, must } from "../../src/lib/assert.ts";
 import { toBase64 } from "../../src/lib/bytes/base64.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { createAuthority } from "../../src/runtime/cli/certificates.ts";
@@ -9,14 +9,17 @@ import {
   init,
   invite,
   requireWorking,
+  runSetup,
   setGossipKey,
   settle,
   setUp,
-  setupFlags,
   startIsolated,
 } from "./advice.ts";
+import { advisedCommands } from "./command-tally.ts";
 import type { Machine } from "./machine.ts";
 import { timeoutMs, type Site } from "./site.ts";
+
+export type Actions = Readonly<Record<string, (site: Site, rng: Rng) => Promise<void>>>;
 
 export function pick<T>(rng: Rng, items: readonly T[]): T {
   const item = items[rng.below(items.length)];
@@ -24,7 +27,7 @@ export function pick<T>(rng: Rng, items: readonly T[]): T {
   return item;
 }
 
-async function kill(machines: readonly Machine[]): Promise<void> {
+export async function kill(machines: readonly Machine[]): Promise<void> {
   await Promise.all(machines.map((machine) => machine.stop("SIGKILL")));
 }
 
@@ -57,14 +60,14 @@ async function loseData(site: Site, rng: Rng): Promise<void> {
   machine.erase(machine.isServer && rng.chance(1, 4) ? "data/raft" : "data");
   if (!isOutage) return bringBack(site, rng, machine);
   // Beside stopped servers, `init` cannot tell the loss of one from the loss of all.
-  const { isOk, output } = await machine.run([...init, ...setupFlags(machine)]);
+  const { isOk, output } = await runSetup(machine, init);
   const awaitsRestore = isOk && output.includes("awaits a restore");
   if (awaitsRestore) await startIsolated(site, machine);
   for (const server of site.servers) await server.start();
   if (isOk && !awaitsRestore) await requireWorking(site, machine);
 }
 
-async function cutPower(site: Site, rng: Rng): Promise<void> {
+export async function cutPower(site: Site, rng: Rng): Promise<void> {
   const machines = pick(rng, [
     site.machines,
     site.servers,
@@ -74,7 +77,7 @@ async function cutPower(site: Site, rng: Rng): Promise<void> {
   for (const machine of machines) await machine.start();
 }
 
-async function restore(site: Site, rng: Rng): Promise<void> {
+export async function restore(site: Site, rng: Rng): Promise<void> {
   const { path, keys } = pick(rng, site.backups);
   await site.ledger.rewind(keys, () => site.manage(["snapshot", "restore", path]));
 }
@@ -89,6 +92,73 @@ async function rebuild(site: Site, rng: Rng): Promise<void> {
   for (const server of site.servers) if (server !== first) await joinAgain(site, rng, server);
 }
 
+/** Makes a stopped server lose its data and await a restore. Returns the commands that `init` advised. */
+async function awaitRestore(site: Site, machine: Machine): Promise<readonly (readonly string[])[]> {
+  machine.erase("data");
+  setGossipKey(site, machine);
+  const { output } = await runSetup(machine, init);
+  if (!output.includes("awaits a restore")) throw new Error(`init on an emptied server: ${output}`);
+  await startIsolated(site, machine);
+  return advisedCommands(output);
+}
+
+/** Runs the advised `snapshot restore` beside the other servers, where it must fail, and then without them. */
+async function restoreAwaited(site: Site, rng: Rng): Promise<void> {
+  const { path, keys } = await site.saveBackup();
+  const first = pick(rng, site.servers);
+  const others = site.servers.filter((one) => one !== first);
+  await kill(site.servers);
+  const advised = (await awaitRestore(site, first)).find((argv) => argv[0] === "snapshot");
+  const argv = must(advised, "init advises a restore").with(-1, path);
+  for (const server of others) await server.start();
+  await site.manager(first);
+  if ((await first.run(argv)).isOk) throw new Error(`${first.name} took a restore beside its live cluster`);
+  if (rng.chance(1, 2)) return setUp(site, first, await invite(site, first));
+  await site.ledger.rewind(keys, () => kill(others));
+  await first.runOk(argv);
+  for (const server of others) await joinAgain(site, rng, server);
+}
+
+/** Gives up all data with the advised `init -empty`. The client keeps running. */
+async function startEmpty(site: Site, rng: Rng): Promise<void> {
+  const first = pick(rng, site.servers);
+  await site.ledger.rewind([], () => kill(site.servers));
+  const advised = (await awaitRestore(site, first)).find((argv) => argv.includes("-empty"));
+  await first.stop();
+  await first.runOk(must(advised, "init advises -empty"));
+  site.token = first.read("config/management.token");
+  await first.start();
+  await requireWorking(site, first);
+  for (const one of site.machines) if (one !== first) await setUp(site, one, await invite(site, one));
+  // The earlier backups may lack the new management token.
+  site.backups.length = 0;
+  await site.saveBackup();
+}
+
+/** Repeats `proconsul join` until the agents at both ends run. */
+export async function joinGossip(machine: Machine, { address }: Machine): Promise<void> {
+  const join = (): Promise<string> => machine.runOk(["join", address], machine.read("config/recovery.token"));
+  await until(`${machine.name} to join ${address}`, join, { timeoutMs });
+}
+
+/** Moves all machines at once, and gives each the new address of one server, as the manual says. */
+async function renumber(site: Site, rng: Rng): Promise<void> {
+  await kill(site.machines);
+  for (const machine of site.machines) machine.changeAddress();
+  const first = site.servers.find(({ lastJoin }) => lastJoin === undefined) ?? pick(rng, site.servers);
+  await first.start();
+  for (const machine of site.machines.filter((one) => one !== first)) {
+    const argv = machine.lastJoin
+      ?.filter((word) => !/^-(?:address|bind)=/u.test(word))
+      .toSpliced(2, 0, `-address=${first.address}`);
+    // An invitation that the machine has never used is verified first, and its CA may be gone.
+    const hasJoined = argv !== undefined && (await runSetup(machine, argv)).isOk;
+    await machine.start();
+    if (!hasJoined) await joinGossip(machine, first);
+  }
+  for (const machine of site.machines) await requireWorking(site, machine);
+}
+
 async function changeAddress(site: Site, rng: Rng): Promise<void> {
   const machine = pick(rng, site.machines);
   await machine.stop(pick(rng, ["SIGTERM", "SIGKILL"] as const));
@@ -96,7 +166,7 @@ async function changeAddress(site: Site, rng: Rng): Promise<void> {
   await bringBack(site, rng, machine);
 }
 
-async function untilDown({ servers, token }: Site, machine: Machine): Promise<void> {
+export async function untilDown({ servers, token }: Site, machine: Machine): Promise<void> {
   for (const server of servers.filter((one) => one !== machine))
     await until(
       `${machine.name} to fail or leave`,
@@ -183,14 +253,39 @@ export async function upgrade(site: Site, rng: Rng): Promise<void> {
   }
 }
 
-export const actions: Readonly<Record<string, (site: Site, rng: Rng) => Promise<void>>> = {
+/** Takes the manual's steps back to the old program, and upgrades again. */
+export async function rollBack(site: Site, rng: Rng): Promise<void> {
+  await using spare = site.openSpare();
+  spare.program = must(site.options.oldProgram, "the cluster began with an old program");
+  const release = /Proconsul v(\d+\.\d+)/u.exec(await spare.runOk(["version"]))?.[1];
+  await site.manage(["operator", "rollback", "check", `-to=${release}`]);
+  await spare.runOk(["operator", "upgrade", "check", (await site.saveBackup()).path]);
+  const leader = await (await site.manager()).call<string>("status/leader", { token: site.token });
+  const rankOf = ({ address }: Machine): number => Number(`${address}:8300` === leader);
+  for (const machine of [...site.servers.toSorted((a, b) => rankOf(a) - rankOf(b)), ...site.clients]) {
+    await machine.stop();
+    for (const name of ["data/raft", "data/data-format"]) machine.erase(name);
+    machine.program = spare.program;
+    await machine.start();
+    await until(`${machine.name} to catch up`, () => machine.call("agent/ready", { token: "" }), {
+      timeoutMs,
+    });
+    await settle(site);
+  }
+  await upgrade(site, rng);
+}
+
+export const actions: Actions = {
   init: async (site, rng) => setUp(site, await pickRunningOrStopped(site, rng), init),
   join: async (site, rng) => joinAgain(site, rng, await pickRunningOrStopped(site, rng)),
   "lost-data": loseData,
   "power-cut": cutPower,
   restore,
   rebuild,
+  "awaited-restore": restoreAwaited,
+  empty: startEmpty,
   address: changeAddress,
+  renumber,
   "gossip-key": missKeyRotation,
   ca: replaceCa,
   remove,

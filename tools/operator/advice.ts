@@ -4,7 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "../../src/lib/errors.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
-import type { Machine } from "./machine.ts";
+import { advisedCommands } from "./command-tally.ts";
+import type { CommandResult, Machine } from "./machine.ts";
 import { timeoutMs, type Site } from "./site.ts";
 
 export const init: readonly string[] = ["cluster", "init"];
@@ -15,7 +16,19 @@ const diagnosisIntervalMs = 2_000;
 /** Returns the arguments of the printed `cluster join`. */
 export async function invite(site: Site, machine: Machine, isNamed = true): Promise<readonly string[]> {
   const flags = [...(machine.isServer ? ["-server"] : []), ...(isNamed ? [`-node=${machine.name}`] : [])];
-  const output = await site.manage(["cluster", "invite", ...flags], machine);
+  return runInvite(site, machine, ["cluster", "invite", ...flags]);
+}
+
+/** Uses the flags that `advice` prints for this machine, if it has any. */
+function inviteAsAdvised(site: Site, machine: Machine, advice: string): Promise<readonly string[]> {
+  const printed = advisedCommands(advice).find(
+    (argv) => argv[1] === "invite" && argv.includes(`-node=${machine.name}`),
+  );
+  return printed === undefined ? invite(site, machine) : runInvite(site, machine, printed);
+}
+
+async function runInvite(site: Site, machine: Machine, argv: readonly string[]): Promise<readonly string[]> {
+  const output = await site.manage(argv, machine);
   return /cluster join .*/u.exec(output)?.[0].split(" ") ?? [];
 }
 
@@ -35,19 +48,23 @@ async function followRefusal(
     return argv.filter((word) => !word.startsWith("-bind=")).toSpliced(2, 0, `-bind=${machine.address}`);
   // An old command may fail for many reasons, each of which a new invitation mends.
   if (argv === machine.lastJoin || /cluster invite|-node|configures a client/u.test(output))
-    return invite(site, machine);
+    return inviteAsAdvised(site, machine, output);
   if (!/leader/iu.test(output))
     throw new Error(`${argv[1]} on ${machine.name} failed without advice: ${output}`);
   await site.manager();
   return argv;
 }
 
-export function setupFlags(machine: Machine): readonly string[] {
+function setupFlags(machine: Machine): readonly string[] {
   return [
     `-node=${machine.name}`,
     `-config-dir=${machine.path("config")}`,
     `-data-dir=${machine.path("data")}`,
   ];
+}
+
+export function runSetup(machine: Machine, argv: readonly string[]): Promise<CommandResult> {
+  return machine.run(argv.toSpliced(2, 0, ...setupFlags(machine)));
 }
 
 /** Checks the third rule. No advice is followed meanwhile. */
@@ -70,7 +87,7 @@ export async function startIsolated(site: Site, machine: Machine): Promise<void>
 export async function setUp(site: Site, machine: Machine, first: readonly string[]): Promise<void> {
   let argv = first;
   for (let attempt = 1; ; attempt += 1) {
-    const { isOk, output } = await machine.run(argv.toSpliced(2, 0, ...setupFlags(machine)));
+    const { isOk, output } = await runSetup(machine, argv);
     if (isOk && !output.includes("awaits a restore")) break;
     if (attempt === attemptsMax) throw new Error(`the advice does not mend ${machine.name}: ${output}`);
     if (isOk) await startIsolated(site, machine);
@@ -89,7 +106,7 @@ export function setGossipKey(site: Site, machine: Machine): void {
 }
 
 /** Returns the findings of `operator diagnose`, or the end of the log of an agent that does not respond. */
-async function readAdvice(machine: Machine): Promise<readonly string[]> {
+export async function readAdvice(machine: Machine): Promise<readonly string[]> {
   const token = machine.read("config/recovery.token");
   return machine.call<QuorumDiagnosis>("agent/diagnose", { token }).then(
     ({ Findings }) => (Findings ?? []).map(({ Fact, Remedy }) => `${Fact} ${Remedy}`),
@@ -111,7 +128,9 @@ async function followDiagnosis(
     )
     .join("\n");
   site.log(`advice for ${machine.name}: ${advice}`);
-  if (/cluster (?:invite|join)/u.test(advice)) await setUp(site, machine, await invite(site, machine));
+  site.options.commands.addAdvice(advice);
+  if (site.options.usesFlags !== true && /cluster (?:invite|join)/u.test(advice))
+    await setUp(site, machine, await inviteAsAdvised(site, machine, advice));
   else if (!machine.isRunning && advice.includes("cluster init")) await setUp(site, machine, init);
   else if (advice.includes("The gossip keys differ")) {
     await machine.stop();
@@ -173,8 +192,9 @@ export async function settle(site: Site): Promise<void> {
     for (const { machine } of pending) if (await followDiagnosis(site, machine, findings)) break;
     diagnosedMs = performance.now();
   }
-  for (const server of site.servers)
+  for (const argv of site.options.commands.pendingQueries()) await (await site.manager()).run(argv, token);
+  for (const machine of machines)
     await ledger.verify(() =>
-      until("the keys", () => server.call<string[]>("kv/writes/?keys&consistent", { token }), { timeoutMs }),
+      until("the keys", () => machine.call<string[]>("kv/writes/?keys&consistent", { token }), { timeoutMs }),
     );
 }

@@ -5,9 +5,12 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileS
 import { join } from "node:path";
 import { LaunchedAgent } from "../harness/launch.ts";
 import type { TestNetwork } from "../harness/test-network.ts";
+import type { CommandTally } from "./command-tally.ts";
 
 export const machineCount = 4;
 export const serverCount = 3;
+/** Runs the copies. Its address follows those of the other machines. */
+export const spareHost = machineCount + 1;
 const addressesPerMachine = 3;
 const commandTimeoutMs = 90_000;
 
@@ -19,7 +22,8 @@ autopilot { server_stabilization_time = "100ms" }
 gossip_lan { probe_interval = "500ms", probe_timeout = "300ms", suspicion_mult = 3 }
 `;
 
-interface MachineDeps {
+export interface MachineDeps {
+  readonly commands: CommandTally;
   readonly network: TestNetwork;
   readonly folder: string;
   readonly log: (line: string) => void;
@@ -37,27 +41,33 @@ export interface ApiRequest {
   readonly body?: string;
 }
 
-export class Machine {
-  readonly name: string;
-  readonly isServer: boolean;
+export class Machine implements AsyncDisposable {
+  name: string;
+  isServer: boolean;
   program: string;
+  /** Flags of an agent that no `init` or `join` has configured. */
+  agentFlags: readonly string[] = [];
   /** Arguments of its last successful `cluster join`. */
   lastJoin: readonly string[] | undefined;
   readonly #host: number;
+  readonly #folder: string;
   readonly #deps: MachineDeps;
   #moves = 0;
   #agent: LaunchedAgent | undefined;
 
   constructor(host: number, program: string, deps: MachineDeps) {
     this.isServer = host <= serverCount;
-    this.name = `${this.isServer ? "server" : "client"}-${host}`;
+    this.name = host === spareHost ? "spare" : `${this.isServer ? "server" : "client"}-${host}`;
     this.program = program;
     this.#host = host;
     this.#deps = deps;
+    this.#folder = join(deps.folder, this.name);
+    this.#applyAddress();
     this.reinstall();
   }
 
   get address(): string {
+    if (this.#host === spareHost) return this.#deps.network.address(machineCount * addressesPerMachine + 1);
     return this.#deps.network.address(this.#host + machineCount * (this.#moves % addressesPerMachine));
   }
 
@@ -71,7 +81,7 @@ export class Machine {
   }
 
   path(name: string): string {
-    return join(this.#deps.folder, this.name, name);
+    return join(this.#folder, name);
   }
 
   /** Returns "" for a missing file. */
@@ -95,22 +105,47 @@ export class Machine {
     this.lastJoin = undefined;
   }
 
+  #ip(...words: readonly string[]): void {
+    const [file, ...argv] = this.#deps.network.on(this.#host, ["ip", ...words]);
+    execFileSync(file, argv);
+  }
+
+  #applyAddress(): void {
+    this.#ip("-4", "addr", "flush", "dev", "eth0");
+    this.#ip("addr", "add", `${this.address}/28`, "dev", "eth0");
+  }
+
   changeAddress(): void {
-    const change = (verb: string): void => {
-      const [file, ...argv] = this.#deps.network.on(this.#host, [
-        "ip",
-        "addr",
-        verb,
-        `${this.address}/28`,
-        "dev",
-        "eth0",
-      ]);
-      execFileSync(file, argv);
-    };
-    change("del");
     this.#moves += 1;
-    change("add");
+    this.#applyAddress();
     this.#deps.log(`${this.name}: moves to ${this.address}`);
+  }
+
+  /** Drops this machine's packets to `others` until disposed. */
+  isolateFrom(others: readonly Machine[]): Disposable {
+    const routes = new DisposableStack();
+    for (const { address } of others) {
+      this.#ip("route", "add", "blackhole", address);
+      routes.defer(() => this.#ip("route", "del", "blackhole", address));
+    }
+    return routes;
+  }
+
+  /** Copies the disk of a machine that is paused meanwhile, as a hypervisor does. */
+  copyDisk(original: Machine): void {
+    this.#deps.log(`${this.name}: becomes a clone of ${original.name}`);
+    original.#agent?.process.kill("SIGSTOP");
+    try {
+      execFileSync("cp", ["-a", original.path("config"), original.path("data"), this.path("")]);
+    } finally {
+      original.#agent?.process.kill("SIGCONT");
+    }
+    // A real clone has the same paths, and cannot see the lock's owner.
+    this.erase("data/proconsul.lock");
+    for (const name of ["config/cluster-node.hcl", "config/cluster-security.hcl"])
+      this.write(name, `${this.read(name).replaceAll(original.path(""), this.path(""))}\n`);
+    this.name = original.name;
+    this.isServer = original.isServer;
   }
 
   #launch(argv: readonly string[], token = ""): LaunchedAgent {
@@ -126,13 +161,22 @@ export class Machine {
     const output = await command.finalOutput;
     clearTimeout(timer);
     this.#deps.log(`exit ${command.process.exitCode}: ${output.trim()}`);
+    this.#deps.commands.addAdvice(output);
+    if (command.process.exitCode === 0) this.#deps.commands.addSuccess(argv);
     return { isOk: command.process.exitCode === 0, output };
+  }
+
+  /** Returns the output. Rejects unless the command exits with 0. */
+  async runOk(argv: readonly string[], token?: string): Promise<string> {
+    const { isOk, output } = await this.run(argv, token);
+    if (!isOk) throw new Error(`${argv.join(" ")} on ${this.name}: ${output}`);
+    return output;
   }
 
   async start(): Promise<void> {
     if (this.isRunning) return;
     await this.stop();
-    this.#agent = this.#launch(["agent", `-config-dir=${this.path("config")}`]);
+    this.#agent = this.#launch(["agent", `-config-dir=${this.path("config")}`, ...this.agentFlags]);
   }
 
   async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
@@ -144,6 +188,10 @@ export class Machine {
     await agent.end(signal);
     clearTimeout(timer);
     appendFileSync(this.path("agent.log"), await agent.finalOutput);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop("SIGKILL");
   }
 
   /** Rejects unless the status is 200. */

@@ -4,11 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { namespacesMissing } from "../harness/test-network.ts";
-import { actions } from "./actions.ts";
-import { runSeed } from "./run.ts";
+import { CommandTally } from "./command-tally.ts";
+import { flagActions } from "./flag-cluster.ts";
+import { allActions, runSeed, type RunOptions } from "./run.ts";
 
 const actionsPerSeed = 25;
-const known = Object.keys(actions);
+const known = Object.keys(allActions);
 const { values } = parseArgs({
   options: {
     seed: { type: "string", default: "1" },
@@ -19,7 +20,10 @@ const { values } = parseArgs({
 });
 const [firstSeed, total, names] = [Number(values.seed), Number(values.actions), values.only.split(",")];
 const isValid =
-  [firstSeed, total].every(Number.isSafeInteger) && total > 0 && names.every((name) => known.includes(name));
+  [firstSeed, total].every(Number.isSafeInteger) &&
+  total > 0 &&
+  names.every((name) => known.includes(name)) &&
+  (values.only !== "rollback" || values["old-program"] !== undefined);
 const problem = isValid
   ? namespacesMissing()
   : `usage: [--seed N] [--actions N] [--old-program PATH] [--only ${known.join()}]`;
@@ -28,6 +32,20 @@ if (problem !== undefined) {
   process.exit(2);
 }
 
+/** Chooses a seed's kind of cluster, among those that have a selected action. */
+function clusterOf(seed: number): Pick<RunOptions, "names" | "oldProgram" | "usesFlags"> {
+  const withFlags = names.filter((name) => name in flagActions);
+  const withFiles = names.filter((name) => !(name in flagActions));
+  const current = withFiles.filter((name) => name !== "rollback");
+  const oldProgram = values["old-program"];
+  if (oldProgram !== undefined && withFiles.length > 0 && (seed % 2 === 0 || values.only === "rollback"))
+    return { names: withFiles, oldProgram };
+  const usesFlags = withFlags.length > 0 && (seed % 6 === 3 || current.length === 0);
+  return { names: usesFlags ? withFlags : current, usesFlags };
+}
+
+const commands = new CommandTally();
+const durationsMs = new Map<string, readonly number[]>();
 const stop = new AbortController();
 for (const name of ["SIGINT", "SIGTERM"]) process.on(name, () => stop.abort());
 const all: string[] = [];
@@ -36,10 +54,11 @@ for (let seed = firstSeed; all.length < total && !stop.signal.aborted; seed += 1
   const folder = mkdtempSync(join(tmpdir(), `operator-${seed}-`));
   const { begun, violations, writeCount } = await runSeed({
     seed,
-    names,
+    ...clusterOf(seed),
+    commands,
     folder,
     count: Math.min(actionsPerSeed, total - all.length),
-    oldProgram: seed % 2 === 0 ? values["old-program"] : undefined,
+    onDone: (name, ms) => void durationsMs.set(name, [...(durationsMs.get(name) ?? []), ms]),
     signal: stop.signal,
   });
   all.push(...begun);
@@ -51,6 +70,10 @@ for (let seed = firstSeed; all.length < total && !stop.signal.aborted; seed += 1
   }
   if (failedCount > all.length) break;
 }
-for (const name of [...names, "upgrade"]) console.log(`${name}: ${all.filter((one) => one === name).length}`);
+for (const [name, list] of durationsMs) {
+  const meanMs = list.reduce((sum, ms) => sum + ms) / list.length;
+  console.log(`${name}: ${list.length} completed, ${Math.round(meanMs / 1_000)} s each`);
+}
+console.log(`Advised, but never run with success: ${commands.untried().join(", ") || "none"}`);
 console.log(`${all.length} actions, ${failedCount} failed seeds`);
 process.exit(failedCount === 0 && all.length === total ? 0 : 1);

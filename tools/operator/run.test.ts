@@ -7,6 +7,7 @@ import { testSeed } from "../../test/support/seed.ts";
 import { have } from "../harness/needs.ts";
 import { namespacesMissing } from "../harness/test-network.ts";
 import { actions } from "./actions.ts";
+import { CommandTally } from "./command-tally.ts";
 import { runSeed } from "./run.ts";
 
 test.if(have("network namespaces", namespacesMissing()))(
@@ -19,6 +20,7 @@ test.if(have("network namespaces", namespacesMissing()))(
         count: 3,
         names: Object.keys(actions),
         folder,
+        commands: new CommandTally(),
       });
       expect(violations, readFileSync(join(folder, "operator.log"), "utf8")).toEqual([]);
       expect(begun).toHaveLength(3);

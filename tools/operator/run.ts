@@ -1,18 +1,19 @@
 /** Runs the actions of one seed on a new cluster. */
 import { messageOf } from "../../src/lib/errors.ts";
 import { seededRng } from "../../src/lib/rng.ts";
-import { program } from "../harness/program.ts";
-import { actions, pick, upgrade } from "./actions.ts";
+import { actions, pick, rollBack, upgrade, type Actions } from "./actions.ts";
 import { init, invite, settle, setUp } from "./advice.ts";
-import { Site } from "./site.ts";
+import { copyActions } from "./copies.ts";
+import { flagActions, startWithFlags } from "./flag-cluster.ts";
+import { Site, type SiteOptions } from "./site.ts";
 
-export interface RunOptions {
+export const allActions: Actions = { ...actions, ...copyActions, ...flagActions, rollback: rollBack };
+
+export interface RunOptions extends SiteOptions {
   readonly seed: number;
   readonly count: number;
   readonly names: readonly string[];
-  readonly folder: string;
-  /** Creates the cluster. The first action is then the upgrade. */
-  readonly oldProgram?: string | undefined;
+  readonly onDone?: (name: string, durationMs: number) => void;
   /** Ends the run after the current action. */
   readonly signal?: AbortSignal;
 }
@@ -29,25 +30,23 @@ function leastUsed(names: readonly string[], begun: readonly string[]): readonly
   return names.filter((_, at) => counts[at] === Math.min(...counts));
 }
 
-export async function runSeed({
-  seed,
-  count,
-  names,
-  folder,
-  oldProgram,
-  signal,
-}: RunOptions): Promise<RunResult> {
-  await using site = new Site(folder, oldProgram ?? program);
+async function setUpMachines(site: Site): Promise<void> {
+  for (const first of site.machines.slice(0, 1)) await setUp(site, first, init);
+  // This backup lacks the other machines.
+  await site.saveBackup();
+  const joins = site.machines.slice(1).map(async (one) => setUp(site, one, await invite(site, one, false)));
+  // After a failure, no join may start an agent later than the cleanup.
+  await Promise.allSettled(joins);
+  await Promise.all(joins);
+}
+
+export async function runSeed(options: RunOptions): Promise<RunResult> {
+  const { seed, count, names, oldProgram, usesFlags = false, signal } = options;
+  await using site = new Site(options);
   const { violations } = site.ledger;
   const begun: string[] = [];
   try {
-    for (const first of site.machines.slice(0, 1)) await setUp(site, first, init);
-    // This backup lacks the other machines.
-    await site.saveBackup();
-    const joins = site.machines.slice(1).map(async (one) => setUp(site, one, await invite(site, one, false)));
-    // After a failure, no join may start an agent later than the cleanup.
-    await Promise.allSettled(joins);
-    await Promise.all(joins);
+    await (usesFlags ? startWithFlags(site) : setUpMachines(site));
     await settle(site);
     while (begun.length < count && violations.length === 0 && signal?.aborted !== true) {
       const rng = seededRng(seed).fork(`action ${begun.length}`);
@@ -55,8 +54,10 @@ export async function runSeed({
       const name =
         begun.length === 0 && oldProgram !== undefined ? "upgrade" : pick(rng, leastUsed(names, begun));
       site.log(`ACTION ${begun.push(name)}: ${name}`);
-      await (actions[name] ?? upgrade)(site, rng);
+      const begunMs = performance.now();
+      await (allActions[name] ?? upgrade)(site, rng);
       await settle(site);
+      options.onDone?.(name, performance.now() - begunMs);
     }
   } catch (error) {
     violations.push(messageOf(error).trim());

@@ -3,38 +3,69 @@ import { appendFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../src/runtime/testing/until.ts";
+import { program } from "../harness/program.ts";
 import { namespaceNetwork } from "../harness/test-network.ts";
+import type { CommandTally } from "./command-tally.ts";
 import { Ledger } from "./ledger.ts";
-import { Machine, machineCount } from "./machine.ts";
+import { Machine, machineCount, spareHost, type MachineDeps } from "./machine.ts";
 
 export const timeoutMs = 120_000;
-const writeIntervalMs = 1_000;
+const writeIntervalMs = { server: 1_000, client: 250 };
+
+export interface SiteOptions {
+  readonly folder: string;
+  readonly commands: CommandTally;
+  /** Creates the cluster. The first action is then the upgrade. */
+  readonly oldProgram?: string | undefined;
+  /** The agents get flags, instead of files from `init` and `join`. They have no ACLs. */
+  readonly usesFlags?: boolean;
+}
+
+export interface Backup {
+  readonly path: string;
+  readonly keys: readonly string[];
+}
 
 export class Site implements AsyncDisposable {
   readonly machines: readonly Machine[];
   readonly servers: readonly Machine[];
+  readonly clients: readonly Machine[];
   readonly ledger = new Ledger();
-  readonly backups: { readonly path: string; readonly keys: readonly string[] }[] = [];
+  readonly backups: Backup[] = [];
   /** The management token. */
   token = "";
   gossipKey = "";
-  readonly #folder: string;
-  readonly #network = namespaceNetwork(machineCount);
+  readonly options: SiteOptions;
+  readonly #deps: MachineDeps;
+  readonly #network = namespaceNetwork(spareHost);
   readonly #writers: readonly Promise<void>[];
   #isOpen = true;
   #serial = 0;
 
-  constructor(folder: string, program: string) {
-    this.#folder = folder;
+  constructor(options: SiteOptions) {
+    const { folder, commands, oldProgram, usesFlags = false } = options;
+    this.options = options;
     mkdirSync(folder, { recursive: true });
-    const deps = { folder, network: this.#network, log: (line: string) => this.log(line) };
-    this.machines = Array.from({ length: machineCount }, (_, at) => new Machine(at + 1, program, deps));
+    this.#deps = { folder, commands, network: this.#network, log: (line: string) => this.log(line) };
+    this.machines = Array.from(
+      { length: machineCount },
+      (_, at) => new Machine(at + 1, oldProgram ?? program, this.#deps),
+    );
+    // Frees the address that the network gave it.
+    this.openSpare();
     this.servers = this.machines.filter(({ isServer }) => isServer);
-    this.#writers = this.machines.map((machine) => this.#keepWriting(machine));
+    this.clients = this.machines.filter(({ isServer }) => !isServer);
+    // With -bootstrap-expect=1, a reinstalled server may lead a second cluster, from which only clients are safe.
+    this.#writers = (usesFlags ? this.clients : this.machines).map((machine) => this.#keepWriting(machine));
+  }
+
+  /** Returns an empty machine in the site's network. There is one at a time. */
+  openSpare(): Machine {
+    return new Machine(spareHost, program, this.#deps);
   }
 
   log(line: string): void {
-    appendFileSync(join(this.#folder, "operator.log"), `${new Date().toISOString()} ${line}\n`);
+    appendFileSync(join(this.options.folder, "operator.log"), `${new Date().toISOString()} ${line}\n`);
   }
 
   async #keepWriting(machine: Machine): Promise<void> {
@@ -42,7 +73,7 @@ export class Site implements AsyncDisposable {
       // A second cluster may know only the token that its own `init` made.
       const tokens = new Set([this.token, machine.read("config/management.token") || this.token]);
       if (machine.isRunning) await Promise.allSettled([...tokens].map((token) => this.write(machine, token)));
-      await sleep(writeIntervalMs);
+      await sleep(writeIntervalMs[machine.isServer ? "server" : "client"]);
     }
   }
 
@@ -86,21 +117,19 @@ export class Site implements AsyncDisposable {
 
   /** Repeats a command on a server until it succeeds, and returns its output. */
   manage(argv: readonly string[], avoided?: Machine): Promise<string> {
-    return until(
-      argv.join(" "),
-      async () => {
-        const { isOk, output } = await (await this.manager(avoided)).run(argv, this.token);
-        if (!isOk) throw new Error(output);
-        return output;
-      },
-      { timeoutMs },
-    );
+    return until(argv.join(" "), async () => (await this.manager(avoided)).runOk(argv, this.token), {
+      timeoutMs,
+    });
   }
 
-  async saveBackup(): Promise<void> {
-    const backup = { path: join(this.#folder, `${this.backups.length}.snap`), keys: this.ledger.keys() };
+  async saveBackup(): Promise<Backup> {
+    const backup = {
+      path: join(this.options.folder, `${this.backups.length}.snap`),
+      keys: this.ledger.keys(),
+    };
     await this.manage(["snapshot", "save", backup.path]);
     this.backups.push(backup);
+    return backup;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
