@@ -2,7 +2,7 @@ import { expect, spyOn, test } from "bun:test";
 import { joinRefused } from "../../../domain/errors/codes.ts";
 import { systemNet } from "../../../runtime/net/system-net.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import { invited, joined } from "../testing/cluster.ts";
+import { invited, joined, otherAuthority } from "../testing/cluster.ts";
 import { bug, throwBug } from "../testing/machine.ts";
 
 test("a mistaken command, another cluster and a wrong clock write nothing", async () => {
@@ -132,4 +132,14 @@ test.each([
   machine.markRunning();
   expect(await join()).toContain("healthy client");
   expect(machine.requests.filter((one) => one.startsWith("PUT /v1/agent/join/"))).toHaveLength(count);
+});
+
+test("another CA marks another cluster, unless the cluster ID is the same", async () => {
+  await using world = await joined();
+  const { machine, join } = world;
+  machine.write("config/tls/ca.pem", otherAuthority.cert);
+  expect(await join({ id: "c".repeat(12) })).toStartWith("Configured");
+  machine.write("config/tls/ca.pem", otherAuthority.cert);
+  machine.remove("data/cluster-setup");
+  expect(await join()).toContain("another cluster's configuration");
 });
