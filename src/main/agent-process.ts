@@ -298,14 +298,8 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   joinPools({ config, core, log, host, joined, random, signal: ending.signal }).catch((error: unknown) =>
     deps.failed(error),
   );
-  const running: Reloadable = {
-    ...assembly,
-    reporting,
-    listeners: clientListeners,
-    watches,
-    profiles,
-    external,
-  };
+  const parts = { reporting, listeners: clientListeners, watches, profiles, external };
+  const running: Reloadable = { ...assembly, ...parts };
   return {
     agent,
     quorum: core.quorum,

@@ -1,17 +1,25 @@
 import { expect, test } from "bun:test";
-import { nextChoice, noChoice, parseChoice, renderChoice } from "./cluster-choice.ts";
+import { nextChoice, noChoice, parseChoice, renderChoice, withCluster } from "./cluster-choice.ts";
 
 /** Each word is a server's name and its ID, with `+` if it has a leader. */
 const sightingsOf = (text: string) =>
-  text
-    .split(" ")
-    .map((word) => ({
-      name: word.charAt(0),
-      id: /[A-Z]/u.exec(word)?.[0] ?? "",
-      hasLeader: word.endsWith("+"),
-    }));
+  text.split(" ").map((word) => ({
+    name: word.charAt(0),
+    lastIndex: -word.charCodeAt(0),
+    id: /[A-Z]/u.exec(word)?.[0] ?? "",
+    hasLeader: word.endsWith("+"),
+  }));
+
+const factsOf = (text: string) => ({
+  sightings: sightingsOf(text),
+  mayBeElecting: false,
+  hasOlderServers: false,
+  present: ["a", "b", "c"],
+});
 
 test.each([
+  [["a+ bB+"], ""],
+  [["aA+ zA+", "aA+ bB+", "aB+ bB+"], "B"],
   [["a+"], ""],
   [["aA"], ""],
   [["aA+ bB+ cB+"], "B"],
@@ -29,8 +37,7 @@ test.each([
   [["aA+", "bB+", "aA+ bB+", "aA+"], "B"],
 ])("after the surveys %j, an agent uses %p", (surveys, id) => {
   let choice = noChoice;
-  for (const text of surveys)
-    choice = nextChoice(choice, { sightings: sightingsOf(text), mayBeElecting: false });
+  for (const text of surveys) choice = nextChoice(choice, factsOf(text));
   expect(choice.id).toBe(id);
 });
 
@@ -39,4 +46,17 @@ test("the file keeps a choice, also as an editor saves it, and a damaged one is 
   expect(parseChoice(`\uFEFF${renderChoice(choice).replaceAll("\n", "\r\n")}`)).toEqual(choice);
   expect(parseChoice(`${choice.id}\n${choice.id} x`)).toEqual({ ...noChoice, id: choice.id });
   for (const text of ["", "\0\0", renderChoice(noChoice)]) expect(parseChoice(text)).toEqual(noChoice);
+});
+
+test("an agent makes no choice beside a server of a release without IDs", () => {
+  expect(nextChoice(noChoice, { ...factsOf("aA+"), hasOlderServers: true })).toEqual(noChoice);
+});
+
+test("a join keeps the refusals if it names the agent's cluster, and the cluster if it names none", () => {
+  const choice = { id: "A", refused: ["B"], servers: ["a"] };
+  expect(["A", "", "B"].map((id) => withCluster(choice, id))).toEqual([
+    choice,
+    { ...choice, refused: [] },
+    { ...noChoice, id: "B" },
+  ]);
 });

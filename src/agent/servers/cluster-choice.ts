@@ -7,7 +7,7 @@ export interface ClusterChoice {
   readonly id: string;
   /** The IDs that were seen beside this cluster's leader. */
   readonly refused: readonly string[];
-  /** The servers of this cluster that have not left. The refusals end with the last of them. */
+  /** The servers of this cluster that were not force-left. The refusals end with the last of them. */
   readonly servers: readonly string[];
 }
 
@@ -16,14 +16,17 @@ export interface Sighting {
   readonly name: string;
   readonly id: string;
   readonly hasLeader: boolean;
+  readonly lastIndex: number;
 }
 
 export interface ChoiceFacts {
   readonly sightings: readonly Sighting[];
   /** True while the agent's cluster may merely be in an election. */
   readonly mayBeElecting: boolean;
-  /** The server that an operator has told the agent to join. */
-  readonly joined?: string | undefined;
+  /** True while gossip shows a live server of a release without cluster IDs. */
+  readonly hasOlderServers: boolean;
+  /** The servers that gossip shows as alive or failed. */
+  readonly present: readonly string[];
 }
 
 export const noChoice: ClusterChoice = { id: "", refused: [], servers: [] };
@@ -32,17 +35,23 @@ const listedMax = 64;
 
 export function nextChoice(choice: ClusterChoice, facts: ChoiceFacts): ClusterChoice {
   const kept = withSightings(choice, facts.sightings);
-  const led = facts.sightings.filter(({ id, hasLeader }) => hasLeader && id !== "");
-  if (kept.id !== "" && (facts.mayBeElecting || led.some(({ id }) => id === kept.id))) return kept;
-  const rankOf = ({ id, name }: Sighting): number =>
-    name === facts.joined ? led.length + 1 : led.filter((one) => one.id === id).length;
-  // All agents break a tie in the same way.
+  const led = facts.sightings.filter(({ hasLeader }) => hasLeader);
+  // A leader without an ID may be the agent's own.
+  if (facts.hasOlderServers || led.some(({ id }) => id === "")) return kept;
+  if (led.some(({ id }) => id === kept.id))
+    return { ...kept, servers: kept.servers.filter((name) => facts.present.includes(name)) };
+  if (kept.id !== "" && facts.mayBeElecting) return kept;
+  const sizeOf = ({ id }: Sighting): number => led.filter((one) => one.id === id).length;
   const [next] = led
     .filter(({ id }) => kept.servers.length === 0 || !kept.refused.includes(id))
-    .toSorted((a, b) => rankOf(b) - rankOf(a) || (a.id < b.id ? -1 : 1));
-  if (next === undefined) return kept;
-  const refused = kept.refused.filter((id) => id !== next.id);
-  return withSightings({ id: next.id, refused, servers: [] }, facts.sightings);
+    .toSorted((a, b) => sizeOf(b) - sizeOf(a) || b.lastIndex - a.lastIndex);
+  return next === undefined ? kept : withSightings(withCluster(kept, next.id), facts.sightings);
+}
+
+/** Applies an operator's join. `id` is that of the joined server; without one, only the refusals end. */
+export function withCluster(choice: ClusterChoice, id: string): ClusterChoice {
+  if (id === "") return { ...choice, refused: [] };
+  return id === choice.id ? choice : { id, refused: choice.refused.filter((one) => one !== id), servers: [] };
 }
 
 function withSightings(choice: ClusterChoice, sightings: readonly Sighting[]): ClusterChoice {

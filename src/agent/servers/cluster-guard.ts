@@ -16,21 +16,28 @@ import { gettingClientPrefix, RpcConnectionError } from "../../wire/rpc/error-te
 import { freshnessOf } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { PrivateFile } from "../files.ts";
-import { nextChoice, noChoice, renderChoice, type ClusterChoice, type Sighting } from "./cluster-choice.ts";
+import {
+  nextChoice,
+  renderChoice,
+  withCluster,
+  type ChoiceFacts,
+  type ClusterChoice,
+  type Sighting,
+} from "./cluster-choice.ts";
 
 /** Longer than an election with the default `raft_multiplier`. */
 export const electionMs = 15_000;
 const surveyMs = 1_000;
 /** Interval for a server that still has no ID, or does not respond. */
 const surveyMsMax = 240_000;
-/** Spreads the surveys of a large cluster to 100 per second. */
+/** Spreads the surveys of a large cluster over time. */
 const jitterMsPerNode = 10;
 const surveyTimeoutMs = 2_000;
 
 type Server = Pick<ServerInfo, "name" | "rpc">;
 
 export interface ClusterGuardDeps {
-  readonly members: Pick<MemberPool, "members" | "onMember">;
+  readonly members: Pick<MemberPool, "members" | "servers" | "onMember">;
   readonly datacenter: string;
   readonly file: PrivateFile | undefined;
   raftStats(server: Server): Promise<RaftStats>;
@@ -103,7 +110,7 @@ export class ClusterGuard implements Disposable {
     return (tracked.admitting ??= this.#identify(tracked).finally(() => (tracked.admitting = undefined)));
   }
 
-  /** Chooses again, preferably the cluster of the named server. Without a leader, the next one decides. */
+  /** Takes the cluster of the named server, or else ends all refusals. */
   reset(joined: string | undefined): Promise<void> {
     return this.#survey({ joined });
   }
@@ -126,7 +133,12 @@ export class ClusterGuard implements Disposable {
     tracked.id = stats.ClusterID;
     tracked.connection = connectionOf(server);
     tracked.answeredMs = clock.monotonicMs();
-    return { name: server.name, id: stats.ClusterID, hasLeader: freshnessOf(stats) !== "isolated" };
+    return {
+      name: server.name,
+      id: stats.ClusterID,
+      lastIndex: stats.LastIndex,
+      hasLeader: freshnessOf(stats) !== "isolated",
+    };
   }
 
   #handle({ kind, member }: MemberEvent): void {
@@ -142,7 +154,8 @@ export class ClusterGuard implements Disposable {
       this.#tracked.delete(name);
       if (known?.isExcluded === true) this.#deps.setExcluded(server, false);
     }
-    if (kind === "leave")
+    // A server that leaves while it is alive may only be restarting.
+    if (kind === "leave" ? known === undefined : kind === "reap" && member.status === "left")
       this.#store({ ...this.#choice, servers: this.#choice.servers.filter((one) => one !== name) });
     this.#repeatCount = 0;
     this.#schedule(0);
@@ -164,8 +177,9 @@ export class ClusterGuard implements Disposable {
       let sightings = isOpen() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
       if (isOpen()) sightings = await this.#collect(all);
       if (this.#watching === undefined) return;
-      const facts = { sightings, mayBeElecting: this.#mayBeElecting(sightings), ...reset };
-      this.#store(nextChoice(reset === undefined ? this.#choice : noChoice, facts));
+      const joined = sightings.find(({ name }) => name === reset?.joined);
+      if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
+      this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));
       this.#updateExclusions();
       if (this.#others().length > 0 || reset !== undefined) this.#repeatCount = 0;
       if (isOpen() || [...this.#tracked.values()].some(({ isDue }) => isDue))
@@ -182,6 +196,19 @@ export class ClusterGuard implements Disposable {
       return sighting ?? [];
     });
     return (await Promise.all(answers)).flat();
+  }
+
+  #factsOf(sightings: readonly Sighting[]): ChoiceFacts {
+    const { members, datacenter } = this.#deps;
+    const servers = (members.servers?.() ?? members.members()).filter(
+      (one) => parseServer(one)?.datacenter === datacenter,
+    );
+    return {
+      sightings,
+      mayBeElecting: this.#mayBeElecting(sightings),
+      hasOlderServers: servers.some(({ name, status }) => status === "alive" && !this.#tracked.has(name)),
+      present: servers.flatMap(({ name, status }) => (status === "left" ? [] : name)),
+    };
   }
 
   /** Gives the agent's cluster time for an election, while gossip shows a server that may belong to it. */

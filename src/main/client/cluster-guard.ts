@@ -34,9 +34,12 @@ export async function openClusterGuard({ pool, router, ...deps }: GuardDeps): Pr
 }
 
 async function read(file: PrivateFile | undefined, log: Log): Promise<string | undefined> {
-  return file
-    ?.read()
-    .catch((error: unknown) => void log.warn("failed to read the cluster ID", { error: messageOf(error) }));
+  try {
+    return await file?.read();
+  } catch (error) {
+    log.warn("failed to read the cluster ID", { error: messageOf(error) });
+    return undefined;
+  }
 }
 
 /** Returns the live member with this IP address, with or without its gossip port. */

@@ -8,13 +8,16 @@ import type { Agent } from "../../agent/agent.ts";
 import { lostNameRemedy } from "../../domain/joining/remedies.ts";
 import { gossipAddressOf } from "../../gossip/node/former-pool.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Member } from "../../ports/members.ts";
 
 const peersMax = 5;
 const pollTimeoutMs = 2_000;
-const pollIntervalMs = 10_000;
+/** Each poll fetches whole member lists, so an unchanged verdict is checked less and less often. */
+const pollBackoff = { firstMs: 10_000, maxMs: 160_000 };
+const pollsPerStep = 6;
 /** Time after a vote by which the loser has polled, and its last writes have arrived. */
 const settleMs = pollTimeoutMs + 1_000;
 
@@ -37,6 +40,7 @@ export class NameWatch implements Disposable {
   readonly #subscriptions: readonly Disposable[];
   #timer: Disposable | undefined;
   #owner: string | undefined;
+  #pollCount = 0;
   #isDisposed = false;
 
   constructor(deps: NameWatchDeps) {
@@ -70,10 +74,16 @@ export class NameWatch implements Disposable {
       .slice(0, peersMax);
     const lists = await lan.readMemberLists(peers, pollTimeoutMs);
     if (this.#isDisposed) return;
-    this.#setTimer(clock.after(pollIntervalMs, () => void this.#poll()));
+    this.#setTimer(
+      clock.after(
+        backoffMs(pollBackoff, Math.floor(this.#pollCount++ / pollsPerStep)),
+        () => void this.#poll(),
+      ),
+    );
     const owner = findNameOwner(own, lists);
     if (lists.length === 0 || owner === this.#owner) return;
     this.#owner = owner;
+    this.#pollCount = 0;
     agent.suspendSync(owner !== undefined);
     if (owner === undefined)
       log.warn("No other live node has this agent's name: catalog writes resume. Gossip needs a restart");

@@ -1,5 +1,4 @@
 /** Refuses to replace a detected address while the machine that this one was cloned from has it. */
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { interfaceOf, type DetectedAddress } from "../../config/address/detected-address.ts";
 import type { HostNetwork } from "../../config/address/host-network.ts";
@@ -13,7 +12,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { systemAead, systemNonces } from "../../runtime/aead.ts";
 import { systemClock } from "../../runtime/clock.ts";
-import { readOwned, writeOwned, type Account } from "../../runtime/joining/files.ts";
+import { readOwned, removeOwned, writeOwned, type Account } from "../../runtime/joining/files.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { Keyring, parseKeyringFile } from "../../wire/gossip/keyring.ts";
 
@@ -84,7 +83,7 @@ export async function requireNoOriginal(check: CloneCheck): Promise<void> {
   const to = refused ?? (await readLastAddress(check));
   const { serfLanBind, serfLanAdvertise } = config.addresses;
   const isGiven = check.hasBindFlag || ![serfLanBind.host, serfLanAdvertise.host].includes(detected.current);
-  if (isGiven || interfaceOf(network, to.host) !== undefined) return rm(path, { force: true });
+  if (isGiven || interfaceOf(network, to.host) !== undefined) return removeOwned(path);
   if (refused === undefined) {
     if (check.isAgentRunning === true) return;
     if (!(await hasNodeId(await openClient(check), { to, timeoutMs }, nodeId))) return;

@@ -7,6 +7,9 @@ import type { SetupResult } from "../../cli/host.ts";
 import type { ListenAddress } from "../../config/config.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { errnoOf, messageOf, ProconsulError } from "../../lib/errors.ts";
+import { parseChoice, renderChoice, withCluster } from "../../agent/servers/cluster-choice.ts";
+import { readOwned } from "../../runtime/joining/files.ts";
+import { writeDataFile } from "./progress.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
 import { liveOwnerPid } from "../../runtime/data/lock-owner.ts";
@@ -145,9 +148,12 @@ export async function advertisedAddress(machine: Machine): Promise<string | unde
   return (self as { Member?: { Addr?: string } } | undefined)?.Member?.Addr;
 }
 
-/** Makes a client agent choose its cluster again. A running one prefers that of `server`, an RPC address. */
-export async function resetClusterChoice(machine: Machine, server: NetAddress): Promise<void> {
-  if (!isAgentRunning(machine)) return machine.host.files.remove(join(machine.dataDir, "cluster-id"));
+/** Makes a client agent use the cluster with this ID, which `server`, an RPC address, has reported. */
+export async function resetClusterChoice(machine: Machine, server: NetAddress, id: string): Promise<void> {
+  if (!isAgentRunning(machine)) {
+    const stored = (await readOwned(join(machine.dataDir, "cluster-id"))) ?? "";
+    return writeDataFile(machine, "cluster-id", renderChoice(withCluster(parseChoice(stored), id)));
+  }
   await tryLocalApi(machine, async (client) => {
     const signal = AbortSignal.timeout(requestTimeoutMs);
     const members = (await client.json({ ...apiRoute("GET /v1/agent/members"), signal })) as readonly {

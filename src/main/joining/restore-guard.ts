@@ -23,7 +23,9 @@ export interface RestoreGuardDeps {
 
 /** Rejects with `RpcError` if a server at one of these RPC addresses has a log, or may have one. */
 export async function requireNoOtherLog(deps: RestoreGuardDeps, addresses: readonly string[]): Promise<void> {
-  const others = addresses.filter((address) => address !== hostPort(deps.config.addresses.rpcAdvertise));
+  const others = [...new Set(addresses)].filter(
+    (address) => address !== hostPort(deps.config.addresses.rpcAdvertise),
+  );
   const obstacles = (await Promise.all(others.map((address) => findObstacles(deps, address)))).flat();
   if (obstacles.length > 0)
     throw new RpcError(

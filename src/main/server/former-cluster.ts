@@ -6,6 +6,7 @@ import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { skippedBootstrapRemedy } from "../../server/leader/absence.ts";
 import { responseTimeoutMs, withTimeout } from "../../server/quorum/survey.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
+import { shuffled } from "../../lib/collections/shuffled.ts";
 import type { Member } from "../../ports/members.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
@@ -14,6 +15,8 @@ import type { Engine, ServerCluster, ServerDeps } from "./server-deps.ts";
 const retryMs = 1_000;
 /** Rounds of `retryMs` in which `retry_join` is asked. */
 const searchRounds = 3;
+/** Addresses asked in one round, since a cloud query may match thousands of agents. */
+const previewsMax = 16;
 const cloudTimeoutMs = 10_000;
 
 /** Returns the data directory if it holds the log. */
@@ -112,7 +115,7 @@ async function findServerWithLog(
     over.abort();
   };
   for (let round = 0; round < searchRounds && found.length === 0; round += 1) {
-    for (const address of addresses)
+    for (const address of [...shuffled(addresses, (limit) => deps.rng.below(limit))].slice(0, previewsMax))
       void lan.preview(address, (pool) => {
         if ("alive" in pool) for (const member of pool.alive) void query(member);
       });

@@ -1,6 +1,6 @@
 /** Files that root writes for the agent's user. All functions reject with `FileError`. */
 import { randomUUID } from "node:crypto";
-import { constants, lchown, chmod, mkdir, open, rename, rm } from "node:fs/promises";
+import { chmod, constants, lchown, mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
@@ -59,4 +59,13 @@ export async function writeOwned(path: string, text: string, { mode, owner }: Ac
     await Promise.allSettled([rm(aside, { force: true })]);
     throw new FileError(goFileErrorMessage("write", path, cause), { cause });
   }
+}
+
+/** Does nothing if the file is missing, and follows no link. */
+export function removeOwned(path: string): Promise<void> {
+  return rm(path, { force: true });
+}
+
+export function listNames(directory: string): Promise<readonly string[]> {
+  return readdir(directory);
 }

@@ -151,7 +151,11 @@ export class Snapshots {
     try {
       const local = await plan;
       if (local === undefined) return await leader?.restore(archive, target, onReport);
-      const raise = await this.#install(local, check);
+      const raise = await this.#install(local, check).catch((error: unknown) => {
+        for (const warning of local.warnings)
+          this.#options.log?.warn("the restore has failed, but may still take effect", { warning });
+        throw error;
+      });
       this.#report(local, onReport);
       return raise;
     } catch (error) {

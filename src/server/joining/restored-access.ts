@@ -20,7 +20,7 @@ const policyRecord = aclWrites.setPolicies.type;
 
 const openBootstrapText =
   "The snapshot's ACL bootstrap is open, so any caller can obtain a management token. " +
-  'Run "proconsul acl bootstrap" now, unless the servers set acl.tokens.initial_management.';
+  'Run "proconsul acl bootstrap" now. It fails harmlessly if acl.tokens.initial_management has closed the bootstrap.';
 
 /** Returns a warning if the cluster or the snapshot has open invitations. */
 export function* findEndedInvitations(store: Scope, state: Uint8Array, nowMs: number): SlicedWork<string[]> {

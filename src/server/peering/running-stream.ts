@@ -50,7 +50,7 @@ export class RunningStream {
   readonly #storing = new Set<Promise<void>>();
   #terminated: Promise<void> = Promise.resolve();
   #timer: { readonly atMs: number; readonly handle: Disposable } | undefined;
-  #probe: PromiseWithResolvers<boolean> | undefined;
+  #probe: ReturnType<typeof Promise.withResolvers<boolean>> | undefined;
 
   constructor(deps: StreamDeps, call: OpenedCall) {
     this.#deps = deps;

@@ -108,7 +108,7 @@ test("a stopped client chooses its cluster again only after a server has accepte
   const keepsChoice = async (at: string): Promise<boolean> => {
     machine.write("data/cluster-id", "id");
     await join({ addresses: [at] });
-    return machine.has("data/cluster-id");
+    return machine.read("data/cluster-id") === "id";
   };
   expect(await keepsChoice(address)).toBe(false);
   expect(await keepsChoice(`127.0.0.2:${port}`)).toBe(true);

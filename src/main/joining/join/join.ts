@@ -252,7 +252,12 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
   if (isServer) await requireEngine(machine, reply.ExternalLog);
-  else await resetClusterChoice(machine, must(cluster.servers[0], "a server has responded"));
+  else
+    await resetClusterChoice(
+      machine,
+      must(cluster.servers[0], "a server has responded"),
+      cluster.identity.ClusterID,
+    );
   return "changed";
 }
 
@@ -265,7 +270,7 @@ async function keepMember(machine: Machine, attempt: Attempt, membership: Member
   const given = reply?.HasLeader === true ? [] : newJoinAddresses(machine, attempt.addresses, listed);
   const hasChanged = await updateNode(machine, plan, [...listed, ...given]);
   if (attempt.isServer) await requireEngine(machine, reply?.ExternalLog);
-  else if (reply !== undefined) await resetClusterChoice(machine, reply.server);
+  else if (reply !== undefined) await resetClusterChoice(machine, reply.server, reply.ClusterID);
   if (!hasChanged) machine.out("This machine has already joined. No file has changed.");
   if (membership.kind === "unknown") machine.out(unconfirmedWarning);
   return hasChanged ? "changed" : "unchanged";
