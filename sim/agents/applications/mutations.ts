@@ -3,6 +3,7 @@ import { sharedAddress } from "../../../src/lib/scheduling/callers.ts";
 import { ClientRpc } from "../../../src/rpc/client-rpc.ts";
 import { AntiEntropy } from "../../../src/agent/anti-entropy.ts";
 import { must } from "../../../src/lib/assert.ts";
+import { ReadLease } from "../../../src/server/leader/read-lease.ts";
 import { overrideEndpoints } from "../../../src/server/overrides/endpoints.ts";
 import { overrideApply } from "../../../src/wire/overrides/methods.ts";
 import type { Dependency } from "../../../src/wire/rpc/dependency.ts";
@@ -40,14 +41,16 @@ export const applicationMutations: readonly Mutation[] = [
     seed: 7,
     patch: () => {
       const endpoint = overrideEndpoints.find(({ method }) => method.name === overrideApply.name);
-      return patched(
-        must(endpoint, "the endpoint exists"),
-        "handle",
-        (handle) => (server, request, caller) => {
+      // Either guard alone prevents it.
+      const patches = new DisposableStack();
+      patches.use(patched(ReadLease.prototype, "isCutOff", () => () => false));
+      patches.use(
+        patched(must(endpoint, "the endpoint exists"), "handle", (handle) => (server, request, caller) => {
           const consensus = { ...server.consensus, verifyLeader: () => Promise.resolve() };
           return handle({ ...server, consensus }, request, caller);
-        },
+        }),
       );
+      return patches;
     },
   },
   {
