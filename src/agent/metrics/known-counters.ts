@@ -70,7 +70,11 @@ export const knownCounters: readonly CounterSeries[] = [
   ),
   ...family("raft.state", "candidate follower leader"),
   ...family("raft.storage", "damage scrubs"),
-  ...family("rpc", "accept_conn query rate_limit.exceeded refused_conn request request_error unknown_fields"),
+  ...family(
+    "rpc",
+    "accept_conn query rate_limit.exceeded refused_conn relayed_reads request request_error unknown_fields",
+  ),
+  ...family("serf", "member.overruled"),
   ...family("rpc", "cross-dc"),
   ...family("serf", "coordinate.rejected events queries", pools),
   ...family("serf.member", "failed flap join left update", pools),
