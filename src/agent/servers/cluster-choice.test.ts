@@ -60,3 +60,8 @@ test("a join keeps the refusals if it names the agent's cluster, and the cluster
     { ...noChoice, id: "B" },
   ]);
 });
+
+test("an agent does not move while its cluster may be electing", () => {
+  const choice = { ...noChoice, id: "A" };
+  expect(nextChoice(choice, { ...factsOf("aA bB+"), mayBeElecting: true }).id).toBe("A");
+});

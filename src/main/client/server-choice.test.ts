@@ -441,3 +441,11 @@ describe("a server that is not current", () => {
     ]);
   });
 });
+
+test("a call that waits at a current server costs one poll in two seconds, and none elsewhere", async () => {
+  const { stub, read, clock, polled } = await agentOf("v1", "v2");
+  stub("v1").fault = "hangs";
+  void read();
+  await clock.pass(5_000);
+  expect(polled).toEqual(["v1", "v1", "v1"]);
+});

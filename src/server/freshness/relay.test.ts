@@ -1,6 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
@@ -286,4 +287,53 @@ test("a follower that hears the leader but cannot call it is isolated", async ()
   const writing = failure(sick.server.call(kvsApply, write("held")));
   await pass(7_100);
   expect(String(await peek(writing))).toEndWith(codes.noLeader.text);
+});
+
+test("a query whose caller has gone is not passed on", async () => {
+  const { sick, waiting } = await setUpAhead();
+  const reading = sick.server.call(kvsGet, read({ ...waiting, AllowStale: true }), AbortSignal.abort());
+  expect(await peek(reading)).toMatchObject({ Index: waiting.MinQueryIndex });
+});
+
+test("a server that loses its leader during the search keeps its waits", async () => {
+  const { healthy, sick, pass, waiting } = await setUp();
+  const serve = healthy.server.call.bind(healthy.server);
+  const call = spyOn(healthy.server, "call").mockImplementation((method, request) => {
+    sick.follow(cutOff);
+    return serve(method, request);
+  });
+  void sick.get(waiting);
+  sick.follow(stalled);
+  await pass(1_000);
+  expect(call.mock.calls.map(([{ name }]) => name)).toEqual([statusRaftStats.name]);
+});
+
+test("a reply during the search rules out a destination that lacks it", async () => {
+  const { leader, healthy, sick, pass } = await setUp();
+  for (const one of [healthy, sick]) one.follow(stalled);
+  await pass(200);
+  const serve = healthy.server.call.bind(healthy.server);
+  const call = spyOn(healthy.server, "call").mockImplementationOnce(async (method, request) => {
+    await leader.advance();
+    await sick.get();
+    return { ...(await serve(method, request)), Freshness: "current" };
+  });
+  await pass(600);
+  const reading = sick.get();
+  await pass(1_000);
+  expect(await peek(reading)).toBe("leader");
+  expect(call.mock.calls.map(([{ name }]) => name)).not.toContain(kvsGet.name);
+});
+
+test("a destination that keeps refusing does not hold a read forever", async () => {
+  const { healthy, sick, pass } = await setUpAhead();
+  const serve = healthy.server.call.bind(healthy.server);
+  spyOn(healthy.server, "call").mockImplementation(async (method, request) => {
+    if (method.kind === "local") return serve(method, request);
+    await pause(healthy.server.context.clock, 7_000);
+    throw new RpcError(codes.noLeader.text);
+  });
+  const reading = failure(sick.get());
+  await pass(8_000);
+  expect(await peek(reading)).toBeInstanceOf(RpcError);
 });
