@@ -310,7 +310,8 @@ test("a server that loses its leader during the search keeps its waits", async (
 
 test("a reply during the search rules out a destination that lacks it", async () => {
   const { leader, healthy, sick, pass } = await setUp();
-  for (const one of [healthy, sick]) one.follow(stalled);
+  healthy.follow(cutOff);
+  sick.follow(stalled);
   await pass(200);
   const serve = healthy.server.call.bind(healthy.server);
   const call = spyOn(healthy.server, "call").mockImplementationOnce(async (method, request) => {
