@@ -126,8 +126,11 @@ describe("queue run -follow", () => {
       await using proxy = startTestProxy(address);
       const queue = consul.queue("cli-outage");
       await queue.push("one");
+      let paths = "";
+      proxy.answer = ({ pathname }) => void (paths += pathname);
       using worker = follow(["cli-outage", "cat"], proxy.url);
-      await until("the item is gone", async () => (await consul.kv.keys("cli-outage/")).length === 0);
+      // The item is gone before the worker knows it. Only the next claim shows that no acknowledgement is in flight.
+      await until("the next claim", () => /\/ack\/.*\/claim\//u.test(paths));
       await proxy.shut();
       await worker.prints("Error reaching the queue, retrying");
       for (const { ID, Name } of await consul.get("/v1/session/list"))
