@@ -3,7 +3,9 @@ import type { IndexRaise, RestoreOptions } from "../../domain/index-raise.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readQuery, readRequest, readText } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
-import type { RestoreListener } from "../../domain/joining/machine-tokens.ts";
+import { bootstrapOpen } from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
+import { openBootstrapText, type RestoreListener } from "../../domain/joining/machine-tokens.ts";
 
 /** Takes a snapshot. `index` is the last Raft index that it includes. */
 export async function snapshotSave(
@@ -36,8 +38,17 @@ export async function snapshotRestore(
   await readText(reply.body);
   options.onReport?.({
     absent: reply.header("x-proconsul-absent-machines") ?? "",
-    warning: reply.header("x-proconsul-restore-warning") ?? "",
+    warning: reply.header("x-proconsul-restore-warning") ?? (await findOpenBootstrap(client, options)),
   });
   const [from, to] = [reply.header("x-proconsul-raised-from"), reply.header("x-proconsul-raised-to")];
   return to === undefined ? undefined : { from: Number(from), to: Number(to) };
+}
+
+/** Consul and older releases do not warn of an open bootstrap, but name it when they refuse the token that is gone. */
+async function findOpenBootstrap(client: HttpClient, options: Pick<ReadOptions, "signal">): Promise<string> {
+  if (client.isAnonymous) return "";
+  return client.send({ ...apiRoute("GET /v1/acl/auth-methods"), ...readRequest(options) }).then(
+    () => "",
+    (error: unknown) => (hasCode(error, bootstrapOpen) ? openBootstrapText : ""),
+  );
 }

@@ -48,5 +48,9 @@ export interface RestoreReport {
   readonly warning: string;
 }
 
+export const openBootstrapText =
+  "The snapshot's ACL bootstrap is open, so any caller can obtain a management token. " +
+  'Run "proconsul acl bootstrap" now. It fails harmlessly if acl.tokens.initial_management has closed the bootstrap.';
+
 /** Need not be called with an empty report. */
 export type RestoreListener = (report: RestoreReport) => void;

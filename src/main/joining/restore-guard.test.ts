@@ -4,6 +4,7 @@ import type { Net } from "../../lib/net.ts";
 import { startTestRpcServer, testMethod } from "../../rpc/testing/kit.ts";
 import { RaftStats, statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { requireNoOtherLog } from "./restore-guard.ts";
+import { NetworkError } from "../../lib/errors/network-error.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 
 interface Scenario {
@@ -29,6 +30,11 @@ test.each<[string, Scenario, string]>([
     "is of another datacenter",
     { tlsError: new TlsHandshakeError("x509", { certificate: "dc2" }) },
     "allowed",
+  ],
+  [
+    "cannot be dialed for lack of sockets",
+    { tlsError: new NetworkError("", { errno: "EMFILE", address: "", cause: 0 }) },
+    "cannot dial",
   ],
   ["reveals a bug", { tlsError: new TypeError("bug") }, "TypeError"],
 ])("an awaited restore whose server %s", async (_, scenario, expected) => {

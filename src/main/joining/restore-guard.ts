@@ -13,6 +13,8 @@ import { fromBindAddress } from "../rpc-source.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 
 const timeoutMs = 3_000;
+/** Dial errors that this host causes, and that say nothing about the server. */
+const localErrors = new Set(["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL", "EADDRINUSE"]);
 
 export interface RestoreGuardDeps {
   readonly config: Config;
@@ -49,7 +51,8 @@ async function findObstacles(
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     // Only the dial fails with this class.
-    if (error instanceof NetworkError) return [];
+    if (error instanceof NetworkError)
+      return localErrors.has(error.errno) ? [`this host cannot dial ${address} (${error.message})`] : [];
     // Its certificate names no server of this datacenter.
     if (error instanceof TlsHandshakeError && error.certificate !== undefined) return [];
     return [`${address} accepts connections, but does not say whether it has a log (${error.message})`];

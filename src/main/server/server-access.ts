@@ -1,6 +1,7 @@
 /** Wires a server's token resolution and its RPC client for the primary datacenter. */
 import { RemoteAccess } from "../../acl/remote-access.ts";
 import { openBootstrapReset } from "../../runtime/data/bootstrap-reset.ts";
+import { removeUsedReset } from "../../server/acl/bootstrap.ts";
 import { LocalAccess } from "../../server/acl/local-access.ts";
 import { trackCatchUp } from "../../server/catching-up.ts";
 import type { RootContext } from "../../server/context.ts";
@@ -64,9 +65,11 @@ export function serverAccess(
     hasCaughtUp: trackCatchUp(consensus),
     ...(remote === undefined ? {} : { primary: remote }),
   });
+  const bootstrapReset = config.dataDir === undefined ? undefined : openBootstrapReset(config.dataDir);
+  if (bootstrapReset !== undefined) removeUsedReset(store, bootstrapReset, log);
   return {
     access,
     ...(secondary && { ...secondary, aclReplication: new AclReplicationTracker(clock) }),
-    ...(config.dataDir === undefined ? {} : { bootstrapReset: openBootstrapReset(config.dataDir) }),
+    ...(bootstrapReset && { bootstrapReset }),
   };
 }

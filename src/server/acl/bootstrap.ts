@@ -13,11 +13,21 @@ import { aclBootstrap } from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
-import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type BootstrapReset,
+  type ServerContext,
+  type ScopedContext,
+} from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, freshId, isPrimary, isUuid } from "./common.ts";
 import { withTokenLinkNames } from "./links.ts";
 import { isInUse } from "./token-writer.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import type { StateStore } from "../../state/store/store.ts";
+import { WatchSet } from "../../state/store/watch.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 /** Builds a token with the global-management policy. */
@@ -60,12 +70,32 @@ async function resetIndex({ server, scope }: ScopedContext): Promise<number> {
   const done = scope.maxIndex(bootstrapIndex);
   if (done === 0) return 0;
   const text = await bootstrapReset?.read();
-  const given = Number(/^\s*\+?(\d+)/u.exec(text ?? "")?.[1] ?? 0);
+  const given = parseIndex(text);
   if (given === done) return done;
   if (given !== 0)
     throw new RpcError(`Invalid bootstrap reset index (specified ${given}, reset index: ${done})`);
   if (text !== undefined) log.error("the ACL bootstrap reset file contains no index");
   throw new RpcError(`${codes.bootstrapDone.text} (reset index: ${done})`);
+}
+
+const parseIndex = (text = ""): number => Number(/^\s*\+?(\d+)/u.exec(text)?.[1] ?? 0);
+
+/**
+ * Removes this server's reset file after a later bootstrap. Operators copy it to followers too, where it would open the
+ * bootstrap once an old snapshot is restored.
+ */
+export function removeUsedReset(store: StateStore, file: BootstrapReset, log: Log, seenIndex = 0): void {
+  const index = store.maxIndex(bootstrapIndex);
+  const watch = new WatchSet();
+  watch.topic(aclTokens.table.topic);
+  store.watches.watch(watch, () => removeUsedReset(store, file, log, index));
+  if (index === seenIndex) return;
+  file
+    .read()
+    .then((text) => (text !== undefined && parseIndex(text) < index ? file.remove() : undefined))
+    .catch((error: unknown) =>
+      log.warn("failed to remove the ACL bootstrap reset file", { error: messageOf(error) }),
+    );
 }
 
 function checkedSecret(scope: Scope, secret: string): string {

@@ -1,4 +1,5 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, mock, test } from "bun:test";
+import { removeUsedReset } from "./bootstrap.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { must } from "../../lib/assert.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
@@ -127,7 +128,13 @@ test("a second bootstrap requires the reset index in a file", async () => {
   text = "4";
   expect(await rejection(start())).toThrow("Invalid bootstrap reset index (specified 4, reset index: 3)");
   text = "3\r\n";
+  const follower = { read: async () => "3", remove: mock(async () => {}) };
+  removeUsedReset(world.store, follower, world.context.log);
+  await world.clock.pass(1);
+  expect(follower.remove).toHaveBeenCalledTimes(0);
   expect(await start()).toMatchObject({ Policies: [{ Name: "global-management" }] });
+  await world.clock.pass(1);
+  expect(follower.remove).toHaveBeenCalledTimes(1);
   expect(text).toBeUndefined();
   expect(await rejection(start())).toThrow("ACL bootstrap no longer allowed");
 });

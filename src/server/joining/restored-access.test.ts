@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { globalManagement } from "../../acl/rules/built-in.ts";
 import { archiveTools as tools } from "../../client/operator/archive-tools.ts";
 import { machineLabels } from "../../domain/joining/machine-tokens.ts";
@@ -94,6 +94,16 @@ test.each(["expires", "lacks the policy"])(
     expect(await restore(world, fromInit, { token })).toContain("Nothing was restored");
     expect(await restore(world, fromInit, { token, source: await AclWorld.open() })).toBe("");
     expect(aclTokens.byAlias(world.store, token)).toBeUndefined();
+  },
+);
+
+test.each([{ AuthMethod: "ci" }, machineLabels("Agent", "n1")])(
+  "a token with %j is not kept",
+  async (labels) => {
+    const world = await AclWorld.open();
+    const token = await world.token({ Policies: [{ ID: globalManagement.id, Name: "" }] });
+    using _ = spyOn(aclTokens, "byAlias").mockReturnValue({ ...token, ...labels });
+    expect(await restore(world, fromInit, { token: token.SecretID })).toContain("Nothing was restored");
   },
 );
 

@@ -1,5 +1,6 @@
 /** Keeps a user's restore from changing silently who can get access. */
 import { globalManagement } from "../../acl/rules/built-in.ts";
+import { openBootstrapText, parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
 import { commandType } from "../../fsm/command.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
@@ -17,10 +18,6 @@ import { isPermanentManagement, listMachineTokens } from "./tokens.ts";
 import { aclWrites } from "../../fsm/acl/acl-writes.ts";
 
 const policyRecord = aclWrites.setPolicies.type;
-
-const openBootstrapText =
-  "The snapshot's ACL bootstrap is open, so any caller can obtain a management token. " +
-  'Run "proconsul acl bootstrap" now. It fails harmlessly if acl.tokens.initial_management has closed the bootstrap.';
 
 /** Returns a warning if the cluster or the snapshot has open invitations. */
 export function* findEndedInvitations(store: Scope, state: Uint8Array, nowMs: number): SlicedWork<string[]> {
@@ -52,10 +49,10 @@ export function* withClosedBootstrap(
   if (!isFromInit) return { state, warnings: [openBootstrapText] };
   const token = aclTokens.byAlias(store, secret);
   const policy = aclPolicies.get(store, globalManagement.id);
-  if (token === undefined || policy === undefined || !isPermanentManagement(token))
+  if (token === undefined || policy === undefined || !mayKeep(token))
     throw new RpcError(
       "the snapshot's ACL bootstrap is open, so the restore would keep your token as the management token. " +
-        "Use one that has the global-management policy and never expires, such as management.token. Nothing was restored",
+        "Use one that has the global-management policy and never expires, and that is not from a login or a machine, such as management.token. Nothing was restored",
     );
   const rest = yield* withoutRecords(state, (type, bytes) => {
     if (type === policyRecord) return decodeMsgpack(AclPolicy, bytes).ID === policy.ID;
@@ -78,6 +75,10 @@ export function* withClosedBootstrap(
     ],
   };
 }
+
+/** A login's token ends with its auth method, and a machine's with `cluster remove`. */
+const mayKeep = (token: AclToken): boolean =>
+  isPermanentManagement(token) && token.AuthMethod === "" && parseMachineLabels(token) === undefined;
 
 /** Returns false for a corrupt state, which the restore reports. */
 function* hasOpenBootstrap(state: Uint8Array): SlicedWork<boolean> {

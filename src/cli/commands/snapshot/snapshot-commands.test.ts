@@ -92,6 +92,20 @@ describe("snapshot restore", () => {
     expect(outcome.sent).toMatchObject([{ method: "PUT", target: "/v1/snapshot", body: "bytes" }]);
   });
 
+  test.each([
+    [
+      "ACL system must be bootstrapped before making any requests that require authorization: ACL not found",
+      true,
+    ],
+    ["ACL not found", false],
+  ])("if an older server then responds with %p, warns of an open bootstrap: %p", async (body, warns) => {
+    const { exit, stderr } = await runFake(["snapshot", "restore", "-token=t", "f"], {
+      respond: ({ method }) => (method === "PUT" ? {} : { status: 403, body }),
+      files: { f: "bytes" },
+    });
+    expect([exit, stderr.includes("bootstrap is open")]).toEqual([0, warns]);
+  });
+
   test("sends the amount, prints the raise, and warns beyond 31 bits or if it was ignored", async () => {
     const run = (headers: Record<string, string>): ReturnType<typeof runFake> =>
       runFake(["snapshot", "restore", "-raise-index-by=3000000000", "f"], {
