@@ -91,3 +91,14 @@ scenario("it asks retry_join too if no former voter has a log", (world, host) =>
   world.finish();
   expect(host.core?.pools.lan.localMember().tags).not.toContainKey("bootstrap");
 });
+
+scenario("it drops the tag beside a former voter, and again after a restart", (world, host, others) => {
+  host.disk.knownVoters = others.map(({ address }) => `${address}:8300`);
+  reinstall(host);
+  world.finish();
+  expect(host.core?.pools.lan.localMember().tags).not.toContainKey("bootstrap");
+  host.crash(false);
+  host.start();
+  world.finish();
+  expect(host.core?.pools.lan.localMember().tags).not.toContainKey("bootstrap");
+});

@@ -7,6 +7,7 @@ import { skippedBootstrapRemedy } from "../../server/leader/absence.ts";
 import { responseTimeoutMs, withTimeout } from "../../server/quorum/survey.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { shuffled } from "../../lib/collections/shuffled.ts";
+import { readRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import type { Member } from "../../ports/members.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
@@ -49,10 +50,10 @@ export function bootstrapAfterFormerCluster(
     for (let round = 0; isPristine(); round += 1) {
       const responses = await Promise.all(voters.map((address) => hasLog(deps, address)));
       const server = voters[responses.indexOf(true)];
-      if (server !== undefined)
-        return log.warn("a server of this one's former cluster is running, disabling bootstrap mode", {
-          server,
-        });
+      if (server !== undefined) {
+        log.warn("a server of this one's former cluster is running, disabling bootstrap mode", { server });
+        return dropBootstrapTag(deps);
+      }
       const silent = voters.filter((_, at) => responses[at] === undefined);
       if (silent.length === 0 && (await yieldToCluster(deps))) return;
       if (silent.length === 0 && isPristine()) {
@@ -62,13 +63,14 @@ export function bootstrapAfterFormerCluster(
       if (round === 0 && silent.length > 0)
         log.warn(
           `not bootstrapping yet: servers of the former cluster may have its data. ${skippedBootstrapRemedy}`,
-          {
-            servers: silent.join(","),
-          },
+          { servers: silent.join(",") },
         );
       await pause(clock, retryMs, stopping.signal);
     }
   };
+  const { clusterId, servers } = consensus.status();
+  // Without a cluster ID, only the tag keeps two bootstrapped logs apart.
+  if (clusterId !== undefined && servers.some((one) => one.id !== id)) dropBootstrapTag(deps);
   if (config.bootstrap && voters.length > 0)
     run().catch((error: unknown) => log.error("Failed to bootstrap cluster", { error: messageOf(error) }));
   return { [Symbol.dispose]: () => stopping.abort() };
@@ -83,20 +85,27 @@ export async function yieldToCluster(deps: ServerDeps): Promise<boolean> {
   const own = config.addresses.serfLanAdvertise;
   const entries = config.join.retryLan.filter((entry) => entry !== own.host && entry !== hostPort(own));
   if (cluster === undefined || entries.length === 0) return false;
-  const { lan } = cluster;
+  const dataDir = raftDataDir(deps);
+  // A server that awaits its restore is isolated, so no agent could respond.
+  if (dataDir !== undefined && (await readRestoreMarker(dataDir)) !== undefined) return false;
   log.info("looking for an existing cluster in retry_join before bootstrapping");
   const cloud = new AbortController();
   using _ = clock.after(cloudTimeoutMs, () => cloud.abort());
   const addresses = await resolveJoinAddresses({ clock, log, signal: cloud.signal }, entries);
-  const server = await findServerWithLog(deps, lan, addresses);
+  const server = await findServerWithLog(deps, cluster.lan, addresses);
   if (server === undefined) return false;
   log.warn("retry_join leads to an existing cluster, disabling bootstrap mode", { server });
-  // A leader adds no server with this tag while another has it.
-  const tags = Object.entries(lan.localMember().tags).filter(([name]) => name !== "bootstrap");
-  lan
+  dropBootstrapTag(deps);
+  return true;
+}
+
+/** A leader adds no server with this tag while another has it. */
+function dropBootstrapTag({ config, cluster, log }: ServerDeps): void {
+  if (cluster === undefined || !config.bootstrap) return;
+  const tags = Object.entries(cluster.lan.localMember().tags).filter(([name]) => name !== "bootstrap");
+  cluster.lan
     .setTags(Object.fromEntries(tags))
     .catch((error: unknown) => log.debug("failed to announce the tags", { error: messageOf(error) }));
-  return true;
 }
 
 /** Does not wait for a round's responses, so that a silent address delays no other. */
