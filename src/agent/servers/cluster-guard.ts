@@ -30,6 +30,8 @@ export const electionMs = 15_000;
 const surveyMs = 1_000;
 /** Interval for a server that still has no ID, or does not respond. */
 const surveyMsMax = 240_000;
+/** Interval beside another cluster, whose servers may return to the agent's without a gossip event. */
+const besideOthersMsMax = 15_000;
 /** Spreads the surveys of a large cluster over time. */
 const jitterMsPerNode = 10;
 const surveyTimeoutMs = 2_000;
@@ -71,6 +73,8 @@ export class ClusterGuard implements Disposable {
   #choice: ClusterChoice;
   #timer: Disposable | undefined;
   #surveying: Promise<void> = Promise.resolve();
+  /** Holds the first requests of an agent without a choice. */
+  #firstSurvey: Promise<unknown> | "done" | undefined;
   #repeatCount = 0;
   #leaderlessSinceMs: number | undefined;
 
@@ -99,7 +103,11 @@ export class ClusterGuard implements Disposable {
   admit(server: Server): Promise<void> | undefined {
     const { clock, connectionOf } = this.#deps;
     const tracked = this.#tracked.get(server.name);
-    if (tracked === undefined || this.#choice.id === "") return undefined;
+    if (tracked === undefined) return undefined;
+    if (this.#choice.id === "") {
+      this.#firstSurvey ??= this.#survey().then(() => (this.#firstSurvey = "done"));
+      return this.#firstSurvey === "done" ? undefined : this.#firstSurvey.then(() => this.admit(server));
+    }
     const isAdmitted =
       tracked.connection !== undefined &&
       tracked.connection === connectionOf(server) &&
@@ -181,9 +189,10 @@ export class ClusterGuard implements Disposable {
       if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
       this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));
       this.#updateExclusions();
-      if (this.#others().length > 0 || reset !== undefined) this.#repeatCount = 0;
+      if (this.#leaderlessSinceMs !== undefined || reset !== undefined) this.#repeatCount = 0;
+      const maxMs = this.#others().length > 0 ? besideOthersMsMax : surveyMsMax;
       if (isOpen() || [...this.#tracked.values()].some(({ isDue }) => isDue))
-        this.#schedule(backoffMs({ firstMs: surveyMs, maxMs: surveyMsMax }, this.#repeatCount++));
+        this.#schedule(backoffMs({ firstMs: surveyMs, maxMs }, this.#repeatCount++));
     }));
   }
 
