@@ -10,7 +10,7 @@ import type { RootContext } from "../context.ts";
 import { admit } from "./admission.ts";
 import type { PeeringStreams } from "./peer-streams.ts";
 import { notLeader } from "./not-leader.ts";
-import { activeStreamError, unknownDialer, yieldsTo } from "./precedence.ts";
+import { activeStreamError, checkedDialer, unknownDialer, yieldsTo } from "./precedence.ts";
 import { replicationMessage, type RunningStream } from "./running-stream.ts";
 
 /** The first message has the secret, and so is decoded for any caller. */
@@ -54,7 +54,7 @@ export class StreamAcceptor {
       throw admission.error;
     }
     const { peering, promoted } = admission;
-    const dialer = open?.Dialer ?? unknownDialer;
+    const dialer = checkedDialer(open?.Dialer ?? unknownDialer);
     const current = this.#streams.get(peering.ID);
     if (promoted !== "") {
       await this.#promote({ ...peering, Remote: open?.Remote ?? null }, promoted);

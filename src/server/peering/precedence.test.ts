@@ -4,7 +4,7 @@ import { peeringState } from "../../domain/peering-state.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { getPeering } from "../../state/peering/peerings.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
-import { ReplicationMessage } from "../../wire/peering/stream.ts";
+import { ReplicationMessage, type DialerInfo } from "../../wire/peering/stream.ts";
 import { Peering, SecretsWriteRequest } from "../../wire/peering/structs.ts";
 import { activeStreamError, unknownDialer, withRefusal } from "./precedence.ts";
 import { replicationMessage } from "./running-stream.ts";
@@ -31,13 +31,17 @@ async function peered(): Promise<World> {
   return world;
 }
 
-/** Dials without `DialerInfo`. `ended` gives the stream's error. */
+/** Dials without `DialerInfo` by default. `ended` gives the stream's error. */
 function dialAsConsul(
   world: World,
-  { ping = (onAck: () => void): void => onAck(), StreamSecretID = secret } = {},
+  {
+    ping = (onAck: () => void): void => onAck(),
+    StreamSecretID = secret,
+    Dialer = null as DialerInfo | null,
+  } = {},
 ): { pipe: Pipe; ended: Promise<unknown> } {
   const pipe = new Pipe();
-  const Open = { PeerID: "id-at-east", StreamSecretID, Remote: null, Dialer: null };
+  const Open = { PeerID: "id-at-east", StreamSecretID, Remote: null, Dialer };
   pipe.push(replicationMessage.encode(ReplicationMessage.make({ Open })));
   const line = { messages: () => pipe.read(), send: () => Promise.resolve(), ping };
   return { pipe, ended: world.east.work.accept(line).catch(messageOf) };
@@ -179,3 +183,17 @@ test("a refusal between two Consul dialers causes no quick retry, and Consul's r
   const ofConsul = 'failed to register stream: there is an active stream for the given PeerID "a"';
   expect(withRefusal([], new Error(ofConsul))).toEqual([]);
 });
+
+test.each(["", "a\nb", "a".repeat(129)])(
+  "malformed cluster ID %# is neither repeated nor stored",
+  async (ClusterID) => {
+    const world = await peered();
+    world.west.work.stop();
+    await world.pass(0);
+    const Dialer = { ClusterID, YieldsTo: null };
+    dialAsConsul(world, { Dialer });
+    await world.pass(0);
+    expect(await dialAsConsul(world, { Dialer }).ended).toContain("from cluster unknown;");
+    expect(withRefusal([], activeStreamError(Dialer, unknownDialer))).toEqual([]);
+  },
+);

@@ -12,6 +12,13 @@ import type { DialerInfo } from "../../wire/peering/stream.ts";
 /** Stands for all dialers that send no `DialerInfo`: Consul and earlier releases. */
 export const unknownDialer: DialerInfo = { ClusterID: "unknown", YieldsTo: null };
 const yieldsToMax = 16;
+/** Matches a cluster ID or a history ID. */
+const idPattern = /^[\w/-]{1,128}$/u;
+
+/** Takes a malformed ID for none, since refusals repeat it to other dialers. */
+export function checkedDialer(given: DialerInfo): DialerInfo {
+  return idPattern.test(given.ClusterID) ? given : { ...given, ClusterID: unknownDialer.ClusterID };
+}
 
 export function yieldsTo(holder: DialerInfo, dialer: DialerInfo): boolean {
   return holder.YieldsTo?.includes(dialer.ClusterID) === true;
@@ -21,7 +28,7 @@ export function yieldsTo(holder: DialerInfo, dialer: DialerInfo): boolean {
 export function activeStreamError(holder: DialerInfo, dialer: DialerInfo): GrpcError {
   const { text } = codes.activePeeringStream;
   // A deposed leader is about to close its stream, and this status makes its successor retry within milliseconds.
-  if (dialer !== unknownDialer && dialer.ClusterID === holder.ClusterID)
+  if (dialer.ClusterID !== unknownDialer.ClusterID && dialer.ClusterID === holder.ClusterID)
     return new GrpcError("failedPrecondition", `${text}, from another server with this cluster ID`);
   return new GrpcError("unknown", `${text}, from cluster ${holder.ClusterID}; one may be a restored copy`);
 }
@@ -29,5 +36,6 @@ export function activeStreamError(holder: DialerInfo, dialer: DialerInfo): GrpcE
 /** Returns the clusters that a dialer yields to after `error`. Keeps the earliest, among which is the original. */
 export function withRefusal(clusters: readonly string[], error: unknown): readonly string[] {
   const holder = parseActiveCluster(error);
-  return holder === undefined ? clusters : [...new Set([...clusters, holder])].slice(0, yieldsToMax);
+  if (holder === undefined || !idPattern.test(holder)) return clusters;
+  return [...new Set([...clusters, holder])].slice(0, yieldsToMax);
 }
