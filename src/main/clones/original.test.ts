@@ -1,7 +1,7 @@
 /** The original is a gossip node on 127.0.0.1. The clone's scripted interface has another loopback address. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { execSync } from "node:child_process";
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync, symlinkSync } from "node:fs";
 import { addressOf, memorySnapshot, startNode, untilStatus } from "../../../test/support/gossip-nodes.ts";
 import type { HostNetwork } from "../../config/address/host-network.ts";
 import { noNetwork } from "../../config/testing/no-network.ts";
@@ -149,4 +149,14 @@ test("join refuses too", async () => {
   machine.write(nodeFile, `# Detected 127.0.0.1 on scripted0. If it is gone\n${machine.read(nodeFile)}`);
   machine.write(record, `${machine.read("data/node-id").trim()}\n127.0.0.1:8301\n`);
   expect(await world.join()).toContain(refusal);
+});
+
+test("a linked serf directory is not read on behalf of another user", async () => {
+  await using original = await startNode("web", { options });
+  using clone = await cloneOf(original, "127.0.0.2");
+  clone.write("elsewhere/local.snapshot", `alive: web ${addressOf(original)}\n`);
+  symlinkSync(clone.path("elsewhere"), clone.path("data/serf"));
+  const machine = await inspectMachine(contextAt(clone, "127.0.0.2"));
+  expect(await clone.outcome(refuseClone({ ...machine, account: statSync(clone.path("data")) }))).toBe("");
+  expect(await check(clone)).toContain(refusal);
 });

@@ -12,7 +12,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { systemAead, systemNonces } from "../../runtime/aead.ts";
 import { systemClock } from "../../runtime/clock.ts";
-import { readOwned, removeOwned, writeOwned, type Account } from "../../runtime/joining/files.ts";
+import { isLink, readOwned, removeOwned, writeOwned, type Account } from "../../runtime/joining/files.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { Keyring, parseKeyringFile } from "../../wire/gossip/keyring.ts";
 
@@ -37,19 +37,27 @@ export interface CloneCheck {
   readonly owner?: Account | undefined;
 }
 
+/** Follows no link of the agent's user on behalf of root. */
+async function readSerfFile({ dataDir, owner }: CloneCheck, name: string): Promise<string | undefined> {
+  const folder = join(dataDir, "serf");
+  return owner !== undefined && (await isLink(folder)) ? undefined : readOwned(join(folder, name));
+}
+
 /** Reads the address that the gossip snapshot has for this node, since every release keeps that current. */
-async function readLastAddress({ config, dataDir, detected }: CloneCheck): Promise<NetAddress> {
+async function readLastAddress(check: CloneCheck): Promise<NetAddress> {
+  const { config, detected } = check;
   const { serfLanBind, serfLanAdvertise } = config.addresses;
   const recorded = { host: detected.recorded, port: serfLanBind.port };
   // The snapshot has the advertised address. A given one does not show a move.
   if (serfLanAdvertise.host !== detected.current) return recorded;
-  const snapshot = (await readOwned(join(dataDir, "serf/local.snapshot"))) ?? "";
+  const snapshot = (await readSerfFile(check, "local.snapshot")) ?? "";
   return parseHostPort(lastAddressOf(snapshot, config.nodeName) ?? "") ?? recorded;
 }
 
 /** Chooses the keys as `openKeyring` does, but writes no file. */
-async function readKeyring({ config: { gossip }, dataDir }: CloneCheck): Promise<Keyring | undefined> {
-  const stored = gossip.keyringFile ? await readOwned(join(dataDir, "serf/local.keyring")) : undefined;
+async function readKeyring(check: CloneCheck): Promise<Keyring | undefined> {
+  const { gossip } = check.config;
+  const stored = gossip.keyringFile ? await readSerfFile(check, "local.keyring") : undefined;
   try {
     if (stored !== undefined) return parseKeyringFile(stored);
   } catch (error) {

@@ -1,4 +1,4 @@
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { interfaceOf, type DetectedAddress } from "../../config/address/detected-address.ts";
 import type { HostNetwork } from "../../config/address/host-network.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
@@ -12,19 +12,28 @@ interface Clone {
   readonly isServer: boolean;
 }
 
+/** Returns shell words for the agent's data and the files of the setup, without the user's configuration. */
+async function copiedFiles(dataDir: string, configDir: string): Promise<string> {
+  const list = async (folder: string): Promise<string[]> =>
+    (await listNames(folder)).map((name) => join(folder, name));
+  const holdsConfig = (path: string): boolean => `${configDir}${sep}`.startsWith(`${path}${sep}`);
+  // The node ID moves with its folder, because the data directory has a file of that name.
+  const own = [...Object.values(fileNames), dirname(fileNames.nodeId)].map((name) => join(configDir, name));
+  const paths = await list(configDir);
+  const tls = join(configDir, dirname(fileNames.ca));
+  if (paths.includes(tls)) paths.push(...(await list(tls)));
+  const data = holdsConfig(dataDir)
+    ? (await list(dataDir)).filter((path) => !holdsConfig(path)).map(shellWord)
+    : [`${shellWord(dataDir)}/*`];
+  return [...new Set([...data, ...own.filter((path) => paths.includes(path)).map(shellWord)])].join(" ");
+}
+
 /** Returns the lines that say how to make a clone a machine of its own, or the successor of its original. */
-export async function cloneRemedies({
-  dataDir,
-  detected,
-  network,
-  isServer,
-}: Clone): Promise<readonly string[]> {
+export async function cloneRemedies(clone: Clone): Promise<readonly string[]> {
+  const { dataDir, detected, network, isServer } = clone;
   const configDir = dirname(resolve(detected.file));
   const isPackage = configDir === packageConfigDir;
-  const own = new Set(Object.values(fileNames).map((name) => name.replace(/\/.*/u, "")));
-  const names = (await listNames(configDir)).filter((name) => own.has(name)).toSorted();
-  const files = names.map((name) => shellWord(join(configDir, name))).join(" ");
-  const move = `mv ${shellWord(dataDir)}/* ${files} "$(mktemp -d ${shellWord(`${resolve(dataDir)}.clone-XXXXXX`)})"`;
+  const move = `mv ${await copiedFiles(resolve(dataDir), configDir)} "$(mktemp -d ${shellWord(`${resolve(dataDir)}.clone-XXXXXX`)})"`;
   const bind = `-bind=${interfaceOf(network, detected.current) === undefined ? "ADDRESS" : detected.current}`;
   const init = isPackage
     ? `sudo proconsul cluster init ${bind}`
@@ -32,7 +41,7 @@ export async function cloneRemedies({
   return [
     'To make it a machine of its own, stop its agent, move the copied files aside, and run "cluster join" with a new invitation and another -node:',
     `  ${isPackage ? `sudo sh -c ${shellWord(move)}` : move}`,
-    "Take back any certificates of your own from there, and delete that directory: it holds the original's secrets.",
+    "Then delete that directory: it holds the original's secrets.",
     `To make it the successor, stop the original for good, and ${isServer ? `run:\n  ${init}` : `repeat "cluster join" here with ${bind}.`}`,
   ];
 }

@@ -1,6 +1,6 @@
 /** Files that root writes for the agent's user. All functions reject with `FileError`. */
 import { randomUUID } from "node:crypto";
-import { chmod, constants, lchown, mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { chmod, constants, lchown, lstat, mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
@@ -64,6 +64,10 @@ export async function writeOwned(path: string, text: string, { mode, owner }: Ac
 /** Does nothing if the file is missing, and follows no link. */
 export function removeOwned(path: string): Promise<void> {
   return rm(path, { force: true });
+}
+
+export async function isLink(path: string): Promise<boolean> {
+  return (await lstat(path).catch(() => undefined))?.isSymbolicLink() === true;
 }
 
 export function listNames(directory: string): Promise<readonly string[]> {
