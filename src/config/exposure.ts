@@ -3,6 +3,7 @@
  *
  * Each item states a fact and leaves the judgment to the operator: a laptop needs less hardening than a cluster.
  */
+import { shellWord } from "../lib/text/shell-word.ts";
 import { addressFilter } from "../wire/external/networks.ts";
 import type { Config, ListenAddress, TlsProtocolConfig } from "./config.ts";
 
@@ -220,7 +221,7 @@ function hostItems(
     isOpen: isDataOpen,
     open: "other local users can read it",
     closed: "only the agent's user can read it",
-    remedy: `chmod 700 ${dataDir ?? ""}`,
+    remedy: `chmod 700 ${dataDir === undefined ? "" : shellWord(dataDir)}`,
   };
   const user: ChecklistItem = {
     name: "user",
@@ -236,7 +237,7 @@ function hostItems(
     isOpen: openFiles.length > 0,
     open: `all local users can read ${openFiles.join(", ")}`,
     closed: "configuration files and TLS keys are not world-readable",
-    remedy: `chmod o= ${openFiles.length > 0 ? openFiles.join(" ") : "FILES"}`,
+    remedy: `chmod o= ${openFiles.length > 0 ? openFiles.map(shellWord).join(" ") : "FILES"}`,
   };
   return dataDir === undefined ? [files, user] : [data, files, user];
 }

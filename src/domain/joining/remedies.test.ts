@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { joinRemedy } from "./remedies.ts";
+import { agentTokenRemedy, awaitsRestoreRemedies, joinRemedy, survivorRemedy } from "./remedies.ts";
 
 test.each([
   ["connection refused; No installed keys could decrypt the message", "keyring -list"],
@@ -10,4 +10,9 @@ test.each([
   ["connect: connection refused", "gossip port"],
 ])("%s", (problem, remedy) => {
   expect(joinRemedy(problem)).toContain(remedy);
+});
+
+test("advised commands quote the node name", () => {
+  for (const text of [agentTokenRemedy("a b", "dc1"), survivorRemedy("a b"), awaitsRestoreRemedies("a b")[0]])
+    expect(text).toContain("='a b'");
 });

@@ -1,4 +1,5 @@
 /** Remedies for an agent that cannot join, shared by its log and its diagnosis. */
+import { shellWord } from "../../lib/text/shell-word.ts";
 
 export const nameConflictRemedy = "Give the newer agent another node_name, and restart it.";
 
@@ -30,7 +31,7 @@ export function joinRemedy(problem: string): string {
 }
 
 export function agentTokenRemedy(nodeName: string, datacenter: string): string {
-  return `"proconsul acl token create -node-identity=${nodeName}:${datacenter}", then "proconsul acl set-agent-token agent SECRET"`;
+  return `"proconsul acl token create -node-identity=${shellWord(nodeName)}:${datacenter}", then "proconsul acl set-agent-token agent SECRET"`;
 }
 
 export function absentMachinesText(names: string): string {
@@ -49,7 +50,7 @@ const leaderlessRemedy =
 export function survivorRemedy(nodeName: string): string {
   return [
     "To test a backup, leave that cluster running, and follow the restore drill in the manual: docs/operate/restore-drill.md.",
-    `To add this machine to that cluster, run "proconsul cluster invite -server -node=${nodeName}" there, stop any agent here, and run the printed "cluster join".`,
+    `To add this machine to that cluster, run "proconsul cluster invite -server -node=${shellWord(nodeName)}" there, stop any agent here, and run the printed "cluster join".`,
     leaderlessRemedy,
     "Only to replace that cluster and discard its data, stop all its servers first.",
   ].join("\n");
@@ -61,7 +62,7 @@ export function awaitsRestoreRemedies(
   { flags = "", restoreFlags = "" } = {},
 ): readonly string[] {
   return [
-    `If another server has the data, run "proconsul cluster invite -server -node=${nodeName}" there, stop this agent, and run the printed "cluster join" here. ${leaderlessRemedy}`,
+    `If another server has the data, run "proconsul cluster invite -server -node=${shellWord(nodeName)}" there, stop this agent, and run the printed "cluster join" here. ${leaderlessRemedy}`,
     `If every server is lost, run "proconsul snapshot restore${restoreFlags} FILE" with the management token while this agent runs.`,
     `To start without data, stop this agent, and run "proconsul cluster init -empty${flags}".`,
   ];

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { finding } from "../../server/quorum/finding.ts";
-import { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+import { QuorumDiagnosis, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { withRejoinAdvice } from "./rejoin-findings.ts";
 
 test.each([
@@ -24,3 +24,18 @@ test.each([
     expect(found?.map(({ Kind }) => Kind)).toEqual([...advised]);
   },
 );
+
+test.each([
+  ["own", "", true],
+  ["own", "own", true],
+  ["own", "other", false],
+  ["client", "", false],
+])("cautions a server that may be the last: %s with leader %j", (nodeName, Leader, isCautioned) => {
+  const diagnosis = QuorumDiagnosis.make({
+    Leader,
+    Servers: [SurveyedServer.make({ Name: "own" })],
+    Findings: [finding("warning", "tls", { fact: "" })],
+  });
+  const { Findings } = withRejoinAdvice(diagnosis, { nodeName, isAlone: true });
+  expect(Findings?.[0]?.Remedy.includes("last copy")).toBe(isCautioned);
+});

@@ -1,4 +1,5 @@
 /** Adds to a diagnosis the repair of an agent whose gossip key, CA or tokens are stale. */
+import { shellWord } from "../../lib/text/shell-word.ts";
 import { withWarning } from "../../http/operator/denied-registrations.ts";
 import { finding } from "../../server/quorum/finding.ts";
 import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
@@ -14,8 +15,13 @@ export function withRejoinAdvice(
   { nodeName, isAlone }: OwnMembership,
 ): QuorumDiagnosis {
   const servers = diagnosis.Servers ?? [];
-  const flags = `${servers.some(({ Name }) => Name === nodeName) ? "-server " : ""}-node=${nodeName}`;
-  const advice = `If "cluster init" or "cluster join" set up this machine, run "proconsul cluster invite ${flags}" on a working server instead, and the printed command here.`;
+  const isServer = servers.some(({ Name }) => Name === nodeName);
+  const caution =
+    isServer && ["", nodeName].includes(diagnosis.Leader)
+      ? " Do so only if another server leads and has your data: this one may have the last copy, and the fault may be on the others."
+      : "";
+  const flags = `${isServer ? "-server " : ""}-node=${shellWord(nodeName)}`;
+  const advice = `If "cluster init" or "cluster join" set up this machine, run "proconsul cluster invite ${flags}" on a working server instead, and the printed command here.${caution}`;
   const reachesServer = servers.some(({ Name, Report }) => Name !== nodeName && Report !== null);
   const Findings =
     diagnosis.Findings?.map((one) =>

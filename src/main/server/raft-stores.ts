@@ -4,6 +4,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
+import { shellWord } from "../../lib/text/shell-word.ts";
 import type { HardState, LogEnd } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
@@ -104,7 +105,7 @@ function refusal(damage: StorageError, dataDir: string, mayHavePeers: boolean): 
     ...(mayHavePeers ? [`If its cluster has a leader, move ${raft} away and start again`] : []),
     'To restore a backup on a server from "cluster init" or "cluster join", run "proconsul cluster init -restore=FILE"',
     `On any other server, move ${raft} away, start again and run "proconsul snapshot restore FILE"`,
-    `To keep what precedes the damage instead, run "proconsul operator recover salvage ${dataDir}"`,
+    `To keep what precedes the damage instead, run "proconsul operator recover salvage ${shellWord(dataDir)}"`,
   ];
   return new StorageError("corrupt", sentences.join(". "), { cause: damage });
 }

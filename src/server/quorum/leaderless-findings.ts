@@ -114,8 +114,9 @@ function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumF
       remedy:
         mayRun.length > 0
           ? `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`
-          : `Start ${quorum - present.length} of them with their data directories: that loses nothing. If they are lost for good, ` +
-            `stop the remaining servers and ${procedure}. The newest log is on ${newest?.Name}.`,
+          : `Start ${quorum - present.length} of them with their data directories: that loses nothing. ` +
+            'If they run at new addresses, run "proconsul join ADDRESS" here with each. ' +
+            `If they are lost for good, stop the remaining servers and ${procedure}. The newest log is on ${newest?.Name}.`,
     });
   }
   const emptied = present.filter(({ Report }) => Report.Repairing);

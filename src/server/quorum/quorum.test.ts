@@ -62,6 +62,11 @@ const withNonVoter = (ids: string, ID: string): Partial<ServerReport> => ({
 });
 
 describe("diagnose", () => {
+  test("a lost quorum advises a join before a recovery", () => {
+    const { Findings } = diagnose([idle("a"), down("b"), down("c")]);
+    expect(Findings?.[0]?.Remedy).toMatch(/new addresses.*proconsul join ADDRESS.*recover inspect/u);
+  });
+
   test("a peer with another cluster ID is the only finding, and no healthy voter", () => {
     const ours = { ClusterID: "x" };
     const found = diagnose([up("a", ours), up("b", ours), up("c", { ClusterID: "y", LastIndex: 950 })]);

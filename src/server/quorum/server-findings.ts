@@ -1,4 +1,5 @@
 /** Finds problems of single servers and between servers, with or without a leader. Pure. */
+import { shellWord } from "../../lib/text/shell-word.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode, isTlsFailure } from "../../domain/errors/match.ts";
 import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
@@ -93,7 +94,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   if (successor !== undefined && !isMember && Gossip !== "unknown")
     return finding("info", "replaced", {
       fact: `${Name} (${ID}) was replaced by ${successor.Name} at ${Address}, and is no longer a Raft peer.`,
-      remedy: `Run "proconsul force-leave ${Name}" to remove it from the members and the catalog.`,
+      remedy: `Run "proconsul force-leave ${shellWord(Name)}" to remove it from the members and the catalog.`,
     });
   if (successor !== undefined)
     return finding("warning", "replaced", {
@@ -105,7 +106,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true))
     return finding("warning", "lost", {
       fact: `${who} was declared lost in the recovery, and does not respond: ${error}.`,
-      remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${Name}".`,
+      remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${shellWord(Name)}".`,
     });
   if (isTlsFailure(error))
     return finding("warning", "tls", {
@@ -122,7 +123,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
     fact: `${who} is down: ${error}.`,
     remedy:
       Gossip === "failed"
-        ? `Start it. If it is gone for good, run "proconsul force-leave ${Name}" once there is a leader.`
+        ? `Start it. If it is gone for good, run "proconsul force-leave ${shellWord(Name)}" once there is a leader.`
         : "Start it.",
   });
 }

@@ -1,5 +1,6 @@
 /** The tables of invitations and their uses. See docs/internals/joining.md. */
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { shellWord } from "../../lib/text/shell-word.ts";
 import { features } from "../../wire/gossip/features.ts";
 import { InvitationUse, StoredInvitation, invitationRecords } from "../../wire/joining/invitations.ts";
 import { getNode } from "../catalog/tables.ts";
@@ -42,7 +43,7 @@ export type JoinAttempt = Pick<InvitationUse, "InvitationID" | "Node" | "KeyHash
 export const unknownInvitationText = "the invitation is unknown, revoked or expired";
 
 export function takenNameText(node: string, { Role, Ephemeral }: StoredInvitation): string {
-  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite ${Role === "server" ? "-server " : ""}${Ephemeral ? "-ephemeral " : ""}-node=${node}"`;
+  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite ${Role === "server" ? "-server " : ""}${Ephemeral ? "-ephemeral " : ""}-node=${shellWord(node)}"`;
 }
 
 /** Returns the stored use that an attempt repeats. */

@@ -1,3 +1,4 @@
+import { shellWord } from "../../../lib/text/shell-word.ts";
 import { removeMachine, type Removal } from "../../../client/joining/removal.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { isJsonWanted, printJson } from "../../output/format.ts";
@@ -23,7 +24,7 @@ management token as "cluster invite" does. It is safe to repeat.`,
     if (removal.Obstacle === "") return 0;
     context.err(
       removal.Obstacle === "alive"
-        ? `Error: ${node} is alive, so only its tokens are revoked. Stop it or cut it off, wait until "members" shows it as failed or left, and repeat this command. To keep it, run "cluster invite ${removal.Server ? "-server " : ""}-node=${node}".`
+        ? `Error: ${node} is alive, so only its tokens are revoked. Stop it or cut it off, wait until "members" shows it as failed or left, and repeat this command. To keep it, run "cluster invite ${removal.Server ? "-server " : ""}-node=${shellWord(node)}".`
         : `Error: the live voters would have no quorum without ${node}, so only its tokens are revoked. Start the other servers, and repeat this command.`,
     );
     return 1;
