@@ -54,7 +54,8 @@ export function withChoice(diagnosis: QuorumDiagnosis, guard: ClusterGuard): Quo
   const fact = guard.describeOthers();
   if (fact === undefined) return diagnosis;
   const remedy =
-    'Start the servers of its cluster if they are down. To use the other cluster instead, run "proconsul join ADDRESS" here, with the IP address of one of its servers.';
+    'Start the servers of its cluster if they are down. To use the other cluster instead, run "proconsul join ADDRESS" here, with the IP address of one of its servers. ' +
+    'To move all clients after its servers are gone for good, run "proconsul force-leave -prune NODE" for each of them.';
   // The other remedies would be about the wrong cluster.
   const shared = (diagnosis.Findings ?? []).filter(({ Kind }) => Kind === "two-clusters");
   return {
