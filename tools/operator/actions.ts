@@ -79,7 +79,9 @@ export async function cutPower(site: Site, rng: Rng): Promise<void> {
 
 export async function restore(site: Site, rng: Rng): Promise<void> {
   const { path, keys } = pick(rng, site.backups);
-  await site.ledger.rewind(keys, () => site.manage(["snapshot", "restore", path]));
+  const output = await site.ledger.rewind(keys, () => site.manage(["snapshot", "restore", path]));
+  for (const [, id = ""] of output.matchAll(/former \S+ \(token ([\da-f-]+)\)/gu))
+    await site.manage(["acl", "token", "delete", `-accessor-id=${id}`]);
 }
 
 /** Restores a backup on one server. The others have lost their data too, or stay stopped until they join. */

@@ -20,7 +20,7 @@ export async function invite(site: Site, machine: Machine, isNamed = true): Prom
 }
 
 /** Uses the flags that `advice` prints for this machine, if it has any. */
-function inviteAsAdvised(site: Site, machine: Machine, advice: string): Promise<readonly string[]> {
+export function inviteAsAdvised(site: Site, machine: Machine, advice: string): Promise<readonly string[]> {
   const printed = advisedCommands(advice).find(
     (argv) => argv[1] === "invite" && argv.includes(`-node=${machine.name}`),
   );
@@ -114,6 +114,41 @@ export async function readAdvice(machine: Machine): Promise<readonly string[]> {
   );
 }
 
+/** Waits for a finding that contains `words`, and returns it. */
+export async function untilAdvised(site: Site, machine: Machine, words: string): Promise<string> {
+  const advice = await until(
+    `${machine.name} to advise ${words}`,
+    async () => (await readAdvice(machine)).find((line) => line.includes(words)),
+    { timeoutMs },
+  );
+  site.log(`advice for ${machine.name}: ${advice}`);
+  site.options.commands.addAdvice(advice);
+  return advice;
+}
+
+/** Runs the advised commands that must be harmless in any state, unless they have worked before. */
+async function runHarmless(site: Site, machine: Machine): Promise<void> {
+  const other = site.servers.find((one) => one !== machine) ?? machine;
+  const harmless: Readonly<Record<string, readonly string[]>> = {
+    "operator diagnose": [],
+    "operator raft list-peers": [],
+    "operator raft transfer-leader": [`-id=${(await findFollower(site, other)).read("data/node-id")}`],
+    members: [],
+    "keyring -list": [],
+    join: [other.address],
+    validate: ["-strict", machine.path("config")],
+  };
+  for (const [kind, rest] of Object.entries(harmless))
+    if (site.options.commands.untried().includes(kind))
+      await machine.run([...kind.split(" "), ...rest], site.token);
+}
+
+/** Returns a server that `server` does not know as the leader, preferably itself. */
+async function findFollower({ servers, token }: Site, server: Machine): Promise<Machine> {
+  const leader = await server.call<string>("status/leader", { token }).catch(() => "");
+  return [server, ...servers].find(({ address }) => `${address}:8300` !== leader) ?? server;
+}
+
 /** Returns whether there was advice to follow. `findings` has an entry for each machine. */
 async function followDiagnosis(
   site: Site,
@@ -129,6 +164,7 @@ async function followDiagnosis(
     .join("\n");
   site.log(`advice for ${machine.name}: ${advice}`);
   site.options.commands.addAdvice(advice);
+  await runHarmless(site, machine);
   if (site.options.usesFlags !== true && /cluster (?:invite|join)/u.test(advice))
     await setUp(site, machine, await inviteAsAdvised(site, machine, advice));
   else if (!machine.isRunning && advice.includes("cluster init")) await setUp(site, machine, init);
@@ -192,7 +228,7 @@ export async function settle(site: Site): Promise<void> {
     for (const { machine } of pending) if (await followDiagnosis(site, machine, findings)) break;
     diagnosedMs = performance.now();
   }
-  for (const argv of site.options.commands.pendingQueries()) await (await site.manager()).run(argv, token);
+  await runHarmless(site, await site.manager());
   for (const machine of machines)
     await ledger.verify(() =>
       until("the keys", () => machine.call<string[]>("kv/writes/?keys&consistent", { token }), { timeoutMs }),

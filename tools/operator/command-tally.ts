@@ -1,7 +1,12 @@
 /** The commands that messages have advised, and those that have worked. */
+import { must } from "../../src/lib/assert.ts";
 
-/** These change nothing, so the operator runs them whatever the condition in their advice. */
-const queries = new Set(["operator diagnose", "operator raft list-peers", "members", "keyring -list"]);
+/** Advice whose condition never holds in a run. Any other advice of the same command counts. */
+const inapplicable: readonly (readonly [clause: RegExp, reason: string])[] = [
+  [/For a new cluster, run "[^"]+"/gu, "the emptied server's cluster exists"],
+  [/To rebuild a cluster from "cluster init", [^"]+"[^"]+"/gu, "the other servers have their data"],
+  [/"proconsul operator recover inspect"/gu, "a quorum always returns, or a backup replaces it"],
+];
 
 /** Returns the arguments of each command that `text` has in quotes. */
 export function advisedCommands(text: string): readonly (readonly string[])[] {
@@ -16,12 +21,20 @@ function kindOf(argv: readonly string[]): string {
   return [...words.slice(0, end === -1 ? undefined : end), ...modes].join(" ");
 }
 
+export function advisedCommand(text: string, kind: string): readonly string[] {
+  return must(
+    advisedCommands(text).find((argv) => kindOf(argv) === kind),
+    `the message advises ${kind}`,
+  );
+}
+
 export class CommandTally {
   readonly #advised = new Set<string>();
   readonly #succeeded = new Set<string>();
 
   addAdvice(text: string): void {
-    for (const argv of advisedCommands(text)) this.#advised.add(kindOf(argv));
+    const applicable = inapplicable.reduce((rest, [clause]) => rest.replaceAll(clause, ""), text);
+    for (const argv of advisedCommands(applicable)) this.#advised.add(kindOf(argv));
   }
 
   addSuccess(argv: readonly string[]): void {
@@ -30,11 +43,5 @@ export class CommandTally {
 
   untried(): readonly string[] {
     return [...this.#advised].filter((kind) => !this.#succeeded.has(kind));
-  }
-
-  pendingQueries(): readonly (readonly string[])[] {
-    return this.untried()
-      .filter((kind) => queries.has(kind))
-      .map((kind) => kind.split(" "));
   }
 }

@@ -3,8 +3,9 @@ import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { cutPower, joinGossip, kill, pick, restore, untilDown, type Actions } from "./actions.ts";
-import { readAdvice, requireWorking } from "./advice.ts";
+import { requireWorking, untilAdvised } from "./advice.ts";
 import type { Machine } from "./machine.ts";
+import { loseServer } from "./remedies.ts";
 import { timeoutMs, type Site } from "./site.ts";
 
 const expectOne = "-bootstrap-expect=1";
@@ -60,12 +61,7 @@ async function split(site: Site, rng: Rng): Promise<void> {
     await requireWorking(site, first);
   }
   await joinGossip(first, client);
-  const advice = await until(
-    "the client to report two clusters",
-    async () => (await readAdvice(client)).find((line) => line.includes("snapshot save -stale")),
-    { timeoutMs },
-  );
-  site.log(`advice for ${client.name}: ${advice}`);
+  await untilAdvised(site, client, "snapshot save -stale");
   await until("a write beside the second cluster", () => site.write(client).then(() => true), { timeoutMs });
   // Now only the wrong cluster has a leader.
   await kill(others);
@@ -81,6 +77,11 @@ async function split(site: Site, rng: Rng): Promise<void> {
 
 export const flagActions: Actions = {
   "flags-reinstall": reinstall,
+  "flags-lost-server": async (site, rng) => {
+    const machine = await loseServer(site, rng);
+    setFlags(site, machine, site.servers);
+    await machine.start();
+  },
   "flags-split": split,
   "flags-power-cut": cutPower,
   "flags-restore": restore,

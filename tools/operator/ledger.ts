@@ -34,10 +34,11 @@ export class Ledger {
   }
 
   /** Lets `work` lose every write except `kept`, also those that overlap it. */
-  async rewind(kept: readonly string[], work: () => Promise<unknown>): Promise<void> {
+  async rewind<T>(kept: readonly string[], work: () => Promise<T>): Promise<T> {
     this.#epoch += 1;
-    await work();
+    const result = await work();
     this.#keys = [...kept];
     this.#epoch += 1;
+    return result;
   }
 }

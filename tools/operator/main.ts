@@ -76,4 +76,7 @@ for (const [name, list] of durationsMs) {
 }
 console.log(`Advised, but never run with success: ${commands.untried().join(", ") || "none"}`);
 console.log(`${all.length} actions, ${failedCount} failed seeds`);
-process.exit(failedCount === 0 && all.length === total ? 0 : 1);
+// A shorter run may lack the action that takes one of a message's alternatives.
+const hasSkippedAdvice =
+  total >= actionsPerSeed && names.length === known.length && commands.untried().length > 0;
+process.exit(failedCount === 0 && !hasSkippedAdvice && all.length === total ? 0 : 1);

@@ -5,9 +5,16 @@ import { actions, pick, rollBack, upgrade, type Actions } from "./actions.ts";
 import { init, invite, settle, setUp } from "./advice.ts";
 import { copyActions } from "./copies.ts";
 import { flagActions, startWithFlags } from "./flag-cluster.ts";
+import { remedyActions } from "./remedies.ts";
 import { Site, type SiteOptions } from "./site.ts";
 
-export const allActions: Actions = { ...actions, ...copyActions, ...flagActions, rollback: rollBack };
+export const allActions: Actions = {
+  ...actions,
+  ...copyActions,
+  ...remedyActions,
+  ...flagActions,
+  rollback: rollBack,
+};
 
 export interface RunOptions extends SiteOptions {
   readonly seed: number;
