@@ -2,9 +2,10 @@ import { expect, test } from "bun:test";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
-import type { Member } from "../../ports/members.ts";
+import type { Member, MemberEvent } from "../../ports/members.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
+import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import { RaftStats } from "../../wire/rpc/status-methods.ts";
 import { noChoice } from "./cluster-choice.ts";
 import { ClusterGuard, type ClusterGuardDeps } from "./cluster-guard.ts";
@@ -23,15 +24,25 @@ const members = ["a1", "a2", "b1"].map(
   (name) => ({ name, address: rpc.host, status: "alive", tags }) as unknown as Member,
 );
 
-function open() {
+function open(errors: Record<string, string> = {}) {
   const clock = new ManualClock();
   const state = { queryCount: 0, LastContact: "0" };
+  const listeners: ((event: MemberEvent) => void)[] = [];
+  const fail = (member: Member): void => listeners[0]?.({ kind: "failed", member });
   const deps: ClusterGuardDeps = {
-    members: { members: () => members, onMember: () => new DisposableStack() },
+    members: {
+      members: () => members,
+      onMember: (listener) => {
+        listeners.push(listener);
+        return new DisposableStack();
+      },
+    },
     datacenter: "dc1",
     file: undefined,
     raftStats: ({ name }) => {
       state.queryCount += 1;
+      if (name in errors)
+        return Promise.reject(new RpcConnectionError("failed", { mayHaveArrived: errors[name] === refusal }));
       return Promise.resolve(
         RaftStats.make({ ClusterID: name.charAt(0), LastContact: state.LastContact, LastIndex: 1 }),
       );
@@ -42,7 +53,7 @@ function open() {
     clock,
     log: silentLog,
   };
-  return { clock, state, guard: new ClusterGuard(deps, noChoice) };
+  return { clock, state, fail, guard: new ClusterGuard(deps, noChoice) };
 }
 
 test("an agent without a stored ID chooses before its first requests", async () => {
@@ -72,4 +83,33 @@ test("surveys back off beside another cluster while the agent's own has a leader
   expect(await countSurveys()).toBe(4);
   state.LastContact = "never";
   expect(await countSurveys()).toBeGreaterThan(40);
+});
+
+const [refusal, down] = ["rpc error making call: EOF", "dial tcp: connect: connection refused"];
+
+test.each([
+  [refusal, true],
+  [down, false],
+])("when all servers fail with %p, the agent is locked out: %p", async (error, isLockedOut) => {
+  const errors: Record<string, string> = { b1: down };
+  const { guard } = open(errors);
+  expect(await guard.isLockedOut()).toBe(false);
+  Object.assign(errors, { a1: error, a2: error, b1: error });
+  expect(await guard.isLockedOut()).toBe(isLockedOut);
+});
+
+test("a server that refused the agent beside its leader gives it no certificate, until a join", async () => {
+  const errors: Record<string, string> = { b1: down };
+  const { guard, fail } = open(errors);
+  await guard.admit({ name: "a1", rpc });
+  errors["b1"] = refusal;
+  expect(await guard.isLockedOut()).toBe(false);
+  for (const member of members.slice(0, 2)) fail(member);
+  expect(await guard.isLockedOut()).toBe(false);
+  await guard.reset("b1");
+  expect(await guard.isLockedOut()).toBe(true);
+});
+
+test("an agent without a cluster ID is never locked out", async () => {
+  expect(await open({ a1: refusal, a2: refusal, b1: refusal }).guard.isLockedOut()).toBe(false);
 });

@@ -63,12 +63,15 @@ interface Tracked {
   /** Set until a survey has recorded its ID, and again after each gossip event. */
   isDue: boolean;
   isExcluded: boolean;
+  isRefusing?: boolean;
   admitting?: Promise<void> | undefined;
 }
 
 export class ClusterGuard implements Disposable {
   readonly #deps: ClusterGuardDeps;
   readonly #tracked = new Map<string, Tracked>();
+  /** Servers that refused the agent beside its own leader. They hide their ID, and may be another cluster. */
+  readonly #suspects = new Set<string>();
   #watching: Disposable | undefined;
   #choice: ClusterChoice;
   #timer: Disposable | undefined;
@@ -123,8 +126,20 @@ export class ClusterGuard implements Disposable {
     return this.#survey({ joined });
   }
 
+  /** Returns whether all usable servers refuse the agent, and it may take a new certificate from any of them. */
+  async isLockedOut(): Promise<boolean> {
+    await this.#survey();
+    const usable = [...this.#tracked.values()].filter(({ isExcluded }) => !isExcluded);
+    const hasOwnServers = this.#choice.servers.some((name) => !this.#suspects.has(name));
+    if (hasOwnServers && usable.some(({ server }) => this.#suspects.has(server.name))) return false;
+    // Without an ID, the agent cannot tell a rebuild from a second cluster.
+    return this.#choice.id !== "" && usable.length > 0 && usable.every((one) => one.isRefusing === true);
+  }
+
   async #identify(tracked: Tracked): Promise<void> {
     await this.#query(tracked).catch((cause: unknown) => {
+      if (tracked.isRefusing === true && !tracked.isDue) this.#schedule(0);
+      tracked.isDue ||= tracked.isRefusing === true;
       throw new RpcConnectionError(messageOf(cause), { mayHaveArrived: false, cause });
     });
     if (!areOtherClusters(tracked.id, this.#choice.id)) return;
@@ -137,7 +152,13 @@ export class ClusterGuard implements Disposable {
   async #query(tracked: Tracked): Promise<Sighting> {
     const { clock, connectionOf, raftStats } = this.#deps;
     const { server } = tracked;
-    const stats = await raftStats(server);
+    const stats = await raftStats(server).catch((error: unknown) => {
+      // A server that refuses a certificate accepts the connection, and then closes it.
+      tracked.isRefusing = error instanceof RpcConnectionError && error.mayHaveArrived;
+      throw error;
+    });
+    tracked.isRefusing = false;
+    this.#suspects.delete(server.name);
     tracked.id = stats.ClusterID;
     tracked.connection = connectionOf(server);
     tracked.answeredMs = clock.monotonicMs();
@@ -180,11 +201,15 @@ export class ClusterGuard implements Disposable {
   #survey(reset?: { readonly joined: string | undefined }): Promise<void> {
     return (this.#surveying = this.#surveying.then(async () => {
       const all = [...this.#tracked.values()];
+      const refusing = (): Tracked[] => all.filter(({ isRefusing }) => isRefusing === true);
       const isOpen = (): boolean =>
-        reset !== undefined || this.#choice.id === "" || this.#others().length > 0;
+        reset !== undefined || this.#choice.id === "" || this.#others().length > 0 || refusing().length > 0;
       let sightings = isOpen() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
       if (isOpen()) sightings = await this.#collect(all);
       if (this.#watching === undefined) return;
+      if (reset !== undefined) this.#suspects.clear();
+      if (sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id))
+        for (const { server } of refusing()) this.#suspects.add(server.name);
       const joined = sightings.find(({ name }) => name === reset?.joined);
       if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
       this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));

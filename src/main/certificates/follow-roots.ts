@@ -2,6 +2,7 @@
 import type { AgentTokens } from "../../agent/access/tokens.ts";
 import { isInFuture, renewalWindow, rotationSpreadMs } from "../../agent/leaf-certificates/renewal.ts";
 import type { Config } from "../../config/config.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -36,6 +37,8 @@ export interface AgentIdentity {
   activeRootId(): string | undefined;
   validity(): Pick<IssuedCert, "ValidAfter" | "ValidBefore"> | null;
   useRoots(roots: IndexedCaRoots): Promise<void>;
+  /** True if the servers refuse the certificate. Absent if a renewal needs the old one. */
+  isRefused?(): Promise<boolean>;
   /** Requests a new certificate, and puts it to use. */
   renew(signal: AbortSignal): Promise<void>;
 }
@@ -51,6 +54,7 @@ export async function followRoots(
   let scheduledMs = clock.wallMs();
   let index = 0;
   let hasFailed = false;
+  let attemptCount = 0;
   /** The agent token at the last success. */
   let token = tokens.agent;
   const renew = async (): Promise<void> => {
@@ -67,10 +71,11 @@ export async function followRoots(
     query: async () => {
       // Comes first, because an expired certificate cannot query the roots.
       if (clock.wallMs() >= dueMs || isInFuture(scheduledMs, clock.wallMs())) await renew();
-      else if (hasFailed && tokens.agent !== token) {
-        // The new token may come from a rebuilt cluster, which refuses the certificates of the lost CA.
+      else if (hasFailed && (tokens.agent !== token || (await identity.isRefused?.()) === true)) {
+        // A rebuilt cluster refuses the certificates of the lost CA.
+        attemptCount += 1;
         await renew().catch((error: unknown) =>
-          log.debug("the new agent token obtained no certificate", { error: messageOf(error) }),
+          log.warn("requests fail, and the servers issued no new certificate", { error: messageOf(error) }),
         );
       }
       const waitMs = Math.min(waitMaxMs, Math.max(1_000, dueMs - clock.wallMs()));
@@ -81,6 +86,7 @@ export async function followRoots(
       });
       const roots = await rpc.call(connectCaRoots, request, signal);
       hasFailed = false;
+      attemptCount = 0;
       token = tokens.agent;
       const isOther = roots.ActiveRootID !== identity.activeRootId();
       // Spread out renewals after a root rotation, because servers rate-limit signing.
@@ -93,7 +99,7 @@ export async function followRoots(
       // Failures before renewal is due are harmless: no server may be known yet.
       const level = clock.wallMs() < dueMs ? "debug" : "warn";
       log[level]("the agent certificate has not been renewed yet, will retry", { error: messageOf(error) });
-      return retryMs + deps.random(retryMs);
+      return backoffMs({ firstMs: retryMs, maxMs: 6 * retryMs }, attemptCount) + deps.random(retryMs);
     },
     wait: (delayMs) => pauseRetry(deps, delayMs, signal),
   });

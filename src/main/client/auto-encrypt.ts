@@ -3,6 +3,7 @@
  *
  * Until it has one, it makes no other RPCs, since they would be plaintext. Source: Consul's auto-config package.
  */
+import type { ClusterGuard } from "../../agent/servers/cluster-guard.ts";
 import type { Router } from "../../agent/servers/router.ts";
 import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -26,6 +27,7 @@ const retryPolicy = { firstMs: 1_000, maxMs: 60_000 };
 export interface AutoEncryptionDeps extends RenewalDeps {
   readonly tls: AgentTls;
   readonly net: Net;
+  readonly guard: Pick<ClusterGuard, "isLockedOut">;
   readonly servers: Pick<Router, "findServer" | "notifyFailedServer" | "onServer">;
 }
 
@@ -75,6 +77,7 @@ function identityOf(deps: AutoEncryptionDeps, first: Certified): AgentIdentity {
     activeRootId: () => known.ConnectCARoots.ActiveRootID,
     validity: () => known.IssuedCert,
     useRoots: (ConnectCARoots) => Promise.try(() => use({ ...known, ConnectCARoots })),
+    isRefused: () => deps.guard.isLockedOut(),
     renew: async (signal) => use(await getCertificate(deps, signal)),
   };
 }

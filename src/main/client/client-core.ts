@@ -82,7 +82,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   });
   const polling = ungated.startPolling();
   const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
-  const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, lan, log, random });
+  const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, guard, lan, log, random });
   return {
     rpc,
     outages: ungated.outages,
