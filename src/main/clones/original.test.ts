@@ -68,7 +68,9 @@ test.each(["-bind", "an edited file", "the old address"])(
     expect(await check(clone)).toContain(`${addressOf(original)} has the same node ID`);
     expect(original.members()).toHaveLength(1);
     await original.shutdown();
-    expect(await check(clone)).toMatch(/earlier attempt.*"cluster join" here with -bind=127.0.0.2/su);
+    expect(await check(clone)).toMatch(
+      /earlier attempt.*"cluster join" here with -bind=127.0.0.2 and its former/su,
+    );
     if (way === "-bind") clone.flags.bind = "127.0.0.2";
     if (way === "an edited file")
       clone.write(nodeFile, clone.read(nodeFile).replace('"127.0.0.1"', '"127.0.0.2"'));

@@ -18,12 +18,13 @@ test.each(["data-config", "data/my config", "data/etc/config"])(
       current: "127.0.0.2",
     } as DetectedAddress;
     const network = { ...noNetwork, interfaces: () => [] };
-    const [, move = "false"] = await cloneRemedies({
+    const [, move = "false", ...rest] = await cloneRemedies({
       dataDir: machine.path("data"),
       detected,
       network,
       isServer: true,
     });
+    expect(rest.join()).toMatch(/may lack acknowledged entries.*does not check/u);
     execSync(move);
     expect(all.filter((path) => machine.has(path))).toEqual(kept);
   },

@@ -42,6 +42,7 @@ export async function cloneRemedies(clone: Clone): Promise<readonly string[]> {
     'To make it a machine of its own, stop its agent, move the copied files aside, and run "cluster join" with a new invitation and another -node:',
     `  ${isPackage ? `sudo sh -c ${shellWord(move)}` : move}`,
     "Then delete that directory: it holds the original's secrets.",
-    `To make it the successor, stop the original for good, and ${isServer ? `run:\n  ${init}` : `repeat "cluster join" here with ${bind}.`}`,
+    ...(isServer ? ["Prefer that if there are other servers: this log may lack acknowledged entries."] : []),
+    `To make it the successor, stop the original for good (the command does not check that), and ${isServer ? `run:\n  ${init}` : `repeat "cluster join" here with ${bind} and its former invitation or a new one.`}`,
   ];
 }

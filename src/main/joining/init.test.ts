@@ -107,4 +107,8 @@ test.each([
   machine.write("backup", await writeArchive(archiveTools, state, options));
   machine.respond = () => ({});
   expect(await init(machine, { datacenter, restore: machine.path("backup") })).toMatch(expected);
+  machine.remove("data");
+  expect(await init(machine, { restore: machine.path("backup") })).toMatch(
+    / join -token-file=.* CLIENT_ADDRESS/u,
+  );
 });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { InitOptions, SetupContext, SetupResult } from "../../cli/host.ts";
 import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
 import { assert, unreachable } from "../../lib/assert.ts";
+import { hostPort } from "../../lib/net.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
 import { markerPath } from "../../runtime/etcd/marker.ts";
 import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
@@ -159,6 +160,11 @@ async function createCluster(
     `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
   if (isRebuild) out("Keep any other old server stopped until you have moved its data aside.");
+  const address = hostPort({ host: config.addresses.advertiseLan, port: config.ports.server });
+  if (isRebuild && backup?.servers.includes(address) === false)
+    out(
+      `The clients do not know this address. Once the agent runs, join one running client:\n  ${programOf(machine)} join -token-file=${shellWord(join(configDir, fileNames.managementToken))}${httpFlag(machine)} CLIENT_ADDRESS`,
+    );
   return true;
 }
 
@@ -200,11 +206,18 @@ function directoryFlag({ account, configDir }: Machine): string {
   return account === undefined ? ` -config-dir=${shellWord(configDir)}` : "";
 }
 
+function httpFlag(machine: Machine): string {
+  const [address = "127.0.0.1:8500"] = loadWrittenConfig(machine).config.addresses.http.map(httpAddress);
+  return address === "127.0.0.1:8500" ? "" : ` -http-addr=${shellWord(address)}`;
+}
+
+function programOf({ account, host }: Machine): string {
+  return `${account === undefined ? "" : "sudo "}${host.programName}`;
+}
+
 async function printNextCommands(machine: Machine, awaitsRestore: boolean): Promise<void> {
-  const { host, out, account, configDir } = machine;
-  const { addresses, nodeName } = loadWrittenConfig(machine).config;
-  const [address = "127.0.0.1:8500"] = addresses.http.map(httpAddress);
-  const addressFlag = address === "127.0.0.1:8500" ? "" : ` -http-addr=${shellWord(address)}`;
+  const { host, out, configDir } = machine;
+  const [{ nodeName }, addressFlag] = [loadWrittenConfig(machine).config, httpFlag(machine)];
   const [flags, tokenPath] = [directoryFlag(machine), join(configDir, fileNames.managementToken)];
   if (awaitsRestore) {
     out(
@@ -215,7 +228,7 @@ async function printNextCommands(machine: Machine, awaitsRestore: boolean): Prom
     out("Kept the CA, the gossip key and the tokens. After a restore, only the snapshot's tokens work.");
   } else if (await host.files.exists(tokenPath)) {
     out(`The management token is in ${tokenPath}.`);
-    const program = `${account === undefined ? "" : "sudo "}${host.programName}`;
+    const program = programOf(machine);
     out(`Next, invite two more servers:\n  ${program} cluster invite -server -uses=2${flags}${addressFlag}`);
   }
 }

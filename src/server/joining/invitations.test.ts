@@ -79,7 +79,7 @@ test.each<[Partial<JoinRequest>, string]>([
   [{ Secret: "" }, "unknown"],
   [{ ID: "0".repeat(12) }, "unknown"],
   [{ Role: "server" }, "is for a client"],
-  [{ Node: "server-1" }, "is taken"],
+  [{ Node: "server-1" }, "is taken; choose another with -node=NAME. Only if that machine is gone"],
   [{ Node: 'a"b' }, "a node name has"],
   [{ MachineKey: "" }, "key must have"],
 ])("refuses %j without a write", async (fields, reason) => {

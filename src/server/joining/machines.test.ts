@@ -336,3 +336,10 @@ test("a removal lists the other tokens with the node's identity, and keeps them"
   expect((await remove("Web")).RemainingTokens).toEqual(listed);
   expect(await remove("web")).toMatchObject({ Changed: false, RemainingTokens: listed });
 });
+
+test("a removal lists no used-up invitation", async () => {
+  const { join, remove } = await open();
+  await join("web");
+  await join("db", { Uses: 2 });
+  expect((await remove("web")).Invitations).toHaveLength(1);
+});

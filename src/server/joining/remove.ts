@@ -74,7 +74,7 @@ export const removeEndpoint: AnyEndpoint = endpoint({
       RemainingTokens,
       Invitations: invitations
         .all(scope)
-        .flatMap(({ ID, ExpiresAt }) => (ExpiresAt > clock.wallMs() ? [ID] : [])),
+        .flatMap(({ ID, ExpiresAt, Used, Uses }) => (ExpiresAt > clock.wallMs() && Used < Uses ? [ID] : [])),
     });
     if (members.some(isLive)) return { ...removal, Obstacle: "alive" };
     if (peer !== undefined) {

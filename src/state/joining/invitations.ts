@@ -43,7 +43,7 @@ export type JoinAttempt = Pick<InvitationUse, "InvitationID" | "Node" | "KeyHash
 export const unknownInvitationText = "the invitation is unknown, revoked or expired";
 
 export function takenNameText(node: string, { Role, Ephemeral }: StoredInvitation): string {
-  return `the node name "${node}" is taken; choose another, or replace that node with "cluster invite ${Role === "server" ? "-server " : ""}${Ephemeral ? "-ephemeral " : ""}-node=${shellWord(node)}"`;
+  return `the node name "${node}" is taken; choose another with -node=NAME. Only if that machine is gone, replace it and revoke its tokens with "cluster invite ${Role === "server" ? "-server " : ""}${Ephemeral ? "-ephemeral " : ""}-node=${shellWord(node)}"`;
 }
 
 /** Returns the stored use that an attempt repeats. */

@@ -53,3 +53,12 @@ test.each([
 ])("remove with the obstacle %p exits with %d", async (Obstacle, exit) => {
   expect(await run("remove web", replying({ Node: "web", Obstacle }))).toMatchObject({ exit });
 });
+
+test.each([
+  ["-config-dir=/etc/proconsul.d", `-token-file=${tokenPath}`],
+  ["-http-addr=127.0.0.1:1 -token=secret", "-http-addr=127.0.0.1:1 -token=TOKEN"],
+])("remove %s advises a command with %s", async (given, advised) => {
+  const world = { ...replying({ RemainingTokens: ["a"] }), files: { [tokenPath]: "stored" } };
+  expect((await run(`remove ${given} web`, world)).stdout).toContain(`delete ${advised} -accessor-id=ID`);
+  expect((await run("remove web")).stderr).toContain("-config-dir");
+});

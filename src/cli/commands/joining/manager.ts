@@ -18,10 +18,10 @@ function isLoopback(host: string): boolean {
   return ip === undefined ? host === "localhost" : /^(?:127\.|::1$)/u.test(renderIp(ip));
 }
 
-/** `advice` explains why the client has no token. */
+/** `advice` explains why the client has no token. `tokenFile` is the stored token that it found. */
 export async function connectAsManager(
   context: CommandContext<typeof managerFlags>,
-): Promise<{ readonly client: HttpClient; readonly advice: string }> {
+): Promise<{ readonly client: HttpClient; readonly advice: string; readonly tokenFile?: string }> {
   const settings = await clientSettings(context);
   const { endpoint } = settings;
   const isLocal = endpoint.kind === "unix" || isLoopback(endpoint.host);
@@ -31,10 +31,10 @@ export async function connectAsManager(
   const path = `${context.flags["config-dir"]}/management.token`;
   try {
     const token = await readTokenFile(path, context.host.files);
-    return { client: clientOf(context, { ...settings, token }), advice: "" };
+    return { client: clientOf(context, { ...settings, token }), advice: "", tokenFile: path };
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    const advice = `\nNo token was sent (${error.message}). Pass -token-file, or put the management token in ${path}.`;
+    const advice = `\nNo token was sent (${error.message}). Pass -config-dir or -token-file, or put the management token in ${path}.`;
     return { client: clientOf(context, settings), advice };
   }
 }

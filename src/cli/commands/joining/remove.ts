@@ -1,5 +1,6 @@
 import { shellWord } from "../../../lib/text/shell-word.ts";
 import { removeMachine, type Removal } from "../../../client/joining/removal.ts";
+import { clientFlags } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { isJsonWanted, printJson } from "../../output/format.ts";
 import { connectAsManager, managerFlags } from "./manager.ts";
@@ -17,10 +18,15 @@ management token as "cluster invite" does. It is safe to repeat.`,
   run: async (context) => {
     const node = takeArgument(context.args, "one", "NODE");
     const isJson = isJsonWanted(context.flags);
-    const { client, advice } = await connectAsManager(context);
+    const { client, advice, tokenFile = context.flags["token-file"] } = await connectAsManager(context);
     const removal = await orFail(removeMachine(client, node), (reason) => `Error: ${reason}${advice}`);
+    const flags = Object.entries({ ...context.flags, "token-file": tokenFile }).map(([name, value]) =>
+      name in clientFlags && typeof value === "string"
+        ? ` -${name}=${name === "token" ? "TOKEN" : shellWord(value)}`
+        : "",
+    );
     if (isJson) printJson(context, removal);
-    else for (const line of describe(removal)) context.out(line);
+    else for (const line of describe(removal, flags.join(""))) context.out(line);
     if (removal.Obstacle === "") return 0;
     context.err(
       removal.Obstacle === "alive"
@@ -31,23 +37,18 @@ management token as "cluster invite" does. It is safe to repeat.`,
   },
 });
 
-function* describe({
-  Node,
-  Server,
-  Changed,
-  Obstacle,
-  RevokedTokens,
-  RemainingTokens,
-  Invitations,
-}: Removal): Iterable<string> {
+function* describe(
+  { Node, Server, Changed, Obstacle, RevokedTokens, RemainingTokens, Invitations }: Removal,
+  connectionFlags: string,
+): Iterable<string> {
   for (const accessor of RevokedTokens) yield `Revoked token ${accessor}.`;
   if (Obstacle === "")
     yield Changed ? `Removed ${Node}.` : `Nothing to remove: this datacenter has no machine ${Node}.`;
   if (RemainingTokens.length > 0)
-    yield `These tokens have the identity of ${Node}, and stay valid until "acl token delete -accessor-id=ID": ${RemainingTokens.join(", ")}.`;
+    yield `These tokens have the identity of ${Node}, and stay valid until "acl token delete${connectionFlags} -accessor-id=ID": ${RemainingTokens.join(", ")}.`;
   yield "A removal cannot take back these secrets. If the machine was stolen, keep it cut off, and replace them:";
   yield "- The gossip key, and any other tokens on the machine.";
   if (Invitations.length > 0)
-    yield `- Open invitations, which "cluster invite -revoke=ID" revokes: ${Invitations.join(", ")}.`;
+    yield `- Open invitations, which "cluster invite -revoke=ID${connectionFlags}" revokes: ${Invitations.join(", ")}.`;
   yield `- ${Server ? "As" : "If"} it was a server: every token, and the CA keys of the agents and the service mesh.`;
 }
