@@ -66,7 +66,7 @@ export function serverAccess(
     ...(remote === undefined ? {} : { primary: remote }),
   });
   const bootstrapReset = config.dataDir === undefined ? undefined : openBootstrapReset(config.dataDir);
-  if (bootstrapReset !== undefined) removeUsedReset(store, bootstrapReset, log);
+  if (bootstrapReset !== undefined) removeUsedReset({ store, log }, bootstrapReset);
   return {
     access,
     ...(secondary && { ...secondary, aclReplication: new AclReplicationTracker(clock) }),

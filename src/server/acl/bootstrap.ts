@@ -84,11 +84,16 @@ const parseIndex = (text = ""): number => Number(/^\s*\+?(\d+)/u.exec(text)?.[1]
  * Removes this server's reset file after a later bootstrap. Operators copy it to followers too, where it would open the
  * bootstrap once an old snapshot is restored.
  */
-export function removeUsedReset(store: StateStore, file: BootstrapReset, log: Log, seenIndex = 0): void {
+export function removeUsedReset(
+  deps: { readonly store: StateStore; readonly log: Log },
+  file: BootstrapReset,
+  seenIndex = 0,
+): void {
+  const { store, log } = deps;
   const index = store.maxIndex(bootstrapIndex);
   const watch = new WatchSet();
   watch.topic(aclTokens.table.topic);
-  store.watches.watch(watch, () => removeUsedReset(store, file, log, index));
+  store.watches.watch(watch, () => removeUsedReset(deps, file, index));
   if (index === seenIndex) return;
   file
     .read()

@@ -129,7 +129,7 @@ test("a second bootstrap requires the reset index in a file", async () => {
   expect(await rejection(start())).toThrow("Invalid bootstrap reset index (specified 4, reset index: 3)");
   text = "3\r\n";
   const follower = { read: async () => "3", remove: mock(async () => {}) };
-  removeUsedReset(world.store, follower, world.context.log);
+  removeUsedReset({ store: world.store, log: world.context.log }, follower);
   await world.clock.pass(1);
   expect(follower.remove).toHaveBeenCalledTimes(0);
   expect(await start()).toMatchObject({ Policies: [{ Name: "global-management" }] });
