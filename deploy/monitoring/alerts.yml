@@ -88,6 +88,13 @@ groups:
         annotations:
           summary: "the server at {{ $labels.instance }} lags, or cannot reach the leader"
 
+      - alert: ProconsulProxyStale
+        expr: consul_xds_server_stale_proxy == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the agent at {{ $labels.instance }} cannot refresh the configuration of {{ $labels.proxy }}"
+
       - alert: ProconsulDataDamaged
         expr: increase(consul_raft_storage_damage[1h]) > 0 or consul_raft_storage_repairing == 1
         for: 1m

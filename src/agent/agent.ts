@@ -21,6 +21,7 @@ import {
 } from "./events.ts";
 import { buildDeregisterEvent, handleDeregisterEvent, type DeregisterTarget } from "./sticky-deregister.ts";
 import type { AgentFiles } from "./files.ts";
+import { StaleProxies } from "./mesh/stale-proxies.ts";
 import { LeafCertificates, type LeafTools } from "./leaf-certificates/leaf-certificates.ts";
 import type { MetricsRegistry } from "./metrics/registry.ts";
 import { LocalState } from "./registry/local-state.ts";
@@ -97,6 +98,7 @@ export class Agent {
   readonly cache: AgentCache;
   /** Leaf certificates of local services. */
   readonly leaves: LeafCertificates;
+  readonly staleProxies: StaleProxies;
   readonly #sync: AntiEntropy;
   readonly #log: Log;
   readonly #following: Disposable;
@@ -115,6 +117,7 @@ export class Agent {
     this.#log = deps.log;
     const { cacheRate: rate, queryTimes } = settings;
     this.cache = new AgentCache({ rpc, clock, random, metrics, rate, queryTimes, retention, access });
+    this.staleProxies = new StaleProxies({ clock, metrics });
     this.leaves = new LeafCertificates({
       rpc,
       clock,

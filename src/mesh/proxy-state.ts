@@ -1,8 +1,8 @@
 /**
  * Snapshot of everything needed to configure one proxy (Consul's proxycfg).
  *
- * The agent assembles it from server responses, and `envoy/` generates resources from it alone. A state exists only
- * once every part has been fetched. Field names follow Consul's structs. Config entries are in their qualified
+ * The agent assembles it from server responses, and `envoy/` generates resources from it alone. A leaf has no
+ * `CertPEM` while the CA cannot sign it. Field names follow Consul's structs. Config entries are in their qualified
  * form, and each `name` is a qualified name.
  */
 import type { CheckType } from "../wire/definitions/check.ts";
@@ -26,8 +26,13 @@ import type { IndexedCaRoots, IssuedCert } from "../wire/structs/connect-ca.ts";
 import type { CompiledDiscoveryChain } from "../wire/structs/discovery-chain.ts";
 import type { GatewayService } from "../wire/structs/operator-state.ts";
 
+/** `undefined` if the instances are unknown or refused. An empty list says that there are none. */
+export type Endpoints = readonly CheckServiceNode[] | undefined;
+
 /** Fields shared by all proxy kinds. */
 export interface CommonState {
+  /** Set if the state lacks some endpoints, or even omits upstreams or services that may exist. */
+  readonly missing?: "endpoints" | "parts" | undefined;
   /** The registration; `Service` is the proxy's own name. */
   readonly service: Pick<NodeService, "ID" | "Service" | "Address" | "Port" | "Meta" | "TaggedAddresses">;
   /** Merged with central defaults. */
@@ -62,9 +67,9 @@ export interface UpstreamState {
   /** `undefined` for a prepared query or an upstream with `DestinationPeer`. */
   readonly chain: CompiledDiscoveryChain | undefined;
   /** Instances by target ID; a prepared query uses the key "". */
-  readonly instances: ReadonlyMap<string, readonly CheckServiceNode[]>;
+  readonly instances: ReadonlyMap<string, Endpoints>;
   /** Mesh gateways by datacenter. */
-  readonly gateways: ReadonlyMap<string, readonly CheckServiceNode[]>;
+  readonly gateways: ReadonlyMap<string, Endpoints>;
   /** Addresses that may be dialed directly, by target ID. */
   readonly directAddresses: ReadonlyMap<string, readonly string[]>;
   /** Trust bundles of the target peers, by local peer name. */
@@ -74,7 +79,7 @@ export interface UpstreamState {
 /** An external destination that a transparent proxy reaches through terminating gateways. */
 export interface DestinationState {
   readonly defaults: ServiceDefaults;
-  readonly gateways: readonly CheckServiceNode[];
+  readonly gateways: Endpoints;
 }
 
 export interface SidecarState extends CommonState {
@@ -105,7 +110,7 @@ export interface LinkedServiceState {
   /** Set if `service-defaults` gives its addresses instead of the catalog. */
   readonly destination: ServiceDefaults["Destination"];
   readonly resolver: ServiceResolver | undefined;
-  readonly instances: readonly CheckServiceNode[];
+  readonly instances: Endpoints;
   /** Forwards the caller's Host header instead of the upstream's host name. */
   readonly keepsHost: boolean;
   /** The service's Envoy extensions. */
@@ -160,7 +165,7 @@ export interface ExportedServiceState {
   readonly peers: readonly PeeringTrustBundle[];
   readonly chain: CompiledDiscoveryChain;
   /** Instances by target ID. Local targets only: peer traffic is not forwarded further. */
-  readonly instances: ReadonlyMap<string, readonly CheckServiceNode[]>;
+  readonly instances: ReadonlyMap<string, Endpoints>;
 }
 
 export interface MeshGatewayState extends CommonState {
@@ -183,7 +188,7 @@ export interface MeshGatewayState extends CommonState {
     readonly instances: readonly CheckServiceNode[];
   }[];
   /** Mesh gateways of other datacenters, by datacenter. */
-  readonly gateways: ReadonlyMap<string, readonly CheckServiceNode[]>;
+  readonly gateways: ReadonlyMap<string, Endpoints>;
   /** Set for WAN federation through mesh gateways: the DNS domain and the local servers. */
   readonly federation: { readonly domain: string; readonly servers: readonly CheckServiceNode[] } | undefined;
 }

@@ -360,6 +360,19 @@ tests:
             exp_annotations: { summary: "the server at a lags, or cannot reach the leader" }
       - { eval_time: 25m, alertname: ProconsulServerNotCurrent, exp_alerts: [] }
 
+  - name: a stale proxy
+    interval: 1m
+    input_series:
+      - { series: 'consul_xds_server_stale_proxy{instance="a",proxy="web-proxy"}', values: "1x10 0x10" }
+    alert_rule_test:
+      - { eval_time: 3m, alertname: ProconsulProxyStale, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: ProconsulProxyStale
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, proxy: web-proxy }
+            exp_annotations: { summary: "the agent at a cannot refresh the configuration of web-proxy" }
+      - { eval_time: 15m, alertname: ProconsulProxyStale, exp_alerts: [] }
+
   - name: damaged data
     interval: 1m
     input_series:

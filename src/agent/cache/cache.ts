@@ -59,6 +59,10 @@ export interface CacheSubscription<R> extends Disposable {
   readonly reply: R | undefined;
   /** Error of the last fetch, if it failed. */
   readonly error: unknown;
+  /** Time without contact to the servers, if the error can outlast an outage. */
+  readonly ageMs?: number | undefined;
+  /** ACLs have removed a part of the response. */
+  readonly isFiltered?: boolean | undefined;
 }
 
 type AnyEntry = CacheEntry<CacheableRequest, unknown>;
@@ -197,6 +201,13 @@ export class AgentCache {
       },
       get error() {
         return entry.error;
+      },
+      get ageMs() {
+        return entry.ageMs;
+      },
+      get isFiltered() {
+        return (entry.lastValue as { readonly ResultsFilteredByACLs?: boolean } | undefined)
+          ?.ResultsFilteredByACLs;
       },
       [Symbol.dispose]: () => {
         following[Symbol.dispose]();

@@ -8,5 +8,9 @@ export function cachedSource<Q extends CacheableRequest, R>(
   type: CacheType<Q, R>,
   request: Q,
 ): Source<R> {
-  return { key: keyOf(type, request), hold: (changed) => cache.follow(type, request, changed) };
+  return {
+    key: keyOf(type, request),
+    datacenter: request.Datacenter,
+    hold: (changed) => cache.follow(type, request, changed),
+  };
 }

@@ -4,38 +4,59 @@
  * A state is a function of server and agent data. Each source that the function reads is watched, and each that it
  * stops reading is released. So there is no hand-written list of watches to get wrong.
  */
-import { ProconsulError } from "../../lib/errors.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
-import { mayRetry } from "../../wire/rpc/error-text.ts";
-import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
+import { isUnavailable, mayRetry } from "../../wire/rpc/error-text.ts";
+import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import type { CacheSubscription } from "../cache/cache.ts";
 
 /** A watchable value. */
 export interface Source<R> {
   /** Identifies the value. Equal keys share one watch. */
   readonly key: string;
+  /** The datacenter that is asked, if the request names one. */
+  readonly datacenter?: string | undefined;
   /** Starts watching, and calls `changed` whenever the value may have changed. */
   hold(changed: () => void): CacheSubscription<R>;
 }
 
-/** Reads a source and records the dependency. Returns `undefined` before its first value. */
-export type ReadSource = <R>(source: Source<R>) => R | undefined;
+/** What the agent has of a source. `error` says why it is not current. */
+export type Input<R> =
+  | {
+      readonly status: "known";
+      readonly value: R;
+      readonly error: unknown;
+      readonly isFiltered: boolean;
+      readonly hasFailed: boolean;
+    }
+  | { readonly status: "unknown"; readonly value?: undefined; readonly error: unknown }
+  /** A retry would fail alike. The value is from before the refusal. */
+  | { readonly status: "refused"; readonly value: R | undefined; readonly error: unknown };
 
-/** Result of one evaluation. */
-export interface Outcome<T> {
-  readonly value: T | undefined;
-  /** True if a source has no value yet. */
-  readonly isWaiting: boolean;
-  /** The first permanent error of a source, if any. */
-  readonly refusal: unknown;
-  /** Values that were read, by key. */
-  readonly seen: ReadonlyMap<string, unknown>;
-}
+/** Reads a source and records the dependency. */
+export type ReadInput = <R>(source: Source<R>) => Input<R>;
 
-/** Reports whether a retry would fail alike, which it need not after unreachable servers. */
-function isDefinitive(error: unknown): boolean {
-  if (error instanceof UnknownProxyError || error instanceof PermissionDeniedError) return true;
-  return error instanceof RpcError && !mayRetry(error, true);
+/** An outage counts against a known value after this time. A watch that has recovered shows it within half of it. */
+const outageMs = 60_000;
+
+function toInput<R>({
+  reply: value,
+  error,
+  ageMs = Infinity,
+  isFiltered = false,
+}: CacheSubscription<R>): Input<R> {
+  if (error instanceof PermissionDeniedError || error instanceof UnknownProxyError)
+    return { status: "refused", value, error };
+  if (value !== undefined)
+    return {
+      status: "known",
+      value,
+      error: ageMs > outageMs ? error : undefined,
+      isFiltered,
+      hasFailed: error !== undefined,
+    };
+  return isUnavailable(error) || mayRetry(error, true)
+    ? { status: "unknown", error }
+    : { status: "refused", value, error };
 }
 
 export class Dependencies implements Disposable {
@@ -46,36 +67,23 @@ export class Dependencies implements Disposable {
     this.#changed = changed;
   }
 
-  get size(): number {
-    return this.#held.size;
-  }
-
-  /** Runs `make` and watches the sources that it read. A thrown `ProconsulError` becomes the `refusal`. */
-  run<T>(make: (read: ReadSource) => T): Outcome<T> {
-    const seen = new Map<string, unknown>();
-    let isWaiting = false;
-    let refusal: unknown;
-    const read: ReadSource = <R>(source: Source<R>): R | undefined => {
-      const { reply, error } = this.#hold(source);
-      seen.set(source.key, reply);
-      if (reply !== undefined) return reply;
-      if (isDefinitive(error)) refusal ??= error;
-      else isWaiting = true;
-      return undefined;
-    };
-    let value: T | undefined;
-    try {
-      value = make(read);
-    } catch (error) {
-      if (!(error instanceof ProconsulError)) throw error;
-      refusal = error;
-    }
+  /** Runs `make` and watches the sources that it read. Returns their inputs by key. */
+  run<T>(make: (read: ReadInput) => T): {
+    readonly result: T;
+    readonly inputs: ReadonlyMap<string, Input<unknown>>;
+  } {
+    const inputs = new Map<string, Input<unknown>>();
+    const result = make((source) => {
+      const input = toInput(this.#hold(source));
+      inputs.set(source.key, input);
+      return input;
+    });
     for (const [key, held] of this.#held) {
-      if (seen.has(key)) continue;
+      if (inputs.has(key)) continue;
       this.#held.delete(key);
       held[Symbol.dispose]();
     }
-    return { value, isWaiting, refusal, seen };
+    return { result, inputs };
   }
 
   [Symbol.dispose](): void {

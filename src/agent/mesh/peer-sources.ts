@@ -27,22 +27,12 @@ interface PeeredService {
 }
 
 /** Substitutes an empty value if peering is disabled, so that the state is not incomplete. */
-function orEmptyWithoutPeering<R>({ key, hold }: Source<R>, nothing: R): Source<R> {
-  return {
-    key,
-    hold: (changed) => {
-      const held = hold(changed);
-      return {
-        get reply() {
-          return held.reply ?? (isPeeringUnavailable(held.error) ? nothing : undefined);
-        },
-        get error() {
-          return isPeeringUnavailable(held.error) ? undefined : held.error;
-        },
-        [Symbol.dispose]: () => held[Symbol.dispose](),
-      };
-    },
-  };
+function orEmptyWithoutPeering<R>(source: Source<R>, nothing: R): Source<R> {
+  return mapped(
+    source,
+    (value) => value,
+    (error) => (isPeeringUnavailable(error) ? nothing : undefined),
+  );
 }
 
 const none: readonly never[] = [];

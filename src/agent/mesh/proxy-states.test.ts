@@ -32,7 +32,7 @@ afterEach(() => {
 });
 
 const addressesOf = ({ upstreams }: SidecarState): readonly (string | undefined)[] =>
-  upstreams.flatMap(({ instances }) => [...instances.values()].flat().map(({ Node: node }) => node?.Address));
+  upstreams.flatMap(({ instances }) => [...instances.values()].flat().map((one) => one?.Node?.Address));
 
 test("the first state is complete, and each change yields a new one", async () => {
   const reader = world.watch();
@@ -63,7 +63,7 @@ test("a slow reader gets only the latest state", async () => {
 test("nothing is watched without a stream, and streams of one proxy share their watches", async () => {
   await settled();
   expect([world.servers.open, world.states.size]).toEqual([0, 0]);
-  const [one, other] = [world.watch(), world.watch({ token: "another" })];
+  const [one, other] = [world.watch(), world.watch()];
   await world.next(one);
   await world.next(other);
   const { open } = world.servers;
@@ -92,16 +92,16 @@ test("keeps the state while servers are down, and catches up when one returns", 
   expect(addressesOf((await coming).value as SidecarState)).toEqual(["10.0.0.9"]);
 });
 
-test("an unreachable upstream delays the others by at most ten seconds", async () => {
+test("an unreachable upstream delays the others by at most three seconds", async () => {
   world.servers.handle(healthServiceNodes, () => {
     throw new NoServersError();
   });
   const reader = world.watch();
   const coming = reader.next();
-  await world.clock.pass(9_000);
+  await world.clock.pass(2_000);
   expect(await Promise.race([coming, Promise.resolve("nothing")])).toBe("nothing");
   await world.clock.pass(2_000);
-  expect(addressesOf((await coming).value as SidecarState)).toEqual([]);
+  expect(addressesOf((await coming).value as SidecarState)).toEqual([undefined]);
 });
 
 test("the state is complete if peering is disabled", async () => {

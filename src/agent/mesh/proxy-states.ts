@@ -1,18 +1,20 @@
 /**
  * Provides proxy states to the xDS server.
  *
- * A proxy is watched only while it has a stream, and its streams share one state. Source: Consul's agent/proxycfg and
- * agent/proxycfg-sources.
+ * A proxy is watched only while it has a stream, and its streams with one token share one state. Source: Consul's
+ * agent/proxycfg and agent/proxycfg-sources.
  */
 import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/access.ts";
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { type QualifiedId, qualify, qualifiedId } from "../../domain/qualified-name.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";
 import type { ProxyQuery, ProxyState, ProxyStates } from "../../mesh/proxy-state.ts";
 import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts";
+import { identityOf } from "../../mesh/service-names.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
 import type { XdsStreamLimiter } from "../../mesh/xds-stream-limiter.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
@@ -20,17 +22,19 @@ import type { NodeService } from "../../wire/definitions/service.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import type { LeafCertificates } from "../leaf-certificates/leaf-certificates.ts";
 import type { LocalState } from "../registry/local-state.ts";
-import type { ReadSource } from "./dependencies.ts";
+import type { Input, ReadInput, Source } from "./dependencies.ts";
 import { DerivedUpstreams } from "./derived-upstreams.ts";
 import { apiGatewayState } from "./gateways/api.ts";
 import { ingressGatewayState } from "./gateways/ingress.ts";
 import { meshGatewayState } from "./gateways/mesh.ts";
 import { terminatingGatewayState } from "./gateways/terminating.ts";
-import { catalogRegistration, localRegistration } from "./registrations.ts";
+import { ProxyInputs } from "./proxy-inputs.ts";
+import { catalogRegistration, localRegistration, type Registration } from "./registrations.ts";
 import { sidecarState } from "./sidecar.ts";
 import { Sources } from "./sources.ts";
 import type { StateDeps } from "./state-deps.ts";
-import { WatchedProxy } from "./watched-proxy.ts";
+import type { StaleProxies, StaleProxy } from "./stale-proxies.ts";
+import { WatchedProxy, type Evaluation } from "./watched-proxy.ts";
 
 export interface ProxyStatesDeps extends IntentionSettings {
   readonly nodeName: string;
@@ -42,6 +46,7 @@ export interface ProxyStatesDeps extends IntentionSettings {
   readonly cache: AgentCache;
   readonly leaves: Pick<LeafCertificates, "get">;
   readonly state: LocalState;
+  readonly staleProxies: StaleProxies;
   readonly advertiseAddress: string;
   exposedChecks(serviceId: string): readonly CheckType[];
   /** Resolves tokens. Absent if ACLs are disabled. */
@@ -56,12 +61,36 @@ export interface ProxyStatesDeps extends IntentionSettings {
 const reauthorizeMs = 300_000;
 
 /** Merges central defaults into a catalog service. Local services already have them. */
-function withDefaults(read: ReadSource, sources: Sources, service: NodeService): NodeService | undefined {
+function withDefaults(
+  read: ProxyInputs["read"],
+  sources: Sources,
+  service: NodeService,
+): NodeService | undefined {
   const defaults = read(sources.defaults(queryFor(service)));
   return defaults === undefined ? undefined : mergeServiceConfig(service, defaults);
 }
 
 const localKey = ({ id, namespace = "" }: ProxyQuery): QualifiedId => qualifiedId(namespace, id);
+
+function toStale(service: NodeService, reason: string): StaleProxy {
+  const namespace = namespaceOf(service);
+  return {
+    id: namespace === "" ? service.ID : `${namespace}/${service.ID}`,
+    service: identityOf(service),
+    reason,
+  };
+}
+
+/** An outage also ends a refusal, but does not show that the token exists. */
+const isAccepted = (input: Input<unknown>): boolean => input.status === "known" && !input.hasFailed;
+
+/** What one proxy's evaluations remember. */
+interface ProxyMemory {
+  service?: NodeService;
+  /** The registration's token, if the servers do not know it. `source` stays watched, to notice its return. */
+  lost?: { readonly token: string; readonly source: Source<unknown> } | undefined;
+  logged?: string | undefined;
+}
 
 export class AgentProxyStates implements ProxyStates {
   readonly #deps: ProxyStatesDeps;
@@ -69,6 +98,8 @@ export class AgentProxyStates implements ProxyStates {
   readonly #sources: RetainedMap<string, Sources>;
   readonly #derived = new DerivedUpstreams();
   readonly #proxies = new Map<string, { readonly proxy: WatchedProxy; readers: number }>();
+  /** The streams that have received a state. */
+  readonly #served = new Set<ProxyQuery>();
 
   constructor(deps: ProxyStatesDeps) {
     this.#deps = deps;
@@ -92,12 +123,27 @@ export class AgentProxyStates implements ProxyStates {
         await this.#authorize(query, state);
         if (state === last) continue;
         last = state;
+        this.#served.add(query);
+        if (streamSlot === undefined) this.#deps.staleProxies.clear(`refused ${localKey(query)}`);
         yield state;
         if (signal.aborted) return;
       }
+    } catch (error) {
+      this.#reportRefused(query, error);
+      throw error;
     } finally {
+      this.#served.delete(query);
       leave();
     }
+  }
+
+  /** A refused Envoy runs on with its last configuration. Another caller's refusal says nothing about a served one. */
+  #reportRefused(query: ProxyQuery, error: unknown): void {
+    const id = localKey(query);
+    const service = this.#isLocal(query) ? this.#deps.state.service(id) : undefined;
+    if (service === undefined || error instanceof UnknownProxyError) return;
+    if (this.#served.values().some((other) => other !== query && localKey(other) === id)) return;
+    this.#deps.staleProxies.report(`refused ${id}`, toStale(service, messageOf(error)));
   }
 
   /** Resolves with a state other than `last`, or with the same one when re-authorization is due. */
@@ -138,10 +184,8 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   #join(query: ProxyQuery): { readonly proxy: WatchedProxy; leave(): void } {
-    const key = JSON.stringify(
-      this.#isLocal(query) ? [localKey(query)] : [localKey(query), query.node, query.token],
-    );
-    const found = this.#proxies.get(key) ?? { proxy: this.#follow(query), readers: 0 };
+    const key = JSON.stringify([localKey(query), this.#isLocal(query) ? "" : query.node, query.token]);
+    const found = this.#proxies.get(key) ?? { proxy: this.#follow(query, key), readers: 0 };
     found.readers += 1;
     this.#proxies.set(key, found);
     const leave = (): void => {
@@ -153,12 +197,17 @@ export class AgentProxyStates implements ProxyStates {
     return { proxy: found.proxy, leave };
   }
 
-  #follow(query: ProxyQuery): WatchedProxy {
-    const { clock, log } = this.#deps;
-    // The rest of the proxy works, so this log line is the only trace of the missing part.
-    const lacks = (reason: string): void =>
-      log.warn("failed to fetch part of a proxy's configuration", { proxy: query.id, reason });
-    return new WatchedProxy({ clock, lacks }, (read) => this.#make(read, query));
+  #follow(query: ProxyQuery, key: string): WatchedProxy {
+    const { clock, log, staleProxies } = this.#deps;
+    const memory: ProxyMemory = {};
+    const report = (reason: string | undefined): void => {
+      const { service, logged } = memory;
+      memory.logged = reason;
+      if (reason === undefined || service === undefined) return staleProxies.clear(key);
+      if (reason !== logged) log.warn("cannot refresh a proxy's configuration", { proxy: query.id, reason });
+      staleProxies.report(key, toStale(service, reason));
+    };
+    return new WatchedProxy({ clock, report, evaluate: (read) => this.#evaluate(read, query, memory) });
   }
 
   /** A server also serves agentless proxies, some of which claim the server's own node. */
@@ -168,13 +217,46 @@ export class AgentProxyStates implements ProxyStates {
     return node === "" || (node === nodeName && state.service(localKey(query)) !== undefined);
   }
 
-  #make(read: ReadSource, query: ProxyQuery): ProxyState | undefined {
-    const { nodeName, datacenter, access } = this.#deps;
+  /** Reads with the registration's token, or with the stream's while the servers do not know that one. */
+  #evaluate(read: ReadInput, query: ProxyQuery, memory: ProxyMemory): Evaluation {
     const isLocal = this.#isLocal(query);
-    const registration = read(
+    const { value: registration, error: refusal } = read(
       isLocal ? localRegistration(this.#deps, localKey(query)) : catalogRegistration(this.#deps, query),
     );
-    if (registration === undefined) return undefined;
+    if (registration === undefined) return { state: undefined, refusal, problem: undefined };
+    const service = (memory.service = registration.service);
+    const token = isLocal ? registration.token || this.#deps.userToken() : query.token;
+    if (memory.lost?.token !== token || isAccepted(read(memory.lost.source))) {
+      memory.lost = undefined;
+      const inputs = new ProxyInputs(read, this.#deps.datacenter);
+      const evaluation = this.#build(inputs, query, { service, token });
+      if (inputs.withoutToken === undefined || token === query.token) return evaluation;
+      memory.lost = { token, source: inputs.withoutToken };
+    }
+    const inputs = new ProxyInputs(read, this.#deps.datacenter);
+    // A terminating gateway must not serve a service whose intentions it cannot read.
+    inputs.keepsRefused = service.Kind !== "terminating-gateway";
+    return this.#build(inputs, query, { service, token: query.token });
+  }
+
+  #build(inputs: ProxyInputs, query: ProxyQuery, registration: Registration): Evaluation {
+    try {
+      const state = this.#make(inputs, query, registration);
+      const { isBlocked, missing, refusal, problem } = inputs;
+      if (isBlocked) return { state: undefined, refusal: undefined, problem };
+      return state === undefined
+        ? { state, refusal, problem }
+        : { state: { ...state, missing }, refusal: undefined, problem };
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+      return { state: undefined, refusal: error, problem: undefined };
+    }
+  }
+
+  #make(inputs: ProxyInputs, query: ProxyQuery, registration: Registration): ProxyState | undefined {
+    const { nodeName, datacenter, access } = this.#deps;
+    const { read, readPart, readEndpoints, readLeaf } = inputs;
+    const isLocal = this.#isLocal(query);
     if (namespaceOf(registration.service) !== (query.namespace ?? ""))
       throw new UnknownProxyError(`no proxy with the id ${JSON.stringify(query.id)} is registered`);
     const { token } = registration;
@@ -184,6 +266,9 @@ export class AgentProxyStates implements ProxyStates {
     if (service === undefined) return undefined;
     return stateOf({
       read,
+      readPart,
+      readEndpoints,
+      readLeaf,
       service,
       sources,
       derived: this.#derived,

@@ -22,16 +22,15 @@ export interface Registration {
  */
 const missingMaxMs = 10_000;
 
-/** Watches a local registration. Its data is read with the registration's token, not the stream's. */
+/** Watches a local registration. Its token is "" if it uses the agent's default. */
 export function localRegistration(
-  { state, clock, userToken }: { readonly state: LocalState; readonly clock: Clock; userToken(): string },
+  { state, clock }: { readonly state: LocalState; readonly clock: Clock },
   id: string,
 ): Source<Registration> {
   const find = (): Registration | undefined => {
     const service = state.service(id);
     if (service === undefined) return undefined;
-    const serviceToken = state.services.get(id)?.token ?? "";
-    return { service, token: serviceToken === "" ? userToken() : serviceToken };
+    return { service, token: state.services.get(id)?.token ?? "" };
   };
   return {
     key: "registration here",

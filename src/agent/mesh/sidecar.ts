@@ -14,7 +14,7 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
   const { DestinationServiceID: id, Expose, Mode } = deps.service.Proxy;
   const isTransparent = Mode === "transparent";
   const common = commonState(deps);
-  const leaf = read(sources.leaf(service));
+  const leaf = deps.readLeaf(sources.leaf(service), service);
   const intentions = read(sources.intentions(service));
   const inboundPeers = read(sources.peers.callersOf(service));
   // Skips entries that only carry upstream defaults.

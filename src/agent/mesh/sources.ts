@@ -51,6 +51,8 @@ import type { Source } from "./dependencies.ts";
 import { mapped } from "./mapped.ts";
 import { PeerSources } from "./peer-sources.ts";
 import { polled } from "./polled.ts";
+import { filteredText } from "./proxy-inputs.ts";
+import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { withKeptAsPassing } from "../../wire/summaries/healthy.ts";
 
 /** Selects instances of a service. */
@@ -204,9 +206,16 @@ export class Sources {
       signal: AbortSignal,
     ): Promise<readonly CheckServiceNode[]> => {
       if (last !== undefined) await pause(clock, pollMs, signal);
-      return withKeptAsPassing((await cache.get(preparedQueryCache, request, signal)).reply);
+      const { reply } = await cache.get(preparedQueryCache, request, signal);
+      if (reply.ResultsFilteredByACLs && (reply.Nodes ?? []).length === 0)
+        throw new PermissionDeniedError(filteredText);
+      return withKeptAsPassing(reply);
     };
-    return { key: keyOf(preparedQueryCache, request), hold: (changed) => polled(clock, next, changed) };
+    return {
+      key: keyOf(preparedQueryCache, request),
+      datacenter,
+      hold: (changed) => polled(clock, next, changed),
+    };
   }
 
   meshGateways(datacenter: string): Source<readonly CheckServiceNode[]> {

@@ -1,13 +1,12 @@
 import type { CommonState } from "../../mesh/proxy-state.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import type { ReadSource } from "./dependencies.ts";
 import type { DerivedUpstreams } from "./derived-upstreams.ts";
 import type { ExposedCheckProvider } from "./exposed-checks.ts";
+import type { ProxyInputs } from "./proxy-inputs.ts";
 import type { Sources } from "./sources.ts";
 
 /** Inputs for building the state of any proxy. */
-export interface StateDeps {
-  readonly read: ReadSource;
+export interface StateDeps extends Pick<ProxyInputs, "read" | "readPart" | "readEndpoints" | "readLeaf"> {
   readonly sources: Sources;
   readonly derived: DerivedUpstreams;
   /** The proxy, with central defaults merged in. */

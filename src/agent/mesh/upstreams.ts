@@ -8,10 +8,9 @@ import {
   serviceOfTarget,
   targetKeyOf,
 } from "../../mesh/chain/targets.ts";
-import type { UpstreamState } from "../../mesh/proxy-state.ts";
+import type { Endpoints, UpstreamState } from "../../mesh/proxy-state.ts";
 import { upstreamService } from "../../mesh/service-names.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
-import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import type { PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import type { StateDeps } from "./state-deps.ts";
@@ -20,9 +19,9 @@ import type { StateDeps } from "./state-deps.ts";
 export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamState | undefined {
   if (upstream.DestinationType === "prepared_query") return queryState(deps, upstream);
   if (upstream.DestinationPeer !== "") return peeredState(deps, upstream);
-  const { read, sources, datacenter } = deps;
+  const { readPart, sources, datacenter } = deps;
   const settings = deps.derived.settingsOf(upstream);
-  const chain = read(
+  const chain = readPart(
     sources.chain(upstreamService(upstream), {
       EvaluateInDatacenter: upstream.Datacenter || datacenter,
       OverrideMeshGateway: upstream.MeshGateway,
@@ -36,60 +35,71 @@ export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamStat
 
 /** Returns the instances of each target, with the mesh gateways and trust bundles needed to reach them. */
 export function chainEndpoints(
-  { read, sources, datacenter: here, service: proxy }: StateDeps,
+  { read, readPart, readEndpoints, sources, datacenter: here, service: proxy }: StateDeps,
   chain: CompiledDiscoveryChain,
 ): Pick<UpstreamState, "instances" | "gateways" | "bundles"> {
-  const instances = new Map<string, readonly CheckServiceNode[]>();
-  const gateways = new Map<string, readonly CheckServiceNode[]>();
+  const instances = new Map<string, Endpoints>();
+  const gateways = new Map<string, Endpoints>();
   const bundles = new Map<string, PeeringTrustBundle>();
   for (const target of Object.values(chain.Targets ?? {})) {
     if (target === null) continue;
     const service = serviceOfTarget(target);
     const { Datacenter: datacenter, Peer: peer, Subset } = target;
     const query = { service, datacenter: datacenter || here, peer, filter: Subset.Filter };
-    instances.set(target.ID, read(sources.instances(query)) ?? []);
+    instances.set(target.ID, readEndpoints(sources.instances(query)));
     const bundle = peer === "" ? null : read(sources.peers.trustBundle(peer));
     if (bundle) bundles.set(peer, bundle);
     const beyond = gatewayDatacenter(target, here);
     if (beyond !== undefined && !gateways.has(beyond))
-      gateways.set(beyond, read(sources.meshGateways(beyond)) ?? []);
+      gateways.set(beyond, readEndpoints(sources.meshGateways(beyond)));
   }
   const { Datacenter } = chain;
   const own = qualify(chain.Namespace, chain.ServiceName);
   const targetId = idOf(targetKeyOf(own, Datacenter));
   // A transparent proxy matches on the service's own addresses, even if the chain routes elsewhere.
-  if (proxy.Proxy.Mode === "transparent" && !instances.has(targetId)) {
-    const query = { service: own, datacenter: Datacenter || here, filter: "" };
-    instances.set(targetId, read(sources.instances(query)) ?? []);
+  if (
+    proxy.Proxy.Mode === "transparent" &&
+    instances.get(targetId) === undefined &&
+    (Datacenter || here) === here
+  ) {
+    const found = readPart(sources.instances({ service: own, datacenter: here, filter: "" }));
+    if (!instances.has(targetId)) instances.set(targetId, found);
   }
   return { instances, gateways, bundles };
 }
 
 /** A peered upstream has no discovery chain: the peer's config entries apply, not ours. */
-function peeredState({ read, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
+function peeredState(
+  { read, readPart, readEndpoints, sources, datacenter }: StateDeps,
+  upstream: Upstream,
+): UpstreamState | undefined {
   const service = upstreamService(upstream);
   const { DestinationPeer: peer, MeshGateway } = upstream;
   const target = { ...peerTargetKeyOf(service, peer), MeshGateway };
   const bundle = read(sources.peers.trustBundle(peer));
   const beyond = gatewayDatacenter(target, datacenter);
-  const gateways = beyond === undefined ? undefined : read(sources.meshGateways(beyond));
+  const gateways = beyond === undefined ? undefined : readEndpoints(sources.meshGateways(beyond));
+  // The instances also give the protocol.
+  const instances = readPart(sources.instances({ service, datacenter, peer, filter: "" }));
+  if (instances === undefined) return undefined;
   return {
     upstream,
     isImplied: false,
     chain: undefined,
-    instances: new Map([
-      [idOf(target), read(sources.instances({ service, datacenter, peer, filter: "" })) ?? []],
-    ]),
-    gateways: new Map(beyond === undefined ? [] : [[beyond, gateways ?? []]]),
+    instances: new Map([[idOf(target), instances]]),
+    gateways: new Map(beyond === undefined ? [] : [[beyond, gateways]]),
     directAddresses: new Map(),
     bundles: new Map(bundle ? [[peer, bundle]] : []),
   };
 }
 
-function queryState({ read, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
-  const found = read(sources.found(upstream.DestinationName, upstream.Datacenter || datacenter)) ?? [];
+function queryState(
+  { read, readEndpoints, sources, datacenter }: StateDeps,
+  upstream: Upstream,
+): UpstreamState {
+  const found = readEndpoints(sources.found(upstream.DestinationName, upstream.Datacenter || datacenter));
   // The query may have failed over to a peer.
-  const peer = found[0]?.Node?.PeerName ?? "";
+  const peer = found?.[0]?.Node?.PeerName ?? "";
   const bundle = peer === "" ? undefined : read(sources.peers.trustBundle(peer));
   return {
     upstream,

@@ -1,44 +1,47 @@
 /** Maintains the state of one proxy with active streams, and notifies its readers. */
 import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
-import { Dependencies, type ReadSource, type Outcome } from "./dependencies.ts";
+import { Dependencies, type Input, type ReadInput } from "./dependencies.ts";
 
 /** Coalesces changes into one state. A starting service changes its checks, its node and itself. */
 const coalesceMs = 10;
-/**
- * Maximum time that a pending source may delay an otherwise usable state. An upstream in an unreachable datacenter must
- * not block all the others.
- */
-const pendingTimeoutMs = 10_000;
+/** Maximum time that an unknown input may delay an otherwise usable state, which may carry a new denial. */
+const pendingTimeoutMs = 3_000;
+/** Interval at which a problem is checked again. A blocking query that has recovered gives no notice. */
+const recheckMs = 20_000;
+
+export interface Evaluation {
+  readonly state: ProxyState | undefined;
+  /** The error that prevents a state, unless it may pass. */
+  readonly refusal: unknown;
+  /** The reason why the configuration is not current. */
+  readonly problem: string | undefined;
+}
 
 export interface WatchedProxyDeps {
   readonly clock: Clock;
-  /** Called when a state is published without a part that was denied. */
-  lacks(reason: string): void;
+  evaluate(read: ReadInput): Evaluation;
+  /** Called repeatedly while there is a problem, and without one otherwise. */
+  report(problem: string | undefined): void;
 }
 
+type Inputs = ReadonlyMap<string, Input<unknown>>;
+
 export class WatchedProxy implements Disposable {
-  readonly #clock: Clock;
-  readonly #make: (read: ReadSource) => ProxyState | undefined;
+  readonly #deps: WatchedProxyDeps;
   readonly #dependencies = new Dependencies(() => this.#changed());
   readonly #readers = new Set<() => void>();
   #coalesceTimer: Disposable | undefined;
   #pendingTimer: Disposable | undefined;
-  #hasTimedOut = false;
+  #recheckTimer: Disposable | undefined;
   #isOver = false;
   #state: ProxyState | undefined;
-  /** Source values from which the state was built. */
-  #madeOf: ReadonlyMap<string, unknown> | undefined;
+  /** The inputs from which the state was built. */
+  #madeOf: Inputs = new Map();
   #refusal: unknown;
-  readonly #lacks: (reason: string) => void;
-  /** Last reported reason for an incomplete state. */
-  #gap: string | undefined;
 
-  constructor({ clock, lacks }: WatchedProxyDeps, make: (read: ReadSource) => ProxyState | undefined) {
-    this.#clock = clock;
-    this.#lacks = lacks;
-    this.#make = make;
+  constructor(deps: WatchedProxyDeps) {
+    this.#deps = deps;
     this.#evaluate();
   }
 
@@ -61,14 +64,16 @@ export class WatchedProxy implements Disposable {
     this.#isOver = true;
     this.#coalesceTimer?.[Symbol.dispose]();
     this.#pendingTimer?.[Symbol.dispose]();
+    this.#recheckTimer?.[Symbol.dispose]();
     this.#dependencies[Symbol.dispose]();
+    this.#deps.report(undefined);
   }
 
   #changed(): void {
     // No delay for the first state: each step reveals more sources to fetch.
     const delayMs = this.#state === undefined ? 0 : coalesceMs;
-    this.#coalesceTimer ??= this.#clock.after(delayMs, () => {
-      void this.#clock.slicer
+    this.#coalesceTimer ??= this.#deps.clock.after(delayMs, () => {
+      void this.#deps.clock.slicer
         .startJob("", "proxies")
         .checkpoint("queries")
         .then(() => {
@@ -78,42 +83,34 @@ export class WatchedProxy implements Disposable {
     });
   }
 
-  #evaluate(): void {
-    const outcome = this.#dependencies.run<ProxyState | undefined>(this.#make);
-    if (this.#mustWait(outcome)) return;
-    const { value, refusal, seen } = outcome;
-    if (value === undefined && refusal === undefined) return;
-    this.#reportIncomplete(value === undefined ? undefined : refusal);
-    if (value !== undefined && this.#madeOf !== undefined && isSame(seen, this.#madeOf)) return;
-    this.#madeOf = value === undefined ? undefined : seen;
-    this.#state = value;
-    this.#refusal = value === undefined ? refusal : undefined;
+  #evaluate({ mayWait = true } = {}): void {
+    const { clock } = this.#deps;
+    const { result, inputs } = this.#dependencies.run((read) => this.#deps.evaluate(read));
+    const { state, refusal } = result;
+    const unknown = [...inputs.keys().filter((key) => inputs.get(key)?.status === "unknown")];
+    // An input that the last state already lacked delays no other.
+    if (mayWait && state !== undefined && unknown.some((key) => !this.#madeOf.has(key))) {
+      this.#pendingTimer ??= clock.after(pendingTimeoutMs, () => this.#evaluate({ mayWait: false }));
+      return;
+    }
+    this.#pendingTimer?.[Symbol.dispose]();
+    this.#pendingTimer = undefined;
+    const isOverdue = state !== undefined && unknown.length > 0;
+    const problem = result.problem ?? (isOverdue ? "the servers have not responded" : undefined);
+    this.#recheckTimer?.[Symbol.dispose]();
+    if (problem !== undefined) this.#recheckTimer = clock.after(recheckMs, () => this.#changed());
+    if (refusal === undefined) this.#deps.report(problem);
+    if (refusal === undefined && (state === undefined || this.#isSame(state, inputs))) return;
+    this.#madeOf = state === undefined ? new Map() : inputs;
+    this.#state = state;
+    this.#refusal = refusal;
     for (const fn of this.#readers) fn();
   }
 
-  #reportIncomplete(refusal: unknown): void {
-    const gap = refusal === undefined ? undefined : messageOf(refusal);
-    if (gap !== undefined && gap !== this.#gap) this.#lacks(gap);
-    this.#gap = gap;
+  #isSame({ missing }: ProxyState, inputs: Inputs): boolean {
+    if (missing !== this.#state?.missing || inputs.size !== this.#madeOf.size) return false;
+    return inputs
+      .entries()
+      .every(([key, { value }]) => this.#madeOf.has(key) && this.#madeOf.get(key)?.value === value);
   }
-
-  /** Reports whether to wait for pending sources before publishing. */
-  #mustWait({ value, isWaiting, refusal }: Outcome<ProxyState | undefined>): boolean {
-    const isNearlyThere = value !== undefined || refusal !== undefined;
-    if (!isWaiting || !isNearlyThere) {
-      this.#pendingTimer?.[Symbol.dispose]();
-      this.#pendingTimer = undefined;
-      this.#hasTimedOut = false;
-      return isWaiting;
-    }
-    this.#pendingTimer ??= this.#clock.after(pendingTimeoutMs, () => {
-      this.#hasTimedOut = true;
-      this.#evaluate();
-    });
-    return !this.#hasTimedOut;
-  }
-}
-
-function isSame(one: ReadonlyMap<string, unknown>, other: ReadonlyMap<string, unknown>): boolean {
-  return one.size === other.size && [...one].every(([key, value]) => other.get(key) === value);
 }

@@ -6,6 +6,7 @@ import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { providersNamedIn } from "../../mesh/envoy-rules/jwt-provider.ts";
 import { ExtensionError } from "../../mesh/envoy/extensions/usable.ts";
+import { findGaps, type Gaps } from "../../mesh/envoy/gaps.ts";
 import { Memo } from "../../mesh/envoy/memo.ts";
 import type { Receiver } from "../../mesh/envoy/receiver.ts";
 import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
@@ -34,6 +35,8 @@ export interface StreamDeps {
   readonly log: Log;
   readonly metrics: Metrics;
 }
+
+type Build = Versioned & { readonly gaps: Gaps };
 
 /** Interval at which Envoy is offered a JWT provider that it has refused: its key file may have appeared. */
 const providerRetryMs = 30_000;
@@ -108,10 +111,10 @@ export class ProxyStream {
     const outcome = this.#resources(state);
     if (outcome === undefined) return undefined;
     const build = (this.#buildCount += 1);
-    const apply = ({ resources, bytes }: Versioned): undefined => {
+    const apply = ({ resources, bytes, gaps }: Build): undefined => {
       if (build !== this.#buildCount) return;
       this.#resize(bytes);
-      this.#session.update(resources);
+      this.#session.update(resources, gaps);
     };
     return this.#deps.clock.slicer.startJob("", "proxies").run(afterWork(outcome, apply));
   }
@@ -136,7 +139,7 @@ export class ProxyStream {
   }
 
   /** Returns `undefined` if an extension error blocks the update; the proxy then keeps its configuration. */
-  #resources(state: ProxyState): MaybeSliced<Versioned> | undefined {
+  #resources(state: ProxyState): MaybeSliced<Build> | undefined {
     const { encode, consulVersion, systemRoots, shared } = this.#deps;
     this.#receiver ??= {
       envoyVersion: this.#node?.version,
@@ -148,7 +151,8 @@ export class ProxyStream {
       assignments: shared.assignments,
     };
     try {
-      return versioned(resourcesOf(state, this.#receiver), { shared, encode });
+      const { resources, gaps } = findGaps(state, resourcesOf(state, this.#receiver));
+      return afterWork(versioned(resources, { shared, encode }), (made) => ({ ...made, gaps }));
     } catch (error) {
       if (!(error instanceof ExtensionError)) throw error;
       this.#logOnce("error", error.message);

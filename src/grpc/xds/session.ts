@@ -5,6 +5,7 @@
  * and last the removal of unreferenced resources. Source: Envoy's "xDS REST and gRPC protocol", section "Eventual
  * consistency considerations".
  */
+import type { Gaps } from "../../mesh/envoy/gaps.ts";
 import type { ResourceKind } from "../../mesh/envoy/resources.ts";
 import { type Changes, type Request, type Resource, Subscription } from "./subscription.ts";
 
@@ -63,6 +64,7 @@ export class Session {
     route: none,
     secret: none,
   };
+  #gaps: Gaps = {};
   #replyCount = 0;
 
   constructor(options: SessionOptions) {
@@ -90,7 +92,8 @@ export class Session {
   }
 
   /** Sets the desired resources. */
-  update(resources: Resources): void {
+  update(resources: Resources, gaps: Gaps = {}): void {
+    this.#gaps = gaps;
     for (const kind of this.#options.isSotw ? (["cluster", "listener"] as const) : []) {
       const before = this.#resources?.[kind] ?? none;
       const gone = [...this.#subscriptions[kind].sentNames].flatMap((name) => {
@@ -99,14 +102,19 @@ export class Session {
       });
       this.#former[kind] = new Map(gone);
     }
-    this.#resources = { ...resources, endpoint: this.#endpointsOf(resources) };
+    const unknown = this.#options.isSotw ? gaps.provisional?.endpoint : undefined;
+    // An SotW client does not say what it has. A new one starts after its `initial_fetch_timeout`.
+    const endpoint = unknown
+      ? new Map(resources.endpoint.entries().filter(([name]) => !unknown.has(name)))
+      : resources.endpoint;
+    this.#resources = { ...resources, endpoint: this.#withRetained(endpoint) };
   }
 
   /**
    * Retains endpoints while the proxy has their cluster. A warming cluster waits up to 15 seconds for its endpoints and
    * blocks other updates meanwhile.
    */
-  #endpointsOf({ endpoint }: Resources): Resources["endpoint"] {
+  #withRetained(endpoint: Resources["endpoint"]): Resources["endpoint"] {
     const before = this.#resources?.endpoint ?? none;
     const left = [...this.#subscriptions.cluster.sentNames].flatMap((name) => {
       const resource = endpoint.has(name) ? undefined : before.get(name);
@@ -119,10 +127,16 @@ export class Session {
   next(): Reply | undefined {
     const resources = this.#resources;
     if (resources === undefined) return undefined;
+    const { provisional, keepsAbsent = false, requiredSecret } = this.#gaps;
+    if (requiredSecret !== undefined && !this.#subscriptions.secret.has(requiredSecret)) return undefined;
     for (const { kind, part, after } of steps) {
       if (after.some((other) => this.#subscriptions[other].isBusy)) return undefined;
       for (;;) {
-        const changes = this.#subscriptions[kind].changes(resources[kind], part);
+        const changes = this.#subscriptions[kind].changes(
+          resources[kind],
+          keepsAbsent ? "put" : part,
+          provisional?.[kind],
+        );
         if (changes === undefined) break;
         const reply = this.#buildResponse(kind, changes, resources);
         if (reply !== undefined) return reply;

@@ -61,6 +61,10 @@ export class Subscription {
     return this.#sentVersions.keys();
   }
 
+  has(name: string): boolean {
+    return this.#sentVersions.has(name);
+  }
+
   /** Handles a request. Returns `true` for a NACK. */
   receive({ nonce, refusal, subscribe, unsubscribe, versions }: Request): boolean {
     const isRefused = this.#settle(nonce, refusal !== undefined);
@@ -110,11 +114,15 @@ export class Subscription {
 
   /**
    * Returns the changes to send now, if any. The first wildcard response is sent even if empty, since the proxy waits
-   * for it.
+   * for it. A provisional resource replaces none.
    */
-  changes(resources: ReadonlyMap<string, Resource>, part: keyof Changes | "both"): Changes | undefined {
+  changes(
+    resources: ReadonlyMap<string, Resource>,
+    part: keyof Changes | "both",
+    provisional?: ReadonlySet<string>,
+  ): Changes | undefined {
     if (!this.#isOpen || this.isBusy) return undefined;
-    const put = part === "removed" ? [] : this.#due(resources);
+    const put = part === "removed" ? [] : this.#due(resources, provisional);
     const removed =
       part === "put" || !this.#isWildcard
         ? []
@@ -123,8 +131,9 @@ export class Subscription {
     return put.length + removed.length > 0 || isAwaited ? { put, removed } : undefined;
   }
 
-  #due(resources: ReadonlyMap<string, Resource>): readonly string[] {
+  #due(resources: ReadonlyMap<string, Resource>, provisional?: ReadonlySet<string>): readonly string[] {
     const due = [...(this.#isWildcard ? resources.keys() : this.#names)].filter((name) => {
+      if (provisional?.has(name) === true && this.has(name)) return false;
       const resource = resources.get(name);
       return resource !== undefined && resource.version !== this.#sentVersions.get(name);
     });

@@ -17,6 +17,7 @@ import { jsonResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { withDeniedRegistrations, withWarning } from "./denied-registrations.ts";
+import { findStaleProxies } from "./stale-proxies.ts";
 import { findDominantCallers } from "../load/dominant-caller.ts";
 
 const durationMaxMs = 600_000;
@@ -32,7 +33,10 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
       }),
       findDominantCallers(request, context, agent.clock),
     ]);
-    const withCallers = callers.reduce((all, finding) => withWarning(all, finding), found);
+    const proxies = agent.staleProxies.list();
+    const stale =
+      proxies.length === 0 ? [] : findStaleProxies(proxies, await requestAuthorizer(agent, request));
+    const withCallers = [...callers, ...stale].reduce((all, finding) => withWarning(all, finding), found);
     const diagnosis = await withDeniedRegistrations(withCallers, agent.members(), () =>
       requestAuthorizer(agent, request),
     );

@@ -138,6 +138,7 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps
     cache,
     leaves,
     state,
+    staleProxies: agent.staleProxies,
     advertiseAddress,
     exposedChecks: (serviceId) => agent.registrar.exposedChecks(serviceId),
     access,

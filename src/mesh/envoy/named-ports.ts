@@ -32,7 +32,7 @@ export function forDestinationPort(state: UpstreamState, { memo }: ProxyContext)
     Service?.Proxy.LocalServicePorts?.some(({ Name }) => Name === port) === true;
   const instances = [...state.instances].map(
     ([target, all]) =>
-      [target, memo.get(`instances of ${id} ${target}`, [all], () => all.filter(hasPort))] as const,
+      [target, memo.get(`instances of ${id} ${target}`, [all], () => all?.filter(hasPort))] as const,
   );
   const prefixes = ["port", escaped(port), chain.CustomizationHash].filter((part) => part !== "");
   return {

@@ -87,7 +87,9 @@ function secretsOf(state: ProxyState, { memo }: Receiver): readonly Message[] {
   const listeners = state.kind === "api-gateway" ? state.listeners : [];
   const certificateEntries = listeners.flatMap(({ certificates }) => certificates.map(({ entry }) => entry));
   return [
-    ...shown.map((leaf) => memo.get(`leaf ${leaf.Service}`, [leaf], () => leafSecret(leaf))),
+    ...shown
+      .filter((leaf) => leaf.CertPEM !== "")
+      .map((leaf) => memo.get(`leaf ${leaf.Service}`, [leaf], () => leafSecret(leaf))),
     memo.get("roots", [state.roots], () => rootsSecret(state.roots)),
     ...callerSecrets(state, memo),
     ...[...bundlesOf(state)].map(([peer, bundle]) =>

@@ -20,7 +20,7 @@ export interface Identity {
  * Certificates are SDS secrets, because renewing an inline one would drain the listener's connections. Names are per
  * service, since one gateway presents several.
  */
-const leafName = ({ Service: service, Kind: kind, Namespace }: Identity["leaf"]): string =>
+export const leafName = ({ Service: service, Kind: kind, Namespace }: Identity["leaf"]): string =>
   `leaf~${qualify(Namespace, service) || kind}`;
 const ownName = ({ Kind: kind, Name: name }: GatewayCertificate): string =>
   `${kind === "inline-certificate" ? "certificate" : "certificate-file"}~${name}`;

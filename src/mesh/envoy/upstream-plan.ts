@@ -127,9 +127,7 @@ function metricsOf(
 
 /** If so, the gateway invokes the Lambda function instead of this proxy. */
 function isBehindGateway(instances: UpstreamState["instances"]): boolean {
-  return [...instances.values()]
-    .flat()
-    .some(({ Service: service }) => service?.Kind === "terminating-gateway");
+  return [...instances.values()].flat().some((one) => one?.Service?.Kind === "terminating-gateway");
 }
 
 function clusterOf(

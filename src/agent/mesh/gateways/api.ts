@@ -31,7 +31,7 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
     return [{ listener, routes: routesOf(deps, uses), certificates: certificatesOf(deps, uses) }];
   });
   const dnsNames = gateway?.TLS.Enabled === true ? leafNames(listeners, deps) : [];
-  const leaf = read(sources.leaf(identityOf(service), { dnsNames }));
+  const leaf = deps.readLeaf(sources.leaf(identityOf(service), { dnsNames }), identityOf(service));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
   const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
   if (common === undefined || leaf === undefined) return undefined;

@@ -16,7 +16,10 @@ export function ingressGatewayState(deps: StateDeps): IngressGatewayState | unde
   const links = read(sources.gatewayServices(identityOf(service)));
   if (entry === undefined || links === undefined) return undefined;
   // The certificate must cover the hostnames that external clients use.
-  const leaf = read(sources.leaf(identityOf(service), { dnsNames: dnsNames(entry, links, deps) }));
+  const leaf = deps.readLeaf(
+    sources.leaf(identityOf(service), { dnsNames: dnsNames(entry, links, deps) }),
+    identityOf(service),
+  );
   const listeners = (entry?.Listeners ?? []).map((listener) => ({
     listener,
     services: links
@@ -34,12 +37,12 @@ function ingressServiceState(
   { Services, Protocol }: IngressListener,
   { Service, Port, Hosts }: GatewayService,
 ): IngressServiceState | undefined {
-  const { read, sources, datacenter } = deps;
+  const { readPart, sources, datacenter } = deps;
   const Name = joinName(Service);
   const named =
     (Services ?? []).find((one) => one.Name === Name) ??
     Services?.find((one) => one.Name === wildcardOf(Name));
-  const chain = read(sources.chain(Name, { EvaluateInDatacenter: datacenter }));
+  const chain = readPart(sources.chain(Name, { EvaluateInDatacenter: datacenter }));
   if (named === undefined || chain === undefined) return undefined;
   const upstream = Upstream.make({
     ...destinationFields(Name),

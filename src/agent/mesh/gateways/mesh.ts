@@ -9,7 +9,7 @@ import { commonState, type StateDeps } from "../state-deps.ts";
 const federationMeta = "consul-wan-federation";
 
 export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined {
-  const { read, sources, service, datacenter, domains } = deps;
+  const { read, readPart, readEndpoints, sources, service, datacenter, domains } = deps;
   const common = commonState(deps);
   const names = read(sources.serviceNames());
   const resolvers = read(sources.entries("service-resolver"));
@@ -18,15 +18,19 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
   const services = (names ?? []).map((name) => ({
     name,
     resolver: resolvers?.find((one) => one.Name === name),
-    instances: read(sources.instances({ service: name, datacenter, filter: "" })) ?? [],
+    instances: readPart(sources.instances({ service: name, datacenter, filter: "" })) ?? [],
   }));
   const isFederated = service.Meta?.[federationMeta] === "1";
-  // Uses the federation state, because cross-datacenter RPCs themselves depend on this gateway.
-  const federated = isFederated ? (read(sources.federatedGateways()) ?? {}) : {};
+  // Also names the datacenters whose servers have left the WAN pool.
+  const federated = read(sources.federatedGateways()) ?? {};
   const others = new Set([...(datacenters ?? []), ...Object.keys(federated)]);
   others.delete(datacenter);
   const gateways = new Map(
-    [...others].map((name) => [name, federated[name] ?? read(sources.meshGateways(name)) ?? []]),
+    // With federation through gateways, the RPC to another datacenter itself depends on this list.
+    [...others].map((name) => [
+      name,
+      (isFederated ? federated[name] : null) ?? readEndpoints(sources.meshGateways(name)),
+    ]),
   );
   const isPeeringHere = common?.mesh?.Peering?.PeerThroughMeshGateways === true;
   const query = { service: "consul", datacenter, filter: "", isConnect: false };
@@ -52,7 +56,7 @@ function exportsAndImports(deps: StateDeps): Pick<MeshGatewayState, "leaf" | "ex
   const bundles = read(sources.peers.trustBundles(identityOf(service))) ?? [];
   const exports = exportedServices(deps, bundles);
   return {
-    leaf: exports.length === 0 ? undefined : read(sources.gatewayLeaf()),
+    leaf: exports.length === 0 ? undefined : deps.readLeaf(sources.gatewayLeaf(), ""),
     exports,
     imports: bundles.flatMap(({ PeerName: peer }) => importedServices(deps, peer)),
   };
@@ -62,7 +66,7 @@ function exportedServices(
   deps: StateDeps,
   bundles: readonly PeeringTrustBundle[],
 ): readonly ExportedServiceState[] {
-  const { read, sources, datacenter } = deps;
+  const { read, readPart, readEndpoints, sources, datacenter } = deps;
   const peersOf = new Map<string, PeeringTrustBundle[]>();
   for (const [peer, services] of read(sources.peers.exports()) ?? []) {
     const bundle = bundles.find(({ PeerName }) => PeerName === peer);
@@ -72,12 +76,12 @@ function exportedServices(
   // Sorted, because a different order would make Envoy replace its listener.
   const named = [...peersOf].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return named.flatMap(([name, peers]) => {
-    const chain = read(sources.chain(name, { EvaluateInDatacenter: datacenter }));
+    const chain = readPart(sources.chain(name, { EvaluateInDatacenter: datacenter }));
     if (chain === undefined) return [];
     const targets = Object.values(chain.Targets ?? {}).flatMap((target) => {
       if (target?.Datacenter !== datacenter || target.Peer !== "") return [];
       const query = { service: serviceOfTarget(target), datacenter, filter: target.Subset.Filter };
-      return [[target.ID, read(sources.instances(query)) ?? []] as const];
+      return [[target.ID, readEndpoints(sources.instances(query))] as const];
     });
     return [{ name, peers: peers.toSorted(byPeer), chain, instances: new Map(targets) }];
   });
@@ -86,11 +90,11 @@ function exportedServices(
 const byPeer = (a: PeeringTrustBundle, b: PeeringTrustBundle): number => (a.PeerName < b.PeerName ? -1 : 1);
 
 function importedServices(
-  { read, sources, datacenter }: StateDeps,
+  { read, readPart, sources, datacenter }: StateDeps,
   peer: string,
 ): MeshGatewayState["imports"] {
   return (read(sources.peers.imports(peer)) ?? []).flatMap((service) => {
-    const nodes = read(sources.instances({ service, datacenter, filter: "", peer })) ?? [];
+    const nodes = readPart(sources.instances({ service, datacenter, filter: "", peer })) ?? [];
     return nodes.length === 0 ? [] : [nodes];
   });
 }

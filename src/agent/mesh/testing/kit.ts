@@ -2,6 +2,8 @@
 import type { Rpc, RpcMethod } from "../../../wire/rpc/method.ts";
 
 interface Read {
+  readonly Token?: string;
+  readonly Datacenter?: string;
   readonly MinQueryIndex?: number;
 }
 
@@ -11,6 +13,8 @@ export class FakeServers implements Rpc {
   #index = 1;
   /** If set, every call rejects with it. */
   failure: Error | undefined;
+  /** Returns the error with which a call is refused. */
+  refuse: ((method: string, request: Read) => Error | undefined) | undefined;
   /** Number of blocked queries. */
   get open(): number {
     return this.#waiting.size;
@@ -34,6 +38,8 @@ export class FakeServers implements Rpc {
       signal?.throwIfAborted();
     }
     if (this.failure !== undefined) throw this.failure;
+    const refusal = this.refuse?.(method.name, read);
+    if (refusal !== undefined) throw refusal;
     const reply = this.#responses.get(method.name)?.(request as never);
     if (Array.isArray(reply)) return reply as R;
     return { ...method.reply.zero, ...reply, Index: this.#index };

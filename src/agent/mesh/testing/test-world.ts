@@ -20,6 +20,7 @@ import { AgentCache } from "../../cache/cache.ts";
 import type { LeafRequest } from "../../leaf-certificates/leaf-certificates.ts";
 import { LocalState } from "../../registry/local-state.ts";
 import { AgentProxyStates } from "../proxy-states.ts";
+import { StaleProxies } from "../stale-proxies.ts";
 import { FakeServers } from "./kit.ts";
 
 /** The proxy of `web`, with the upstream `db`. */
@@ -63,6 +64,13 @@ export class MeshWorld {
   authorizer: Authorizer | undefined;
   /** Exposed checks, for any service. */
   checks: readonly CheckType[] = [];
+  readonly gauges: unknown[] = [];
+  readonly staleProxies = new StaleProxies({
+    clock: this.clock,
+    metrics: { ...noMetrics, gauge: (_, value) => void this.gauges.push(value) },
+  });
+  leafError: Error | undefined;
+  userToken = "of the agent";
   readonly states: AgentProxyStates;
   readonly ending = new AbortController();
   /** Revokes the stream slots of agentless proxies. */
@@ -95,12 +103,13 @@ export class MeshWorld {
       log: { ...silentLog, warn: (_, fields) => this.warnings.push(String(fields?.["reason"])) },
       cache,
       state,
+      staleProxies: this.staleProxies,
       advertiseAddress: "10.0.0.9",
       exposedChecks: () => this.checks,
       leaves: { get: (request, signal) => this.#leaf(request, signal) },
       access: isGuarded ? access : undefined,
       intentionPolicy,
-      userToken: () => "of the agent",
+      userToken: () => this.userToken,
       streamLimiter: { take: () => ({ lost: this.slotRevoked.signal, [Symbol.dispose]: () => undefined }) },
     });
   }
@@ -138,12 +147,21 @@ export class MeshWorld {
   }
 
   #leaf(
-    { token, minIndex, dnsNames = [] }: LeafRequest,
+    { subject, token, minIndex, dnsNames = [] }: LeafRequest,
     signal?: AbortSignal,
   ): Promise<{ leaf: IssuedCert; isHit: boolean; ageMs: number }> {
     this.leafTokens.push(token);
     this.leafNames.push(dnsNames);
-    const reply = { leaf: IssuedCert.make({ CertPEM: "web", ModifyIndex: 1 }), isHit: true, ageMs: 0 };
+    if (this.leafError !== undefined) return Promise.reject(this.leafError);
+    const reply = {
+      leaf: IssuedCert.make({
+        Service: "service" in subject ? subject.service : "",
+        CertPEM: "web",
+        ModifyIndex: 1,
+      }),
+      isHit: true,
+      ageMs: 0,
+    };
     if (minIndex === 0) return Promise.resolve(reply);
     return new Promise((_, reject) => signal?.addEventListener("abort", () => reject(new Error("over"))));
   }

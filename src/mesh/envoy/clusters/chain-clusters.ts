@@ -52,8 +52,9 @@ export function chainEndpoints(
   context: ProxyContext,
 ): readonly Message[] {
   return resolversOf(chain).flatMap((node) =>
-    stepsOf(chain, node).flatMap(({ cluster, target }) => {
-      const instances = instancesOf(target, upstreamState, context);
+    stepsOf(chain, node).flatMap((step) => {
+      const { cluster } = step;
+      const instances = instancesOf(step, upstreamState, context);
       // The last step too: Envoy would round a healthy share below 1 % down to none.
       const isFailoverStep = node.Resolver.Failover !== null;
       const isRingHash = node.LoadBalancer?.Policy === "ring_hash";
@@ -169,7 +170,7 @@ function discoveryFields(
  * unknown or inlined.
  */
 function instancesOf(
-  target: DiscoveryTarget,
+  { target, hasFailover = false }: Step,
   { instances, gateways }: Pick<UpstreamState, "instances" | "gateways">,
   { here }: ProxyContext,
 ): Instances | undefined {
@@ -181,7 +182,8 @@ function instancesOf(
   const nodes = gateways.get(beyond);
   if (nodes === undefined) return undefined;
   const isAnyHealthy = targetInstances.some((node) => healthOf(node, onlyPassing).health === "HEALTHY");
-  // A peer's health is that of its own gateways, so keep the individual health of ours.
-  if (isAnyHealthy && target.Peer !== "") return { nodes, onlyPassing: false };
-  return { nodes, onlyPassing: false, health: isAnyHealthy ? "HEALTHY" : "UNHEALTHY" };
+  if (!isAnyHealthy) return { nodes, onlyPassing: false, health: "UNHEALTHY" };
+  const hasAlternative = hasFailover || nodes.some((node) => healthOf(node, false).health === "HEALTHY");
+  // Without an alternative, a failing gateway is still tried, as in Consul.
+  return { nodes, onlyPassing: false, ...(!hasAlternative && target.Peer === "" && { health: "HEALTHY" }) };
 }

@@ -27,13 +27,15 @@ export interface GatewayCluster extends Instances {
   readonly timeoutNs?: number;
   /** Remote cluster: applies the TCP keepalive settings. */
   readonly isRemote: boolean;
+  /** The instances are not known, so the cluster gets no load assignment. */
+  readonly isUnknown?: boolean;
   /** Extra cluster fields, such as TLS. */
   readonly more?: Message;
 }
 
 /** Builds a cluster, and its load assignment if it uses EDS. */
 export function gatewayCluster(
-  { name, timeoutNs, isRemote, more = {}, ...instances }: GatewayCluster,
+  { name, timeoutNs, isRemote, isUnknown = false, more = {}, ...instances }: GatewayCluster,
   context: GatewayContext,
 ): { readonly cluster: Message; readonly endpoints: readonly Message[] } {
   const from = { datacenter: context.here.datacenter, warn: context.warn };
@@ -52,7 +54,7 @@ export function gatewayCluster(
       : hostnameClusterFields(name, { ...instances, nodes: named }, { ...from, type })),
     ...more,
   };
-  if (named.length > 0) return { cluster, endpoints: [] };
+  if (named.length > 0 || isUnknown) return { cluster, endpoints: [] };
   const isRingHash = more["lbPolicy"] === "RING_HASH";
   return {
     cluster,

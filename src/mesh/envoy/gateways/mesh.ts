@@ -89,12 +89,13 @@ function datacenterRoutes(
   context: GatewayContext,
 ): readonly SniRoute[] {
   const others = [...gateways]
-    .filter(([name, nodes]) => name !== datacenter && nodes.length > 0)
+    .filter(([name, nodes]) => name !== datacenter && nodes?.length !== 0)
     .toSorted(([a], [b]) => (a < b ? -1 : 1));
   return others.flatMap(([name, nodes]) => {
     const sniRoute = (cluster: string): SniRoute => ({
       name: cluster,
-      nodes,
+      nodes: nodes ?? [],
+      isUnknown: nodes === undefined,
       onlyPassing: false,
       isRemote: true,
       requested: `*.${cluster}`,

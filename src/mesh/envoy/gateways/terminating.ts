@@ -117,11 +117,11 @@ function instanceTargets(service: LinkedServiceState, context: GatewayContext): 
     ...originTls(link),
   };
   const timeoutNs = resolver?.ConnectTimeout ?? 0;
-  return subsetsOf({ name: joinName(link.Service), resolver, instances }, context).map(
+  return subsetsOf({ name: joinName(link.Service), resolver, instances: instances ?? [] }, context).map(
     ({ sni, ...offer }) => {
       const made = gatewayCluster({ name: sni, ...offer, timeoutNs, isRemote: true, more }, context);
       const cluster = lambda === undefined ? made.cluster : lambda.cluster(made.cluster);
-      const endpoints = lambda === undefined ? made.endpoints : [];
+      const endpoints = lambda === undefined && instances !== undefined ? made.endpoints : [];
       return { service, sni, protocol, cluster, endpoints, lambda, renamesHost: lambda === undefined };
     },
   );

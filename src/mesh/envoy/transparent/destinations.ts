@@ -40,8 +40,8 @@ export function destinationParts(
   });
   return {
     cluster: targets.map((target) => destinationCluster(target, context, tls)),
-    endpoint: targets.map(({ cluster, gateways: nodes }) =>
-      loadAssignment(cluster, { nodes, onlyPassing: false }, context),
+    endpoint: targets.flatMap(({ cluster, gateways: nodes }) =>
+      nodes === undefined ? [] : loadAssignment(cluster, { nodes, onlyPassing: false }, context),
     ),
     route: tables.map(({ name, some }) => routeTable(name, some.map(destinationHost))),
     chains: [

@@ -1,0 +1,27 @@
+/** The findings about this agent's proxies whose configuration cannot be refreshed. */
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { mayOn } from "../../acl/qualified-permissions.ts";
+import type { StaleProxy } from "../../agent/mesh/stale-proxies.ts";
+import type { QuorumFinding } from "../../wire/structs/quorum.ts";
+
+/** Names the proxies that the caller may read. A reason can name other services, so it needs `service:write`. */
+export function findStaleProxies(
+  proxies: readonly StaleProxy[],
+  caller: Authorizer,
+): readonly QuorumFinding[] {
+  const byReason = Map.groupBy(proxies, ({ service, reason }) =>
+    mayOn(caller, "service:write", service) ? reason : "see the agent's log",
+  );
+  return [...byReason].map(([reason, same]) => {
+    const names = same.filter(({ service }) => mayOn(caller, "service:read", service)).map(({ id }) => id);
+    const list = names.length === 0 ? "" : ` (${names.toSorted().join(", ")})`;
+    return {
+      Kind: "stale-proxy",
+      Severity: "warning",
+      Fact: `This agent cannot refresh the configuration of ${same.length} ${same.length === 1 ? "proxy" : "proxies"}${list}: ${reason}. Envoy keeps what it has.`,
+      Remedy:
+        "If a token is refused, register the service again with a valid one, and restart Envoy if its own is gone. " +
+        "After an outage, the configuration catches up by itself.",
+    };
+  });
+}
