@@ -153,6 +153,7 @@ export interface ApiGatewayState extends CommonState {
     readonly certificates: readonly {
       readonly entry: GatewayCertificate;
       readonly hosts: readonly string[];
+      readonly notAfterMs?: number;
     }[];
   }[];
   /** One per backend service of the routes. */

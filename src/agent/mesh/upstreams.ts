@@ -8,10 +8,11 @@ import {
   serviceOfTarget,
   targetKeyOf,
 } from "../../mesh/chain/targets.ts";
+import { isHealthy } from "../../mesh/envoy/endpoints.ts";
 import type { Endpoints, UpstreamState } from "../../mesh/proxy-state.ts";
 import { upstreamService } from "../../mesh/service-names.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
-import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
+import type { CompiledDiscoveryChain, DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
 import type { PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import type { StateDeps } from "./state-deps.ts";
 
@@ -35,18 +36,17 @@ export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamStat
 
 /** Returns the instances of each target, with the mesh gateways and trust bundles needed to reach them. */
 export function chainEndpoints(
-  { read, readPart, readEndpoints, sources, datacenter: here, service: proxy }: StateDeps,
+  deps: StateDeps,
   chain: CompiledDiscoveryChain,
 ): Pick<UpstreamState, "instances" | "gateways" | "bundles"> {
+  const { read, readPart, readEndpoints, sources, datacenter: here, service: proxy } = deps;
   const instances = new Map<string, Endpoints>();
   const gateways = new Map<string, Endpoints>();
   const bundles = new Map<string, PeeringTrustBundle>();
   for (const target of Object.values(chain.Targets ?? {})) {
     if (target === null) continue;
-    const service = serviceOfTarget(target);
-    const { Datacenter: datacenter, Peer: peer, Subset } = target;
-    const query = { service, datacenter: datacenter || here, peer, filter: Subset.Filter };
-    instances.set(target.ID, readEndpoints(sources.instances(query)));
+    const { Peer: peer } = target;
+    instances.set(target.ID, targetEndpoints(deps, target));
     const bundle = peer === "" ? null : read(sources.peers.trustBundle(peer));
     if (bundle) bundles.set(peer, bundle);
     const beyond = gatewayDatacenter(target, here);
@@ -66,6 +66,23 @@ export function chainEndpoints(
     if (!instances.has(targetId)) instances.set(targetId, found);
   }
   return { instances, gateways, bundles };
+}
+
+/** A subset without proxies gets the service's terminating gateways, if it has a healthy instance behind them. */
+export function targetEndpoints(
+  { readEndpoints, sources, datacenter }: StateDeps,
+  target: DiscoveryTarget,
+): Endpoints {
+  const { Datacenter, Peer: peer, Subset } = target;
+  const query = { service: serviceOfTarget(target), datacenter: Datacenter || datacenter, peer };
+  const proxies = readEndpoints(sources.instances({ ...query, filter: Subset.Filter }));
+  if (Subset.Filter === "" || peer !== "" || proxies?.length !== 0) return proxies;
+  const gateways = readEndpoints(
+    sources.instances({ ...query, filter: 'Service.Kind == "terminating-gateway"' }),
+  );
+  if (gateways === undefined || gateways.length === 0) return gateways;
+  const behind = readEndpoints(sources.instances({ ...query, filter: Subset.Filter, isConnect: false }));
+  return behind && (behind.some((node) => isHealthy(node, Subset.OnlyPassing)) ? gateways : proxies);
 }
 
 /** A peered upstream has no discovery chain: the peer's config entries apply, not ours. */

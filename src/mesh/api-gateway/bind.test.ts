@@ -168,6 +168,28 @@ describe("routes of API gateways", () => {
     expect(accepted("file-system-certificate")).toBe("Accepted True Accepted");
   });
 
+  test("a missing certificate closes only a port that has a listener without any", () => {
+    const listener = (Name: string, Port: number, ...names: string[]): JsonObject => ({
+      ...web,
+      Name,
+      Port,
+      TLS: { Certificates: names.map((one) => ({ Name: one })) },
+    });
+    const listeners = [
+      listener("plain", 1),
+      listener("some", 2, "cert", "gone"),
+      listener("none", 3, "gone"),
+      listener("beside", 3),
+    ];
+    const changes = bind([
+      gateway(listeners),
+      httpRoute(),
+      entry({ Kind: "inline-certificate", Name: "cert" }),
+    ]);
+    expect(changes.bound[0]?.Listeners?.map(({ Routes }) => Routes?.length ?? 0)).toEqual([1, 1, 0, 0]);
+    expect(output(changes, "api-gateway").filter((one) => one.endsWith("CertificateRef"))).toHaveLength(2);
+  });
+
   test("wait for the certificates of their gateway", () => {
     const secured = { ...web, TLS: { Certificates: [{ Name: "cert" }] } };
     const entries = [gateway([secured]), httpRoute()];

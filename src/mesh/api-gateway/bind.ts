@@ -79,7 +79,8 @@ function missingProviderText(names: readonly string[], { jwtProviders }: Referab
 /** Accumulates the routes bound to one gateway. */
 class Binding {
   readonly gateway: APIGateway;
-  readonly isAccepted: boolean;
+  /** Ports with a listener that has none of its certificates. Older proxies would serve their routes without them. */
+  readonly #closedPorts: ReadonlySet<number>;
   readonly #known: Referable;
   readonly #routes: ReadonlyMap<string, ResourceReference[]>;
   readonly #services = new Map<string, ResourceReference[]>();
@@ -88,7 +89,10 @@ class Binding {
     this.gateway = gateway;
     this.#known = known;
     this.#routes = new Map((gateway.Listeners ?? []).map(({ Name }) => [Name, []]));
-    this.isAccepted = (gateway.Listeners ?? []).every((one) => this.#missing(one).length === 0);
+    const closed = (gateway.Listeners ?? []).filter(
+      (one) => this.#missing(one).length >= (one.TLS.Certificates?.length || 1),
+    );
+    this.#closedPorts = new Set(closed.map(({ Port }) => Port));
   }
 
   /** Returns the listener's certificates that do not exist. */
@@ -102,7 +106,6 @@ class Binding {
   bind(route: GatewayRoute, { SectionName }: ResourceReference): string | undefined {
     const { Name: gateway, Listeners } = this.gateway;
     const start = `failed to bind route ${route.Name} to gateway ${gateway}`;
-    if (!this.isAccepted) return `${start}: gateway has not been accepted`;
     const named = (Listeners ?? []).filter(({ Name }) => SectionName === "" || SectionName === Name);
     const compatible = named.filter(({ Protocol }) => fitsRoute(Protocol, protocolOf(route)));
     const fitting = compatible.filter((one) => route.Kind === "tcp-route" || hostsOn(route, one).length > 0);
@@ -115,8 +118,10 @@ class Binding {
     const sourceless = fitting.find((one) => routeCertificate(route, one, this.gateway)?.ClusterName === "");
     if (sourceless !== undefined)
       return `${start}: neither the route, listener ${sourceless.Name} nor the gateway sets TLS.SDS.ClusterName`;
+    const open = fitting.filter(({ Port }) => !this.#closedPorts.has(Port));
+    if (open.length === 0) return `${start}: the certificates for port ${fitting[0]?.Port} were not found`;
     const routeRef = ResourceReference.make({ Kind: route.Kind, Name: route.Name });
-    for (const { Name } of fitting) addTo(this.#routes.get(Name) ?? [], routeRef);
+    for (const { Name } of open) addTo(this.#routes.get(Name) ?? [], routeRef);
     for (const service of servicesOfRoute(route)) {
       const rows = getOrCreate(this.#services, service, () => []);
       addTo(rows, routeRef);
@@ -141,7 +146,7 @@ class Binding {
           : found.noConflict("listener has no route conflicts", listenerRef),
       ];
     });
-    const overall = this.isAccepted
+    const overall = (Listeners ?? []).every((one) => this.#missing(one).length === 0)
       ? found.gatewayAccepted("gateway is valid")
       : found.gatewayRefused("gateway references invalid certificates");
     return [overall, ...listenerConditions];

@@ -1,6 +1,7 @@
 /** Orders the rules of an API gateway listener's routes by host. Source: Consul's discoverychain/gateway.go. */
 import type { APIGatewayListener } from "../../wire/structs/config/api-gateway.ts";
 import type { HTTPMatch, HTTPRoute, HTTPRouteRule } from "../../wire/structs/config/gateway-routes.ts";
+import { textProblem } from "../envoy-rules/http.ts";
 import { hostsOn } from "./hosts.ts";
 
 /** A rule with one of its matches. */
@@ -23,7 +24,7 @@ export function rulesByHost(
     );
     // Envoy ignores the letter case, and rejects two virtual hosts for one domain.
     for (const host of new Set(hostsOn(route, listener).map((one) => one.toLowerCase())))
-      byHost.set(host, [...(byHost.get(host) ?? []), ...rules]);
+      if (textProblem(host) === undefined) byHost.set(host, [...(byHost.get(host) ?? []), ...rules]);
   }
   return new Map([...byHost].map(([host, rules]) => [host, rules.toSorted(bySpecificity)]));
 }

@@ -26,7 +26,7 @@ export interface Instances {
   readonly onlyPassing: boolean;
   /** Overrides the health of all endpoints that are not drained, for gateways in front of the real instances. */
   readonly health?: Health;
-  /** Omits drained instances, since Envoy then ignores health once less than half of the endpoints are healthy. */
+  /** Envoy ignores health if under half are healthy. Omits drained instances, and failing ones unless all fail. */
   readonly hasPanicMode?: boolean;
   /** The cluster is a member of an aggregate cluster. */
   readonly isFailoverStep?: boolean;
@@ -89,7 +89,11 @@ export class LongAssignment {
 const unslicedEndpointsMax = 512;
 
 function assignmentOf(cluster: string, instances: Instances, from: Viewer): Message {
-  const work = collectSliced(instances.nodes, (node) => lbEndpointOf(node, { cluster, instances, from }));
+  const isUp = (node: CheckServiceNode): boolean => isHealthy(node, instances.onlyPassing);
+  const omitsFailing = instances.hasPanicMode === true && instances.nodes.some(isUp);
+  const work = collectSliced(instances.nodes, (node) =>
+    omitsFailing && !isUp(node) ? undefined : lbEndpointOf(node, { cluster, instances, from }),
+  );
   const policy = instances.isFailoverStep === true ? failoverPolicy : undefined;
   return instances.nodes.length > unslicedEndpointsMax
     ? new LongAssignment(cluster, work, policy)
@@ -154,20 +158,23 @@ export function bestAddress(
   return { address: ofNode ?? node?.Address ?? "", port };
 }
 
+export const isHealthy = (node: CheckServiceNode, onlyPassing: boolean): boolean =>
+  healthOf(node, onlyPassing).health === "HEALTHY";
+
 export function healthOf(
   { Service: service, Checks: checks }: CheckServiceNode,
   onlyPassing: boolean,
 ): { readonly health: Health; readonly weight: number } {
   const weights = service?.Weights ?? null;
   let weight = weights?.Passing ?? 1;
-  let isHealthy = true;
+  let isUp = true;
   for (const check of checks ?? []) {
-    if (check?.Status === "critical" || (onlyPassing && check?.Status !== "passing")) isHealthy = false;
+    if (check?.Status === "critical" || (onlyPassing && check?.Status !== "passing")) isUp = false;
     if (check?.Status === "warning" && weights !== null) weight = weights.Warning;
   }
   // Weight 0 means no traffic. Envoy's minimum weight is 1, so mark the endpoint unhealthy instead.
   return {
-    health: isHealthy && weight > 0 ? "HEALTHY" : "UNHEALTHY",
+    health: isUp && weight > 0 ? "HEALTHY" : "UNHEALTHY",
     weight: Math.min(Math.max(weight, 1), weightMax),
   };
 }

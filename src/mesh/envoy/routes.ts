@@ -17,20 +17,23 @@ export function chainHost(chain: CompiledDiscoveryChain, name: string, domains: 
   return { name, domains, routes: routesOf(chain) };
 }
 
+/** Fields of a route without a reachable target. Omitting the route would hand its requests to a broader one. */
+export const unavailable: Message = { directResponse: { status: 503 } };
+
 function routesOf(chain: CompiledDiscoveryChain): readonly Message[] {
   return chainRoutes(chain).map(({ Match: match, Destination: to, action }) => ({
     match: routeMatch(match?.HTTP ?? null),
-    route: { ...action, ...routeActionFields(to) },
+    ...(action === undefined ? unavailable : { route: { ...action, ...routeActionFields(to) } }),
     ...headerModifierFields(to),
   }));
 }
 
 export interface ChainRoute extends ServiceRoute {
-  /** Route action fields that select the clusters. */
-  readonly action: Message;
+  /** Route action fields that select the clusters; `undefined` if no target is reachable. */
+  readonly action: Message | undefined;
 }
 
-/** Returns the routes with a reachable target, in order. A chain without a router has one route for all requests. */
+/** Returns the routes in order. A chain without a router has one route for all requests. */
 export function chainRoutes(chain: CompiledDiscoveryChain): readonly ChainRoute[] {
   const start = nodeOf(chain, chain.StartNode);
   const plain = { Match: null, Destination: null };
@@ -44,7 +47,7 @@ export function chainRoutes(chain: CompiledDiscoveryChain): readonly ChainRoute[
     const action = actionOf(chain, nodeOf(chain, next));
     // Consul stores conditions that would make Envoy reject all routes.
     const [problem] = conditionProblems(definition?.Match?.HTTP);
-    return action === undefined || problem !== undefined ? [] : [{ ...(definition ?? plain), action }];
+    return problem !== undefined ? [] : [{ ...(definition ?? plain), action }];
   });
 }
 

@@ -2,8 +2,9 @@
 import type { QualifiedName } from "../../../domain/qualified-name.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { isInConflict } from "../../../mesh/api-gateway/conditions.ts";
-import { leafHosts } from "../../../mesh/api-gateway/hosts.ts";
+import { hostsOn, leafHosts } from "../../../mesh/api-gateway/hosts.ts";
 import { servicesOfRoute } from "../../../mesh/api-gateway/targets.ts";
+import { isL7Protocol } from "../../../mesh/chain/entries.ts";
 import type { ApiGatewayState } from "../../../mesh/proxy-state.ts";
 import { destinationFields, identityOf } from "../../../mesh/service-names.ts";
 import { Upstream } from "../../../wire/definitions/proxy.ts";
@@ -12,7 +13,9 @@ import {
   certificateKindOf,
   type BoundAPIGateway,
 } from "../../../wire/structs/config/api-gateway.ts";
+import type { GatewayRoute } from "../../../wire/structs/config/gateway-routes.ts";
 import { certifiedHosts } from "../../../wire/x509/certified-hosts.ts";
+import { readLeaf } from "../../../wire/x509/read-leaf.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
 import { upstreamState } from "../upstreams.ts";
 
@@ -25,12 +28,21 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
   const gateway = read(sources.entry("api-gateway", identityOf(service)));
   const bound = read(sources.entry("bound-api-gateway", identityOf(service)));
   if (gateway === undefined || bound === undefined) return undefined;
-  const listeners = (gateway?.Listeners ?? []).flatMap((listener): readonly OpenListener[] => {
+  const closedPorts = new Set<number>();
+  const boundListeners = (gateway?.Listeners ?? []).flatMap((listener): readonly OpenListener[] => {
     const uses = bound?.Listeners?.find(({ Name }) => Name === listener.Name);
     if (gateway === null || uses === undefined || isInConflict(gateway, listener.Name)) return [];
-    return [{ listener, routes: routesOf(deps, uses), certificates: certificatesOf(deps, uses) }];
+    const routes = routesOf(deps, uses);
+    const certificates = certificatesOf(deps, listener);
+    const isUncertified = certificates.length === 0 && (listener.TLS.Certificates ?? []).length > 0;
+    // The requests of an unreadable route cannot be told from those of a broader one.
+    if (isUncertified || routes.includes(undefined)) closedPorts.add(listener.Port);
+    return [{ listener, routes: routes.flatMap((route) => route ?? []), certificates }];
   });
-  const dnsNames = gateway?.TLS.Enabled === true ? leafNames(listeners, deps) : [];
+  const listeners = boundListeners
+    .filter(({ listener }) => !closedPorts.has(listener.Port))
+    .map((open) => withUnboundRoutes(deps, open));
+  const dnsNames = gateway?.TLS.Enabled === true ? leafNames(boundListeners, deps) : [];
   const leaf = deps.readLeaf(sources.leaf(identityOf(service), { dnsNames }), identityOf(service));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
   const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
@@ -57,30 +69,55 @@ function leafNames(
   return [...new Set([...defaultHosts, ...leafHosts(listeners)])];
 }
 
-function routesOf({ read, sources }: StateDeps, { Routes }: BoundListener): OpenListener["routes"] {
-  return (Routes ?? []).flatMap(({ Kind, Name }) => {
-    const route = read(sources.entry(Kind === "tcp-route" ? "tcp-route" : "http-route", Name));
-    return route === undefined || route === null ? [] : [route];
-  });
+/** Yields `null` for a deleted route, and `undefined` for an unreadable one. */
+function routesOf(
+  { read, sources }: StateDeps,
+  { Routes }: BoundListener,
+): readonly (GatewayRoute | null | undefined)[] {
+  return (Routes ?? []).map(({ Kind, Name }) =>
+    read(sources.entry(Kind === "tcp-route" ? "tcp-route" : "http-route", Name)),
+  );
 }
 
+/** Adds the HTTP routes that the leader has refused or not bound yet, so that no broader route gets their requests. */
+function withUnboundRoutes({ read, sources, service }: StateDeps, open: OpenListener): OpenListener {
+  const { listener, routes } = open;
+  if (!isL7Protocol(listener.Protocol)) return open;
+  const gateway = identityOf(service).toLowerCase();
+  const bound = new Set(routes.map(({ Name }) => Name));
+  const unbound = (read(sources.entries("http-route")) ?? [])
+    .filter((route) => !bound.has(route.Name) && hostsOn(route, listener).length > 0)
+    .filter(({ Parents }) =>
+      (Parents ?? []).some(
+        (one) => one.Name.toLowerCase() === gateway && ["", listener.Name].includes(one.SectionName),
+      ),
+    );
+  if (unbound.length === 0) return open;
+  // The leader binds by name, which decides among equally specific rules.
+  const all = [...routes, ...unbound].sort((a, b) => (a.Name.toLowerCase() < b.Name.toLowerCase() ? -1 : 1));
+  return { ...open, routes: all };
+}
+
+/** Reads the listener's own list, since the bound one lags behind it. */
 function certificatesOf(
   { read, sources }: StateDeps,
-  { Certificates }: BoundListener,
+  { TLS }: OpenListener["listener"],
 ): OpenListener["certificates"] {
-  return (Certificates ?? []).flatMap((reference) => {
+  return (TLS.Certificates ?? []).flatMap((reference) => {
     const entry = read(sources.entry(certificateKindOf(reference), reference.Name));
     if (entry === undefined || entry === null) return [];
-    return [{ entry, hosts: entry.Kind === "inline-certificate" ? hostsOf(entry.Certificate) : [] }];
+    return [
+      { entry, ...(entry.Kind === "inline-certificate" ? coverageOf(entry.Certificate) : { hosts: [] }) },
+    ];
   });
 }
 
 /** Returns no hosts for an unparseable certificate. Envoy reports the problem. */
-function hostsOf(pem: string): readonly string[] {
+function coverageOf(pem: string): Omit<OpenListener["certificates"][number], "entry"> {
   try {
-    return certifiedHosts(pem);
+    return { hosts: certifiedHosts(pem), notAfterMs: readLeaf(pem).notAfterMs };
   } catch (error) {
-    if (error instanceof DecodeError) return [];
+    if (error instanceof DecodeError) return { hosts: [] };
     throw error;
   }
 }

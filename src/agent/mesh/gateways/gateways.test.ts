@@ -2,7 +2,11 @@ import { afterEach, expect, test } from "bun:test";
 import type { ProxyState } from "../../../mesh/proxy-state.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { Peering, PeeringTrustBundle } from "../../../wire/peering/structs.ts";
-import { configEntryGet, resolveServiceConfig } from "../../../wire/rpc/config-entry-methods.ts";
+import {
+  configEntryGet,
+  configEntryList,
+  resolveServiceConfig,
+} from "../../../wire/rpc/config-entry-methods.ts";
 import { internalServiceDump } from "../../../wire/rpc/dump-methods.ts";
 import { catalogServiceList, internalExportedServices } from "../../../wire/rpc/mesh-methods.ts";
 import { federationStateGateways } from "../../../wire/rpc/federation-state-methods.ts";
@@ -13,6 +17,10 @@ import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import { IngressGateway } from "../../../wire/structs/config/gateways.ts";
 import { GatewayService } from "../../../wire/structs/operator-state.ts";
+import { entry, serviceUpstream } from "../../../mesh/envoy/testing/states.ts";
+import { withCriticalCheck } from "../../../mesh/envoy/testing/critical-check.ts";
+import { discoveryChainGet } from "../../../wire/rpc/discovery-chain-methods.ts";
+import { PermissionDeniedError } from "../../../wire/rpc/method.ts";
 import { instance, MeshWorld } from "../testing/test-world.ts";
 
 let world = new MeshWorld();
@@ -117,7 +125,11 @@ test("an API gateway opens its conflict-free listeners with their bound routes",
   const reference = (Kind: string, Name: string): JsonObject => ({ Kind, Name });
   const entries: Readonly<Record<string, JsonObject>> = {
     "api-gateway/gate": {
-      Listeners: [listener("open"), listener("crowded"), listener("new")],
+      Listeners: [
+        { ...listener("open"), TLS: { Certificates: [{ Name: "broken" }] } },
+        listener("crowded"),
+        listener("new"),
+      ],
       Status: { Conditions: [{ Type: "Conflicted", Status: "True", Resource }] },
     },
     "bound-api-gateway/gate": {
@@ -154,4 +166,52 @@ test("a mesh gateway takes its limits from its own service-defaults", async () =
     Kind === Entry.Kind && Name === "gate" ? { Entry } : {},
   );
   expect(await stateOf("mesh-gateway")).toMatchObject({ limits: { MaxConnections: 7 } });
+});
+
+test("an API gateway closes a port without certificates, and keeps unbound routes, whatever the leader has bound", async () => {
+  const Listeners = [
+    { Name: "open", Port: 1 },
+    { Name: "missing", Port: 2, TLS: { Certificates: [{ Name: "gone" }] } },
+    { Name: "beside", Port: 2 },
+    { Name: "refused", Port: 3, TLS: { Certificates: [{ Name: "secret" }] } },
+    { Name: "secret", Port: 4 },
+  ].map(({ Name, Port, TLS = null }) => ({ Name, Port, TLS, Protocol: "http" }));
+  const bound = Listeners.map(({ Name }) => ({ Name, Routes: [{ Kind: "http-route", Name }] }));
+  world.servers.handle(configEntryGet, ({ Kind, Name }) => {
+    if (Name === "secret") throw new PermissionDeniedError("no");
+    if (Kind === "api-gateway") return { Entry: entry(Kind, { Name, Listeners }) };
+    if (Kind === "bound-api-gateway") return { Entry: entry(Kind, { Name, Listeners: bound }) };
+    return Kind === "http-route" ? { Entry: entry(Kind, { Name }) } : {};
+  });
+  const Entries = [
+    entry("http-route", { Name: "new", Parents: [{ Name: "Gate" }] }),
+    entry("http-route", { Name: "open", Parents: [{ Name: "gate" }] }),
+    entry("http-route", {
+      Name: "other",
+      Parents: [{ Name: "far" }, { Name: "gate", SectionName: "beside" }],
+    }),
+  ];
+  world.servers.handle(configEntryList, ({ Kind }) => (Kind === "http-route" ? { Entries } : {}));
+  expect(await stateOf("api-gateway")).toMatchObject({
+    listeners: [{ listener: { Name: "open" }, routes: [{ Name: "new" }, { Name: "open" }] }],
+  });
+});
+
+test.each([
+  ["its proxies", [instance("proxy")], instance("db"), ["proxy"]],
+  ["the terminating gateway", [], instance("db"), ["gateway"]],
+  ["no gateway without a healthy instance", [], withCriticalCheck(instance("db"), "tcp"), []],
+])("a subset uses %s", async (_, proxies, behind, expected) => {
+  const Subsets = { v1: { Filter: "Service.Meta.v == 1" } };
+  const entries = [entry("service-resolver", { Name: "db", DefaultSubset: "v1", Subsets })];
+  world.servers.handle(discoveryChainGet, () => ({
+    Chain: serviceUpstream("db", 0, { entries }).chain ?? null,
+  }));
+  world.servers.handle(healthServiceNodes, ({ Connect, Filter }) => {
+    if (!Connect) return { Nodes: [behind] };
+    return { Nodes: Filter === Subsets.v1.Filter ? proxies : [instance("gateway")] };
+  });
+  const { upstreams } = await world.next(world.watch());
+  const found = upstreams.flatMap(({ instances }) => [...instances.values()].flat());
+  expect(found.map((one) => one?.Node?.Address)).toEqual([...expected]);
 });

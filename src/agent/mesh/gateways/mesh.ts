@@ -1,9 +1,9 @@
 /** Builds the state of a mesh gateway, for WAN federation and cluster peering. */
-import { serviceOfTarget } from "../../../mesh/chain/targets.ts";
 import type { MeshGatewayState, ExportedServiceState } from "../../../mesh/proxy-state.ts";
 import { identityOf } from "../../../mesh/service-names.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
+import { targetEndpoints } from "../upstreams.ts";
 
 /** Consul's metadata key that enables WAN federation through this gateway. */
 const federationMeta = "consul-wan-federation";
@@ -66,7 +66,7 @@ function exportedServices(
   deps: StateDeps,
   bundles: readonly PeeringTrustBundle[],
 ): readonly ExportedServiceState[] {
-  const { read, readPart, readEndpoints, sources, datacenter } = deps;
+  const { read, readPart, sources, datacenter } = deps;
   const peersOf = new Map<string, PeeringTrustBundle[]>();
   for (const [peer, services] of read(sources.peers.exports()) ?? []) {
     const bundle = bundles.find(({ PeerName }) => PeerName === peer);
@@ -80,8 +80,7 @@ function exportedServices(
     if (chain === undefined) return [];
     const targets = Object.values(chain.Targets ?? {}).flatMap((target) => {
       if (target?.Datacenter !== datacenter || target.Peer !== "") return [];
-      const query = { service: serviceOfTarget(target), datacenter, filter: target.Subset.Filter };
-      return [[target.ID, readEndpoints(sources.instances(query))] as const];
+      return [[target.ID, targetEndpoints(deps, target)] as const];
     });
     return [{ name, peers: peers.toSorted(byPeer), chain, instances: new Map(targets) }];
   });

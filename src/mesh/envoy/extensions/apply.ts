@@ -20,6 +20,11 @@ const builtin: Readonly<Record<string, Extend>> = {
   "builtin/property-override": override,
 };
 
+const isForApiGateway = ({ Arguments }: EnvoyExtension): boolean =>
+  Object.entries(Arguments ?? {}).some(
+    ([key, value]) => /^proxytype$/iu.test(key) && value === "api-gateway",
+  );
+
 /** Applies extensions in order, skipping any that fail. Throws `ExtensionError` if a required one fails. */
 export function applyExtensions(
   parts: Parts,
@@ -27,7 +32,8 @@ export function applyExtensions(
   scope: ExtensionScope,
 ): Parts {
   let changed = parts;
-  for (const extension of usableExtensions(extensions, scope.receiver)) {
+  const fitting = (extensions ?? []).filter((one) => isForApiGateway(one) === (scope.isApiGateway ?? false));
+  for (const extension of usableExtensions(fitting, scope.receiver)) {
     try {
       // Other extensions apply to the service's callers.
       changed = ownValue(builtin, extension.Name)?.(changed, extension, scope) ?? changed;

@@ -5,14 +5,15 @@ import { beforeRouter, insertFilter } from "./insert.ts";
 import { changeFilters, type Extend } from "./parts.ts";
 
 /** The `builtin/lua` extension: runs a script on each request. */
-export const addLua: Extend = (parts, { Arguments: given }) => {
+export const addLua: Extend = (parts, { Arguments: given }, { isApiGateway = false }) => {
   const { Script: inlineCode, Listener: direction } = readArguments(LuaArguments, given);
   const filter = extension("envoy.filters.http.lua", "envoy.extensions.filters.http.lua.v3.Lua", {
     inlineCode,
   });
   return changeFilters(
     parts,
-    direction,
+    // A gateway has only one kind of listener.
+    isApiGateway ? "outbound" : direction,
     (all) => withHttpFilters(all, (filters) => insertFilter(filters, filter, beforeRouter)) ?? all,
   );
 };

@@ -10,6 +10,7 @@ import { textOf } from "../escape-hatch.ts";
 
 /** Proxy context available to extensions. */
 export interface ExtensionScope {
+  readonly isApiGateway?: boolean;
   /** Protocol of the local service. */
   readonly protocol: string;
   /** The proxy's namespace, in which services without one are found. */

@@ -18,7 +18,7 @@ const context = gatewayContextOf(sidecarState(), {
   assignments: new WeakMap(),
 });
 
-test("a gateway omits drained instances, which Envoy would use in panic mode", () => {
+test("a gateway omits drained and failing instances, which Envoy would use in panic mode", () => {
   const nodes = [
     instance("db", { address: "192.0.2.1" }),
     withCriticalCheck(instance("db", { address: "192.0.2.2" }), "tcp"),
@@ -27,7 +27,11 @@ test("a gateway omits drained instances, which Envoy would use in panic mode", (
   // A sidecar of the same agent shares the cache of assignments.
   expect(addressesIn(loadAssignment("db", { nodes, onlyPassing: false }, context))).toHaveLength(3);
   const { endpoints } = gatewayCluster({ name: "db", nodes, onlyPassing: false, isRemote: false }, context);
-  expect(addressesIn(endpoints)).toEqual(["192.0.2.1", "192.0.2.2"]);
+  expect(addressesIn(endpoints)).toEqual(["192.0.2.1"]);
+  const failing = { name: "db", nodes: nodes.slice(1), onlyPassing: false, isRemote: false };
+  expect(addressesIn(gatewayCluster(failing, context).endpoints)).toEqual(["192.0.2.2"]);
+  const mixed = [...nodes, instance("db", { address: "down.example", status: "critical" })];
+  expect(addressesIn(gatewayCluster({ ...failing, nodes: mixed }, context).endpoints)).toEqual(["192.0.2.1"]);
 });
 
 test("a gateway omits a drained host name, and keeps a critical one", () => {

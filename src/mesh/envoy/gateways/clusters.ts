@@ -1,7 +1,7 @@
 /** Gateway clusters, which use DNS discovery if instances have host names. */
 import type { CommonState } from "../../proxy-state.ts";
 import { edsFields, outlierDetectionFields } from "../clusters/cluster-parts.ts";
-import { hasDrain, loadAssignment, type Instances } from "../endpoints.ts";
+import { hasDrain, isHealthy, loadAssignment, type Instances } from "../endpoints.ts";
 import { proxyContextOf, type ProxyContext } from "../context.ts";
 import { hostnameClusterFields, hostnameInstances } from "../clusters/dns-clusters.ts";
 import type { Message } from "../proto.ts";
@@ -39,8 +39,12 @@ export function gatewayCluster(
   context: GatewayContext,
 ): { readonly cluster: Message; readonly endpoints: readonly Message[] } {
   const from = { datacenter: context.here.datacenter, warn: context.warn };
-  // A logical DNS cluster cannot be empty, so the cluster uses EDS while all host names are drained.
-  const named = hostnameInstances(instances.nodes, from.datacenter).filter((node) => !hasDrain(node));
+  const { nodes, onlyPassing } = instances;
+  const hasHealthy = nodes.some((node) => isHealthy(node, onlyPassing));
+  // A logical DNS cluster cannot be empty, so the cluster uses EDS while all host names are omitted.
+  const named = hostnameInstances(nodes, from.datacenter).filter((node) =>
+    hasHealthy ? isHealthy(node, onlyPassing) : !hasDrain(node),
+  );
   const type = context.gateway.DnsDiscoveryType === "strict_dns" ? "STRICT_DNS" : "LOGICAL_DNS";
   // Keep Envoy's panic mode: a gateway has no alternative to unhealthy endpoints.
   const { commonLbConfig: _, ...eds } = edsFields(context.source);

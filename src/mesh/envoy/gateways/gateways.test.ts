@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { EnvoyExtension } from "../../../wire/definitions/proxy.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { Peering } from "../../../wire/peering/structs.ts";
 import { UpstreamLimits } from "../../../wire/structs/config/defaults.ts";
@@ -483,4 +484,142 @@ test("listeners on one port serve the routes of both, and plaintext excludes rou
     80: { virtualHosts: [{ name: "a.example" }, { name: "b.example" }] },
     "80_plaintext": { virtualHosts: [{ name: "a.example" }] },
   });
+});
+
+const webListener = { Name: "web", Port: 80, Protocol: "http" };
+const sent = (
+  state: Parameters<typeof resourcesOf>[0],
+  kind: keyof ReturnType<typeof resourcesOf>,
+): unknown[] => [...resourcesOf(state)[kind].values()];
+
+test.each<[string, Parameters<typeof entry>[1]]>([
+  ["no service", {}],
+  ["a refused chain", { Services: [{ Name: "hidden" }] }],
+  ["a TCP service", { Services: [{ Name: "db" }] }],
+  ["an unreachable split", { Services: [{ Name: "split" }] }],
+  ["an unreachable router destination", { Services: [{ Name: "routed" }] }],
+  ["an invalid filter", { Services: [{ Name: "shop" }], Filters: { Headers: [{ Set: { a: "1%" } }] } }],
+  ["no SDS cluster", { Services: [{ Name: "shop", TLS: { SDS: { CertResource: "own" } } }] }],
+])("a route with %s answers 500 in front of a broader one", (_, rule) => {
+  const entries = [
+    ...["split", "routed", "far"].map((name) => protocol(name, "http")),
+    entry("service-resolver", { Name: "far", Redirect: { Peer: "west" } }),
+    entry("service-splitter", { Name: "split", Splits: [{ Weight: 100, Service: "far" }] }),
+    entry("service-router", { Name: "routed", Routes: [{ Destination: { Service: "far" } }] }),
+  ];
+  const upstreams = ["db", "split", "routed"].map((name) => ({
+    ...serviceUpstream(name, 0, { entries }),
+    bundles: new Map(),
+  }));
+  const Matches = [{ Path: { Match: "prefix", Value: "/admin" } }];
+  const routes = [
+    apiRoute("a"),
+    entry("http-route", { Name: "b", Hostnames: ["a.example"], Rules: [{ Matches, ...rule }] }),
+  ];
+  const state = apiGateway({ Listeners: [webListener] }, { web: { routes } }, [shopUpstream, ...upstreams]);
+  const [table] = sent(state, "route") as { virtualHosts: { routes: unknown[] }[] }[];
+  const found = table?.virtualHosts[0]?.routes;
+  expect(found?.[0]).toEqual({ match: { prefix: "/admin" }, directResponse: { status: 500 } });
+  expect(found?.at(-1)).toHaveProperty("route.cluster");
+});
+
+test("a TCP listener serves no HTTP route that is still bound to it", () => {
+  const Listeners = [{ ...webListener, Protocol: "tcp" }];
+  expect(
+    sent(apiGateway({ Listeners }, { web: { routes: [apiRoute("a")] } }, [shopUpstream]), "listener"),
+  ).toEqual([]);
+});
+
+test("a renewed certificate serves beside the old one, and the leaf replaces no missing one", () => {
+  const presented = (hosts: readonly string[], listed: number): unknown => {
+    const certificates = hosts.map((host, notAfterMs) => ({
+      entry: entry("inline-certificate", { Name: `c${notAfterMs}` }),
+      hosts: [host],
+      notAfterMs,
+    }));
+    const TLS = { Certificates: Array.from({ length: listed }, (_, at) => reference(`c${at}`)) };
+    const state = apiGateway(
+      { Listeners: [{ ...webListener, TLS }] },
+      { web: { routes: [apiRoute("a")], certificates } },
+      [shopUpstream],
+    );
+    return JSON.stringify(sent(state, "listener")).match(/(?<=certificate~)\w+|leaf/gu);
+  };
+  expect(presented(["a", "a"], 2)).toEqual(["c1", "c1"]);
+  expect(presented(["a", "b"], 3)).toEqual(["c1", "c0", "c1"]);
+  expect(presented(["a*", "b"], 2)).toEqual(["c1", "c1"]);
+  expect(presented(["a", "b"], 2)).toEqual(["c1", "c0", "leaf"]);
+});
+
+test("an ingress service without a chain keeps its hosts from a wildcard", () => {
+  const Services = [
+    { Name: "shop", Hosts: ["*"] },
+    { Name: "api", Hosts: ["api.example"] },
+  ];
+  const state = ingress("in", { Listeners: [{ Port: 80, Protocol: "http", Services }] });
+  const listeners = state.listeners.map((one) => ({ ...one, services: one.services.slice(0, 1) }));
+  expect(sent({ ...state, listeners }, "route")).toMatchObject([
+    { virtualHosts: [{ name: "shop" }, { name: "api", routes: [{ directResponse: { status: 503 } }] }] },
+  ]);
+});
+
+test.each([
+  ["passing", ["passing", "critical"], ["HEALTHY", "UNHEALTHY"]],
+  ["passing", ["critical"], ["HEALTHY"]],
+  ["critical", ["passing"], ["UNHEALTHY"]],
+])("a mesh gateway's own health counts: a %s service behind %j", (status, statuses, expected) => {
+  const entries = [
+    entry("service-defaults", { Name: "db", MeshGateway: { Mode: "remote" } }),
+    entry("service-resolver", { Name: "db", Redirect: { Datacenter: "dc2" } }),
+  ];
+  const upstream = serviceUpstream("db", 1, { entries });
+  const instances = new Map([...upstream.instances.keys()].map((id) => [id, [instance("db", { status })]]));
+  const gateways = new Map([["dc2", statuses.map((one) => instance("gate", { status: one }))]]);
+  expect(sent(sidecarState({ upstreams: [{ ...upstream, instances, gateways }] }), "endpoint")).toMatchObject(
+    [{ endpoints: [{ lbEndpoints: expected.map((healthStatus) => ({ healthStatus })) }] }],
+  );
+});
+
+test("a mesh gateway names clusters in lower case, and sends subsets to a terminating gateway", () => {
+  const instances = [
+    { ...instance("out"), Service: NodeService.make({ Kind: "terminating-gateway", Port: 1 }) },
+  ];
+  const { endpoint } = resourcesOf({
+    kind: "mesh-gateway",
+    limits: null,
+    ...common("between"),
+    ...unlinked,
+    services: [{ name: "Billing", resolver: versions, instances }],
+    imports: [[imported("Mail", "203.0.113.7")]],
+    gateways: new Map(),
+    federation: undefined,
+  });
+  expect([...endpoint.keys()].map((name) => name.split(".default")[0])).toEqual([
+    "billing",
+    "v1.billing",
+    "v2.billing",
+    "mail",
+  ]);
+  for (const one of endpoint.values()) expect(one).toMatchObject({ endpoints: [{ lbEndpoints: [{}] }] });
+});
+
+test("a Lua script runs only in proxies of its ProxyType", () => {
+  const EnvoyExtensions = ["api-gateway", "connect-proxy"].map((ProxyType) =>
+    EnvoyExtension.make({
+      Name: "builtin/lua",
+      Arguments: { ProxyType, Listener: "outbound", Script: `--${ProxyType}` },
+    }),
+  );
+  const gateway = apiGateway({ Listeners: [webListener] }, { web: { routes: [apiRoute("a")] } }, [
+    shopUpstream,
+  ]);
+  const sidecar = sidecarState({
+    upstreams: [serviceUpstream("shop", 1, { entries: [protocol("shop", "http")] })],
+  });
+  const scripts = [gateway, sidecar].map((state) =>
+    JSON.stringify(sent({ ...state, proxy: { ...proxy, EnvoyExtensions } }, "listener"))
+      .match(/--[\w-]+/gu)
+      ?.join(),
+  );
+  expect(scripts).toEqual(["--api-gateway", "--connect-proxy"]);
 });

@@ -1,5 +1,5 @@
 /** Envoy resources of an ingress gateway: accepts external traffic and reaches services like a sidecar. */
-import { namespacePart } from "../../../domain/qualified-name.ts";
+import { localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { isL7Protocol } from "../../chain/entries.ts";
 import type { IngressGatewayState, IngressServiceState, UpstreamState } from "../../proxy-state.ts";
 import type {
@@ -7,14 +7,13 @@ import type {
   IngressListener,
   IngressService,
 } from "../../../wire/structs/config/gateways.ts";
-import { upstreamService } from "../../service-names.ts";
 import { proxyFilter } from "../filters.ts";
 import { proxyContextOf, type ProxyContext } from "../context.ts";
 import { listener } from "../listener.ts";
 import type { Message, Parts } from "../proto.ts";
 import type { Receiver } from "../receiver.ts";
 import { withLiveSplits } from "../live-splits.ts";
-import { chainHost, headerModifierFields, routeTable } from "../routes.ts";
+import { chainHost, headerModifierFields, routeTable, unavailable } from "../routes.ts";
 import { outgoingTls } from "../tls.ts";
 import { planOf, type UpstreamPlan } from "../upstream-plan.ts";
 import { upstreamClusters, upstreamEndpoints, upstreamFilter } from "../upstreams.ts";
@@ -27,8 +26,6 @@ interface IngressUpstream {
   readonly service: IngressService;
   readonly plan: UpstreamPlan;
   readonly ends: UpstreamState;
-  /** Name of its route configuration; a service with its own certificate gets a separate one. */
-  readonly table: string;
 }
 
 interface OpenPort {
@@ -110,11 +107,26 @@ function ingressUpstreamOf(
     service,
     ends: upstream,
     plan: { ...plan, settings: { ...plan.settings, Limits: isLimited ? Limits : null, PassiveHealthCheck } },
-    table: hasOwnCertificate(service) ? `${port.Port}_${service.Name}` : String(port.Port),
   };
 }
 
 const hasOwnCertificate = ({ TLS }: IngressService): boolean => (TLS?.SDS?.CertResource ?? "") !== "";
+
+/** Names a service's route configuration. One with its own certificate gets a separate one. */
+const tableOf = (service: IngressService, { Port }: IngressListener): string =>
+  hasOwnCertificate(service) ? `${Port}_${service.Name}` : String(Port);
+
+/** Returns the listed services without a chain. They keep their hosts and certificates from broader services. */
+function absentServices(
+  port: IngressListener,
+  present: readonly IngressUpstream[],
+): readonly IngressService[] {
+  if (present.length === 0) return [];
+  const names = new Set(present.map(({ service }) => service.Name.toLowerCase()));
+  return (port.Services ?? []).filter(
+    ({ Name }) => localName(Name) !== "*" && !names.has(Name.toLowerCase()),
+  );
+}
 
 function portListener(
   { port, ingressUpstreams }: OpenPort,
@@ -142,14 +154,14 @@ function portListener(
       routeName: table,
       cluster: undefined,
     });
-  const special = ingressUpstreams.filter(({ service }) => hasOwnCertificate(service));
-  const chains = special.map(({ service, table }) => ({
+  const all = [...ingressUpstreams.map(({ service }) => service), ...absentServices(port, ingressUpstreams)];
+  const special = all.filter(hasOwnCertificate);
+  const chains = special.map((service) => ({
     filterChainMatch: { serverNames: service.Hosts ?? [] },
-    filters: [filter(table)],
+    filters: [filter(tableOf(service, port))],
     ...ingressServiceTls(state, port, service),
   }));
-  const rest =
-    special.length < ingressUpstreams.length ? [{ filters: [filter(String(port.Port))], ...common }] : [];
+  const rest = special.length < all.length ? [{ filters: [filter(String(port.Port))], ...common }] : [];
   return [
     {
       ...listener(port.Protocol, bind, about),
@@ -161,27 +173,24 @@ function portListener(
 
 function tablesOf(port: IngressListener, ingressUpstreams: readonly IngressUpstream[]): readonly Message[] {
   const tables = new Map<string, Message[]>();
-  for (const { service, plan, ends, table } of ingressUpstreams) {
-    const { chain } = plan;
-    if (chain === undefined) continue;
-    const host = {
-      ...chainHost(withLiveSplits(chain, ends), plan.id, domainsOf(service, plan, port)),
-      ...headerModifierFields(service),
-    };
-    tables.set(table, [...(tables.get(table) ?? []), host]);
-  }
+  const add = (service: IngressService, host: Message): void => {
+    const table = tableOf(service, port);
+    tables.set(table, [...(tables.get(table) ?? []), { ...host, ...headerModifierFields(service) }]);
+  };
+  for (const { service, plan, ends } of ingressUpstreams)
+    if (plan.chain !== undefined)
+      add(service, chainHost(withLiveSplits(plan.chain, ends), plan.id, domainsOf(service, port)));
+  const routes = [{ match: { prefix: "/" }, ...unavailable }];
+  for (const service of absentServices(port, ingressUpstreams))
+    add(service, { name: service.Name, domains: domainsOf(service, port), routes });
   return [...tables].map(([name, hosts]) => routeTable(name, hosts));
 }
 
-function domainsOf(
-  { Hosts: hosts }: IngressService,
-  { upstream }: UpstreamPlan,
-  port: IngressListener,
-): readonly string[] {
-  const namespace = namespacePart(upstreamService(upstream));
+function domainsOf({ Name, Hosts: hosts }: IngressService, port: IngressListener): readonly string[] {
+  const namespace = namespacePart(Name);
   const isNamed = hosts !== null && hosts.length > 0;
   return domainsAt(
-    isNamed ? hosts : [`${upstream.DestinationName}.ingress.${namespace && `${namespace}.`}*`],
+    isNamed ? hosts : [`${localName(Name)}.ingress.${namespace && `${namespace}.`}*`],
     port.Port,
   );
 }

@@ -80,7 +80,7 @@ function serviceClusters(
   const more = loadBalancerFields(isByHash ? null : balancer);
   const timeoutNs = service.resolver?.ConnectTimeout ?? 0;
   return subsetsOf(service, context).map(({ sni, ...instances }) =>
-    gatewayCluster({ name: sni, ...instances, timeoutNs, more, isRemote: false }, context),
+    gatewayCluster({ name: sni.toLowerCase(), ...instances, timeoutNs, more, isRemote: false }, context),
   );
 }
 

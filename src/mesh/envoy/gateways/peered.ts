@@ -21,7 +21,7 @@ export function importedClusters(
   context: GatewayContext,
 ): readonly Clusters[] {
   return imports.flatMap((nodes) => {
-    const name = nodes[0]?.Service?.Connect.PeerMeta?.SNI?.[0];
+    const name = nodes[0]?.Service?.Connect.PeerMeta?.SNI?.[0]?.toLowerCase();
     if (name === undefined) return [];
     return [
       context.memo.get(`import ${name}`, [context, nodes], () =>

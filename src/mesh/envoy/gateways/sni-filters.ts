@@ -7,7 +7,7 @@ export const tlsInspectorFilter = extension(
   "envoy.extensions.filters.listener.tls_inspector.v3.TlsInspector",
 );
 
-/** Routes a connection to the cluster named by its SNI. */
+/** Routes a connection to the cluster named by its SNI, which Envoy converts to lower case. */
 export const sniClusterFilter = extension(
   "envoy.filters.network.sni_cluster",
   "envoy.extensions.filters.network.sni_cluster.v3.SniCluster",

@@ -25,7 +25,12 @@ export function subsetsOf(
 ): readonly SubsetEndpoints[] {
   const subsets = Object.entries(resolver?.Subsets ?? {}).map(([subset, rules]) => {
     const isIn = selector(rules.Filter, (problem) => warn(`subset ${subset} of ${name}: ${problem}`));
-    const nodes = instances.filter(isIn);
+    const matching = instances.filter(isIn);
+    // A terminating gateway applies the filter itself, to the instances behind it.
+    const nodes =
+      matching.length > 0
+        ? matching
+        : instances.filter(({ Service }) => Service?.Kind === "terminating-gateway");
     return { sni: serviceSni(name, here, subset), nodes, onlyPassing: rules.OnlyPassing };
   });
   const defaultSni = serviceSni(name, here, resolver?.DefaultSubset);

@@ -46,7 +46,7 @@ export function listenerCertificates(
 function targetOffers({ listener, routes }: OpenPort, gateway: Gateway): readonly Offer[] {
   return routes.flatMap((route) => {
     const sds = routeCertificate(route, listener, gateway);
-    if (sds === undefined) return [];
+    if (sds === undefined || sds.ClusterName === "") return [];
     const context = sdsCertificate(sds.CertResource, sds.ClusterName);
     return [{ label: undefined, hosts: namedHostsOn(route, listener), context }];
   });
@@ -71,14 +71,25 @@ function listenerOffers(
   const hasFiles = entries.some(({ Kind }) => Kind === "file-system-certificate");
   if (hasFiles || (portCertificates.length === 1 && !gateway.TLS.Enabled))
     return forAll(ownCertificates(entries, identity.source), first.entry.Name);
-  // A host covered by two certificates gets the leaf certificate, like an unknown host.
-  const all = portCertificates.flatMap(({ hosts }) => hosts);
-  const special = portCertificates.map(({ entry, hosts }) => ({
-    label: entry.Name,
-    hosts: hosts.filter((host) => all.indexOf(host) === all.lastIndexOf(host)),
-    context: ownCertificates([entry], identity.source),
-  }));
-  return [...special.filter(({ hosts }) => hosts.length > 0), ...forAll(certificates(identity), "default")];
+  // A host covered by two certificates gets the one that expires last.
+  const special = portCertificates
+    .toSorted((a, b) => (b.notAfterMs ?? 0) - (a.notAfterMs ?? 0))
+    .map(({ entry, hosts }) => ({
+      label: entry.Name,
+      // Envoy rejects a listener with a partial wildcard.
+      hosts: hosts.filter((host) => !host.replace(/^\*\./u, "").includes("*")),
+      context: ownCertificates([entry], identity.source),
+    }));
+  const named = special.filter(({ hosts }) => hosts.length > 0);
+  // Clients without SNI, and the hosts of a missing certificate, get the default.
+  const fallback = gateway.TLS.Enabled ? undefined : special[0]?.context;
+  const all = named.flatMap(({ hosts }) => hosts);
+  const isClear =
+    named.length >= (listener.TLS.Certificates ?? []).length && new Set(all).size === all.length;
+  return [
+    ...named,
+    ...forAll(isClear || fallback === undefined ? certificates(identity) : fallback, "default"),
+  ];
 }
 
 function hasTlsOptions({

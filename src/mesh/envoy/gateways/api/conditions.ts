@@ -52,11 +52,13 @@ export function joinMatches(gateway: Side, router: Side): JointMatch | undefined
   const match = routeMatch({ ...main.conditions, Header, QueryParam, Methods });
   const rewriter = [gateway, router].find(({ rewrite }) => rewrite !== "");
   if (rewriter === undefined) return { match, rewrite: {} };
-  if (rewriter === main) return { match, rewrite: { prefixRewrite: main.rewrite } };
-  const pattern = regex(`^${literalPattern(other.conditions)}`);
+  // Envoy replaces only the prefix, which would turn /orders/10 into //10. A router's rewrite does that, as in Consul.
+  const takesSlash = gateway.rewrite.endsWith("/") && /[^/]$/u.test(outer.PathPrefix);
+  if (rewriter === main && !takesSlash) return { match, rewrite: { prefixRewrite: main.rewrite } };
+  const pattern = regex(`^${literalPattern(rewriter.conditions)}${takesSlash ? "/?" : ""}`);
   return {
     match,
-    rewrite: { regexRewrite: { pattern, substitution: other.rewrite.replaceAll("\\", "\\\\") } },
+    rewrite: { regexRewrite: { pattern, substitution: rewriter.rewrite.replaceAll("\\", "\\\\") } },
   };
 }
 

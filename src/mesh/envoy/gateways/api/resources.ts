@@ -1,4 +1,5 @@
 /** Envoy resources of an API gateway. */
+import type { HTTPRoute } from "../../../../wire/structs/config/gateway-routes.ts";
 import type { JWTProvider } from "../../../../wire/structs/config/jwt-provider.ts";
 import {
   mergeLimits,
@@ -7,9 +8,11 @@ import {
   targetsOfRoute,
 } from "../../../api-gateway/targets.ts";
 import { isL7Protocol } from "../../../chain/entries.ts";
+import { envoyProblem } from "../../../envoy-rules/entry.ts";
 import type { ApiGatewayState, UpstreamState } from "../../../proxy-state.ts";
 import { upstreamService } from "../../../service-names.ts";
 import { proxyContextOf, type ProxyContext } from "../../context.ts";
+import { applyExtensions } from "../../extensions/apply.ts";
 import { proxyFilter } from "../../filters.ts";
 import { jwksClusters } from "../../clusters/jwt-clusters.ts";
 import { routeNameForFilters } from "../../authorization/jwt.ts";
@@ -65,7 +68,7 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
   const ordered = [...backends.values()].toSorted((a, b) => Number(a.hasOwnLimits) - Number(b.hasOwnLimits));
   const bindAddresses = gatewayBindAddresses(state, gatewaySettings(state.proxy.Config, receiver.warn));
   const about = { direction: "OUTBOUND", logs: context.logs } as const;
-  return {
+  const parts = {
     cluster: [
       ...ordered.flatMap(({ plan }) => upstreamClusters(plan, context, tls)),
       ...jwksClusters([...new Set(ports.flatMap(({ providers }) => providers))], context),
@@ -79,6 +82,8 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
     ),
     route: ports.flatMap(({ tables }) => tables),
   };
+  const extensionScope = { isApiGateway: true, protocol: "http", namespace: "", receiver, upstreams: [] };
+  return applyExtensions(parts, state.proxy.EnvoyExtensions, extensionScope);
 }
 
 function backendsOf(state: ApiGatewayState, context: ProxyContext): ReadonlyMap<string, Backend> {
@@ -126,7 +131,7 @@ const scope = "ingress_upstream_";
 function tcpPort(open: OpenPort, { state, backends, context }: GatewayInputs): readonly Port[] {
   const [service = ""] = open.routes.flatMap(servicesOfRoute);
   const plan = backends.get(service)?.plan;
-  if (plan === undefined || !plan.isReachable) return [];
+  if (plan === undefined || !plan.isReachable || isL7Protocol(plan.protocol)) return [];
   const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: context.source });
   const chainFields = filterChainFields(shown, ({ label }) =>
     upstreamFilter(plan, context, label === undefined ? {} : { scope, label }),
@@ -140,7 +145,14 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
   // Requests without a valid token use up no rate limit.
   const httpFilters = [...guard.filters, ...(isRateLimited(open) ? [rateLimitFilter] : [])];
   const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: context.source });
-  const routes = open.routes.filter((route) => route.Kind === "http-route");
+  // Repeats the leader's checks, since a route changes before its binding does.
+  const isValid = (route: HTTPRoute): boolean =>
+    context.memo.get(`valid ${route.Name}`, [route], () => envoyProblem(route) === undefined) &&
+    routeCertificate(route, open.listener, state.entry)?.ClusterName !== "" &&
+    servicesOfRoute(route).every((name) => isL7Protocol(backends.get(name)?.plan.protocol ?? "http"));
+  const routes = open.routes
+    .filter((route) => route.Kind === "http-route")
+    .map((route) => (isValid(route) ? route : withoutTargets(route)));
   // A route with its own certificate is never served in plaintext.
   const plainRoutes = routes.filter(
     (route) => routeCertificate(route, open.listener, state.entry) === undefined,
@@ -171,6 +183,10 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
   );
   // Envoy rejects a listener on the address of another, so the name must survive a change among the HTTP protocols.
   return [{ name: "http", port, chainFields, tables, providers: guard.providers }];
+}
+
+function withoutTargets(route: HTTPRoute): HTTPRoute {
+  return { ...route, Rules: (route.Rules ?? []).map((rule) => ({ ...rule, Services: null })) };
 }
 
 function filterChainFields(

@@ -10,8 +10,15 @@ import type {
 import { requiredProviders } from "../../../api-gateway/jwt-policy.ts";
 import { rulesByHost, type MatchedRule } from "../../../api-gateway/rules.ts";
 import { mergeHeaders } from "../../../chain/headers.ts";
+import { conditionProblems } from "../../../envoy-rules/http.ts";
 import type { Message } from "../../proto.ts";
-import { headerModifierFields, routeActionFields, routeTable, type ChainRoute } from "../../routes.ts";
+import {
+  headerModifierFields,
+  routeActionFields,
+  routeMatch,
+  routeTable,
+  type ChainRoute,
+} from "../../routes.ts";
 import { domainsAt } from "../domains.ts";
 import { conditionsOf, joinMatches } from "./conditions.ts";
 import type { JwtGuard } from "./jwt-guard.ts";
@@ -37,6 +44,9 @@ export function listenerTable(name: string, routes: readonly HTTPRoute[], parts:
   return { ...routeTable(name, hosts), ...buckets.tableFields() };
 }
 
+/** The Gateway API's response for a rule without a valid backend. */
+const directResponse = { status: 500 };
+
 const million = 1_000_000;
 
 const weightOf = ({ Weight }: HTTPService): number => Math.max(1, Weight);
@@ -50,7 +60,11 @@ function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: RouteTabl
   const conditions = conditionsOf(matched.match);
   const targets = (rule.Services ?? [])
     .map((target, at) => ({ target, at, routes: parts.routesOf(target.Name) }))
-    .filter(({ routes }) => routes.length > 0);
+    .filter(({ routes }) => routes.some(({ action }) => action !== undefined));
+  if (targets.length === 0) {
+    const [problem] = conditionProblems(conditions);
+    return problem === undefined ? [{ match: routeMatch(conditions), directResponse }] : [];
+  }
   const total = targets.reduce((sum, { target }) => sum + weightOf(target), 0);
   let covered = 0;
   return targets.flatMap(({ target, at, routes }, index) => {
@@ -64,11 +78,12 @@ function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: RouteTabl
       [`${id}/${at}`]: targetFilters.RateLimits,
     });
     const gateway = { conditions, rewrite: targetFilters.URLRewrite?.Path ?? shared.URLRewrite?.Path ?? "" };
-    return routes.flatMap(({ Match, Destination, action }) => {
+    return routes.flatMap(({ Match, Destination, action }): readonly Message[] => {
       const inner = Destination ?? ServiceRouteDestination.zero;
       const router = { conditions: Match?.HTTP ?? ServiceRouteHTTPMatch.zero, rewrite: inner.PrefixRewrite };
       const joint = joinMatches(gateway, router);
       if (joint === undefined) return [];
+      if (action === undefined) return [{ match: { ...joint.match, ...share }, directResponse }];
       const to = destinationOf(rule, target, inner);
       const route = { ...action, ...joint.rewrite, ...routeActionFields(to), ...limits };
       return [{ match: { ...joint.match, ...share }, route, ...headerModifierFields(to), ...jwt }];

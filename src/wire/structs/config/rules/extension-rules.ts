@@ -87,7 +87,8 @@ const directions: readonly string[] = ["inbound", "outbound"];
 
 function* luaProblems({ Script, ProxyType, Listener }: LuaArguments): Problems {
   if (Script === "") yield "missing Script value";
-  if (!isSidecar(ProxyType)) yield `unexpected ProxyType ${quoteGo(ProxyType)}`;
+  if (!isSidecar(ProxyType) && ProxyType !== "api-gateway")
+    yield `unexpected ProxyType ${quoteGo(ProxyType)}`;
   if (!directions.includes(Listener)) yield `unexpected Listener ${quoteGo(Listener)}`;
 }
 
