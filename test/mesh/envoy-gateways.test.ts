@@ -420,6 +420,11 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
       const Service = { ID: "old", Service: "old", Address: "localhost", Port: ports[2] };
       await mesh.api("/catalog/register", { Node: "elsewhere", Address: "127.0.0.1", Service });
       await mesh.api("/config", http("old"));
+      // The sidecar would keep an earlier connection, which the gateway's draining TCP filter serves.
+      await eventually(
+        () => mesh.counter("out", /\.rds\.old\..*\.update_success$/u),
+        (count) => count > 0,
+      );
       const headers = { host: "asked.example", connection: "close" };
       for (const [DisableAutoHostRewrite, wanted] of [
         [false, "localhost"],
