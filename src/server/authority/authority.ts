@@ -21,7 +21,7 @@ import { subjectHosts } from "../../wire/x509/certified-hosts.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
 import { readRequest } from "../../wire/x509/requests.ts";
-import { chainOf, type Chain } from "./chain.ts";
+import { chainOf, isSignerValid, type Chain } from "./chain.ts";
 import { reportExpiry, type ExpiryDeps } from "./expiry.ts";
 import { checkLeafNames, type NameRules } from "./leaf-names.ts";
 import { checkLeafRequest, type LeafId } from "./leaf-rules.ts";
@@ -129,9 +129,7 @@ export class CaManager {
 
   #isSignerInvalid(): boolean {
     if (this.#signing === undefined) return false;
-    const { signerBeginsMs, signerEndsMs } = this.#chainOf(this.#signing.root);
-    const nowMs = this.#deps.clock.wallMs();
-    return nowMs < signerBeginsMs || nowMs > signerEndsMs;
+    return !isSignerValid(this.#chainOf(this.#signing.root), this.#deps.clock.wallMs());
   }
 
   /** Runs a change after all earlier ones and installs its result. */
@@ -174,14 +172,17 @@ export class CaManager {
     const { role, log, clock } = this.#deps;
     if (role.changed === undefined) return;
     const { signal } = this.#ending;
+    let renewalAttempts = 0;
     while (generation === this.#generation) {
       try {
-        await role.changed(signal);
+        if (renewalAttempts === 0) await role.changed(signal);
+        renewalAttempts += 1;
         await this.#renew(generation);
+        renewalAttempts = 0;
       } catch (error) {
         if (generation !== this.#generation) return;
         log.error("CA root replication failed, will retry", { error: messageOf(error) });
-        await pause(clock, backoff.firstMs * 2, signal);
+        await pause(clock, backoffMs(backoff, Math.max(1, renewalAttempts)), signal);
       }
     }
   }

@@ -123,7 +123,12 @@ export class BuiltInProvider implements CaProvider {
 
   signingCertificate(): Promise<string> {
     const { RootCert, IntermediateCert } = this.#storedState();
-    return Promise.resolve(this.#config.isPrimary ? RootCert : IntermediateCert);
+    if (this.#config.isPrimary) return Promise.resolve(RootCert);
+    // Consul and earlier releases replace the key before the primary signs, so a failed renewal leaves a mismatch.
+    const signer = IntermediateCert === "" ? undefined : this.#openSigner();
+    const hasKey =
+      signer !== undefined && Buffer.compare(signer.key.publicKey, signer.certificate.publicKey) === 0;
+    return Promise.resolve(hasKey ? IntermediateCert : "");
   }
 
   async sign(request: ParsedCsr): Promise<string> {
@@ -175,7 +180,7 @@ export class BuiltInProvider implements CaProvider {
   }
 
   async requestIntermediate(): Promise<{ readonly request: string; readonly opaque: string }> {
-    const { caStore, tools } = this.#deps;
+    const { tools } = this.#deps;
     if (this.#config.isPrimary) {
       const reason = "provider is the root certificate authority, cannot generate an intermediate CSR";
       throw new CaError(reason);
@@ -184,26 +189,21 @@ export class BuiltInProvider implements CaProvider {
     const names = { uris: [this.#ownUri()], dnsNames: [], ipAddresses: [] };
     const wanted = { ...names, subject: this.#newName(false), isAuthority: true };
     const request = writeRequest(tools.open(PrivateKey), wanted);
-    await caStore.setProviderState({ ...this.#storedState(), PrivateKey });
-    return { request, opaque: "" };
+    // The stored key signs until the new one has its certificate.
+    return { request, opaque: PrivateKey };
   }
 
-  async acceptIntermediate({
-    intermediate,
-    root,
-  }: {
-    readonly intermediate: string;
-    readonly root: string;
-  }): Promise<void> {
+  async acceptIntermediate(signed: Parameters<CaProvider["acceptIntermediate"]>[0]): Promise<void> {
+    const { intermediate, root, opaque: PrivateKey } = signed;
     const { caStore, tools } = this.#deps;
     if (this.#config.isPrimary) {
       const reason = "cannot set an intermediate using another root in the primary datacenter";
       throw new CaError(reason);
     }
     const state = this.#storedState();
-    const { publicKey } = tools.open(state.PrivateKey);
+    const { publicKey } = tools.open(PrivateKey);
     checkIntermediate({ intermediate, root, publicKey, uri: this.#ownUri() }, tools);
-    await caStore.setProviderState({ ...state, IntermediateCert: intermediate, RootCert: root });
+    await caStore.setProviderState({ ...state, PrivateKey, IntermediateCert: intermediate, RootCert: root });
   }
 
   async cleanup({ isOther, settings }: Parameters<CaProvider["cleanup"]>[0]): Promise<void> {

@@ -1,5 +1,6 @@
 /** The leader's access to the replicated CA state. */
 import { assert } from "../../lib/assert.ts";
+import { orAborted } from "../../lib/async/or-aborted.ts";
 import { proposeCa, proposeCaLeaf } from "../../fsm/mesh/ca-commands.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { NotLeaderError } from "../../ports/consensus.ts";
@@ -44,6 +45,13 @@ export class CaStore {
     } finally {
       this.#fence = undefined;
     }
+  }
+
+  /** Abandons a remote call of the running change with its leadership, so that it cannot delay the next one. */
+  whileLeading<T>(call: Promise<T>): Promise<T> {
+    return orAborted(call, this.#fence).catch((error: unknown) => {
+      throw this.#fence?.aborted === true ? new NotLeaderError() : error;
+    });
   }
 
   config(): CaConfiguration | undefined {

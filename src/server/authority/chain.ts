@@ -33,6 +33,10 @@ export function chainOf({ RootCert, IntermediateCerts, SigningKeyID }: CaRoot, n
   };
 }
 
+export function isSignerValid({ signerBeginsMs, signerEndsMs }: Chain, nowMs: number): boolean {
+  return nowMs >= signerBeginsMs && nowMs <= signerEndsMs;
+}
+
 const skewMaxMs = 600_000;
 
 /** Reports whether a signing certificate is past half its lifetime, or was dated by a clock that was ahead. */

@@ -26,7 +26,7 @@ export interface CaProvider {
   readonly supportsCrossSigning: boolean;
   /** Primary only: returns the root, creating it if absent. */
   root(): Promise<string>;
-  /** Returns the leaf signing certificate; "" in a secondary whose intermediate is not signed yet. */
+  /** Returns the leaf signing certificate; "" in a secondary without an intermediate for its key. */
   signingCertificate(): Promise<string>;
   /** Issues a new signing intermediate. Absent if the primary's root signs leaf certificates directly. */
   readonly renewSigning?: (() => Promise<string>) | undefined;
@@ -36,7 +36,7 @@ export interface CaProvider {
   signIntermediate(request: ParsedCsr): Promise<string>;
   /** Primary only: cross-signs the next root. */
   crossSign(root: string): Promise<string>;
-  /** Secondary only: generates a key and its CSR. `opaque` is passed back to `acceptIntermediate`. */
+  /** Secondary only: generates a key and its CSR. `opaque` is secret, and is passed back to `acceptIntermediate`. */
   requestIntermediate(): Promise<{ readonly request: string; readonly opaque: string }>;
   /** Secondary only: installs the signed intermediate. */
   acceptIntermediate(signed: {

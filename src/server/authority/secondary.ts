@@ -3,6 +3,7 @@
  * one when the primary's root changes. Source: Consul's CAManager.
  */
 import * as codes from "../../domain/errors/codes.ts";
+import { trustDomainOf } from "../../domain/spiffe.ts";
 import { nextIndex } from "../../lib/async/blocking-queries.ts";
 import { CaConfiguration, type CaRoot, type IndexedCaRoots } from "../../wire/structs/connect-ca.ts";
 import { hexText } from "../../lib/bytes/hex-text.ts";
@@ -10,7 +11,7 @@ import { readCertificate } from "../../wire/x509/issue.ts";
 import type { CaRole, Signing } from "./authority.ts";
 import { checkUpdate, isSameConfig, loadOrCreateConfig } from "./configuration.ts";
 import { CaError } from "./ca-store.ts";
-import { isSignerDue } from "./chain.ts";
+import { chainOf, isSignerDue, isSignerValid } from "./chain.ts";
 import type { RoleDeps } from "./primary.ts";
 import { stopOnFailure, type CaProvider } from "./provider.ts";
 import { rotatedRoots, withSigner } from "./roots.ts";
@@ -28,6 +29,8 @@ export class SecondaryCa implements CaRole {
   readonly #primary: PrimaryCaClient;
   /** Index of the last replicated roots. */
   #seenIndex = 0;
+  /** The provider that started from stored state, until the primary confirms its trust domain. */
+  #unconfirmed: CaProvider | undefined;
 
   constructor(deps: RoleDeps, primary: PrimaryCaClient) {
     this.#deps = deps;
@@ -37,9 +40,7 @@ export class SecondaryCa implements CaRole {
   async initialize(): Promise<Signing> {
     const { caStore, initial, log } = this.#deps;
     const config = await loadOrCreateConfig(caStore, { ...initial, clusterId: undefined });
-    const roots = await this.#primary.roots(0);
-    const provider = await this.#open(config, roots);
-    const signing = await stopOnFailure(provider, this.#adopt(provider, { roots, config, isDue: false }));
+    const signing = (await this.#resume(config)) ?? (await this.#connect(config));
     log.info("initialized secondary datacenter CA with provider", { provider: config.Provider });
     return signing;
   }
@@ -52,9 +53,7 @@ export class SecondaryCa implements CaRole {
     if (now !== undefined && isSameConfig(wanted, current)) return now;
     const isOther = wanted.Provider !== current.Provider;
     const config = { ...wanted, ClusterID: current.ClusterID, State: isOther ? null : current.State };
-    const roots = await this.#primary.roots(0);
-    const provider = await this.#open(config, roots);
-    const signing = await stopOnFailure(provider, this.#adopt(provider, { roots, config, isDue: false }));
+    const signing = await this.#connect(config);
     await now?.provider.cleanup({ isOther, settings: config.Config ?? {} });
     log.info("Secondary CA provider config updated");
     return signing;
@@ -62,9 +61,13 @@ export class SecondaryCa implements CaRole {
 
   async renew({ provider, root }: Signing): Promise<Signing | undefined> {
     const { caStore, clock } = this.#deps;
-    const roots = await this.#primary.roots(0);
+    const roots = await caStore.whileLeading(this.#primary.roots(0));
     const config = caStore.config();
     if (config === undefined) return undefined;
+    // A new leader follows a primary that has another trust domain.
+    if (provider === this.#unconfirmed && roots.TrustDomain !== trustDomainOf(config.ClusterID))
+      return this.#connect(config);
+    this.#unconfirmed = undefined;
     const isDue = isSignerDue(await provider.signingCertificate(), clock.wallMs());
     const next = await this.#adopt(provider, { roots, config, isDue });
     return next.root === root ? undefined : next;
@@ -72,12 +75,37 @@ export class SecondaryCa implements CaRole {
 
   async changed(signal: AbortSignal): Promise<void> {
     const { Index } = await this.#primary.roots(this.#seenIndex, signal);
+    // A late response must not hide a change from the next leadership.
+    signal.throwIfAborted();
     this.#seenIndex = nextIndex(this.#seenIndex, Index);
   }
 
-  #open(config: CaConfiguration, { TrustDomain }: IndexedCaRoots): Promise<CaProvider> {
-    const [clusterId = ""] = TrustDomain.split(".");
+  /** Starts from the stored intermediate, unless it is invalid or the provider has another one. */
+  async #resume(config: CaConfiguration): Promise<Signing | undefined> {
+    const root = this.#deps.caStore.activeRoot();
+    const nowMs = this.#deps.clock.wallMs();
+    if (root === undefined || config.ClusterID === "" || !isSignerValid(chainOf(root, nowMs), nowMs))
+      return undefined;
+    const provider = await this.#open(config, config.ClusterID);
+    if (!(await stopOnFailure(provider, signsFor(provider, root)))) {
+      provider.stop();
+      return undefined;
+    }
+    this.#seenIndex = 0;
+    this.#unconfirmed = provider;
+    return { provider, root };
+  }
+
+  /** Starts from the primary's roots. */
+  async #connect(config: CaConfiguration): Promise<Signing> {
+    const roots = await this.#deps.caStore.whileLeading(this.#primary.roots(0));
+    const [clusterId = ""] = roots.TrustDomain.split(".");
     if (clusterId === "") throw new CaError("trust domain from primary datacenter is not initialized");
+    const provider = await this.#open(config, clusterId);
+    return stopOnFailure(provider, this.#adopt(provider, { roots, config, isDue: false }));
+  }
+
+  #open(config: CaConfiguration, clusterId: string): Promise<CaProvider> {
     return this.#deps.open(config.Provider)({
       clusterId,
       datacenter: this.#deps.datacenter,
@@ -98,11 +126,7 @@ export class SecondaryCa implements CaRole {
       throw new CaError("primary datacenter does not have an active root CA for Connect");
     this.#seenIndex = o.roots.Index;
     const active = caStore.activeRoot();
-    const signer = await provider.signingCertificate();
-    const isCurrent =
-      active?.ID === next.ID &&
-      signer !== "" &&
-      active.SigningKeyID === hexText(readCertificate(signer).subjectKeyId);
+    const isCurrent = active?.ID === next.ID && (await signsFor(provider, active));
     const root = isCurrent && !o.isDue ? active : await this.#newIntermediate(provider, next);
     const current = caStore.config();
     const isUnchanged = root === active && current !== undefined && isSameConfig(o.config, current);
@@ -111,9 +135,9 @@ export class SecondaryCa implements CaRole {
   }
 
   async #newIntermediate(provider: CaProvider, next: CaRoot): Promise<CaRoot> {
-    const { log, clock } = this.#deps;
+    const { caStore, log, clock } = this.#deps;
     const { request, opaque } = await provider.requestIntermediate();
-    const intermediate = await this.#primary.signIntermediate(request);
+    const intermediate = await caStore.whileLeading(this.#primary.signIntermediate(request));
     await provider.acceptIntermediate({ intermediate, root: next.RootCert, opaque });
     log.info("received new intermediate certificate from primary datacenter");
     return withSigner({ ...next, CreateIndex: 0, ModifyIndex: 0 }, intermediate, clock.wallMs());
@@ -129,4 +153,9 @@ export class SecondaryCa implements CaRole {
       config: { ...config, ClusterID: root.ExternalTrustDomain, ModifyIndex },
     });
   }
+}
+
+async function signsFor(provider: CaProvider, root: CaRoot): Promise<boolean> {
+  const signer = await provider.signingCertificate();
+  return signer !== "" && root.SigningKeyID === hexText(readCertificate(signer).subjectKeyId);
 }
