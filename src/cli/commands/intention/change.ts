@@ -145,16 +145,16 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
     const [source = "", destination = ""] = args;
     if (!flags.file && args.length !== 2)
       throw new CommandFailure("Error: Must specify two arguments: source and destination");
-    const given = {
+    const given = (): JsonRecord => ({
       ...namesIn("Source", source),
       ...namesIn("Destination", destination),
       SourceType: "consul",
       Action: flags.deny ? "deny" : "allow",
       Meta: flags.meta,
-    };
+    });
     const wanted = flags.file
       ? await Promise.all(args.map(async (file) => withFlags(await intentionInFile(host, file), flags)))
-      : [wantedOf(given)];
+      : [wantedOf(given())];
     if (flags.file)
       requireSameNamespace(
         context,

@@ -138,3 +138,10 @@ test("expose keeps the gateway's existing services", async () => {
     stderr: 'Listener on port 80 already configured with conflicting protocol "http"\n',
   });
 });
+
+test("the paths of files are not parsed as service names", async () => {
+  const files = { "/etc/mesh/rules/one.json": JSON.stringify(row), "peer:two.json": JSON.stringify(row) };
+  const argv = ["intention", "create", "-file", ...Object.keys(files)];
+  const made = await runFake(argv, { respond: () => ({ body: '{"ID":"1"}' }), files });
+  expect(made).toMatchObject({ exit: 0, stdout: "Created: web => db (allow)\n".repeat(2) });
+});
