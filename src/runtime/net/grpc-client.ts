@@ -6,7 +6,7 @@ import { encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import { dialSession, type DialedSession } from "./grpc-dial.ts";
-import { messagesOf, writeAll } from "./grpc-messages.ts";
+import { messagesOf, writerOf } from "./grpc-messages.ts";
 import { keepAlive } from "./grpc-keepalive.ts";
 import { GrpcExchange, grpcHeaders } from "./http2-client.ts";
 
@@ -30,6 +30,7 @@ export function openGrpcStreamClient(net: Pick<Net, "connect">): GrpcStreamDiale
 function clientStream({ session, hangUp }: DialedSession, path: string): GrpcClientStream {
   const exchange = new GrpcExchange(session, grpcHeaders(path));
   const { stream } = exchange;
+  const write = writerOf(stream);
   session.on("error", (error) => (exchange.error ??= error));
   return {
     async *messages() {
@@ -41,7 +42,7 @@ function clientStream({ session, hangUp }: DialedSession, path: string): GrpcCli
       if (outcome.status !== grpcStatus.ok) throw new GrpcError(outcome.status, outcome.text);
     },
     send: async (message) => {
-      if (!stream.destroyed && !stream.writableEnded) await writeAll(stream, encodeGrpcMessage(message));
+      if (!stream.destroyed && !stream.writableEnded) await write(encodeGrpcMessage(message));
     },
     finish: () => void stream.end(),
     close: () => {

@@ -1,5 +1,6 @@
 /** Reads and writes gRPC messages on HTTP/2 streams, for clients and servers. */
 import type { Http2Stream } from "node:http2";
+import type { Writable } from "node:stream";
 import { DecodeError } from "../../lib/errors.ts";
 import { GrpcFrames } from "../../wire/grpc/framing.ts";
 import { frameOverheadBytes, windowBytes } from "./http2-window.ts";
@@ -26,18 +27,21 @@ export async function* messagesOf(
   if (frames.isPartial && !stream.destroyed) throw new DecodeError("grpc: the body ends inside a message");
 }
 
-/** Writes the bytes and resolves when the stream drains or closes. */
-export async function writeAll(stream: Http2Stream, bytes: Uint8Array): Promise<void> {
-  if (stream.write(bytes) || stream.destroyed) return;
-  await new Promise<void>((resolve) => {
-    const done = (): void => {
-      stream.off("drain", done);
-      stream.off("close", done);
-      resolve();
-    };
-    stream.on("drain", done);
-    stream.on("close", done);
-  });
+/** Returns a function that writes, and resolves when the stream drains or closes. Concurrent writes share one wait. */
+export function writerOf(stream: Writable): (bytes: Uint8Array) => Promise<void> {
+  let drained: Promise<void> | undefined;
+  return async (bytes) => {
+    if (stream.write(bytes) || stream.destroyed) return;
+    drained ??= new Promise<void>((resolve) => {
+      const done = (): void => {
+        stream.off("drain", done).off("close", done);
+        drained = undefined;
+        resolve();
+      };
+      stream.on("drain", done).on("close", done);
+    });
+    await drained;
+  };
 }
 
 /** Unlike the stream's own iterator, leaves the stream open for a response if the reader stops early. */

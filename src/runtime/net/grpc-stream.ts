@@ -7,7 +7,7 @@ import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { Metadata } from "../../wire/grpc/query-metadata.ts";
 import { parseGrpcTimeout } from "../../wire/grpc/timeout.ts";
-import { costOf, messagesOf, writeAll } from "./grpc-messages.ts";
+import { costOf, messagesOf, writerOf } from "./grpc-messages.ts";
 import { peerHost } from "../../lib/net.ts";
 
 /** Maximum delay of `setTimeout`. */
@@ -77,17 +77,19 @@ export function toGrpcCall(
 /** Writes the response: headers, messages, then the status trailers. */
 class ResponseWriter {
   readonly #stream: ServerHttp2Stream;
+  readonly #write: (bytes: Uint8Array) => Promise<void>;
   #state: "new" | "open" | "ended" = "new";
 
   constructor(stream: ServerHttp2Stream) {
     this.#stream = stream;
+    this.#write = writerOf(stream);
   }
 
   send(bytes: Uint8Array, headers?: Metadata): Promise<void> | undefined {
     const stream = this.#stream;
     if (stream.destroyed || stream.closed || this.#state === "ended") return undefined;
     this.#open(headers);
-    return writeAll(stream, bytes);
+    return this.#write(bytes);
   }
 
   end(status: number, message: string, details?: Uint8Array): void {
