@@ -171,3 +171,14 @@ describe("services export", () => {
     });
   });
 });
+
+test("warns of the addresses in a token that accept no connection", async () => {
+  const PeeringToken = btoa(JSON.stringify({ ServerAddresses: ["192.0.2.1:8503", "192.0.2.2:9503"] }));
+  const respond = (): FakeReply => ({ body: JSON.stringify({ PeeringToken }) });
+  const argv = ["peering", "generate-token", "-name=west"];
+  const closed = await runFake(argv, { respond, openPorts: [9503] });
+  expect(closed).toMatchObject({ exit: 0, stdout: `${PeeringToken}\n` });
+  expect(closed.stderr).toContain("will dial 192.0.2.1:8503, which");
+  expect((await runFake(argv, { respond, openPorts: [8503, 9503] })).stderr).toBe("");
+  expect((await runFake([...argv, "-server-external-addresses=lb:1"], { respond })).stderr).toBe("");
+});

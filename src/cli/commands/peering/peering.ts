@@ -4,7 +4,10 @@ import {
   generatePeeringToken,
   establishPeering,
 } from "../../../client/peering/peering-writes.ts";
+import { tokenAddresses } from "../../../client/peering/token-addresses.ts";
 import { mapFlag, stringFlag } from "../../../lib/go/flag-table.ts";
+import { parseHostPort } from "../../../lib/net.ts";
+import type { CliHost } from "../../host.ts";
 import { clientFlags, connect, partitionFlag } from "../../client-flags.ts";
 import { defineCommand, orFail } from "../../command.ts";
 import { loadTextSource } from "../../data-source.ts";
@@ -12,6 +15,16 @@ import { invalidFormat, requiredFlag, peerNameFlag } from "./flags.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
 const metaFlag = mapFlag("Metadata of the peering. May be given several times.", "key=value");
+const probeTimeoutMs = 1_000;
+
+/** Probes the token's addresses, since an agent does not know where the other servers listen. */
+async function findUnreachable(host: CliHost, token: string): Promise<readonly string[]> {
+  const probes = tokenAddresses(token).map(async (text) => {
+    const address = parseHostPort(text);
+    return address === undefined || (await host.canConnect(address, probeTimeoutMs)) ? [] : [text];
+  });
+  return (await Promise.all(probes)).flat();
+}
 
 export const peeringGenerateTokenCommand = defineCommand({
   usage: "peering generate-token [options] -name <peer name>",
@@ -44,6 +57,13 @@ A new token for the same name replaces an unused one, and does not affect an act
       (reason) => `Error generating peering token for ${name}: ${reason}`,
     );
     out(isJson ? JSON.stringify({ PeeringToken }) : PeeringToken);
+    const unreachable =
+      addresses.length > 0 ? [] : await findUnreachable(context.host, PeeringToken).catch(() => []);
+    if (unreachable.length > 0)
+      context.err(
+        `Warning: the peer will dial ${unreachable.join(", ")}, which this machine cannot reach. By default, the gRPC ` +
+          'TLS port listens only on loopback: set addresses { grpc_tls = "0.0.0.0" } on each server, and restart it.',
+      );
     return 0;
   },
 });
