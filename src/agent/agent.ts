@@ -221,6 +221,7 @@ export class Agent {
     this.#following[Symbol.dispose]();
     this.#sync.stop();
     this.cache.close();
+    this.staleProxies.close();
     // Does not wait for RPCs in flight, which would block shutdown if there is no leader.
     const flushed = this.registrar.stop();
     let late: Disposable | undefined;

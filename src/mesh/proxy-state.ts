@@ -31,8 +31,11 @@ export type Endpoints = readonly CheckServiceNode[] | undefined;
 
 /** Fields shared by all proxy kinds. */
 export interface CommonState {
-  /** Set if the state lacks some endpoints, or even omits upstreams or services that may exist. */
-  readonly missing?: "endpoints" | "parts" | undefined;
+  /**
+   * What the state may lack; each value includes the earlier ones. `routes` means upstreams that a running gateway may
+   * have in its listeners, and that the agent has yet to read.
+   */
+  readonly missing?: "endpoints" | "upstreams" | "routes" | undefined;
   /** The registration; `Service` is the proxy's own name. */
   readonly service: Pick<NodeService, "ID" | "Service" | "Address" | "Port" | "Meta" | "TaggedAddresses">;
   /** Merged with central defaults. */

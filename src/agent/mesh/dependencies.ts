@@ -5,7 +5,7 @@
  * stops reading is released. So there is no hand-written list of watches to get wrong.
  */
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
-import { isUnavailable, mayRetry } from "../../wire/rpc/error-text.ts";
+import { isThrottled, isTransient, mayRetry } from "../../wire/rpc/error-text.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import type { CacheSubscription } from "../cache/cache.ts";
 
@@ -13,6 +13,8 @@ import type { CacheSubscription } from "../cache/cache.ts";
 export interface Source<R> {
   /** Identifies the value. Equal keys share one watch. */
   readonly key: string;
+  /** Identifies the value across tokens, if the proxy keeps it when another token may not read it. */
+  readonly name?: string;
   /** The datacenter that is asked, if the request names one. */
   readonly datacenter?: string | undefined;
   /** Starts watching, and calls `changed` whenever the value may have changed. */
@@ -38,6 +40,9 @@ export type ReadInput = <R>(source: Source<R>) => Input<R>;
 /** An outage counts against a known value after this time. A watch that has recovered shows it within half of it. */
 const outageMs = 60_000;
 
+export const mayPass = (error: unknown): boolean =>
+  isTransient(error) || isThrottled(error) || mayRetry(error, true);
+
 function toInput<R>({
   reply: value,
   error,
@@ -54,9 +59,7 @@ function toInput<R>({
       isFiltered,
       hasFailed: error !== undefined,
     };
-  return isUnavailable(error) || mayRetry(error, true)
-    ? { status: "unknown", error }
-    : { status: "refused", value, error };
+  return mayPass(error) ? { status: "unknown", error } : { status: "refused", value, error };
 }
 
 export class Dependencies implements Disposable {

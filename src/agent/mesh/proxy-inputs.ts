@@ -3,21 +3,25 @@ import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { localName, namespacePart } from "../../domain/qualified-name.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { CommonState } from "../../mesh/proxy-state.ts";
 import { IssuedCert } from "../../wire/structs/connect-ca.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import type { Input, ReadInput, Source } from "./dependencies.ts";
 
 export const filteredText = "the token may not read a service or its nodes";
 
+export interface InputRules {
+  readonly datacenter: string;
+  /** Set while another token stands in for the registration's: the named values that the latter has read. */
+  readonly kept?: ReadonlyMap<string, unknown> | undefined;
+}
+
 export class ProxyInputs {
   readonly #readInput: ReadInput;
-  readonly #datacenter: string;
-  /** Lets Envoy keep what the token may not read, because another token has provided it. */
-  keepsRefused = false;
-  /** A required input is unknown. */
-  isBlocked = false;
-  missing: CommonState["missing"];
+  readonly #rules: InputRules;
+  /** The values of the sources that have a name. */
+  readonly named = new Map<string, unknown>();
+  /** The kinds of input that are missing. */
+  readonly lacks = new Set<"required" | "unknown part" | "refused part" | "endpoints">();
   /** The first refusal that may explain why there is no state. */
   refusal: unknown;
   /** The first reason why the state is not current. */
@@ -25,15 +29,15 @@ export class ProxyInputs {
   /** A source whose token this datacenter does not know. Another datacenter knows no local token. */
   withoutToken: Source<unknown> | undefined;
 
-  constructor(readInput: ReadInput, datacenter: string) {
+  constructor(readInput: ReadInput, rules: InputRules) {
     this.#readInput = readInput;
-    this.#datacenter = datacenter;
+    this.#rules = rules;
   }
 
   /** Reads an input without which the state could be wrong. There is no state while it is unknown. */
   readonly read = <R>(source: Source<R>): R | undefined => {
     const { status, value, error } = this.#readStructure(source);
-    if (status === "unknown") this.isBlocked = true;
+    if (status === "unknown") this.lacks.add("required");
     if (status === "refused") this.refusal ??= error;
     return value;
   };
@@ -41,7 +45,7 @@ export class ProxyInputs {
   /** Reads an input of one upstream or service, which the state omits while it is unknown. */
   readonly readPart = <R>(source: Source<R>): R | undefined => {
     const { value, status } = this.#readStructure(source);
-    if (status === "unknown") this.missing = "parts";
+    if (status === "unknown") this.lacks.add("unknown part");
     return value;
   };
 
@@ -51,7 +55,7 @@ export class ProxyInputs {
     if (input.status === "known" && input.isFiltered && input.value.length === 0)
       this.problem ??= filteredText;
     else if (input.value !== undefined) return input.value;
-    this.missing ??= "endpoints";
+    this.lacks.add("endpoints");
     return undefined;
   };
 
@@ -66,21 +70,22 @@ export class ProxyInputs {
 
   #readStructure<R>(source: Source<R>): Input<R> {
     const input = this.#readAndReport(source);
-    if (
-      this.keepsRefused &&
-      (input.status === "known" ? input.isFiltered : input.error instanceof PermissionDeniedError)
-    ) {
-      this.missing = "parts";
-      this.problem ??= filteredText;
-    }
-    return input;
+    const { kept } = this.#rules;
+    const { name = "" } = source;
+    if (name !== "") this.named.set(name, input.value);
+    const isDenied =
+      input.status === "known" ? input.isFiltered : input.error instanceof PermissionDeniedError;
+    if (kept === undefined || !isDenied) return input;
+    this.lacks.add("refused part");
+    this.problem ??= filteredText;
+    return { status: "refused", value: (kept.get(name) as R | undefined) ?? input.value, error: input.error };
   }
 
   #readAndReport<R>(source: Source<R>): Input<R> {
     const input = this.#readInput(source);
     if (input.error === undefined) return input;
     this.problem ??= messageOf(input.error);
-    const isLocal = (source.datacenter || this.#datacenter) === this.#datacenter;
+    const isLocal = !source.datacenter || source.datacenter === this.#rules.datacenter;
     if (isLocal && hasCode(input.error, codes.aclNotFound)) this.withoutToken = source;
     return input;
   }

@@ -7,7 +7,8 @@
 import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/access.ts";
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
-import { type QualifiedId, qualify, qualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, localName, qualify, qualifiedId } from "../../domain/qualified-name.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -28,6 +29,7 @@ import { apiGatewayState } from "./gateways/api.ts";
 import { ingressGatewayState } from "./gateways/ingress.ts";
 import { meshGatewayState } from "./gateways/mesh.ts";
 import { terminatingGatewayState } from "./gateways/terminating.ts";
+import { polled } from "./polled.ts";
 import { ProxyInputs } from "./proxy-inputs.ts";
 import { catalogRegistration, localRegistration, type Registration } from "./registrations.ts";
 import { sidecarState } from "./sidecar.ts";
@@ -89,6 +91,10 @@ interface ProxyMemory {
   service?: NodeService;
   /** The registration's token, if the servers do not know it. `source` stays watched, to notice its return. */
   lost?: { readonly token: string; readonly source: Source<unknown> } | undefined;
+  /** The last `ProxyInputs.named` of the registration's token. */
+  named: ReadonlyMap<string, unknown>;
+  /** The token with which a state had no unknown part. One that is unknown later is new to Envoy too. */
+  completeToken?: string;
   logged?: string | undefined;
 }
 
@@ -120,7 +126,10 @@ export class AgentProxyStates implements ProxyStates {
         const state = await this.#next(proxy, last, ending);
         if (signal.aborted) return;
         streamSlot?.lost.throwIfAborted();
-        await this.#authorize(query, state);
+        await this.#authorize(
+          query,
+          state.kind === "connect-proxy" ? state.proxy.DestinationServiceName : state.service.Service,
+        );
         if (state === last) continue;
         last = state;
         this.#served.add(query);
@@ -172,10 +181,9 @@ export class AgentProxyStates implements ProxyStates {
     });
   }
 
-  async #authorize({ token, namespace = "" }: ProxyQuery, state: ProxyState): Promise<void> {
+  async #authorize({ token, namespace = "" }: ProxyQuery, name: string): Promise<void> {
     const { access } = this.#deps;
     if (access === undefined) return;
-    const name = state.kind === "connect-proxy" ? state.proxy.DestinationServiceName : state.service.Service;
     requireOn(
       access.authorizerNow(token) ?? (await access.authorizer(token)),
       "service:write",
@@ -199,7 +207,7 @@ export class AgentProxyStates implements ProxyStates {
 
   #follow(query: ProxyQuery, key: string): WatchedProxy {
     const { clock, log, staleProxies } = this.#deps;
-    const memory: ProxyMemory = {};
+    const memory: ProxyMemory = { named: new Map() };
     const report = (reason: string | undefined): void => {
       const { service, logged } = memory;
       memory.logged = reason;
@@ -228,25 +236,52 @@ export class AgentProxyStates implements ProxyStates {
     const token = isLocal ? registration.token || this.#deps.userToken() : query.token;
     if (memory.lost?.token !== token || isAccepted(read(memory.lost.source))) {
       memory.lost = undefined;
-      const inputs = new ProxyInputs(read, this.#deps.datacenter);
-      const evaluation = this.#build(inputs, query, { service, token });
+      const inputs = new ProxyInputs(read, this.#deps);
+      const evaluation = this.#build(inputs, query, { service, token, memory });
+      if (inputs.withoutToken === undefined) memory.named = inputs.named;
       if (inputs.withoutToken === undefined || token === query.token) return evaluation;
       memory.lost = { token, source: inputs.withoutToken };
     }
-    const inputs = new ProxyInputs(read, this.#deps.datacenter);
+    const { status, error } = read(this.#authorization(query, service));
+    if (status !== "known") return { state: undefined, refusal: error, problem: undefined };
     // A terminating gateway must not serve a service whose intentions it cannot read.
-    inputs.keepsRefused = service.Kind !== "terminating-gateway";
-    return this.#build(inputs, query, { service, token: query.token });
+    const kept = service.Kind === "terminating-gateway" ? undefined : memory.named;
+    const inputs = new ProxyInputs(read, { datacenter: this.#deps.datacenter, kept });
+    return this.#build(inputs, query, { service, token: query.token, memory });
   }
 
-  #build(inputs: ProxyInputs, query: ProxyQuery, registration: Registration): Evaluation {
+  /** Keeps a caller without permission from causing requests and keys for its token. */
+  #authorization(query: ProxyQuery, service: NodeService): Source<true> {
+    const { clock } = this.#deps;
+    const check = async (last: true | undefined, signal: AbortSignal): Promise<true> => {
+      await (last
+        ? pause(clock, reauthorizeMs, signal)
+        : this.#authorize(query, localName(identityOf(service))));
+      return true;
+    };
+    return { key: "authorization", hold: (changed) => polled(clock, check, changed) };
+  }
+
+  #build(
+    inputs: ProxyInputs,
+    query: ProxyQuery,
+    { memory, ...registration }: Registration & { readonly memory: ProxyMemory },
+  ): Evaluation {
     try {
       const state = this.#make(inputs, query, registration);
-      const { isBlocked, missing, refusal, problem } = inputs;
-      if (isBlocked) return { state: undefined, refusal: undefined, problem };
-      return state === undefined
-        ? { state, refusal, problem }
-        : { state: { ...state, missing }, refusal: undefined, problem };
+      const { lacks, refusal, problem } = inputs;
+      const mayLoseRoutes = lacks.has("unknown part") && memory.completeToken !== registration.token;
+      if (lacks.has("required") || (mayLoseRoutes && state?.kind === "terminating-gateway"))
+        return { state: undefined, refusal: undefined, problem };
+      if (state === undefined) return { state, refusal, problem };
+      if (!mayLoseRoutes) memory.completeToken = registration.token;
+      const lacksPart = lacks.has("unknown part") || lacks.has("refused part");
+      const gap = mayLoseRoutes ? "routes" : lacksPart ? "upstreams" : "endpoints";
+      return {
+        state: { ...state, missing: lacks.size === 0 ? undefined : gap },
+        refusal: undefined,
+        problem,
+      };
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       return { state: undefined, refusal: error, problem: undefined };

@@ -47,12 +47,12 @@ import { ServiceConfigRequest, type ServiceConfigResponse } from "../../wire/str
 import { keyOf, type AgentCache } from "../cache/cache.ts";
 import type { LeafCertificates, LeafSubject } from "../leaf-certificates/leaf-certificates.ts";
 import { cachedSource } from "./cached-source.ts";
-import type { Source } from "./dependencies.ts";
+import { mayPass, type Source } from "./dependencies.ts";
 import { mapped } from "./mapped.ts";
 import { PeerSources } from "./peer-sources.ts";
 import { polled } from "./polled.ts";
 import { filteredText } from "./proxy-inputs.ts";
-import { PermissionDeniedError } from "../../wire/rpc/method.ts";
+import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { withKeptAsPassing } from "../../wire/summaries/healthy.ts";
 
 /** Selects instances of a service. */
@@ -80,6 +80,7 @@ type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 const leafWaitMs = 60_000;
 /** Poll interval for RPCs without blocking queries. Source: Consul's proxycfg. */
 const pollMs = 30_000;
+const noGateways = {};
 const pollNs = pollMs * millisecondNs;
 
 /** Creates the sources for one token. Takes and yields qualified names, and config entries in their qualified form. */
@@ -166,10 +167,11 @@ export class Sources {
   }
 
   chain(service: QualifiedName, options: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
-    return this.#shared(JSON.stringify([service, options]), () => {
+    const name = JSON.stringify([service, options]);
+    return this.#shared(name, () => {
       const request = DiscoveryChainRequest.make({ ...this.#common(), ...options, Name: localName(service) });
       return mapped(
-        this.#cachedSource(discoveryChainCache, request, service),
+        { ...this.#cachedSource(discoveryChainCache, request, service), name },
         ({ Chain }) => Chain as CompiledDiscoveryChain,
       );
     });
@@ -234,13 +236,15 @@ export class Sources {
     return mapped(
       this.#cachedSource(federationGatewaysCache, request),
       ({ DatacenterNodes }) => DatacenterNodes ?? {},
+      // Consul refuses the method until all its servers have it.
+      (error) => (error instanceof RpcError && !mayPass(error) ? noGateways : undefined),
     );
   }
 
   gatewayServices(gateway: QualifiedName): Source<readonly GatewayService[]> {
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: localName(gateway) });
     return mapped(
-      this.#cachedSource(gatewayServicesCache, request, gateway),
+      { ...this.#cachedSource(gatewayServicesCache, request, gateway), name: "links" },
       ({ Services }) => Services ?? [],
     );
   }

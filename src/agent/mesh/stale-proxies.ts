@@ -45,6 +45,10 @@ export class StaleProxies {
       this.#setGauge(found.proxy, 0);
   }
 
+  close(): void {
+    for (const { expiry } of this.#reports.values()) expiry[Symbol.dispose]();
+  }
+
   #setGauge({ id }: StaleProxy, value: number): void {
     this.#deps.metrics.gauge("xds.server.stale_proxy", value, [{ name: "proxy", value: id }]);
   }

@@ -67,6 +67,7 @@ function isDialedDirectly({ Service: service }: CheckServiceNode, target: Discov
 
 export function destinationStates({
   read,
+  readPart,
   readEndpoints,
   sources,
   datacenter,
@@ -74,7 +75,7 @@ export function destinationStates({
 }: StateDeps): readonly DestinationState[] {
   const names = read(sources.intendedUpstreams(identityOf(service), "destinations")) ?? [];
   return names.flatMap((name) => {
-    const defaults = read(sources.entry("service-defaults", name));
+    const defaults = readPart(sources.entry("service-defaults", name));
     const gateways = readEndpoints(sources.instances({ service: name, datacenter, filter: "" }));
     return defaults === undefined || defaults === null ? [] : [{ defaults, gateways }];
   });

@@ -35,6 +35,8 @@ export class WatchedProxy implements Disposable {
   #pendingTimer: Disposable | undefined;
   #recheckTimer: Disposable | undefined;
   #isOver = false;
+  /** The last evaluation gave no state. */
+  #isBlocked = true;
   #state: ProxyState | undefined;
   /** The inputs from which the state was built. */
   #madeOf: Inputs = new Map();
@@ -88,15 +90,17 @@ export class WatchedProxy implements Disposable {
     const { result, inputs } = this.#dependencies.run((read) => this.#deps.evaluate(read));
     const { state, refusal } = result;
     const unknown = [...inputs.keys().filter((key) => inputs.get(key)?.status === "unknown")];
+    // The wait starts again once there is a state, whose last inputs were only just requested.
+    const isFirstState = state !== undefined && this.#isBlocked;
+    this.#isBlocked = state === undefined;
+    if (isFirstState) this.#endWait();
     // An input that the last state already lacked delays no other.
-    if (mayWait && state !== undefined && unknown.some((key) => !this.#madeOf.has(key))) {
+    if ((mayWait || isFirstState) && refusal === undefined && unknown.some((key) => !this.#madeOf.has(key))) {
       this.#pendingTimer ??= clock.after(pendingTimeoutMs, () => this.#evaluate({ mayWait: false }));
       return;
     }
-    this.#pendingTimer?.[Symbol.dispose]();
-    this.#pendingTimer = undefined;
-    const isOverdue = state !== undefined && unknown.length > 0;
-    const problem = result.problem ?? (isOverdue ? "the servers have not responded" : undefined);
+    this.#endWait();
+    const problem = result.problem ?? (unknown.length > 0 ? "the servers have not responded" : undefined);
     this.#recheckTimer?.[Symbol.dispose]();
     if (problem !== undefined) this.#recheckTimer = clock.after(recheckMs, () => this.#changed());
     if (refusal === undefined) this.#deps.report(problem);
@@ -105,6 +109,11 @@ export class WatchedProxy implements Disposable {
     this.#state = state;
     this.#refusal = refusal;
     for (const fn of this.#readers) fn();
+  }
+
+  #endWait(): void {
+    this.#pendingTimer?.[Symbol.dispose]();
+    this.#pendingTimer = undefined;
   }
 
   #isSame({ missing }: ProxyState, inputs: Inputs): boolean {

@@ -8,6 +8,7 @@ import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
 import { Upstream } from "../../wire/definitions/proxy.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
+import { tryLater } from "../../domain/errors/codes.ts";
 import { NoServersError } from "../../wire/rpc/error-text.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
@@ -142,7 +143,7 @@ test.each(Object.entries(proxies))(
     ]);
     for (const failing of methods) {
       const world = startAgent(proxy);
-      world.servers.refuse = (method) => (method === failing ? new NoServersError() : undefined);
+      world.servers.refuse = (method) => (method === failing ? new RpcError(tryLater.text) : undefined);
       if (failing === "leaf") world.leafError = new NoServersError();
       await envoy.connect(world);
       expect([failing, envoy.held, envoy.error]).toEqual([failing, before, undefined]);
@@ -188,7 +189,7 @@ async function deleteToken(world: MeshWorld, denied = /^$/u): Promise<void> {
     return denied.test(method) ? new PermissionDeniedError() : undefined;
   };
   allow(world, "billing");
-  for (const ms of [50, 50, 50]) await world.clock.pass(ms);
+  for (const ms of [50, 50, 50, 50]) await world.clock.pass(ms);
 }
 
 test("the stream's token replaces a deleted one, also through an outage, until that returns", async () => {
@@ -288,4 +289,56 @@ test("a refused stream is reported for a minute, unless another is served", asyn
   await new FakeEnvoy().connect(world);
   await refuse();
   expect(world.staleProxies.list()).toEqual([]);
+});
+
+test("a sidecar that lacks an upstream still closes its former inbound listener", async () => {
+  const envoy = await new FakeEnvoy().connect(startAgent());
+  const world = startAgent({ ...sidecar, Port: 1 });
+  await deleteToken(world, /^DiscoveryChain/u);
+  await envoy.connect(world);
+  expect(Object.keys(envoy.held.listener)).toEqual(["db:127.0.0.1:9191", "public_listener:0.0.0.0:1"]);
+});
+
+test("a gateway that keeps a refused upstream closes its port when the entry is deleted", async () => {
+  const world = startAgent(proxies["ingress gateway"]);
+  const envoy = await new FakeEnvoy().connect(world);
+  respond(world, "Catalog.GatewayServices", () => ({ ResultsFilteredByACLs: true }));
+  await deleteToken(world, /^(?:Health|DiscoveryChain)\./u);
+  expect(envoy.text("listener")).toContain("db.default");
+  respond(world, "ConfigEntry.Get", () => ({}));
+  await world.clock.pass(50);
+  expect(envoy.text("listener")).toBe("");
+});
+
+test("a terminating gateway's new service with unknown intentions holds up no other", async () => {
+  const world = startAgent(proxies["terminating gateway"]);
+  const envoy = await new FakeEnvoy().connect(world);
+  const Services = ["db", "mail"].map((Name) =>
+    GatewayService.make({ Service: { ...GatewayService.zero.Service, Name } }),
+  );
+  world.servers.refuse = (_, request) =>
+    JSON.stringify(request).includes('"mail"') ? new NoServersError() : undefined;
+  respond(world, "Catalog.GatewayServices", () => ({ Services }));
+  allow(world, "billing");
+  await world.clock.pass(3_100);
+  expect(["billing", "mail"].map((name) => envoy.text("listener").includes(name))).toEqual([true, false]);
+});
+
+test("a stream without permission causes no request with its token", async () => {
+  const world = startAgent();
+  await deleteToken(world);
+  world.authorizer = { ...allowAll, may: () => false };
+  expect((await new FakeEnvoy().connect(world)).error).toBeInstanceOf(PermissionDeniedError);
+  expect(world.leafTokens).not.toContain("second");
+});
+
+test("a mesh gateway needs no federation states, but keeps a datacenter that only they name", async () => {
+  const world = startAgent(proxies["mesh gateway"]);
+  world.servers.refuse = (method) => (method.startsWith("Federation") ? new RpcError("disabled") : undefined);
+  const envoy = await new FakeEnvoy().connect(world);
+  expect(world.staleProxies.list()).toEqual([]);
+  const restarted = startAgent(proxies["mesh gateway"]);
+  respond(restarted, "Catalog.ListDatacenters", () => ["dc1"]);
+  respond(restarted, "FederationState.ListMeshGateways", () => ({ DatacenterNodes: { dc2: [] } }));
+  expect((await envoy.connect(restarted)).text("listener")).toContain("dc2");
 });

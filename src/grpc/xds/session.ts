@@ -102,10 +102,10 @@ export class Session {
       });
       this.#former[kind] = new Map(gone);
     }
-    const unknown = this.#options.isSotw ? gaps.provisional?.endpoint : undefined;
+    const keeps = this.#options.isSotw ? gaps.keeps : undefined;
     // An SotW client does not say what it has. A new one starts after its `initial_fetch_timeout`.
-    const endpoint = unknown
-      ? new Map(resources.endpoint.entries().filter(([name]) => !unknown.has(name)))
+    const endpoint = keeps
+      ? new Map(resources.endpoint.entries().filter(([name]) => !keeps("endpoint", name)))
       : resources.endpoint;
     this.#resources = { ...resources, endpoint: this.#withRetained(endpoint) };
   }
@@ -127,15 +127,15 @@ export class Session {
   next(): Reply | undefined {
     const resources = this.#resources;
     if (resources === undefined) return undefined;
-    const { provisional, keepsAbsent = false, requiredSecret } = this.#gaps;
+    const { keeps, requiredSecret } = this.#gaps;
     if (requiredSecret !== undefined && !this.#subscriptions.secret.has(requiredSecret)) return undefined;
     for (const { kind, part, after } of steps) {
       if (after.some((other) => this.#subscriptions[other].isBusy)) return undefined;
       for (;;) {
         const changes = this.#subscriptions[kind].changes(
           resources[kind],
-          keepsAbsent ? "put" : part,
-          provisional?.[kind],
+          part,
+          keeps?.bind(undefined, kind),
         );
         if (changes === undefined) break;
         const reply = this.#buildResponse(kind, changes, resources);

@@ -114,26 +114,26 @@ export class Subscription {
 
   /**
    * Returns the changes to send now, if any. The first wildcard response is sent even if empty, since the proxy waits
-   * for it. A provisional resource replaces none.
+   * for it. A resource that the proxy `keeps` is sent only if it has none.
    */
   changes(
     resources: ReadonlyMap<string, Resource>,
     part: keyof Changes | "both",
-    provisional?: ReadonlySet<string>,
+    keeps?: (name: string) => boolean,
   ): Changes | undefined {
     if (!this.#isOpen || this.isBusy) return undefined;
-    const put = part === "removed" ? [] : this.#due(resources, provisional);
+    const put = part === "removed" ? [] : this.#due(resources, keeps);
     const removed =
       part === "put" || !this.#isWildcard
         ? []
-        : [...this.#sentVersions.keys()].filter((name) => !resources.has(name));
+        : [...this.#sentVersions.keys()].filter((name) => !resources.has(name) && keeps?.(name) !== true);
     const isAwaited = this.#isWildcard && !this.#hasResponded && part !== "removed";
     return put.length + removed.length > 0 || isAwaited ? { put, removed } : undefined;
   }
 
-  #due(resources: ReadonlyMap<string, Resource>, provisional?: ReadonlySet<string>): readonly string[] {
+  #due(resources: ReadonlyMap<string, Resource>, keeps?: (name: string) => boolean): readonly string[] {
     const due = [...(this.#isWildcard ? resources.keys() : this.#names)].filter((name) => {
-      if (provisional?.has(name) === true && this.has(name)) return false;
+      if (keeps?.(name) === true && this.has(name)) return false;
       const resource = resources.get(name);
       return resource !== undefined && resource.version !== this.#sentVersions.get(name);
     });

@@ -10,13 +10,15 @@ import type { EnvoyResources, ResourceKind } from "./resources.ts";
 import { leafName } from "./tls.ts";
 
 export interface Gaps {
-  /** Resources that go only to an Envoy that has none of that name. */
-  readonly provisional?: Partial<Record<ResourceKind, ReadonlySet<string>>>;
-  /** Envoy may have clusters and listeners that are missing here but still valid. */
-  readonly keepsAbsent?: boolean;
+  /** Tests whether Envoy's resource of this name must be neither replaced nor removed. */
+  readonly keeps?: (kind: ResourceKind, name: string) => boolean;
   /** A missing secret. An Envoy without it gets nothing, since it would pass its check and fail each connection. */
   readonly requiredSecret?: string;
 }
+
+/** The only resources that a sidecar's upstreams share. */
+const transparentNames = /^(?:outbound_listener:|destination\.)/u;
+const inboundNames = /^(?:public_listener|exposed_path)/u;
 
 /** Also adds an empty load assignment to each cluster whose endpoints are unknown. */
 export function findGaps(
@@ -33,20 +35,14 @@ export function findGaps(
     unknown.add(name);
     endpoint.set(name, { clusterName: name });
   }
-  const keepsAbsent = state.missing === "parts";
-  // A sidecar's upstreams share only the resources of the transparent proxy. A gateway's share all.
-  const isShared = (name: string): boolean =>
-    state.kind !== "connect-proxy" ||
-    name.startsWith("outbound_listener:") ||
-    name.startsWith("destination.");
-  const shared = (kind: ResourceKind): Set<string> =>
-    new Set(keepsAbsent ? made[kind].keys().filter(isShared) : []);
-  // Envoy drops the endpoints of a cluster that is replaced.
-  const provisional = {
-    cluster: unknown,
-    endpoint: unknown,
-    listener: shared("listener"),
-    route: shared("route"),
+  const keeps = (kind: ResourceKind, name: string): boolean => {
+    // Envoy drops the endpoints of a cluster that is replaced.
+    if ((kind === "cluster" || kind === "endpoint") && unknown.has(name)) return true;
+    // A terminating gateway's last filter chain would reach a leftover cluster without intentions.
+    if (state.missing === "endpoints" || state.kind === "terminating-gateway") return false;
+    if (kind !== "listener" && kind !== "route") return !made[kind].has(name);
+    if (state.kind !== "connect-proxy") return state.missing === "routes";
+    return made[kind].has(name) ? transparentNames.test(name) : !inboundNames.test(name);
   };
-  return { resources: { ...made, endpoint }, gaps: { ...secret, provisional, keepsAbsent } };
+  return { resources: { ...made, endpoint }, gaps: { ...secret, keeps } };
 }

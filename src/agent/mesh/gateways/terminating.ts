@@ -24,21 +24,23 @@ export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayStat
 
 /** Returns `undefined` until the service's certificate, intentions and defaults are known. */
 function linkedService(
-  { read, readEndpoints, readLeaf, sources, datacenter }: StateDeps,
+  { readPart, readEndpoints, readLeaf, sources, datacenter }: StateDeps,
   link: GatewayService,
   listed: NonNullable<TerminatingGateway["Services"]>,
 ): LinkedServiceState | undefined {
   const service = joinName(link.Service);
   const isDestination = link.ServiceKind === "destination";
   const leaf = readLeaf(sources.leaf(service), service);
-  const intentions = read(sources.intentions(service));
-  const inboundPeers = read(sources.peers.callersOf(service));
-  const defaults = read(sources.defaults(splitQualified(service)));
-  const resolver = isDestination ? null : read(sources.entry("service-resolver", service));
+  const intentions = readPart(sources.intentions(service));
+  const inboundPeers = readPart(sources.peers.callersOf(service));
+  const defaults = readPart(sources.defaults(splitQualified(service)));
+  const resolver = isDestination ? null : readPart(sources.entry("service-resolver", service));
   // The gateway connects to the service itself, not to its proxies.
   const query = { service, datacenter, filter: "", isConnect: false };
   const instances = isDestination ? [] : readEndpoints(sources.instances(query));
   if (leaf === undefined || intentions === undefined || defaults === undefined) return undefined;
+  // Without its resolver, the default subset would have all instances.
+  if (resolver === undefined) return undefined;
   const row = listed.find(({ Name }) => Name === (link.FromWildcard ? wildcardOf(service) : service));
   return {
     link,
