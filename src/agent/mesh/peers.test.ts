@@ -41,7 +41,7 @@ function follow(proxy: Partial<typeof sidecar.Proxy>): Promise<SidecarState> {
 const shown = ({ upstreams }: SidecarState): unknown =>
   upstreams.map(({ upstream, instances, gateways, bundles }) => ({
     to: `${upstream.DestinationName}@${upstream.DestinationPeer}`,
-    instances: Object.fromEntries([...instances].map(([id, [one]]) => [id, one?.Node?.Address])),
+    instances: Object.fromEntries([...instances].map(([id, all]) => [id, all?.[0]?.Node?.Address])),
     gateways: [...gateways.keys()],
     trusts: [...bundles].map(([peer, { TrustDomain }]) => `${peer}: ${TrustDomain}`),
   }));

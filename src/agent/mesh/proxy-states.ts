@@ -151,7 +151,7 @@ export class AgentProxyStates implements ProxyStates {
     const id = localKey(query);
     const service = this.#isLocal(query) ? this.#deps.state.service(id) : undefined;
     if (service === undefined || error instanceof UnknownProxyError) return;
-    if (this.#served.values().some((other) => other !== query && localKey(other) === id)) return;
+    if ([...this.#served].some((other) => other !== query && localKey(other) === id)) return;
     this.#deps.staleProxies.report(`refused ${id}`, toStale(service, messageOf(error)));
   }
 

@@ -24,7 +24,7 @@ export class StaleProxies {
   }
 
   list(): readonly StaleProxy[] {
-    return [...new Map(this.#reports.values().map(({ proxy }) => [proxy.id, proxy])).values()];
+    return [...new Map([...this.#reports.values()].map(({ proxy }) => [proxy.id, proxy])).values()];
   }
 
   report(reporter: string, proxy: StaleProxy): void {
@@ -41,7 +41,7 @@ export class StaleProxies {
     if (found === undefined) return;
     found.expiry[Symbol.dispose]();
     this.#reports.delete(reporter);
-    if (!this.#reports.values().some(({ proxy }) => proxy.id === found.proxy.id))
+    if (![...this.#reports.values()].some(({ proxy }) => proxy.id === found.proxy.id))
       this.#setGauge(found.proxy, 0);
   }
 

@@ -89,7 +89,7 @@ export class WatchedProxy implements Disposable {
     const { clock } = this.#deps;
     const { result, inputs } = this.#dependencies.run((read) => this.#deps.evaluate(read));
     const { state, refusal } = result;
-    const unknown = [...inputs.keys().filter((key) => inputs.get(key)?.status === "unknown")];
+    const unknown = [...inputs.keys()].filter((key) => inputs.get(key)?.status === "unknown");
     // The wait starts again once there is a state, whose last inputs were only just requested.
     const isFirstState = state !== undefined && this.#isBlocked;
     this.#isBlocked = state === undefined;
@@ -118,8 +118,8 @@ export class WatchedProxy implements Disposable {
 
   #isSame({ missing }: ProxyState, inputs: Inputs): boolean {
     if (missing !== this.#state?.missing || inputs.size !== this.#madeOf.size) return false;
-    return inputs
-      .entries()
-      .every(([key, { value }]) => this.#madeOf.has(key) && this.#madeOf.get(key)?.value === value);
+    return [...inputs].every(
+      ([key, { value }]) => this.#madeOf.has(key) && this.#madeOf.get(key)?.value === value,
+    );
   }
 }

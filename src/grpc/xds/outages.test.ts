@@ -71,7 +71,7 @@ function startAgent(proxy: NodeService = sidecar, token = "first"): MeshWorld {
   };
   respond(world, "ConfigEntry.Get", ({ Kind }) => {
     const entry = entries[String(Kind)];
-    return entry === undefined ? {} : { Entry: entryFromJson({ Kind, ...entry }) };
+    return entry === undefined ? {} : { Entry: entryFromJson({ Kind: String(Kind), ...entry }) };
   });
   return world;
 }

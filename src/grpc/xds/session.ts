@@ -105,7 +105,7 @@ export class Session {
     const keeps = this.#options.isSotw ? gaps.keeps : undefined;
     // An SotW client does not say what it has. A new one starts after its `initial_fetch_timeout`.
     const endpoint = keeps
-      ? new Map(resources.endpoint.entries().filter(([name]) => !keeps("endpoint", name)))
+      ? new Map([...resources.endpoint].filter(([name]) => !keeps("endpoint", name)))
       : resources.endpoint;
     this.#resources = { ...resources, endpoint: this.#withRetained(endpoint) };
   }

@@ -2,6 +2,7 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { mayOn } from "../../acl/qualified-permissions.ts";
 import type { StaleProxy } from "../../agent/mesh/stale-proxies.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { QuorumFinding } from "../../wire/structs/quorum.ts";
 
 /** Names the proxies that the caller may read. A reason can name other services, so it needs `service:write`. */
@@ -9,9 +10,11 @@ export function findStaleProxies(
   proxies: readonly StaleProxy[],
   caller: Authorizer,
 ): readonly QuorumFinding[] {
-  const byReason = Map.groupBy(proxies, ({ service, reason }) =>
-    mayOn(caller, "service:write", service) ? reason : "see the agent's log",
-  );
+  const byReason = new Map<string, StaleProxy[]>();
+  for (const proxy of proxies) {
+    const reason = mayOn(caller, "service:write", proxy.service) ? proxy.reason : "see the agent's log";
+    getOrCreate(byReason, reason, () => []).push(proxy);
+  }
   return [...byReason].map(([reason, same]) => {
     const names = same.filter(({ service }) => mayOn(caller, "service:read", service)).map(({ id }) => id);
     const list = names.length === 0 ? "" : ` (${names.toSorted().join(", ")})`;

@@ -38,7 +38,7 @@ export function findGaps(
   const keeps = (kind: ResourceKind, name: string): boolean => {
     // Envoy drops the endpoints of a cluster that is replaced.
     if ((kind === "cluster" || kind === "endpoint") && unknown.has(name)) return true;
-    // A terminating gateway's last filter chain would reach a leftover cluster without intentions.
+    // A terminating gateway has dropped the services that it lacks.
     if (state.missing === "endpoints" || state.kind === "terminating-gateway") return false;
     if (kind !== "listener" && kind !== "route") return !made[kind].has(name);
     if (state.kind !== "connect-proxy") return state.missing === "routes";

@@ -14,7 +14,10 @@ function withPorts(state: UpstreamState): UpstreamState {
     ...rest,
     Service: Service && { ...Service, Proxy: { ...Service.Proxy, LocalServicePorts } },
   };
-  return { ...state, instances: new Map([...state.instances].map(([id, all]) => [id, [...all, added]])) };
+  return {
+    ...state,
+    instances: new Map([...state.instances].map(([id, all = []]) => [id, [...all, added]])),
+  };
 }
 
 goldenTest("sidecar-named-ports", () =>

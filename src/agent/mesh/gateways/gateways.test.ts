@@ -64,8 +64,8 @@ test("a terminating gateway represents services and destinations", async () => {
   const state = await stateOf("terminating-gateway");
   if (state.kind !== "terminating-gateway") throw new Error(state.kind);
   const [service, destination] = state.services;
-  expect([service?.instances.length, service?.destination]).toEqual([1, null]);
-  expect([destination?.instances.length, destination?.destination?.Addresses]).toEqual([0, ["far.example"]]);
+  expect([service?.instances?.length, service?.destination]).toEqual([1, null]);
+  expect([destination?.instances?.length, destination?.destination?.Addresses]).toEqual([0, ["far.example"]]);
 });
 
 test("a mesh gateway has the local services and the remote gateways", async () => {
@@ -81,7 +81,7 @@ test("a mesh gateway has the local services and the remote gateways", async () =
   const state = await stateOf("mesh-gateway", { "consul-wan-federation": "1" });
   if (state.kind !== "mesh-gateway") throw new Error(state.kind);
   expect(state.services.map(({ name }) => name)).toEqual(["db"]);
-  expect([...state.gateways].map(([name, nodes]) => [name, nodes.length])).toEqual([
+  expect([...state.gateways].map(([name, nodes]) => [name, nodes?.length])).toEqual([
     ["dc2", 1],
     ["dc3", 1],
   ]);
@@ -201,7 +201,7 @@ test.each([
   ["its proxies", [instance("proxy")], instance("db"), ["proxy"]],
   ["the terminating gateway", [], instance("db"), ["gateway"]],
   ["no gateway without a healthy instance", [], withCriticalCheck(instance("db"), "tcp"), []],
-])("a subset uses %s", async (_, proxies, behind, expected) => {
+])("a subset uses %s", async (_, ...[proxies, behind, expected]) => {
   const Subsets = { v1: { Filter: "Service.Meta.v == 1" } };
   const entries = [entry("service-resolver", { Name: "db", DefaultSubset: "v1", Subsets })];
   world.servers.handle(discoveryChainGet, () => ({

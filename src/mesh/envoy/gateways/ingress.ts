@@ -39,7 +39,7 @@ export function ingressGatewayResources(state: IngressGatewayState, receiver: Re
   const ports = state.listeners.map(({ listener: port, services }) => ({
     port,
     ingressUpstreams: services.map((service) =>
-      ingressUpstreamOf(service, { port, context, defaults: state.entry?.Defaults ?? null }),
+      ingressUpstreamOf(service, { context, defaults: state.entry?.Defaults ?? null }),
     ),
   }));
   // A service may be on several listeners; the first defines its clusters.
@@ -64,14 +64,13 @@ export function ingressGatewayResources(state: IngressGatewayState, receiver: Re
 }
 
 interface IngressUpstreamInputs {
-  readonly port: IngressListener;
   readonly context: ProxyContext;
   readonly defaults: IngressGateway["Defaults"];
 }
 
 function ingressUpstreamOf(
   { service, upstream }: IngressServiceState,
-  { port, context, defaults }: IngressUpstreamInputs,
+  { context, defaults }: IngressUpstreamInputs,
 ): IngressUpstream {
   const plan = planOf(upstream, context);
   const limit = (name: "MaxConnections" | "MaxPendingRequests" | "MaxConcurrentRequests"): number | null =>

@@ -32,7 +32,7 @@ import { isHttp2, proxySettings, type ProxySettings } from "../settings.ts";
 import { callersOf, incomingTls } from "../tls.ts";
 import { gatewayCluster, gatewayContextOf, type GatewayContext } from "./clusters.ts";
 import { connectTimeout, gatewayBindAddresses, keepaliveFields, type NamedBindAddress } from "./settings.ts";
-import { sniClusterFilter, tlsInspectorFilter } from "./sni-filters.ts";
+import { tlsInspectorFilter } from "./sni-filters.ts";
 import { subsetsOf } from "./subsets.ts";
 
 /** One SNI and its upstream cluster. */
@@ -81,14 +81,12 @@ function gatewayListener(
   return {
     ...listener(name, { kind: "port", address, port }, { direction: "INBOUND", logs: context.logs }),
     listenerFilters: [tlsInspectorFilter],
-    // The fallback chain keeps the listener open for health checks even without linked services.
+    // The fallback chain keeps the listener open for health checks even without linked services. It reaches no
+    // cluster, since one that arrives before its own chain would have neither mTLS nor intentions.
     filterChains: [
       ...chains,
       {
-        filters: [
-          sniClusterFilter,
-          tcpFilter(context, { scope: "terminating_gateway.", label: name, cluster: "" }),
-        ],
+        filters: [tcpFilter(context, { scope: "terminating_gateway.", label: name, cluster: "" })],
       },
     ],
   };

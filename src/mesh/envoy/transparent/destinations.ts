@@ -41,7 +41,7 @@ export function destinationParts(
   return {
     cluster: targets.map((target) => destinationCluster(target, context, tls)),
     endpoint: targets.flatMap(({ cluster, gateways: nodes }) =>
-      nodes === undefined ? [] : loadAssignment(cluster, { nodes, onlyPassing: false }, context),
+      nodes === undefined ? [] : [loadAssignment(cluster, { nodes, onlyPassing: false }, context)],
     ),
     route: tables.map(({ name, some }) => routeTable(name, some.map(destinationHost))),
     chains: [
