@@ -63,7 +63,8 @@ function encodeMetadata(names: Names, value: object, includesEmpty: boolean): Me
 }
 
 function textOf(kind: Kind, value: unknown): string {
-  if (kind === "duration") return renderGoDuration(BigInt(value as number));
+  // A duration from the monotonic clock can have a fraction of a nanosecond.
+  if (kind === "duration") return renderGoDuration(BigInt(Math.round(value as number)));
   // Metadata must be printable ASCII. No valid token has other characters.
   return String(value).replaceAll(/[^\x20-\x7e]/gu, "?");
 }
