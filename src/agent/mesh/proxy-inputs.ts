@@ -75,6 +75,8 @@ export class ProxyInputs {
     if (name !== "") this.named.set(name, input.value);
     const isDenied =
       input.status === "known" ? input.isFiltered : input.error instanceof PermissionDeniedError;
+    // A server's own failure does not show that the upstream is gone.
+    if (input.status === "refused" && !isDenied) this.lacks.add("refused part");
     if (kept === undefined || !isDenied) return input;
     this.lacks.add("refused part");
     this.problem ??= filteredText;

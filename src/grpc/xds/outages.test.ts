@@ -153,6 +153,17 @@ test.each(Object.entries(proxies))(
   },
 );
 
+test("a sidecar keeps an upstream for which a server returns an unexpected error", async () => {
+  const envoy = await new FakeEnvoy().connect(startAgent());
+  const before = structuredClone(envoy.held);
+  const world = startAgent();
+  world.servers.refuse = (method) => (method === "DiscoveryChain.Get" ? new RpcError("a bug") : undefined);
+  expect((await envoy.connect(world)).held).toEqual(before);
+  allow(world, "billing");
+  await world.clock.pass(50);
+  expect(envoy.text("listener")).toContain("billing");
+});
+
 test("a new Envoy starts without unknown endpoints, and gets them later", async () => {
   const world = startAgent();
   world.servers.refuse = (method) => (method === "Health.ServiceNodes" ? new NoServersError() : undefined);
