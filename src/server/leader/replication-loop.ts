@@ -3,16 +3,23 @@
  *
  * Users' objects are listed at the primary's leader: a lagging follower's list would delete new ones and undo changes.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { Backoff } from "../../lib/async/backoff.ts";
 import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Metrics } from "../../lib/metrics.ts";
+import { mayRetry } from "../../wire/rpc/error-text.ts";
 
 /** Minimum time from the start of one round to the start of the next, unless a writer waits. */
 const roundMs = 1000;
 /** Backoff after consecutive failures, doubled each time. Source: Consul's replication.go. */
 const retryPolicy = { firstMs: 2000, maxMs: 64_000 };
+
+/** An outage is retried without backoff, so that denials and revocations arrive as soon as it ends. */
+const isOutage = (error: unknown): boolean =>
+  mayRetry(error, true) || hasCode(error, codes.noPathToDatacenter, codes.datacenterDown, codes.dialFailed);
 
 export interface Round {
   /** The primary's index up to which all is replicated; 0: the listing must not block. */
@@ -29,6 +36,7 @@ export interface ReplicationLoop {
   readonly gauges?: RoundGauges;
   /** Replicates what changed, and returns the primary's index up to which all is replicated. */
   round(round: Round): Promise<number>;
+  /** Called at the intervals of the backoff, also while an outage is retried more often. */
   failed(error: unknown): void;
 }
 
@@ -73,6 +81,7 @@ export async function runReplicationLoop(
   const backoff = new Backoff(retryPolicy);
   let interrupt = new AbortController();
   let startMs = 0;
+  let backoffEndMs = 0;
   const query = async (seenIndex = 0): Promise<number> => {
     interrupt = new AbortController();
     startMs = clock.monotonicMs();
@@ -82,10 +91,14 @@ export async function runReplicationLoop(
     try {
       const index = await round({ seenIndex: sent, listing, signal });
       backoff.reset();
+      backoffEndMs = 0;
       return nextIndex(sent, index);
     } catch (error) {
       if (listing.aborted) return seenIndex;
-      failed(error);
+      if (!isOutage(error) || clock.monotonicMs() >= backoffEndMs) {
+        failed(error);
+        backoffEndMs = clock.monotonicMs() + backoff.nextMs();
+      }
       throw error;
     } finally {
       release?.();
@@ -95,7 +108,7 @@ export async function runReplicationLoop(
     clock,
     signal,
     query,
-    failed: () => backoff.nextMs(),
+    failed: (error) => (isOutage(error) ? retryPolicy.firstMs : backoffEndMs - clock.monotonicMs()),
     restMs: () => startMs + roundMs - clock.monotonicMs(),
     wait: async (delayMs) => (delayMs > 0 ? pause(clock, delayMs, interrupt.signal) : undefined),
   });
