@@ -30,6 +30,8 @@ export interface StartOptions {
   readonly extra?: readonly string[];
   /** Overrides the wait for a leader. */
   readonly wait?: WaitOptions;
+  /** Waits only for the HTTP port. */
+  readonly mayLackLeader?: boolean;
 }
 
 /** Flag for federated dev agents, whose own gossip timing declares a busy server dead within a second. */
@@ -70,12 +72,19 @@ export async function startAgent(
     },
   };
   try {
-    await launched.until("a leader", () => knowsLeader(agent.httpUrl), options.wait);
+    if (options.mayLackLeader === true)
+      await launched.until("HTTP", () => responds(agent.httpUrl), options.wait);
+    else await launched.until("a leader", () => knowsLeader(agent.httpUrl), options.wait);
   } catch (error) {
     await agent[Symbol.asyncDispose]();
     throw error;
   }
   return agent;
+}
+
+async function responds(httpUrl: string): Promise<boolean> {
+  await fetch(httpUrl, { method: "HEAD", signal: AbortSignal.timeout(10_000) });
+  return true;
 }
 
 async function knowsLeader(httpUrl: string): Promise<boolean> {

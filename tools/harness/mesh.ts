@@ -6,7 +6,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePortRun } from "./free-ports.ts";
-import { startAgent, type AgentProcess } from "./agent-process.ts";
+import { startAgent, type AgentProcess, type StartOptions } from "./agent-process.ts";
 import { program } from "./program.ts";
 import { eventually } from "./programs.ts";
 
@@ -63,6 +63,8 @@ const plainMetricsFlag =
 const timeoutMs = 150_000;
 
 export class Mesh implements AsyncDisposable {
+  /** ACL tokens for later API calls, which include registrations, and for later Envoys. */
+  readonly tokens = { api: "", envoy: "" };
   readonly #envoys: readonly string[];
   readonly #agentFlags: readonly string[];
   readonly #program: string;
@@ -95,11 +97,17 @@ export class Mesh implements AsyncDisposable {
   }
 
   /** Starts the agent. A restart reuses its data and ports. */
-  async startAgent(): Promise<void> {
+  async startAgent(options: Pick<StartOptions, "nodeName" | "mayLackLeader" | "extra"> = {}): Promise<void> {
     const httpPort = this.#agent === undefined ? undefined : Number(new URL(this.#agent.httpUrl).port);
     this.#agent = await startAgent([this.#program], {
+      ...options,
       dataDir: join(this.#folder, "data"),
-      extra: ["-hcl=performance { raft_multiplier = 1 }", plainMetricsFlag, ...this.#agentFlags],
+      extra: [
+        "-hcl=performance { raft_multiplier = 1 }",
+        plainMetricsFlag,
+        ...this.#agentFlags,
+        ...(options.extra ?? []),
+      ],
       ...(httpPort === undefined ? {} : { httpPort }),
     });
   }
@@ -126,7 +134,8 @@ export class Mesh implements AsyncDisposable {
   /** Calls the agent's HTTP API. Rejects on an error status. */
   async api(path: string, body?: unknown, method = body === undefined ? "GET" : "PUT"): Promise<string> {
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-    const response = await fetch(`${this.#agent?.httpUrl}/v1${path}`, { method, ...sent });
+    const headers = { "x-consul-token": this.tokens.api };
+    const response = await fetch(`${this.#agent?.httpUrl}/v1${path}`, { method, headers, ...sent });
     const text = await response.text();
     if (!response.ok) throw new Error(`${path}: ${response.status} ${text}`);
     return text;
@@ -226,6 +235,7 @@ export class Mesh implements AsyncDisposable {
   #addProxy(id: string, adminPort: number, flags: readonly string[]): void {
     const envoy = this.#envoys[this.#proxies.size % this.#envoys.length] ?? "";
     const which = [...flags, `-admin-bind=127.0.0.1:${adminPort}`, `-envoy-binary=${envoy}`];
+    if (this.tokens.envoy !== "") which.push(`-token=${this.tokens.envoy}`);
     this.#proxies.set(id, { which, adminPort, child: this.#startEnvoy(id, which) });
   }
 
@@ -243,6 +253,10 @@ export class Mesh implements AsyncDisposable {
   /** Checks Envoy's version only once, and never with Consul, which rejects newer Envoys. */
   #versionFlags(): readonly string[] {
     return this.#proxies.size > 0 || this.#program !== program ? ["-ignore-envoy-compatibility"] : [];
+  }
+
+  get proxyIds(): readonly string[] {
+    return [...this.#proxies.keys()];
   }
 
   /** Kills a service's proxy and restarts it. */
