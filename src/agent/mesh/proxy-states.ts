@@ -10,6 +10,7 @@ import { namespaceOf } from "../../domain/namespaces.ts";
 import { type QualifiedId, localName, qualify, qualifiedId } from "../../domain/qualified-name.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";
@@ -20,6 +21,7 @@ import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
 import type { XdsStreamLimiter } from "../../mesh/xds-stream-limiter.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
+import type { ServiceConfigResponse } from "../../wire/structs/service-config.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import type { LeafCertificates } from "../leaf-certificates/leaf-certificates.ts";
 import type { LocalState } from "../registry/local-state.ts";
@@ -51,6 +53,8 @@ export interface ProxyStatesDeps extends IntentionSettings {
   readonly staleProxies: StaleProxies;
   readonly advertiseAddress: string;
   exposedChecks(serviceId: string): readonly CheckType[];
+  /** Returns a local proxy without its central defaults, if those apply to it. */
+  unmergedProxy(id: QualifiedId): NodeService | undefined;
   /** Resolves tokens. Absent if ACLs are disabled. */
   readonly access: Access | undefined;
   /** Returns the default token, for services without one. */
@@ -61,16 +65,6 @@ export interface ProxyStatesDeps extends IntentionSettings {
 
 /** Interval for re-authorizing an idle stream. Source: the default of Consul's xDS server. */
 const reauthorizeMs = 300_000;
-
-/** Merges central defaults into a catalog service. Local services already have them. */
-function withDefaults(
-  read: ProxyInputs["read"],
-  sources: Sources,
-  service: NodeService,
-): NodeService | undefined {
-  const defaults = read(sources.defaults(queryFor(service)));
-  return defaults === undefined ? undefined : mergeServiceConfig(service, defaults);
-}
 
 const localKey = ({ id, namespace = "" }: ProxyQuery): QualifiedId => qualifiedId(namespace, id);
 
@@ -102,6 +96,7 @@ export class AgentProxyStates implements ProxyStates {
   readonly #deps: ProxyStatesDeps;
   /** By token. Proxies with the same token share their sources. */
   readonly #sources: RetainedMap<string, Sources>;
+  readonly #merged = new WeakMap<NodeService, WeakMap<object, NodeService>>();
   readonly #derived = new DerivedUpstreams();
   readonly #proxies = new Map<string, { readonly proxy: WatchedProxy; readers: number }>();
   /** The streams that have received a state. */
@@ -288,6 +283,15 @@ export class AgentProxyStates implements ProxyStates {
     }
   }
 
+  /** Memoized, since Envoy's resources are rebuilt when the result is another object. */
+  #withDefaults(service: NodeService, unmerged: NodeService, defaults: ServiceConfigResponse): NodeService {
+    const byDefaults = getOrCreate(this.#merged, service, () => new WeakMap<object, NodeService>());
+    return getOrCreate(byDefaults, defaults, () => ({
+      ...service,
+      Proxy: mergeServiceConfig(unmerged, defaults).Proxy,
+    }));
+  }
+
   #make(inputs: ProxyInputs, query: ProxyQuery, registration: Registration): ProxyState | undefined {
     const { nodeName, datacenter, access } = this.#deps;
     const { read, readPart, readEndpoints, readLeaf } = inputs;
@@ -297,8 +301,14 @@ export class AgentProxyStates implements ProxyStates {
     const { token } = registration;
     let sources = this.#sources.get(token);
     if (sources === undefined) this.#sources.set(token, (sources = new Sources(this.#deps, token)));
-    const service = isLocal ? registration.service : withDefaults(read, sources, registration.service);
-    if (service === undefined) return undefined;
+    // The local state has the defaults that the registration's token has read, which may be none.
+    const unmerged = isLocal ? this.#deps.unmergedProxy(localKey(query)) : registration.service;
+    const defaults = unmerged && read(sources.defaults(queryFor(unmerged)));
+    if (defaults === undefined && !isLocal) return undefined;
+    const service =
+      unmerged && defaults
+        ? this.#withDefaults(registration.service, unmerged, defaults)
+        : registration.service;
     return stateOf({
       read,
       readPart,

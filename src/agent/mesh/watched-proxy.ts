@@ -95,7 +95,9 @@ export class WatchedProxy implements Disposable {
     this.#isBlocked = state === undefined;
     if (isFirstState) this.#endWait();
     // An input that the last state already lacked delays no other.
-    if ((mayWait || isFirstState) && refusal === undefined && unknown.some((key) => !this.#madeOf.has(key))) {
+    const isNew = (key: string): boolean =>
+      !this.#madeOf.has(key) || this.#madeOf.get(key)?.value !== undefined;
+    if ((mayWait || isFirstState) && refusal === undefined && unknown.some(isNew)) {
       this.#pendingTimer ??= clock.after(pendingTimeoutMs, () => this.#evaluate({ mayWait: false }));
       return;
     }

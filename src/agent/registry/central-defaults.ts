@@ -111,6 +111,11 @@ export class CentralDefaults {
     }
   }
 
+  /** Returns a proxy as it was registered, if defaults apply to it. */
+  unmerged(id: string): NodeService | undefined {
+    return this.#proxies.get(id)?.service;
+  }
+
   forget(id: string): void {
     this.#proxies.get(id)?.defaults[Symbol.dispose]();
     this.#proxies.delete(id);

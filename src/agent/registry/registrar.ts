@@ -16,7 +16,7 @@ import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-i
 import { withNamespace } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
-import type { ServiceDefinition } from "../../wire/definitions/service.ts";
+import type { NodeService, ServiceDefinition } from "../../wire/definitions/service.ts";
 import { UpdatedService, type ServiceUpdate } from "../../wire/definitions/service-update.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { AgentCache } from "../cache/cache.ts";
@@ -153,6 +153,10 @@ export class Registrar {
   /** Returns the checks that the service's proxy exposes. The array keeps its identity while they are unchanged. */
   exposedChecks(serviceId: string): readonly CheckType[] {
     return this.#writer.exposed.of(serviceId);
+  }
+
+  unmergedProxy(id: string): NodeService | undefined {
+    return this.#defaults.unmerged(id);
   }
 
   /**

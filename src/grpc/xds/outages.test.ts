@@ -6,6 +6,7 @@ import { instance, MeshWorld, sidecar } from "../../agent/mesh/testing/test-worl
 import { findGaps } from "../../mesh/envoy/gaps.ts";
 import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
+import { entry as configEntry, serviceUpstream } from "../../mesh/envoy/testing/states.ts";
 import { Upstream } from "../../wire/definitions/proxy.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { tryLater } from "../../domain/errors/codes.ts";
@@ -49,6 +50,10 @@ function startAgent(proxy: NodeService = sidecar, token = "first"): MeshWorld {
   const world = new MeshWorld({ isGuarded: true });
   worlds.push(world);
   world.register(proxy, token);
+  world.hasDefaults = true;
+  respond(world, "ConfigEntry.ResolveServiceConfig", () => ({
+    ProxyConfig: { local_connect_timeout_ms: 1234 },
+  }));
   const db = instance("10.0.0.1");
   const Nodes = [
     { ...db, Service: { ...sidecar, TaggedAddresses: { virtual: { Address: "10.9.9.9", Port: 0 } } } },
@@ -353,3 +358,45 @@ test("a mesh gateway needs no federation states, but keeps a datacenter that onl
   respond(restarted, "FederationState.ListMeshGateways", () => ({ DatacenterNodes: { dc2: [] } }));
   expect((await envoy.connect(restarted)).text("listener")).toContain("dc2");
 });
+
+test("a restarted agent reads the central defaults with the stream's token", async () => {
+  const world = startAgent();
+  await deleteToken(world);
+  expect((await new FakeEnvoy().connect(world)).text("cluster")).toContain("1.234s");
+});
+
+test("a failover step whose new target is unknown loses the old target's endpoints", async () => {
+  const world = startAgent();
+  const failOverTo = (Datacenter: string): void => {
+    const entries = [
+      configEntry("service-resolver", { Name: "db", Failover: { "*": { Targets: [{ Datacenter }] } } }),
+    ];
+    respond(world, "DiscoveryChain.Get", () => ({ Chain: serviceUpstream("db", 0, { entries }).chain }));
+  };
+  world.servers.refuse = (_, { Datacenter }) => (Datacenter === "dc3" ? new NoServersError() : undefined);
+  failOverTo("dc2");
+  const envoy = await new FakeEnvoy().connect(world);
+  expect(envoy.text("endpoint").match(/10\.0\.0\.1/gu)).toHaveLength(2);
+  failOverTo("dc3");
+  await world.clock.pass(3_100);
+  expect(envoy.text("endpoint").match(/10\.0\.0\.1/gu)).toHaveLength(1);
+});
+
+test.each([
+  ["dc2", true, true],
+  ["dc2", false, false],
+  ["dc1", true, false],
+])(
+  "a query with instances in %s, then none and an unreachable target (%p), keeps them: %p",
+  async (Datacenter, IsIncomplete, keeps) => {
+    const world = startAgent(proxies["sidecar with a query"]);
+    const { Node, Service } = instance("10.0.0.1");
+    respond(world, "PreparedQuery.Execute", () => ({
+      Nodes: [{ Node: { ...Node, Datacenter }, Service, Checks: null }],
+    }));
+    const envoy = await new FakeEnvoy().connect(world);
+    respond(world, "PreparedQuery.Execute", () => ({ IsIncomplete }));
+    await world.clock.pass(70_000);
+    expect(envoy.text("endpoint").includes("10.0.0.1")).toBe(keeps);
+  },
+);

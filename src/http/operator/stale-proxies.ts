@@ -21,9 +21,9 @@ export function findStaleProxies(
     return {
       Kind: "stale-proxy",
       Severity: "warning",
-      Fact: `This agent cannot refresh the configuration of ${same.length} ${same.length === 1 ? "proxy" : "proxies"}${list}: ${reason}. Envoy keeps what it has.`,
+      Fact: `This agent cannot refresh the configuration of ${same.length} ${same.length === 1 ? "proxy" : "proxies"}${list}: ${reason}. Envoy keeps what it has, and may miss new denials.`,
       Remedy:
-        "If a token is refused, register the service again with a valid one, and restart Envoy if its own is gone. " +
+        "If a token is refused, register the service again with a valid one, and restart Envoy with that token. " +
         "After an outage, the configuration catches up by itself.",
     };
   });

@@ -140,6 +140,7 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps
     state,
     staleProxies: agent.staleProxies,
     advertiseAddress,
+    unmergedProxy: (id) => agent.registrar.unmergedProxy(id),
     exposedChecks: (serviceId) => agent.registrar.exposedChecks(serviceId),
     access,
     intentionPolicy: settings.intentionPolicy,

@@ -36,8 +36,10 @@ export function findGaps(
     endpoint.set(name, { clusterName: name });
   }
   const keeps = (kind: ResourceKind, name: string): boolean => {
-    // Envoy drops the endpoints of a cluster that is replaced.
-    if ((kind === "cluster" || kind === "endpoint") && unknown.has(name)) return true;
+    // Envoy drops the endpoints of a cluster that is replaced. A failover step is named by its position, so one
+    // that differs may stand for another target.
+    if (kind === "cluster" && unknown.has(name)) return !name.startsWith("failover-target~");
+    if (kind === "endpoint" && unknown.has(name)) return true;
     // A terminating gateway has dropped the services that it lacks.
     if (state.missing === "endpoints" || state.kind === "terminating-gateway") return false;
     if (kind !== "listener" && kind !== "route") return !made[kind].has(name);

@@ -135,3 +135,19 @@ test.each([
   await clock.pass(afterMs);
   expect([await outcome, clock.timerCount]).toEqual([[from, afterMs], 0]);
 });
+
+test.each([true, false])("an empty result is incomplete if a target fails: %p", async (fails) => {
+  const reply = PreparedQueryExecuteResponse.zero;
+  const execute = () => (fails ? Promise.reject(new RpcError("no")) : Promise.resolve(reply));
+  const deps = {
+    clock: new ManualClock(),
+    peerStates: undefined,
+    timeoutMs: () => undefined,
+    log: silentLog,
+    ownDatacenter: "a",
+    others: ["b"],
+    execute,
+  };
+  const failover = { query: queryWith({ NearestN: 1 }), request: PreparedQueryExecuteRequest.zero, reply };
+  expect((await failOver(deps, failover)).IsIncomplete).toBe(fails);
+});

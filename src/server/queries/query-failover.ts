@@ -87,12 +87,14 @@ export async function failOver(
     Number((stateOf(target) ?? peeringState.active) !== peeringState.active);
   let found: PreparedQueryExecuteResponse = { ...failover.reply, Nodes: null };
   const isFound = (): boolean => (found.Nodes ?? []).length > 0;
+  let replyCount = 0;
   let isAnyReachable = false;
   const success = Promise.withResolvers<void>();
   const aborting = new AbortController();
   const attempt = async (target: QueryFailoverTarget): Promise<void> => {
     const reply = await queryTarget(deps, requestFor(deps, failover, target), aborting.signal);
     if (isFound()) return;
+    if (reply !== undefined) replyCount += 1;
     found = reply ?? { ...found, Nodes: null };
     isAnyReachable ||= reply !== undefined && stateOf(target) === peeringState.active;
     if (isFound()) success.resolve();
@@ -114,7 +116,7 @@ export async function failOver(
       await waitFor(pending, timeoutMs ?? localTimeoutMs);
     }
     await waitFor(Promise.all(attempts), lateTimeoutMs);
-    return { ...found, Failovers: attempts.length };
+    return { ...found, Failovers: attempts.length, IsIncomplete: !isFound() && replyCount < attempts.length };
   } finally {
     aborting.abort();
   }

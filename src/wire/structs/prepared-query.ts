@@ -139,6 +139,8 @@ export const PreparedQueryExecuteResponse = struct("PreparedQueryExecuteResponse
   PeerName: field(str, newer),
   /** Number of failover targets tried. */
   Failovers: int,
+  /** A Proconsul extension: there are no instances, but a failover target has not responded. */
+  IsIncomplete: field(bool, { omitEmptyWire: true, json: null }),
   ...floored,
   ...shownMeta,
 });

@@ -70,6 +70,7 @@ export class MeshWorld {
     metrics: { ...noMetrics, gauge: (_, value) => void this.gauges.push(value) },
   });
   leafError: Error | undefined;
+  hasDefaults = false;
   userToken = "of the agent";
   readonly states: AgentProxyStates;
   readonly ending = new AbortController();
@@ -105,6 +106,7 @@ export class MeshWorld {
       state,
       staleProxies: this.staleProxies,
       advertiseAddress: "10.0.0.9",
+      unmergedProxy: (id) => (this.hasDefaults ? state.service(id) : undefined),
       exposedChecks: () => this.checks,
       leaves: { get: (request, signal) => this.#leaf(request, signal) },
       access: isGuarded ? access : undefined,
