@@ -28,6 +28,8 @@ export interface ReadOptions {
   readonly MaxQueryTime: number;
   readonly RequireConsistent: boolean;
   readonly AllowStale: boolean;
+  /** Marks a default read that a follower serves. Not part of the protocol. */
+  readonly hasReadIndex?: true;
 }
 
 /** The value and index from one run of a read. */
@@ -239,7 +241,7 @@ export function readMeta(server: ServerContext, options: ReadOptions, index: num
   return {
     Index: index,
     KnownLeader,
-    LastContact,
+    LastContact: options.hasReadIndex ? 0 : LastContact,
     ResultsFilteredByACLs: false,
     ConsistencyLevel: options.RequireConsistent ? "consistent" : options.AllowStale ? "stale" : "leader",
   };

@@ -2,9 +2,9 @@
  * Dispatches RPCs to endpoints, locally or at the leader.
  *
  * In-process and network requests take the same path. Any server handles local requests, and stale reads once it has
- * had leader contact and caught up. Everything else is forwarded to the leader. While no leader is reachable, requests
- * without side effects are retried until `rpcHoldTimeoutMs`, then fail with `No cluster leader`. Source: protocol
- * reference, RPC section 5.
+ * had leader contact and caught up. Except with a `ReadIndex`, everything else is forwarded to the leader. While no
+ * leader is reachable, requests without side effects are retried until `rpcHoldTimeoutMs`, then fail with
+ * `No cluster leader`. Source: protocol reference, RPC section 5.
  */
 import { assert } from "../lib/assert.ts";
 import * as codes from "../domain/errors/codes.ts";
@@ -45,6 +45,7 @@ import {
 } from "./routing.ts";
 import { HeldRequests } from "./leader/held-requests.ts";
 import { ReadLease } from "./leader/read-lease.ts";
+import { ReadIndex } from "./freshness/read-index.ts";
 import { ReadRelay } from "./freshness/relay.ts";
 import { QueryMovedError } from "./waiting-queries.ts";
 
@@ -66,6 +67,7 @@ export class Server implements RpcService {
   readonly #writes: WriteQueue;
   readonly #lease: ReadLease;
   readonly #relay: ReadRelay | undefined;
+  readonly #readIndex: ReadIndex | undefined;
   readonly #hasCaughtUp: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
@@ -91,6 +93,7 @@ export class Server implements RpcService {
     this.#held = new HeldRequests(context);
     this.#lease = new ReadLease(context);
     this.#relay = forwarder && new ReadRelay(context, forwarder);
+    this.#readIndex = forwarder && new ReadIndex(context, forwarder);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -458,6 +461,12 @@ export class Server implements RpcService {
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) return serve();
     if (this.#relay?.takes(call.method, call.request) === true && this.#hasCompleteState())
       return this.#relay.pass(call, caller).then((passed) => (passed === undefined ? serve() : passed.reply));
+    if (this.#readIndex?.covers(call) === true && this.#hasCompleteState())
+      return this.#readIndex.admit(call).then(async (admitted) => {
+        if (admitted === undefined || this.#isLeaving) return this.#forward(call, caller);
+        if (caller.resolve().kind === "pending") await caller.learn();
+        return this.#dispatch(endpoint, admitted, caller);
+      });
     return this.#inOrder(call, caller, () =>
       this.#isReady ? this.#dispatch(endpoint, call, caller) : this.#forward(call, caller),
     );

@@ -50,6 +50,7 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState, type RequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
 import { clusterTimeEndpoint, type TimeSync } from "../../server/quorum/time-sync.ts";
+import { readIndexEndpoint } from "../../server/freshness/read-index.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/mirrors/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
@@ -173,6 +174,7 @@ function hostedEndpoints(
     ...gossip,
     quorum.endpoint,
     clusterTimeEndpoint,
+    readIndexEndpoint,
     loadEndpoint(callOneOf(deps)),
     ...verifier.endpoints,
     ...leaseEndpoints(leases),

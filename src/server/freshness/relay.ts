@@ -131,6 +131,7 @@ export class ReadRelay implements Disposable {
     tracker.isLeaderUnreachable = this.#unreachableMs >= unreachableAfterMs;
     const freshness = tracker.assess(status, nowMs);
     metrics.gauge("server.current", freshness === "current" ? 1 : 0);
+    if (freshness !== "current") this.#context.waitingQueries.move("follower");
     const hasReachedFloor = status.appliedIndex >= this.#floorIndex;
     // During an election, the destination still has the newer data.
     if (freshness === "current" || (leader === undefined && hasReachedFloor)) this.#use(undefined);
@@ -173,11 +174,8 @@ export class ReadRelay implements Disposable {
       if (this.#floorIndex > indexMin) return this.#use(undefined);
       this.#use(chosen);
     }
-    const room = {
-      stale: relayedMax.blocking - this.#inFlight.blocking.size,
-      leader: freshness === "lagging" && followers.length < current.length ? Infinity : 0,
-    };
-    waitingQueries.move(room);
+    waitingQueries.move("stale", relayedMax.blocking - this.#inFlight.blocking.size);
+    if (freshness === "lagging" && followers.length < current.length) waitingQueries.move("leader");
   }
 
   /** Changes the destination, and recalls the reads in flight. */

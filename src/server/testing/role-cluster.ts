@@ -13,6 +13,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { DirEntry, KeyRequest, KVSRequest } from "../../wire/kv/structs.ts";
 import { catalogWriteEndpoints } from "../catalog/catalog-writes.ts";
 import { healthEndpoints } from "../catalog/health.ts";
+import { readIndexEndpoint } from "../freshness/read-index.ts";
 import { kvEndpoints } from "../kv/kv.ts";
 import { Server } from "../server.ts";
 import { statusEndpoints } from "../endpoints/status.ts";
@@ -90,7 +91,7 @@ export class Cluster {
     const context = { ...testContext(store, consensus), clock, random };
     const server = new Server(
       context,
-      [...kvEndpoints, ...statusEndpoints, ...catalogWriteEndpoints, ...healthEndpoints],
+      [...kvEndpoints, ...statusEndpoints, ...catalogWriteEndpoints, ...healthEndpoints, readIndexEndpoint],
       new LeaderForwarder({ pool, timeouts, clock, random, status: () => consensus.status() }),
     );
     const snapshots = {

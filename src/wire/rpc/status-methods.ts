@@ -1,11 +1,11 @@
-/** Status RPCs, which every server handles locally. Source: protocol reference, RPC section 8. */
+/** Status RPCs, most of which any server handles locally. Source: protocol reference, RPC section 8. */
 import type { Infer } from "../schema/codec.ts";
 import { bool, int, str, uint } from "../schema/scalars.ts";
 import { list } from "../schema/collections.ts";
 import { field, struct } from "../schema/struct.ts";
 import { ChecksumsRequest, ServerChecksums } from "../checksums/structs.ts";
 import { ServerReport, ServerReportRequest } from "../structs/quorum.ts";
-import { local } from "./method.ts";
+import { leaderRead, local } from "./method.ts";
 
 const Empty = struct("Empty", {});
 
@@ -52,6 +52,15 @@ export const statusChecksums = local("Status.Checksums", {
   request: ChecksumsRequest,
   reply: ServerChecksums,
   access: { open: "Without the server's own management token, the reply has only indexes." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+
+/** A Proconsul extension: the leader's commit index, for a follower that serves a default read. */
+export const statusReadIndex = leaderRead("Status.ReadIndex", {
+  request: Empty,
+  reply: struct("ReadIndex", { Index: uint }),
+  access: { open: "Agents ask each other without a token." },
   tenancy: "cluster",
   rateClass: "exempt",
 });
