@@ -2,6 +2,12 @@ import { BufferBudget } from "../lib/async/buffer-budget.ts";
 
 const unsentLimits = { totalBytes: 64 * 1024 * 1024, chargeBytesMax: 16 * 1024 * 1024, exemptBytes: 1024 };
 
+/**
+ * Blocking queries count apart, since a follower forwards those of all its agents over one connection. They never take
+ * the room of its writes and renewals.
+ */
+export const waitLimits = { count: 65_536, bytes: 128 * 1024 * 1024 } as const;
+
 /** Resource limits shared by all streams of one connection. */
 export class ConnectionBudget {
   /** Replies that the peer has not read. */
@@ -9,6 +15,8 @@ export class ConnectionBudget {
   readonly #requestsMax: number;
   readonly #heldBytesMax: number;
   #requests = 0;
+  #waits = 0;
+  #waitBytes = 0;
   #heldBytes = 0;
 
   constructor(max: { readonly requests: number; readonly heldBytes: number }) {
@@ -16,22 +24,29 @@ export class ConnectionBudget {
     this.#heldBytesMax = max.heldBytes;
   }
 
-  /** True if the concurrent request limit is reached. */
-  get isBusy(): boolean {
-    return this.#requests >= this.#requestsMax;
-  }
-
   /** True if buffered request bytes exceed the limit. */
   get isOverfull(): boolean {
     return this.#heldBytes > this.#heldBytesMax;
   }
 
-  begin(): void {
-    this.#requests += 1;
+  /** Returns false at the limit. `waitBytes` is the size of a blocking query, and 0 for any other request. */
+  begin(waitBytes: number): boolean {
+    const isFull =
+      waitBytes === 0
+        ? this.#requests >= this.#requestsMax
+        : this.#waits >= waitLimits.count || this.#waitBytes + waitBytes > waitLimits.bytes;
+    if (!isFull) this.#count(1, waitBytes);
+    return !isFull;
   }
 
-  end(): void {
-    this.#requests -= 1;
+  end(waitBytes: number): void {
+    this.#count(-1, waitBytes);
+  }
+
+  #count(sign: 1 | -1, waitBytes: number): void {
+    if (waitBytes === 0) this.#requests += sign;
+    else this.#waits += sign;
+    this.#waitBytes += sign * waitBytes;
   }
 
   /** Accounts for bytes received (positive) or consumed (negative). */

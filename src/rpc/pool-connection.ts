@@ -1,4 +1,5 @@
 /** A pooled yamux connection to one server, with its active and idle streams. */
+import { isBlocking } from "../domain/wait-spent.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Connection } from "../lib/net.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
@@ -71,7 +72,7 @@ export class PoolConnection {
   }
 
   /** Returns a stream that releases itself after one RPC, or `undefined` if no more streams can be opened. */
-  take(): ClientStream | undefined {
+  take(request?: unknown): ClientStream | undefined {
     this.#usedMs = this.#deps.clock.monotonicMs();
     if (this.#usedMs >= this.#sampleAtMs) this.ping();
     for (let stream = this.#idle.pop(); stream !== undefined; stream = this.#idle.pop()) {
@@ -81,11 +82,13 @@ export class PoolConnection {
     }
     if (!this.#yamux.canOpen) return undefined;
     this.#busyCount += 1;
+    // After an election, a write must not queue behind all the blocking queries that move.
+    const priority = isBlocking(request) ? "low" : "normal";
     let made: ClientStream | undefined;
     this.#yamux.open((stream) => {
       made = new ClientStream(this.#deps, stream, (self, isReusable) => this.#release(self, isReusable));
       return made;
-    });
+    }, priority);
     return made;
   }
 

@@ -7,6 +7,7 @@
  */
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import * as codes from "../domain/errors/codes.ts";
+import { isBlocking } from "../domain/wait-spent.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -106,6 +107,8 @@ export class RequestStream {
   readonly #gone = new AbortController();
   #unconsumedBytes = 0;
   #isBusy = false;
+  /** See `ConnectionBudget.begin`. */
+  #waitBytes = 0;
   #isReadingWrite = false;
   /** The request in progress, if it is a read and small enough to wait outside the budget. */
   #repeatable: Uint8Array | undefined;
@@ -209,9 +212,8 @@ export class RequestStream {
   async #serveLarge(received: Received): Promise<void> {
     const { budget } = this.#deps;
     const { header, method, reader } = received;
-    if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
+    if (!budget.begin((this.#waitBytes = 0))) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
-    budget.begin();
     let request: unknown;
     try {
       request = await received.job.run(decodeSliced(method.request, reader));
@@ -221,7 +223,7 @@ export class RequestStream {
       return this.#done();
     }
     this.#isBusy = false;
-    budget.end();
+    budget.end(this.#waitBytes);
     if (!this.#isClosed) this.#dispatch(received, request);
     this.#next();
   }
@@ -242,10 +244,10 @@ export class RequestStream {
     // The work of a write is never abandoned.
     if (this.#isReadingWrite) job.startRead({ signal: undefined });
     if (run === "repeated") request = withoutWait(request);
-    if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
+    this.#waitBytes = isRead(method) && isBlocking(request) ? pair.length : 0;
+    if (!budget.begin(this.#waitBytes)) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
-    budget.begin();
     const read = (this.#listRead = lists?.begin(header, method, request));
     const send = (reply: unknown, dependency?: Dependency): void => {
       job.trace?.beginStep();
@@ -372,7 +374,7 @@ export class RequestStream {
     const { budget } = this.#deps;
     const pair = this.#repeatable;
     if (pair === undefined || budget.unsent.hold(this, bytes)) return true;
-    budget.end();
+    budget.end(this.#waitBytes);
     this.#endJob();
     this.#trace?.open("room");
     budget.unsent.wait(this, bytes, () => this.#repeat(pair));
@@ -402,7 +404,7 @@ export class RequestStream {
   #done(): void {
     this.#repeatable = undefined;
     this.#isBusy = false;
-    this.#deps.budget.end();
+    this.#deps.budget.end(this.#waitBytes);
     this.#next();
   }
 

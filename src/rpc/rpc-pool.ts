@@ -150,11 +150,11 @@ export class RpcPool {
    */
   call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
     const connection = this.#connections.get(keyOf(server));
-    const stream = connection?.take();
+    const stream = connection?.take(call.request);
     if (connection !== undefined && stream !== undefined)
       return this.#callOn({ server, connection, stream }, call);
     // A read that has to dial first is not retained.
-    return this.#route(server, call.handle).then((route) =>
+    return this.#route(server, call).then((route) =>
       this.#callOn(route, { ...call, onDependency: undefined }),
     );
   }
@@ -183,7 +183,7 @@ export class RpcPool {
         mayHaveArrived: true,
       });
     const request = { ...call.request, MinQueryIndex: 0 };
-    return this.#readList(await this.#route(route.server, call.handle), { ...call, request }, false);
+    return this.#readList(await this.#route(route.server, call), { ...call, request }, false);
   }
 
   #send<Q, R>({ server, connection, stream }: Route, call: PoolCall<Q, R>, listCall?: ListCall): Promise<R> {
@@ -277,15 +277,18 @@ export class RpcPool {
     for (const connection of this.#connections.values()) connection.close();
   }
 
-  async #route(server: RpcServer, handle: CallHandle | undefined): Promise<Route> {
+  async #route(
+    server: RpcServer,
+    { handle, request }: Pick<PoolCall<unknown, unknown>, "handle" | "request">,
+  ): Promise<Route> {
     const connect = (): Promise<PoolConnection> => orAbandoned(this.#connection(server), handle);
     const connection = await connect();
-    const stream = connection.take();
+    const stream = connection.take(request);
     if (stream !== undefined) return { server, connection, stream };
     // The connection closed right after the dial. Retry once on a new one.
     this.#forget(server, connection);
     const second = await connect();
-    const again = second.take();
+    const again = second.take(request);
     if (again !== undefined) return { server, connection: second, stream: again };
     throw new RpcConnectionError(`${gettingClientPrefix}failed to start stream: session shutdown`, {
       mayHaveArrived: false,

@@ -1,4 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import { until } from "../runtime/testing/until.ts";
+import { ConnectionBudget, waitLimits } from "./connection-budget.ts";
 import fc from "fast-check";
 import { byteString } from "../lib/bytes/byte-string.ts";
 import type { Connection } from "../lib/net.ts";
@@ -383,6 +385,34 @@ describe("the RPC server", () => {
     expect((refused as Error).message).toEndWith("try again later or against a different server");
     rpcServer.pool.close();
     await held;
+  });
+
+  test("another request overtakes queued blocking queries, which do not use its limit", async () => {
+    const seen: string[] = [];
+    const rpcServer = await startTestRpcServer({
+      methods: [waiting(seen)],
+      rpcListener: { requestsPerConnectionMax: 1 },
+    });
+    const send = (request: ReturnType<typeof key>) =>
+      failure(rpcServer.pool.call(rpcServer.server, { method: kvsGet, request }));
+    const held = [
+      ...Array.from({ length: 600 }, () => send({ ...key("wait"), MinQueryIndex: 1 })),
+      send(key("urgent")),
+    ];
+    await until("all arrive", () => seen.length === 601);
+    expect(seen.findIndex((one) => one.includes("urgent"))).toBe(defaultYamuxOptions.backlogMax);
+    rpcServer.pool.close();
+    await Promise.all(held);
+  });
+
+  test.each([
+    [100, waitLimits.count],
+    [waitLimits.bytes / 4, 4],
+  ])("a connection holds blocking queries of %d bytes up to %d", (bytes, count) => {
+    const budget = new ConnectionBudget({ requests: 1, heldBytes: 0 });
+    expect(Array.from({ length: count + 1 }, () => budget.begin(bytes)).indexOf(false)).toBe(count);
+    budget.end(bytes);
+    expect([budget.begin(bytes), budget.begin(0), budget.begin(0)]).toEqual([true, true, false]);
   });
 
   test("serves no further request while the answers are not read", async () => {

@@ -8,7 +8,7 @@ import type { Clock } from "../lib/clock.ts";
 import type { Connection } from "../lib/net.ts";
 import { must } from "../lib/assert.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
+import { defaultYamuxOptions, type OpenPriority, type YamuxOptions } from "../wire/yamux/options.ts";
 import { YamuxSession, type YamuxEvent } from "../wire/yamux/session.ts";
 
 /** Maximum size of a coalesced write. */
@@ -91,8 +91,8 @@ export class YamuxConnection {
   }
 
   /** Opens a stream that is writable immediately. Requires `canOpen`. */
-  open(handlerOf: (stream: YamuxStream) => YamuxStreamHandler): YamuxStream {
-    const stream = new YamuxStream(this, this.#session.open(this.#deps.clock.monotonicMs()));
+  open(handlerOf: (stream: YamuxStream) => YamuxStreamHandler, priority?: OpenPriority): YamuxStream {
+    const stream = new YamuxStream(this, this.#session.open(this.#deps.clock.monotonicMs(), priority));
     this.#handlers.set(stream.id, handlerOf(stream));
     this.#scheduleFlush();
     return stream;

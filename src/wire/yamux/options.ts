@@ -18,10 +18,13 @@ export interface YamuxOptions {
 /** Source: protocol reference, RPC section 2 (yamux 0.1.1's defaults), except `peerStreamsMax`. */
 export const defaultYamuxOptions: YamuxOptions = {
   backlogMax: 256,
-  peerStreamsMax: 65_536,
+  peerStreamsMax: 131_072,
   windowBytes: 256 * 1024,
   keepAliveIntervalMs: 30_000,
   pingTimeoutMs: 10_000,
   openTimeoutMs: 75_000,
   closeTimeoutMs: 300_000,
 };
+
+/** The order in which streams open once the backlog is full. */
+export type OpenPriority = "normal" | "low";

@@ -10,7 +10,7 @@
  * of unknown streams are dropped, since they may cross a reset in flight. Source: protocol reference, RPC section 2,
  * "tested" where it says so.
  */
-import { assert, must } from "../../lib/assert.ts";
+import { assert } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import {
   encodeFrame,
@@ -22,7 +22,7 @@ import {
   writeFrameHeader,
   type FrameHeader,
 } from "./frame.ts";
-import type { YamuxOptions } from "./options.ts";
+import type { OpenPriority, YamuxOptions } from "./options.ts";
 import { StreamState } from "./stream-state.ts";
 
 /** Highest stream ID. After it, the session cannot open more streams. */
@@ -56,7 +56,7 @@ export class YamuxSession {
   readonly #decoder = new FrameDecoder();
   readonly #streams = new Map<number, StreamState>();
   /** Opened here and held back until the peer has acknowledged earlier ones. */
-  readonly #queued: StreamState[] = [];
+  readonly #queued: Readonly<Record<OpenPriority, StreamState[]>> = { normal: [], low: [] };
   /** Streams that wait for the socket or for room in the output, oldest first. */
   readonly #waiting = new Set<StreamState>();
   #outputBytes = 0;
@@ -131,7 +131,7 @@ export class YamuxSession {
   }
 
   /** Opens a stream, which is writable immediately, and returns its ID. Requires `canOpen`. */
-  open(nowMs: MonotonicMs): number {
+  open(nowMs: MonotonicMs, priority: OpenPriority = "normal"): number {
     assert(this.canOpen, "the session must accept new streams");
     // A peer may have used an id of our parity.
     while (this.#streams.has(this.#nextId)) this.#nextId += 2;
@@ -139,7 +139,7 @@ export class YamuxSession {
     this.#nextId += 2;
     this.#streams.set(stream.id, stream);
     if (this.#announcedCount < this.#options.backlogMax) this.#announce(stream, nowMs);
-    else this.#queued.push(stream);
+    else this.#queued[priority].push(stream);
     return stream.id;
   }
 
@@ -384,8 +384,9 @@ export class YamuxSession {
   }
 
   #announceQueued(nowMs: MonotonicMs): void {
-    while (this.#queued.length > 0 && this.#announcedCount < this.#options.backlogMax) {
-      const stream = must(this.#queued.shift(), "the queue was not empty");
+    while (this.#announcedCount < this.#options.backlogMax) {
+      const stream = this.#queued.normal.shift() ?? this.#queued.low.shift();
+      if (stream === undefined) return;
       if (stream.phase === "queued" && this.#streams.has(stream.id)) this.#announce(stream, nowMs);
     }
   }
@@ -443,7 +444,7 @@ export class YamuxSession {
     this.#isClosed = true;
     this.#streams.clear();
     this.#waiting.clear();
-    this.#queued.length = 0;
+    for (const queue of Object.values(this.#queued)) queue.length = 0;
     this.#events.push({ kind: "failed", problem });
   }
 }
