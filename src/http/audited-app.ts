@@ -17,8 +17,10 @@ const namespaceLengthMax = 64;
 export function auditedApp(app: App, audit: AuditLog): App {
   return (request) => {
     if (!isApiPath(request.path) || !audit.wants(request.method, request.path)) return app(request);
-    forbidRepeat(request);
-    const trail = audit.begin(describe(request));
+    // Only responses with this status are repeated.
+    if (request.repeat?.isWanted === true && audit.wants(request.method, request.path, "200"))
+      forbidRepeat(request);
+    const trail = audit.begin(new AuditedHttpRequest(request));
     const respond = (response: HttpResponse): HttpResponse => end(trail, request, response);
     const refused = (error: unknown): HttpResponse => {
       // The app itself never rejects.
@@ -33,21 +35,37 @@ export function auditedApp(app: App, audit: AuditLog): App {
   };
 }
 
-function describe(request: HttpRequest): AuditedRequest {
-  const { path, search } = request;
-  return {
-    type: "HTTPEvent",
-    operation: request.method,
-    endpoint: path.replace(tokenPath, "$1<hidden>"),
-    ...(search === "" ? {} : { query: redactedQuery(request) }),
-    remoteAddress: remoteOf(request),
-    userAgent: request.header("user-agent") ?? "",
-    host: request.header("host") ?? "",
-    secret: requestToken(request),
-    get namespace() {
-      return request.namespace ?? requestNamespace(request)?.slice(0, namespaceLengthMax);
-    },
-  };
+/** Computes what only a recorded request needs when it is read. */
+class AuditedHttpRequest implements AuditedRequest {
+  readonly type = "HTTPEvent";
+  readonly operation: string;
+  readonly endpoint: string;
+  readonly remoteAddress: string;
+  readonly #request: HttpRequest;
+
+  constructor(request: HttpRequest) {
+    const { path } = request;
+    this.#request = request;
+    this.operation = request.method;
+    this.endpoint = path.startsWith("/v1/acl/") ? path.replace(tokenPath, "$1<hidden>") : path;
+    this.remoteAddress = remoteOf(request);
+  }
+
+  get query(): string | undefined {
+    return this.#request.search === "" ? undefined : redactedQuery(this.#request);
+  }
+  get userAgent(): string {
+    return this.#request.header("user-agent") ?? "";
+  }
+  get host(): string {
+    return this.#request.header("host") ?? "";
+  }
+  get secret(): string {
+    return requestToken(this.#request);
+  }
+  get namespace(): string | undefined {
+    return this.#request.namespace ?? requestNamespace(this.#request)?.slice(0, namespaceLengthMax);
+  }
 }
 
 function end(trail: AuditTrail, request: HttpRequest, response: HttpResponse): HttpResponse {

@@ -15,9 +15,12 @@ export function requestNamespace(request: HttpRequest, query = queryOf(request))
   return query.get("ns") || query.get("namespace") || request.header("x-consul-namespace");
 }
 
+/** A query without a match names neither a token nor a namespace, so it need not be parsed. */
+const relevant = /token|ns|namespace|%/u;
+
 function queryOf({ search }: HttpRequest): QueryParams {
   try {
-    return search === "" ? QueryParams.none : new QueryParams(search);
+    return relevant.test(search) ? new QueryParams(search) : QueryParams.none;
   } catch (error) {
     // The app rejects this request later.
     if (error instanceof HttpError) return QueryParams.none;

@@ -8,7 +8,7 @@ export interface AuditedRequest {
   readonly operation: string;
   readonly endpoint: string;
   /** The query string, if any. */
-  readonly query?: string;
+  readonly query?: string | undefined;
   /** The namespace that the request names. One in the body is known only at the end. */
   readonly namespace?: string | undefined;
   /** Includes the port. */
@@ -28,8 +28,8 @@ export interface AuditTrail {
 }
 
 export interface AuditLog {
-  /** Reports whether any sink may log such a request, so callers can skip describing it. */
-  wants(operation: string, endpoint: string): boolean;
+  /** Reports whether any sink may log such a request: with this status, or else with any. */
+  wants(operation: string, endpoint: string, status?: string): boolean;
   begin(request: AuditedRequest): AuditTrail;
 }
 

@@ -93,9 +93,16 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
 /** Returns a lookup of the accessor ID for a request's secret. An empty secret means the default token. */
 function accessorOf({ access, tokens }: Agent): AuditDeps["identify"] {
   if (access === undefined) return () => undefined;
-  return async (secret) => {
+  return (secret) => {
     const token = secret === "" ? tokens.user : secret;
-    return (access.authorizerNow(token) ?? (await access.authorizer(token))).accessor;
+    try {
+      return (
+        access.authorizerNow(token)?.accessor ?? access.authorizer(token).then(({ accessor }) => accessor)
+      );
+    } catch {
+      // The request handler reports the token's error.
+      return undefined;
+    }
   };
 }
 

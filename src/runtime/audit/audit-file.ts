@@ -16,11 +16,13 @@ import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { RotatedFiles } from "../logging/rotated-files.ts";
+import { LineBatch, type LineListener } from "./line-batch.ts";
 
 export interface AuditFileOptions {
   readonly name: string;
   readonly path: string;
   readonly mode: number;
+  readonly isEnforced: boolean;
   readonly rotateBytes: number | undefined;
   readonly rotateDurationMs: number | undefined;
   readonly filesMax: number | undefined;
@@ -36,17 +38,14 @@ export interface AuditFileDeps {
 const waitingBytesMax = 8 * 1024 * 1024;
 /** Write timeout. A slower disk counts as unwritable. */
 const writeTimeoutMs = 5_000;
+/** After a write, a best-effort sink collects lines for this long: a write costs as much as some hundred lines. */
+const batchMs = 50;
+const batchBytes = 1024 * 1024;
 const folderMode = 0o700;
 
 /** The audit file cannot be opened at startup. */
 export class AuditFileError extends ProconsulError {
   readonly code = "audit-file";
-}
-
-interface Line {
-  readonly text: string;
-  /** Receives the outcome of the write. Absent if no caller waits for it. */
-  readonly done: ((error: AuditError | undefined) => void) | undefined;
 }
 
 export class AuditFile {
@@ -59,13 +58,14 @@ export class AuditFile {
   #isNew = true;
   #bytes = 0;
   #begunMs = 0;
-  #waiting: Line[] = [];
-  #waitingBytes = 0;
+  #waiting = new LineBatch();
   #writing: Promise<void> | undefined;
   /** Lines dropped since the last successful write. */
   #lost = 0;
   #failure: AuditError | undefined;
   #isStuck = false;
+  #isClosing = false;
+  #endBatch: (() => void) | undefined;
 
   /** Checks that the file can be created. Throws `AuditFileError`, except for a full disk, which may recover. */
   constructor(options: AuditFileOptions, deps: AuditFileDeps) {
@@ -92,18 +92,20 @@ export class AuditFile {
 
   /** Queues a newline-terminated line, best effort. */
   add(text: string): void {
-    this.#enqueue({ text, done: undefined });
+    this.#enqueue(text, undefined);
   }
 
   /** Resolves when the line is written. Rejects with `AuditError` otherwise. */
   addEnforced(text: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#enqueue({ text, done: (error) => (error === undefined ? resolve() : reject(error)) });
+      this.#enqueue(text, (error) => (error === undefined ? resolve() : reject(error)));
     });
   }
 
   /** Resolves when all queued lines are written or dropped, or at the write timeout. */
   async flushed(): Promise<void> {
+    this.#isClosing = true;
+    this.#endBatch?.();
     const done = new AbortController();
     await Promise.race([this.#writing, pause(this.#deps.clock, writeTimeoutMs, done.signal)]);
     done.abort();
@@ -113,13 +115,13 @@ export class AuditFile {
     return this.#options.rotateBytes !== undefined || this.#options.rotateDurationMs !== undefined;
   }
 
-  #enqueue(line: Line): void {
-    if (this.#waitingBytes > waitingBytesMax || (this.#isStuck && line.done !== undefined)) {
-      this.#drop([line], "the disk is too slow");
-      return;
+  #enqueue(text: string, listener: LineListener | undefined): void {
+    if (this.#waiting.byteLength() > waitingBytesMax || (this.#isStuck && listener !== undefined)) {
+      const error = this.#drop(1, "the disk is too slow");
+      return listener?.(error);
     }
-    this.#waiting.push(line);
-    this.#waitingBytes += line.text.length;
+    this.#waiting.add(text, listener);
+    if (this.#waiting.byteLength() >= batchBytes) this.#endBatch?.();
     this.#writing ??= this.#writeAll();
   }
 
@@ -127,65 +129,61 @@ export class AuditFile {
     // Batches the lines of one tick.
     await after;
     try {
-      while (this.#waiting.length > 0) {
+      for (let spare = new LineBatch(); this.#waiting.count > 0; spare.clear()) {
         const lines = this.#waiting;
-        this.#waiting = [];
-        this.#waitingBytes = 0;
-        using _ = this.#deps.clock.after(writeTimeoutMs, () => this.#stuck(lines));
+        this.#waiting = spare;
         await this.#write(lines);
         this.#isStuck = false;
+        spare = lines;
+        const isUrgent =
+          this.#options.isEnforced || this.#isClosing || this.#waiting.byteLength() >= batchBytes;
+        if (!isUrgent) await this.#collect();
       }
+      // An idle sink holds no buffer.
+      this.#waiting = new LineBatch();
     } finally {
       // Cleared in the tick that saw the empty queue, so that the next line starts a new loop.
       this.#writing = undefined;
     }
   }
 
+  async #collect(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    using _ = this.#deps.clock.after(batchMs, resolve);
+    this.#endBatch = resolve;
+    await promise;
+  }
+
   /** Fails all waiters, including those still queued. Their lines may yet be written. */
-  #stuck(lines: readonly Line[]): void {
+  #stuck(lines: LineBatch): void {
     this.#isStuck = true;
     const error = this.#failed("the disk is too slow");
-    for (const { done } of [...lines, ...this.#waiting]) done?.(error);
+    for (const batch of [lines, this.#waiting]) batch.settle(error);
   }
 
   /** Writes the lines, rotating as needed. */
-  async #write(lines: readonly Line[]): Promise<void> {
+  async #write(lines: LineBatch): Promise<void> {
+    const { rotateBytes = Infinity, rotateDurationMs = Infinity } = this.#options;
+    const { clock } = this.#deps;
+    using _ = clock.after(writeTimeoutMs, () => this.#stuck(lines));
     let at = 0;
+    const fits = (end: number): boolean => this.#bytes + lines.byteLength(at, end) <= rotateBytes;
     try {
-      while (at < lines.length) {
-        if (this.#needsRotation(lines[at]?.text ?? "")) {
-          this.#rotate();
-        }
+      while (at < lines.count) {
+        const isOld = clock.monotonicMs() - this.#begunMs >= rotateDurationMs;
+        if (isOld || (this.#bytes > 0 && !fits(at + 1))) this.#rotate();
         if (this.#isNew) await this.#prune(1);
         this.#isNew = false;
-        const count = this.#fitting(lines.slice(at));
-        const part = lines.slice(at, at + count);
-        await this.#append(Buffer.from(part.map(({ text }) => text).join("")));
-        at += count;
-        for (const { done } of part) done?.(undefined);
+        let end = at + 1;
+        while (end < lines.count && fits(end + 1)) end += 1;
+        await this.#append(lines.bytes(at, end));
+        lines.settle(undefined, end);
+        at = end;
       }
       this.#recovered();
     } catch (error) {
-      this.#drop(lines.slice(at), messageOf(error));
+      lines.settle(this.#drop(lines.count - at, messageOf(error)));
     }
-  }
-
-  #needsRotation(text: string): boolean {
-    const { rotateBytes, rotateDurationMs } = this.#options;
-    const isOld =
-      rotateDurationMs !== undefined && this.#deps.clock.monotonicMs() - this.#begunMs >= rotateDurationMs;
-    const isFull =
-      rotateBytes !== undefined && this.#bytes > 0 && this.#bytes + Buffer.byteLength(text) > rotateBytes;
-    return isOld || isFull;
-  }
-
-  /** Returns the number of lines that fit in the current file, at least one. */
-  #fitting(lines: readonly Line[]): number {
-    const { rotateBytes } = this.#options;
-    if (rotateBytes === undefined) return lines.length;
-    let bytes = this.#bytes;
-    const over = lines.findIndex(({ text }) => (bytes += Buffer.byteLength(text)) > rotateBytes);
-    return over < 0 ? lines.length : Math.max(1, over);
   }
 
   async #append(bytes: Buffer): Promise<void> {
@@ -234,11 +232,10 @@ export class AuditFile {
     }
   }
 
-  #drop(lines: readonly Line[], reason: string): void {
-    const error = this.#failed(reason);
-    this.#lost += lines.length;
-    this.#deps.metrics.count("audit.lost", lines.length, this.#labels);
-    for (const { done } of lines) done?.(error);
+  #drop(lineCount: number, reason: string): AuditError {
+    this.#lost += lineCount;
+    this.#deps.metrics.count("audit.lost", lineCount, this.#labels);
+    return this.#failed(reason);
   }
 
   /** Logs the failure once per outage. */

@@ -17,6 +17,9 @@ import { messageOf } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics, type Metrics } from "../../lib/metrics.ts";
+import { auditedApp } from "../../http/audited-app.ts";
+import type { HttpRequest } from "../../http/types.ts";
+import { until } from "../testing/until.ts";
 import { AuditFileError } from "./audit-file.ts";
 import { openAuditLog, type AuditLogDeps, type OpenAuditLog } from "./audit-log.ts";
 
@@ -112,6 +115,57 @@ test("logs a start and an end event per request, with the accessor and without t
   expect(end?.payload.id).not.toBe(start?.payload.id as string);
   expect(readFileSync(path, "utf8")).not.toContain("secret-1");
   expect([statSync(path).mode & 0o777, statSync(join(folder, "plain")).mode & 0o777]).toEqual([0o600, 0o700]);
+});
+
+test("a line is the JSON of its fields, with a namespace that the body names later", async () => {
+  const path = join(folder, "escaped/audit.json");
+  const log = open({ path }, { identify: () => "accessor-1" });
+  const text = 'a"\\\n\u2028é';
+  const named = { ...request, endpoint: text, query: text, userAgent: text, host: text };
+  const trail = log.begin(named);
+  Object.assign(named, { namespace: text });
+  trail.end("400", text);
+  await log.close();
+  const all = events(path);
+  expect(all.map((one) => `${JSON.stringify(one)}\n`).join("")).toBe(readFileSync(path, "utf8"));
+  expect(all.map(({ payload }) => payload.request["namespace"])).toEqual([undefined, text]);
+  expect(all[1]?.payload).toMatchObject({
+    auth: { accessor_id: "accessor-1" },
+    request: { endpoint: text },
+    response: { error: text },
+  });
+});
+
+test("a best-effort sink writes its first line at once, and then after a delay or a full batch", async () => {
+  const path = join(folder, "batches/audit.json");
+  const clock = new ManualClock();
+  const log = open({ path }, { clock });
+  log.begin(request);
+  await until("the first line", () => events(path).length === 1);
+  log.begin({ ...request, endpoint: "x".repeat(1024 * 1024) });
+  await until("the full batch", () => events(path).length === 2);
+  log.begin(request);
+  await until("the delayed line", () => clock.pass(50).then(() => events(path).length === 3));
+  await log.close();
+});
+
+test.each([
+  [[], false],
+  [["2xx"], false],
+  [["error"], true],
+])("with the statuses %j, a listener may repeat a response: %p", async (statuses: string[], isWanted) => {
+  const log = open({ path: join(folder, "repeats/audit.json"), statuses });
+  const read = {
+    method: "GET",
+    path: "/v1/kv/a",
+    search: "",
+    remoteAddress: "",
+    header: () => undefined,
+    repeat: { isWanted: true },
+  };
+  await auditedApp(() => ({ status: 200, headers: {}, body: "" }), log)(read as unknown as HttpRequest);
+  expect(read.repeat).toEqual({ isWanted });
+  await log.close();
 });
 
 test("rotates by size and age, and keeps at most filesMax files", async () => {

@@ -61,6 +61,7 @@ export class HttpConnection {
   readonly #heads = new RequestHeadParser();
   readonly #input = new HttpInput();
   readonly #watch = new SlowClientDetector();
+  #remotePort: number | undefined;
   #remoteAddress: string | undefined;
   #requestCount = 0;
   /** The request in progress. */
@@ -131,7 +132,7 @@ export class HttpConnection {
   }
 
   get remotePort(): number | undefined {
-    return this.#socket.remotePort;
+    return (this.#remotePort ??= this.#socket.remotePort);
   }
 
   /** Aborts when the client disconnects. Shared by all requests of the connection. */

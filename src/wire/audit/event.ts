@@ -7,39 +7,34 @@
 import type { AuditedRequest } from "../../ports/audit.ts";
 
 export interface AuditEventFields {
-  /** Unique per event. */
+  /** A UUID, unique per event. */
   readonly id: string;
-  readonly requestId: string;
   /** RFC 3339 timestamp. */
   readonly at: string;
-  readonly request: AuditedRequest;
-  /** Accessor ID of the token; `undefined` if unknown. */
-  readonly accessor: string | undefined;
   /** Absent in the start event. */
-  readonly outcome?: { readonly status: string; readonly error: string | undefined };
+  readonly outcome: { readonly status: string; readonly error: string | undefined } | undefined;
 }
 
-/** Renders the event as JSON with a trailing newline. */
-export function renderAuditEvent({
-  id,
-  requestId,
-  at,
-  request,
-  accessor,
-  outcome,
-}: AuditEventFields): string {
-  const { type, operation, endpoint, query, namespace, remoteAddress, userAgent, host } = request;
-  const event = {
-    created_at: at,
-    event_type: "audit",
-    payload: {
-      id,
-      version: "1",
-      type,
-      timestamp: at,
-      auth: { accessor_id: accessor },
-      request: {
-        id: requestId,
+/** Renders a request's events as JSON with a trailing newline. Their common fields are serialized once. */
+export class AuditEvents {
+  readonly #request: AuditedRequest;
+  readonly #requestId: string;
+  readonly #accessor: string | undefined;
+  #namespace: string | undefined;
+  #common = "";
+
+  /** `accessor` is `undefined` if the token is unknown. */
+  constructor(request: AuditedRequest, requestId: string, accessor: string | undefined) {
+    this.#request = request;
+    this.#requestId = requestId;
+    this.#accessor = accessor;
+  }
+
+  render({ id, at, outcome }: AuditEventFields): string {
+    const { type, operation, endpoint, query, namespace, remoteAddress, userAgent, host } = this.#request;
+    if (this.#common === "" || namespace !== this.#namespace) {
+      const request = {
+        id: this.#requestId,
         operation,
         endpoint,
         query,
@@ -47,10 +42,15 @@ export function renderAuditEvent({
         remote_addr: remoteAddress,
         user_agent: userAgent,
         host,
-      },
-      response: outcome,
-      stage: outcome === undefined ? "OperationStart" : "OperationComplete",
-    },
-  };
-  return `${JSON.stringify(event)}\n`;
+      };
+      this.#common = JSON.stringify({ auth: { accessor_id: this.#accessor }, request }).slice(1, -1);
+      this.#namespace = namespace;
+    }
+    const stage =
+      outcome === undefined
+        ? '"stage":"OperationStart"'
+        : `"response":${JSON.stringify(outcome)},"stage":"OperationComplete"`;
+    const head = `{"created_at":"${at}","event_type":"audit","payload":{"id":"${id}","version":"1","type":"${type}"`;
+    return `${head},"timestamp":"${at}",${this.#common},${stage}}}\n`;
+  }
 }

@@ -1,4 +1,5 @@
 /** Selects the requests that an audit log sink records. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 export interface AuditFilterOptions {
   /** Path prefixes; a leading `-` excludes. */
@@ -18,6 +19,11 @@ export class AuditFilter {
   readonly #keepsOthers: boolean;
   readonly #methods: ReadonlySet<string>;
   readonly #statuses: readonly string[];
+  /** By status, of which HTTP and gRPC have a few dozen. */
+  readonly #verdicts = new Map<string, boolean>();
+  /** A request asks several times in a row. */
+  #lastEndpoint: string | undefined;
+  #keepsLast = false;
 
   constructor({ endpoints, methods, statuses }: AuditFilterOptions) {
     this.#rules = endpoints
@@ -35,11 +41,18 @@ export class AuditFilter {
 
   wants(operation: string, endpoint: string): boolean {
     if (this.#methods.size > 0 && !this.#methods.has(operation.toLowerCase())) return false;
-    return this.#rules.find(({ prefix }) => endpoint.startsWith(prefix))?.keeps ?? this.#keepsOthers;
+    if (endpoint !== this.#lastEndpoint)
+      this.#keepsLast =
+        this.#rules.find(({ prefix }) => endpoint.startsWith(prefix))?.keeps ?? this.#keepsOthers;
+    this.#lastEndpoint = endpoint;
+    return this.#keepsLast;
   }
 
   wantsStatus(status: string): boolean {
-    if (this.#statuses.length === 0) return true;
+    return this.#statuses.length === 0 || getOrCreate(this.#verdicts, status, () => this.#matches(status));
+  }
+
+  #matches(status: string): boolean {
     const isFailure = status !== "OK" && !/^[123]/u.test(status);
     return this.#statuses.some(
       (one) =>
