@@ -6,13 +6,14 @@
  * Both agents run concurrently and are loaded alternately. CPU time is less sensitive to other load than request rates
  * are. Reports the median of the rounds. Needs `wrk`.
  */
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { kvPathMicros } from "./acl-path.ts";
 import { dnsLoadGenerator, range } from "./dns-load.ts";
+import { median } from "./support/table.ts";
+import { wrk } from "./wrk.ts";
 import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const management = "11111111-1111-1111-1111-111111111111";
@@ -58,24 +59,6 @@ async function costOf(target: Target, seconds: number, load: () => number | Prom
   return { rate, cpuMicros: ((target.cpuSeconds() - before) * 1e6) / (rate * seconds) };
 }
 
-function wrk({ url }: Target, seconds: number): number {
-  const args = [
-    "-t1",
-    "-c32",
-    `-d${seconds}s`,
-    "-H",
-    `X-Consul-Token: ${limited}`,
-    `${url}/v1/kv/bench/first`,
-  ];
-  const output = execFileSync("wrk", args, { encoding: "utf8" });
-  if (output.includes("Non-2xx")) throw new Error(`${url} does not answer:\n${output}`);
-  return Number(/Requests\/sec:\s+([\d.]+)/.exec(output)?.[1] ?? 0);
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
-}
-
 async function main(): Promise<void> {
   const { values } = parseArgs({
     options: { seconds: { type: "string", default: "2" }, rounds: { type: "string", default: "5" } },
@@ -99,8 +82,10 @@ async function main(): Promise<void> {
     }
     await limit(guarded);
     const question = { name: "A, 10 instances", type: "A", names: ["ten.service.consul"] } as const;
+    const header = `X-Consul-Token: ${limited}`;
     const loads = {
-      "KV GET, 32 clients": (target: Target) => wrk(target, seconds),
+      "KV GET, 32 clients": async ({ url }: Target) =>
+        (await wrk({ url: `${url}/v1/kv/bench/first`, clients: 32, seconds, header })).rate,
       "DNS, A, 10 instances": (target: Target) => ask(question, { port: target.dnsPort, seconds, folder }),
     };
     console.log(

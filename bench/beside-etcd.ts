@@ -4,14 +4,14 @@
  *     bun bench/beside-etcd.ts [--program PROGRAM] [--etcd PROGRAM] [--only PATTERN] [--seconds N] [--rounds N]
  *                              [--warm-up N] [--floor]
  *
- * Needs `go`, `etcd` and `etcdctl`.
+ * Further tables have the CPU time of the servers and of the Go client. Needs `go`, `etcd` and `etcdctl`.
  * `--floor` adds `floor/kv-server.ts`. In the row of the own client, Proconsul's is the client library.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { etcdProgram, startEtcd } from "../tools/harness/etcd-server.ts";
 import { program } from "../tools/harness/program.ts";
-import { BenchCluster } from "./cluster-kit.ts";
+import { Cluster, fastRaft } from "./support/cluster.ts";
 import { measureClientWatchers } from "./support/client-watchers.ts";
 import { buildGoLoads, goLoadOptions, measureGoLoads, type GoTarget } from "./support/go-loads.ts";
 import { renderTables } from "./support/rounds.ts";
@@ -26,10 +26,10 @@ interface EtcdStatus {
 }
 
 await using etcd = await startEtcd({ count: 3, program: options.etcd });
-const flags = ["-bootstrap-expect=3", "-hcl=limits { http_max_conns_per_client = 5000 }"];
-await using cluster = new BenchCluster(resolve(options.program ?? program), 0, flags);
+await using cluster = new Cluster();
 const client = await buildGoLoads(etcd.folder);
-await cluster.start();
+const config = { ...fastRaft, limits: { http_max_conns_per_client: 5_000 } };
+await cluster.start({ program: options.program ?? program, config });
 const statuses = JSON.parse(
   await etcd.ctl("endpoint", "status", "--write-out=json"),
 ) as readonly EtcdStatus[];
@@ -42,9 +42,14 @@ const chosen = new RegExp(options.only, "u");
 const leader = `${(await cluster.leader()).address}:8500`;
 const watchers = (seconds: number): Promise<number> => measureClientWatchers(leader, seconds);
 const targets: GoTarget[] = [
-  { args: ["consul", leader], loads: { "a change to 1,000 watchers of the own client": watchers } },
+  {
+    args: ["consul", leader],
+    pids: { servers: cluster.servers.map(({ agent }) => agent.pid) },
+    loads: { "a change to 1,000 watchers of the own client": watchers },
+  },
   {
     args: ["etcd", statuses.find(({ Status }) => Status.leader === Status.header.member_id)?.Endpoint ?? ""],
+    pids: { servers: etcd.members.map(({ pid }) => pid) },
   },
 ];
 const names = ["Proconsul", `etcd ${await etcd.version()}`];

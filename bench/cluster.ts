@@ -11,7 +11,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { BenchCluster, catchUp, catchUpRow, rates, serverCount, until, type Usage } from "./cluster-kit.ts";
+import { cpuSecondsOf } from "../tools/harness/process-usage.ts";
+import { catchUp, catchUpRow, rates } from "./support/cluster-loads.ts";
+import { Cluster, fastRaft } from "./support/cluster.ts";
 import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({
@@ -25,29 +27,29 @@ const { values: options } = parseArgs({
   },
 });
 
-async function idle(cluster: BenchCluster): Promise<readonly Figure[]> {
+async function idle(cluster: Cluster): Promise<readonly Figure[]> {
   const all = [...cluster.servers, ...cluster.clients];
-  await until("every agent knows that every other is alive", async () => {
-    const counts = await Promise.all(all.map((one) => cluster.aliveAt(one)));
-    return counts.every((count) => count === all.length) || undefined;
-  });
+  for (const one of all) await one.untilLists("/v1/agent/members", '"Status":1', all.length);
+  const mean = (read: (pid: number) => number): number =>
+    cluster.clients.reduce((sum, { agent }) => sum + read(agent.pid), 0) / cluster.clients.length;
+  const mib = (field: string): number =>
+    mean((pid) =>
+      Number.parseInt(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8").split(`\n${field}:`)[1] ?? "", 10),
+    ) / 1024;
   const settleMs = 30_000;
   const watchMs = 30_000;
   await Bun.sleep(settleMs);
-  const before = cluster.clients.map((one) => one.usage());
+  const before = mean(cpuSecondsOf);
   const received = loopbackBytes();
   await Bun.sleep(watchMs);
   const bytes = loopbackBytes() - received;
-  const after = cluster.clients.map((one) => one.usage());
   const seconds = watchMs / 1_000;
-  const mean = (value: (usage: Usage, index: number) => number): number =>
-    after.reduce((sum, usage, index) => sum + value(usage, index), 0) / after.length;
-  const cpu = mean((usage, index) => usage.cpuSeconds - (before[index]?.cpuSeconds ?? 0));
+  const cpu = mean(cpuSecondsOf) - before;
   return [
     { name: "idle client, % of a core", value: (cpu / seconds) * 100 },
-    { name: "idle client, MiB resident", value: mean((usage) => usage.residentMib) },
-    { name: "idle client, MiB in proportion", value: mean((usage) => usage.proportionalMib) },
-    { name: "idle client, MiB of its own", value: mean((usage) => usage.privateMib) },
+    { name: "idle client, MiB resident", value: mib("Rss") },
+    { name: "idle client, MiB in proportion", value: mib("Pss") },
+    { name: "idle client, MiB of its own", value: mib("Private_Clean") + mib("Private_Dirty") },
     { name: "bytes/s an agent, over the loopback", value: bytes / seconds / all.length },
   ].map((figure) => ({ ...figure, table: "Idle", lessIsBetter: true }));
 }
@@ -57,8 +59,12 @@ function loopbackBytes(): number {
 }
 
 async function measure(program: string): Promise<readonly Figure[]> {
-  await using cluster = new BenchCluster(program, Math.max(0, Number(options.agents ?? 0) - serverCount));
-  await cluster.start();
+  await using cluster = new Cluster();
+  await cluster.start({
+    program,
+    clientCount: Math.max(0, Number(options.agents ?? 0) - 3),
+    config: fastRaft,
+  });
   // Must be awaited: the cluster is disposed when this function returns.
   if (options.agents !== undefined) return await idle(cluster);
   const figures = await rates(cluster, options);

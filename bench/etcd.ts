@@ -8,7 +8,8 @@
 import { parseArgs } from "node:util";
 import { etcdProgram, startEtcd } from "../tools/harness/etcd-server.ts";
 import { program } from "../tools/harness/program.ts";
-import { BenchCluster, failOver, rates } from "./cluster-kit.ts";
+import { failOver, rates } from "./support/cluster-loads.ts";
+import { Cluster, fastRaft } from "./support/cluster.ts";
 import { renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({
@@ -21,8 +22,8 @@ const { values: options } = parseArgs({
 });
 
 async function measure(engineFlags?: string[]): Promise<readonly Figure[]> {
-  await using cluster = new BenchCluster(program, 0, engineFlags);
-  await cluster.start();
+  await using cluster = new Cluster();
+  await cluster.start({ program, config: fastRaft, engineFlags });
   const figures = await rates(cluster, options);
   return "fail-over".includes(options.only) ? [...figures, await failOver(cluster)] : figures;
 }

@@ -10,10 +10,8 @@
 import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import { must } from "../src/lib/assert.ts";
-import { openTempDirectory } from "../src/runtime/data/scratch-folder.ts";
-import { LaunchedAgent } from "../tools/harness/launch.ts";
 import { program } from "../tools/harness/program.ts";
-import { until } from "./cluster-kit.ts";
+import { Cluster, until } from "./support/cluster.ts";
 
 const { values: options } = parseArgs({
   options: {
@@ -25,36 +23,20 @@ const { values: options } = parseArgs({
 });
 
 const events = { killed: "SIGKILL", frozen: "SIGSTOP", stopped: "SIGTERM" } as const;
-const [servers, client] = [[1, 2, 3], 4];
+const [servers, client] = [[0, 1, 2], 3];
 const isEtcd = basename(options.program) === "etcd";
-const subnet = `127.9.${process.pid % 250}`;
-const processes = new Map<number, LaunchedAgent>();
-using folder = openTempDirectory("proconsul-bench-");
+await using cluster = new Cluster();
 
-const url = (node: number, port: number): string => `http://${subnet}.${node}:${port}`;
+const url = (node: number, port: number): string => `http://${cluster.addressOf(node)}:${port}`;
 
-function start(node: number): void {
-  const args = isEtcd
-    ? [
-        `--name=n${node}`,
-        ...["listen", "advertise"].map((kind) => `--${kind}-client-urls=${url(node, 2379)}`),
-        ...["listen", "initial-advertise"].map((kind) => `--${kind}-peer-urls=${url(node, 2380)}`),
-        `--initial-cluster=${servers.map((one) => `n${one}=${url(one, 2380)}`).join()}`,
-      ]
-    : [
-        "agent",
-        `-node=n${node}`,
-        ...["bind", "client"].map((flag) => `-${flag}=${subnet}.${node}`),
-        ...servers.map((one) => `-retry-join=${subnet}.${one}`),
-        `-hcl=limits { http_max_conns_per_client = 2000 } performance { raft_multiplier = ${options.multiplier} }`,
-        "-hcl=disable_update_check = true",
-        ...(node === client ? [] : ["-server", "-bootstrap-expect=3"]),
-      ];
-  processes.set(
-    node,
-    new LaunchedAgent([options.program, ...args, `-data-dir=${folder.path}/${node}`], { output: "discard" }),
-  );
-}
+const etcdCommand = (node: number): readonly string[] => [
+  options.program,
+  `--name=n${node}`,
+  `--data-dir=${cluster.folder}/${node}`,
+  ...["listen", "advertise"].map((kind) => `--${kind}-client-urls=${url(node, 2379)}`),
+  ...["listen", "initial-advertise"].map((kind) => `--${kind}-peer-urls=${url(node, 2380)}`),
+  `--initial-cluster=${servers.map((one) => `n${one}=${url(one, 2380)}`).join()}`,
+];
 
 /** Resolves with "" on any failure. */
 function request(address: string, init: RequestInit = {}): Promise<string> {
@@ -88,11 +70,11 @@ async function measure(signal: NodeJS.Signals): Promise<{ gapMs: number; failed:
   await until("a healthy cluster", findLeader);
   await Bun.sleep(3_000);
   const leader = await until("a healthy cluster", findLeader);
-  const victim = must(processes.get(leader), "the leader runs");
+  const victim = must(cluster.servers[leader], "the leader runs");
   let [lastMs, gapMs, failed] = [performance.now(), 0, 0];
   const write = async (): Promise<void> => {
     const reply = await (isEtcd
-      ? request(`${url((leader % 3) + 1, 2379)}/v3/kv/put`, {
+      ? request(`${url((leader + 1) % 3, 2379)}/v3/kv/put`, {
           method: "POST",
           body: '{"key":"YQ==","value":"Yg=="}',
         })
@@ -103,30 +85,33 @@ async function measure(signal: NodeJS.Signals): Promise<{ gapMs: number; failed:
   const writes: Promise<void>[] = [];
   const timer = setInterval(() => writes.push(write()), 25);
   await Bun.sleep(1_000);
-  if (signal === "SIGSTOP") process.kill(victim.pid, signal);
-  else await victim.end(signal);
+  if (signal === "SIGSTOP") process.kill(victim.agent.pid, signal);
+  else await victim.agent.end(signal);
   const sinceMs = performance.now();
   await until("writes resume", async () => lastMs > sinceMs + 1_000 || undefined).finally(() =>
     clearInterval(timer),
   );
   const measuredMs = Math.round(gapMs);
-  await victim.end("SIGKILL");
+  await victim.agent.end("SIGKILL");
   await Promise.all(writes);
-  start(leader);
+  victim.start();
   await Bun.sleep(3_000);
   return { gapMs: measuredMs, failed };
 }
 
-try {
-  for (const node of isEtcd ? servers : [...servers, client]) start(node);
-  for (const [event, signal] of Object.entries(events)) {
-    if (!new RegExp(options.only, "u").test(event)) continue;
-    const runs = [];
-    for (let round = 0; round < Number(options.rounds); round += 1) runs.push(await measure(signal));
-    const gapsMs = runs.map(({ gapMs }) => gapMs).toSorted((a, b) => a - b);
-    const failed = runs.reduce((sum, run) => sum + run.failed, 0);
-    console.log(JSON.stringify({ event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, failed }));
-  }
-} finally {
-  await Promise.all(Array.from(processes.values(), (one) => one.end("SIGKILL")));
+const config = {
+  limits: { http_max_conns_per_client: 2_000 },
+  performance: { raft_multiplier: Number(options.multiplier) },
+};
+await cluster.start({
+  program: options.program,
+  ...(isEtcd ? { command: etcdCommand } : { clientCount: 1, config }),
+});
+for (const [event, signal] of Object.entries(events)) {
+  if (!new RegExp(options.only, "u").test(event)) continue;
+  const runs = [];
+  for (let round = 0; round < Number(options.rounds); round += 1) runs.push(await measure(signal));
+  const gapsMs = runs.map(({ gapMs }) => gapMs).toSorted((a, b) => a - b);
+  const failed = runs.reduce((sum, run) => sum + run.failed, 0);
+  console.log(JSON.stringify({ event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, failed }));
 }

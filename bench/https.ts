@@ -7,11 +7,12 @@
  * `--floor` adds `floor/relay.ts` on `node:http2`. Further tables have the CPU time of each process. Needs `go`.
  */
 import { writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { program } from "../tools/harness/program.ts";
-import { ProductionCluster } from "./production/cluster.ts";
-import { buildGoLoads, goLoadOptions, measureGoLoads } from "./support/go-loads.ts";
+import { Application, floorCommand } from "./production/application.ts";
+import { ports, type Layout } from "./support/cluster.ts";
+import { buildGoLoads, goLoadOptions, measureGoLoads, type GoTarget } from "./support/go-loads.ts";
 import { renderTables } from "./support/rounds.ts";
 
 const { values: options, positionals: peers } = parseArgs({
@@ -21,21 +22,37 @@ const { values: options, positionals: peers } = parseArgs({
 const serviceCount = 100;
 
 await using stack = new AsyncDisposableStack();
-const start = (path: string, overrides = {}): ProductionCluster =>
-  stack.use(new ProductionCluster(resolve(path), serviceCount, { hasHttps: true, ...overrides }));
-const ours = start(options.program);
-const clusters = [ours, ...peers.map((peer) => start(peer))];
-const agent = [process.execPath, join(import.meta.dirname, "floor/relay.ts")];
-const floor = options.floor === true ? [start(options.program, { agent })] : [];
-for (const cluster of [...clusters, ...floor]) await cluster.waitUntilReady();
-for (const cluster of clusters) await cluster.populate();
-const { body: health } = await ours.application.get("/v1/health/service/s0?passing");
-for (const { folder } of floor) writeFileSync(join(folder, "health.json"), health);
+const targets: GoTarget[] = [];
 
-const client = await buildGoLoads(ours.folder);
-const targets = [...clusters, ...floor].map(({ httpsEnvironment, clientPid, serverPids }) => ({
-  args: ["https", ""],
-  env: { ...httpsEnvironment, MEASURED_PIDS: [clientPid, ...serverPids].join(" ") },
-}));
+async function start(layout: Layout): Promise<Application> {
+  const app = stack.use(new Application(serviceCount));
+  const files = app.cluster.certificate("client");
+  const clientConfig = { tls: { https: { ...files, verify_incoming: true } } };
+  await app.start({ ...layout, config: { ports: { https: ports.https } }, clientConfig });
+  if (layout.command === undefined) await app.populate();
+  const env = {
+    CONSUL_HTTP_ADDR: `https://${app.address}:${ports.https}`,
+    CONSUL_HTTP_TOKEN: app.token,
+    CONSUL_TLS_SERVER_NAME: "localhost",
+    CONSUL_CACERT: files.ca_file,
+    CONSUL_CLIENT_CERT: files.cert_file,
+    CONSUL_CLIENT_KEY: files.key_file,
+  };
+  targets.push({
+    args: ["https", ""],
+    env,
+    pids: { "client agent": [app.clientPid], servers: app.serverPids },
+  });
+  return app;
+}
+
+const ours = await start({ program: options.program });
+for (const peer of peers) await start({ program: peer });
+const command = floorCommand("relay.ts");
+const floor = options.floor === true ? [await start({ program: options.program, command })] : [];
+const { body: health } = await ours.http.get("/v1/health/service/s0?passing");
+for (const { cluster } of floor) writeFileSync(join(cluster.folder, "health.json"), health);
+
+const client = await buildGoLoads(ours.cluster.folder);
 const names = ["Proconsul", ...(peers.length === 1 ? ["Consul"] : peers), ...floor.map(() => "Floor")];
 console.log(renderTables(names, await measureGoLoads(client, targets, options)));

@@ -7,9 +7,10 @@
  * Each round starts new clusters, which run at the same time, for about 90 seconds. A server's figure is the mean of
  * the three. `--no-package` leaves out the compiled npm package.
  */
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { ProductionCluster } from "./production/cluster.ts";
+import { Application, floorCommand } from "./production/application.ts";
+import type { Layout } from "./support/cluster.ts";
 import { memoryMibOf, threadSecondsOf } from "../tools/harness/process-usage.ts";
 import { installPackage } from "./support/installed-package.ts";
 import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
@@ -48,10 +49,10 @@ async function measureCpu(pids: readonly number[], seconds: number): Promise<num
   return ((total() - before) * 100_000) / (performance.now() - startMs) / pids.length;
 }
 
-async function measure(start: () => ProductionCluster): Promise<readonly Figure[]> {
-  await using cluster = start();
-  await cluster.waitUntilReady();
-  const roles = Object.entries({ "client agent": [cluster.clientPid], server: cluster.serverPids });
+async function measure(layout: Layout): Promise<readonly Figure[]> {
+  await using app = new Application(0);
+  await app.start(layout);
+  const roles = Object.entries({ "client agent": [app.clientPid], server: app.serverPids });
   const rows = windows.flatMap(([from, to]) =>
     roles.map(async ([role, pids]) => {
       await Bun.sleep(from * 1_000);
@@ -67,16 +68,11 @@ async function measure(start: () => ProductionCluster): Promise<readonly Figure[
   return (await Promise.all(rows)).flat();
 }
 
-const starter =
-  (program: string, overrides = {}) =>
-  (): ProductionCluster =>
-    new ProductionCluster(resolve(program), 0, overrides);
-const agent = [process.execPath, join(root, "bench/floor/idle-agent.ts")];
-const installed = options["no-package"] === true ? [] : [starter(installPackage())];
-const starters = [
-  ...[executable, options.peer ?? []].flat().map((program) => starter(program)),
-  ...(options.floor === true ? [starter(executable, { agent })] : []),
+const installed = options["no-package"] === true ? [] : [{ program: installPackage() }];
+const layouts: readonly Layout[] = [
+  ...[executable, options.peer ?? []].flat().map((program) => ({ program })),
+  ...(options.floor === true ? [{ program: executable, command: floorCommand("idle-agent.ts") }] : []),
   ...installed,
 ];
-const samples = await takeTurns(starters, { rounds: options.rounds, isConcurrent: true }, measure);
+const samples = await takeTurns(layouts, { rounds: options.rounds, isConcurrent: true }, measure);
 console.log(renderTables([...columnNames(options), ...installed.map(() => "npm package")], samples));

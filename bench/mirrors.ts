@@ -8,7 +8,7 @@
  */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { until } from "./cluster-kit.ts";
+import { until } from "./support/cluster.ts";
 import { range } from "./dns-load.ts";
 import { forEachConcurrently, HttpClient } from "./support/http-client.ts";
 import { cpuSecondsOf } from "../tools/harness/process-usage.ts";

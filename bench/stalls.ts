@@ -11,9 +11,8 @@ import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../src/lib/errors.ts";
-import { startTarget } from "../tools/harness/measured-agent.ts";
 import { program as defaultProgram } from "../tools/harness/program.ts";
-import { BenchCluster, until } from "./cluster-kit.ts";
+import { Cluster, fastRaft, until } from "./support/cluster.ts";
 import { prepareBulkRequests, prepareSync, type BulkRequest } from "./support/bulk-requests.ts";
 import { HttpClient } from "./support/http-client.ts";
 import { longestReadMs, probedKey, warmUpRead } from "./support/probe.ts";
@@ -37,18 +36,6 @@ const isCluster = options.servers === "3";
 interface RaftStats {
   readonly state: string;
   readonly term: string;
-}
-
-/** Returns the servers' URLs. */
-async function startServers(program: string, stack: AsyncDisposableStack): Promise<readonly string[]> {
-  if (isCluster) {
-    const cluster = stack.use(new BenchCluster(program, 0));
-    await cluster.start();
-    return cluster.servers.map(({ url }) => url);
-  }
-  const target = await startTarget(program, program, { extra: ["-hcl=performance { raft_multiplier = 1 }"] });
-  stack.defer(() => target.stop());
-  return [target.url];
 }
 
 /** Waits until there is a leader, and every server has applied all earlier writes. */
@@ -106,15 +93,10 @@ async function measure(
 }
 
 async function measureRound(program: string, extra: readonly BulkRequest[]): Promise<readonly Figure[]> {
-  await using stack = new AsyncDisposableStack();
-  const urls = await startServers(program, stack);
-  const { leader } = await settle(urls);
-  const client = stack.use(new HttpClient(leader));
-  // A session needs its node in the catalog.
-  await until("the servers to register", async () => {
-    const nodes = JSON.parse((await client.get("/v1/catalog/nodes")).body.toString()) as readonly unknown[];
-    return nodes.length === urls.length || undefined;
-  });
+  await using cluster = new Cluster();
+  await cluster.start({ program, serverCount: Number(options.servers), config: fastRaft });
+  const urls = cluster.servers.map(({ url }) => url);
+  using client = new HttpClient((await settle(urls)).leader);
   for (const url of urls) await warmUpRead(url, Number(options["warm-up"]));
   const requests = await prepareBulkRequests(client, Number(options.keys));
   await Bun.sleep(aftermathMs);

@@ -5,7 +5,6 @@
  *
  * PROGRAM is an executable that accepts Consul's command line. The executables run one after the other. Needs `wrk`.
  */
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +12,7 @@ import { parseArgs } from "node:util";
 import { testAuthority, type IssuedFiles } from "../src/runtime/tls/testing/authority.ts";
 import { freePortRun } from "../tools/harness/free-ports.ts";
 import { startDnsTarget, type ExtraFlags } from "./dns-target.ts";
+import { wrk } from "./wrk.ts";
 import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const path = "/v1/kv/bench/first?raw";
@@ -44,22 +44,17 @@ interface Run {
 }
 
 /** Runs wrk. Throws if any response is unsuccessful. */
-function measure(
+async function measure(
   target: Pick<Target, "url" | "cpuSeconds">,
   { url = target.url, clients, seconds, isKept: isReused }: Run,
-): Cost {
-  const header = isReused ? [] : ["-H", "Connection: close"];
-  const args = ["-t1", `-c${clients}`, `-d${seconds}s`, ...header, url + path];
+): Promise<Cost> {
+  const run = { url: url + path, clients, seconds, header: isReused ? undefined : "Connection: close" };
   // Warm-up run.
-  execFileSync("wrk", args);
+  await wrk(run);
   const beganSeconds = target.cpuSeconds();
-  const output = execFileSync("wrk", args, { encoding: "utf8" });
-  const count = Number(/(\d+) requests in/.exec(output)?.[1] ?? 0);
-  if (output.includes("Non-2xx") || count === 0) throw new Error(`${url} does not answer:\n${output}`);
-  return {
-    rate: Number(/Requests\/sec:\s+([\d.]+)/.exec(output)?.[1] ?? 0),
-    cpuUs: ((target.cpuSeconds() - beganSeconds) * 1e6) / count,
-  };
+  const { count, rate } = await wrk(run);
+  if (count === 0) throw new Error(`${url} does not answer`);
+  return { rate, cpuUs: ((target.cpuSeconds() - beganSeconds) * 1e6) / count };
 }
 
 async function overHttps(
@@ -76,9 +71,9 @@ async function overHttps(
   try {
     const url = `https://127.0.0.1:${port}`;
     return [
-      measure(target, { clients: 32, seconds, isKept: true }),
-      measure(target, { url, clients: 32, seconds, isKept: true }),
-      measure(target, { url, clients: 32, seconds, isKept: false }),
+      await measure(target, { clients: 32, seconds, isKept: true }),
+      await measure(target, { url, clients: 32, seconds, isKept: true }),
+      await measure(target, { url, clients: 32, seconds, isKept: false }),
     ];
   } finally {
     await target.stop();
@@ -89,7 +84,8 @@ async function overHttps(
 async function betweenAgents(program: Program, flags: ExtraFlags, seconds: number): Promise<Cost[]> {
   const target = await startDnsTarget(program, "client", { useCache: false, extra: flags });
   try {
-    return [1, 32].map((clients) => measure(target, { clients, seconds, isKept: true }));
+    const run = (clients: number): Promise<Cost> => measure(target, { clients, seconds, isKept: true });
+    return [await run(1), await run(32)];
   } finally {
     await target.stop();
   }

@@ -1,10 +1,10 @@
-/** Runs `wrk` against an agent, and measures the agent's CPU time meanwhile. */
+/** Runs `wrk` for all benchmarks. */
 import { execFile } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { openTempDirectory } from "../src/runtime/data/scratch-folder.ts";
 import type { Target } from "../tools/harness/measured-agent.ts";
 
 export interface WrkRun {
@@ -13,7 +13,9 @@ export interface WrkRun {
   readonly seconds: number;
   /** Lua script that sets `request`. */
   readonly script?: string | undefined;
-  readonly header?: string;
+  readonly header?: string | undefined;
+  /** Reports unsuccessful responses on stderr, and does not reject. */
+  readonly mayFail?: boolean;
 }
 
 export interface Pace {
@@ -25,31 +27,31 @@ export interface Pace {
   readonly mainMicros: number;
 }
 
-/** Reports unsuccessful responses, which invalidate the result. */
-export async function runWrk(
-  target: Target,
-  { url, clients, seconds, script, header }: WrkRun,
-): Promise<Pace> {
+export async function wrk(run: WrkRun): Promise<{ readonly count: number; readonly rate: number }> {
+  const { url, clients, seconds, script, header, mayFail = false } = run;
   const args = ["-t1", `-c${clients}`, `-d${seconds}s`, "--timeout", "30s"];
   if (header !== undefined) args.push("-H", header);
-  const folder = mkdtempSync(join(tmpdir(), "proconsul-wrk-"));
-  try {
-    if (script !== undefined) {
-      // Without a seed, every run draws the same numbers, and would find the previous run's responses in a cache.
-      writeFileSync(join(folder, "load.lua"), `math.randomseed(${randomInt(2 ** 31)})\n${script}`);
-      args.push("-s", join(folder, "load.lua"));
-    }
-    const before = { all: target.cpuSeconds(), main: target.mainThreadSeconds() };
-    const { stdout } = await promisify(execFile)("wrk", [...args, url]);
-    const failed = /Non-2xx or 3xx responses: (\d+)/.exec(stdout)?.[1];
-    if (failed !== undefined) console.log(`  ${target.name}: ${failed} answers were no success`);
-    const requests = Number(/(\d+) requests in/.exec(stdout)?.[1] ?? 0);
-    return {
-      rate: Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? 0),
-      cpuMicros: ((target.cpuSeconds() - before.all) * 1e6) / requests,
-      mainMicros: ((target.mainThreadSeconds() - before.main) * 1e6) / requests,
-    };
-  } finally {
-    rmSync(folder, { recursive: true });
+  using folder = openTempDirectory("proconsul-wrk-");
+  if (script !== undefined) {
+    // Without a seed, every run draws the same numbers, and would find the previous run's responses in a cache.
+    writeFileSync(join(folder.path, "load.lua"), `math.randomseed(${randomInt(2 ** 31)})\n${script}`);
+    args.push("-s", join(folder.path, "load.lua"));
   }
+  const { stdout } = await promisify(execFile)("wrk", [...args, url]);
+  const read = (pattern: RegExp): number => Number(pattern.exec(stdout)?.[1] ?? 0);
+  const failed = read(/Non-2xx or 3xx responses: (\d+)/u);
+  if (failed > 0 && !mayFail) throw new Error(`requests failed:\n${stdout}`);
+  if (failed > 0) console.error(`  ${failed} requests to ${url} failed`);
+  return { count: read(/(\d+) requests in/u), rate: read(/Requests\/sec:\s+([\d.]+)/u) };
+}
+
+/** Also measures the agent's CPU time. */
+export async function runWrk(target: Target, run: WrkRun): Promise<Pace> {
+  const before = { all: target.cpuSeconds(), main: target.mainThreadSeconds() };
+  const { count, rate } = await wrk({ mayFail: true, ...run });
+  return {
+    rate,
+    cpuMicros: ((target.cpuSeconds() - before.all) * 1e6) / count,
+    mainMicros: ((target.mainThreadSeconds() - before.main) * 1e6) / count,
+  };
 }

@@ -1,5 +1,6 @@
 /** One kept HTTP/1.1 connection, which costs the load generator far less than `node:http`. */
 import { connect, type Socket } from "node:net";
+import { ports } from "../support/cluster.ts";
 
 export interface RawReply {
   readonly head: string;
@@ -11,8 +12,8 @@ export class Connection implements Disposable {
   #received = "";
   #waiter: ReturnType<typeof Promise.withResolvers<RawReply>> | undefined;
 
-  constructor(port: number) {
-    this.#socket = connect({ host: "127.0.0.1", port, noDelay: true })
+  constructor(host: string) {
+    this.#socket = connect({ host, port: ports.http, noDelay: true })
       .setEncoding("latin1")
       .on("error", (error) => this.#waiter?.reject(error))
       .on("close", () => this.#waiter?.reject(new Error("the server closed the connection")))

@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 import { must } from "../../src/lib/assert.ts";
 import { threadSecondsOf } from "../../tools/harness/process-usage.ts";
 import { program as defaultProgram } from "../../tools/harness/program.ts";
-import { LoopbackCluster } from "../support/loopback-cluster.ts";
+import { Cluster } from "../support/cluster.ts";
 import { median, printHead, printRow, renderFigure } from "../support/table.ts";
 import { Connection } from "./connection.ts";
 import { loads, type Load, type Turn } from "./loads.ts";
@@ -42,7 +42,7 @@ interface Subject {
 type Round = Readonly<Record<"cold" | "warm", readonly number[]>>;
 
 /** Remembers the threads that have ended. */
-function cpuMeter({ servers }: LoopbackCluster): () => number {
+function cpuMeter({ servers }: Cluster): () => number {
   const threads = new Map<string, number>();
   return () => {
     for (const [id, seconds] of servers.flatMap(({ agent }) => threadSecondsOf(agent.pid)))
@@ -63,12 +63,12 @@ async function takeTurns(subjects: readonly Subject[], { count }: Load): Promise
   return started.map(({ cpuSeconds, before }) => ((cpuSeconds() - before) * 1e6) / count / turnCount);
 }
 
-async function measure(clusters: readonly LoopbackCluster[], load: Load): Promise<Round> {
+async function measure(clusters: readonly Cluster[], load: Load): Promise<Round> {
   using connections = new DisposableStack();
   const subjects: Subject[] = [];
   for (const cluster of clusters) {
-    const port = (await cluster.leader()).host.port("http");
-    const turn = await load.start(() => connections.use(new Connection(port)), load.count, 2 * turnCount);
+    const { address } = await cluster.leader();
+    const turn = await load.start(() => connections.use(new Connection(address)), load.count, 2 * turnCount);
     subjects.push({ turn, cpuSeconds: cpuMeter(cluster) });
   }
   return { cold: await takeTurns(subjects, load), warm: await takeTurns(subjects, load) };
@@ -79,9 +79,9 @@ const rows = options.rows
   .map((name) => ({ name, load: must(loads[name], `${name} names a row`), rounds: [] as Round[] }));
 for (let round = 0; round < Number(options.rounds); round += 1) {
   await using stack = new AsyncDisposableStack();
-  const clusters: LoopbackCluster[] = [];
+  const clusters: Cluster[] = [];
   for (const program of programs) {
-    const cluster = stack.use(new LoopbackCluster());
+    const cluster = stack.use(new Cluster());
     const config = { limits: { http_max_conns_per_client: 5_000 } };
     await cluster.start({ program, serverCount: Number(options.servers), config });
     clusters.push(cluster);

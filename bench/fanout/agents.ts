@@ -112,7 +112,7 @@ class AgentGroup implements AsyncDisposable {
     const settings = {
       node_name: node,
       data_dir: join(host.folder, "data"),
-      retry_join: [`127.0.0.1:${entry.host.port("serf-lan")}`],
+      retry_join: [`${entry.address}:8301`],
       acl: { ...acl, tokens: { agent: rootToken, default: token } },
       ...this.row.config,
     };
@@ -124,7 +124,7 @@ class AgentGroup implements AsyncDisposable {
       if (cluster.servers.length === 1 || (await canSubscribe(client))) return client;
       await client.agent.end("SIGKILL");
     }
-    throw new Error(`${node} does not reach the ${options.via}`);
+    throw new Error(`${node} does not reach its server`);
   }
 
   async #watch(client: Client, path: string): Promise<void> {

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { must } from "../../src/lib/assert.ts";
 import { rpcType } from "../../src/wire/rpc/rpc-type.ts";
 import { forEachConcurrently } from "../support/http-client.ts";
-import { jsonOf, LoopbackCluster, type Member } from "../support/loopback-cluster.ts";
+import { Cluster, jsonOf, ports, type Member } from "../support/cluster.ts";
 import { byteMeter, cpuMeter, sentBytes, type Meters } from "./meters.ts";
 import { options } from "./options.ts";
 
@@ -17,7 +17,7 @@ const isHidden = (at: number): boolean => options.hidden && at % 10 === 9;
 const nodeOf = (at: number): string => `${isHidden(at) ? "hidden" : "host"}-${at}`;
 
 export class Datacenter implements AsyncDisposable {
-  readonly cluster = new LoopbackCluster();
+  readonly cluster = new Cluster();
   readonly program: string;
   #leader: Member | undefined;
   #changeCount = 0;
@@ -33,7 +33,7 @@ export class Datacenter implements AsyncDisposable {
 
   /** The server that the agents use. */
   get entry(): Member {
-    if (options.via === "leader") return this.leader;
+    if (options.via !== "follower") return this.leader;
     return must(
       this.cluster.servers.find((one) => one !== this.leader),
       "there are three servers",
@@ -49,12 +49,12 @@ export class Datacenter implements AsyncDisposable {
     return isHidden(at) ? at - 1 : at;
   }
 
-  async start(): Promise<void> {
+  async start({ serverCount = 1, isSecured = false } = {}): Promise<void> {
+    const tokens = { initial_management: rootToken, agent: rootToken };
     await this.cluster.start({
       program: this.program,
-      serverCount: options.via === "follower" ? 3 : Number(options.servers),
-      config: { acl: { ...acl, tokens: { initial_management: rootToken, agent: rootToken } } },
-      token: rootToken,
+      serverCount: options.via === "follower" ? 3 : Number(options.servers ?? serverCount),
+      ...(isSecured ? { isSecured } : { config: { acl: { ...acl, tokens } }, token: rootToken }),
     });
     this.#leader = await this.cluster.leader();
     await forEachConcurrently({ count: rowCount, concurrency: 16 }, (at) =>
@@ -86,9 +86,9 @@ export class Datacenter implements AsyncDisposable {
   /** Keeps the agents of an address at `entry`, even when they rebalance: fills its connection limit at the others. */
   pin(localAddress: string): Disposable {
     const stack = new DisposableStack();
-    for (const { host } of this.#others)
+    for (const { address } of this.#others)
       for (let at = 0; at < connectionsMax; at += 1) {
-        const socket = connect({ host: "127.0.0.1", port: host.port("server"), localAddress });
+        const socket = connect({ host: address, port: ports.rpc, localAddress });
         socket.on("error", () => socket.destroy()).write(Buffer.of(rpcType.single));
         stack.defer(() => void socket.destroy());
       }
@@ -99,17 +99,20 @@ export class Datacenter implements AsyncDisposable {
   async verifyRoute(address: string): Promise<void> {
     const serves = (server: Member): boolean => sentBytes(server, address).size > 0;
     if (!serves(this.entry) || this.#others.some(serves) || (await this.cluster.leader()) !== this.leader)
-      throw new Error(`the agents at ${address} do not all use the ${options.via}`);
+      throw new Error(`the agents at ${address} do not all use ${this.entry.address}`);
   }
 
   meters(network: string, agentCount: number): Meters {
-    const bytes = byteMeter(this.entry, network);
+    const { servers } = this.cluster;
+    const bytes = servers.map((server) => byteMeter(server, network));
+    const meanCpuMs = cpuMeter(servers.map(({ agent }) => agent.pid));
     return {
-      "Bytes to one agent": () => bytes() / agentCount,
+      "Bytes to one agent": () => bytes.reduce((sum, read) => sum + read(), 0) / agentCount,
       "CPU ms of the leader": cpuMeter([this.leader.agent.pid]),
+      ...(servers.length > 1 && { "CPU ms of all servers": () => meanCpuMs() * servers.length }),
       ...(this.entry !== this.leader && {
         "CPU ms of the follower": cpuMeter([this.entry.agent.pid]),
-        "Bytes forwarded by the leader": byteMeter(this.leader, "127.0.0.1"),
+        "Bytes forwarded by the leader": byteMeter(this.leader, this.entry.address),
       }),
     };
   }

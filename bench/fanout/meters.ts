@@ -1,7 +1,7 @@
 /** Reads CPU time and sent bytes from the kernel. A meter returns the amount since its creation. */
 import { dlopen } from "bun:ffi";
 import { execFileSync } from "node:child_process";
-import type { Member } from "../support/loopback-cluster.ts";
+import { ports, type Member } from "../support/cluster.ts";
 
 export type Meters = Readonly<Record<string, () => number>>;
 
@@ -26,8 +26,8 @@ export function cpuMeter(pids: readonly number[]): () => number {
 }
 
 /** Returns the bytes sent on each open RPC connection from `network`, by the peer's address. Omits silent ones. */
-export function sentBytes({ host }: Member, network: string): ReadonlyMap<string, number> {
-  const filter = `sport = :${host.port("server")} and dst ${network}`;
+export function sentBytes({ address }: Member, network: string): ReadonlyMap<string, number> {
+  const filter = `src ${address}:${ports.rpc} and dst ${network}`;
   const text = execFileSync("ss", ["-tinHO", filter], { encoding: "utf8", maxBuffer: Infinity });
   const lines = text.matchAll(/^(?:\S+ +){4}(\S+).* bytes_sent:(\d+)/gmu);
   return new Map([...lines].map(([, peer = "", bytes]) => [peer, Number(bytes)]));

@@ -12,8 +12,10 @@ export const { values: options } = parseArgs({
     rounds: roundOptions.rounds,
     rows: { type: "string", default: "2000" },
     hidden: { type: "boolean", default: false },
-    servers: { type: "string", default: "1" },
-    via: { type: "string", default: "leader" },
+    servers: { type: "string" },
+    via: { type: "string" },
+    plain: { type: "boolean", default: false },
+    lone: { type: "string", default: "10" },
     agents: { type: "string", default: "6" },
     changes: { type: "string", default: "20" },
     "warm-up": { type: "string", default: "6" },
@@ -25,4 +27,5 @@ export const { values: options } = parseArgs({
     seconds: { type: "string", default: "120" },
   },
 });
-if (!["leader", "follower"].includes(options.via)) throw new Error("--via must be leader or follower");
+if (![undefined, "leader", "follower"].includes(options.via))
+  throw new Error("--via must be leader or follower");

@@ -6,16 +6,13 @@
  * The simulated agents arrive within `--seconds`, each from its own loopback address. Each reads its node, registers
  * three instances and leaves three blocking queries open. They do not gossip. Needs `ulimit -n 20000`.
  */
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { createSecureContext } from "node:tls";
 import { parseArgs } from "node:util";
-import { must } from "../../src/lib/assert.ts";
 import { cpuSecondsOf, memoryMibOf } from "../../tools/harness/process-usage.ts";
 import { program as defaultProgram } from "../../tools/harness/program.ts";
-import { jsonOf, LoopbackCluster } from "../support/loopback-cluster.ts";
+import { Cluster, fastRaft, jsonOf, ports } from "../support/cluster.ts";
 import { StandIn } from "./stand-in.ts";
 
 const serverCount = 3;
@@ -32,29 +29,16 @@ const program = resolve(options.program);
 const agentCount = Number(options.agents);
 
 await using stack = new AsyncDisposableStack();
-const folder = mkdtempSync(join(tmpdir(), "proconsul-bench-"));
-stack.defer(() => rmSync(folder, { recursive: true }));
-for (const line of ["ca create", "cert create -server"])
-  execFileSync(program, ["tls", ...line.split(" ")], { cwd: folder });
-const defaults = {
-  ca_file: join(folder, "consul-agent-ca.pem"),
-  cert_file: join(folder, "dc1-server-consul-0.pem"),
-  key_file: join(folder, "dc1-server-consul-0-key.pem"),
-  verify_incoming: true,
-  verify_outgoing: true,
-};
+const cluster = stack.use(new Cluster());
+await cluster.createCertificates(program);
+const defaults = { ...cluster.certificate("server"), verify_incoming: true, verify_outgoing: true };
 const secureContext = createSecureContext({
   ca: readFileSync(defaults.ca_file),
   cert: readFileSync(defaults.cert_file),
   key: readFileSync(defaults.key_file),
   ecdhCurve: "X25519:P-256",
 });
-const cluster = stack.use(new LoopbackCluster());
-await cluster.start({
-  program,
-  serverCount,
-  config: { tls: { defaults }, performance: { raft_multiplier: 1 } },
-});
+await cluster.start({ program, serverCount, config: { tls: { defaults }, ...fastRaft } });
 const firstTerm = await cluster.term();
 const startMs = performance.now();
 let retries = 0;
@@ -72,11 +56,13 @@ async function sync(agent: StandIn, at: number): Promise<boolean> {
 }
 
 async function arrive(at: number): Promise<boolean> {
-  const port = must(cluster.servers[at % serverCount], "all servers have started").host.port("server");
+  const server = { host: cluster.addressOf(at % serverCount), port: ports.rpc };
   const localAddress = `127.1.${Math.floor(at / 250)}.${1 + (at % 250)}`;
   await Bun.sleep((at / agentCount) * Number(options.seconds) * 1_000);
   for (; performance.now() - startMs < runMsMax; retries += 1) {
-    const agent = stack.use(new StandIn({ port, localAddress }, { secureContext, servername: "localhost" }));
+    const agent = stack.use(
+      new StandIn({ ...server, localAddress }, { secureContext, servername: "localhost" }),
+    );
     if (await sync(agent, at)) return true;
     agent[Symbol.dispose]();
     await Bun.sleep(1_000 + Math.random() * 4_000);

@@ -1,5 +1,5 @@
 /** The RPC connection of a simulated client agent: mutual TLS, and as little of yamux as small messages need. */
-import { connect, type Socket } from "node:net";
+import { connect, type Socket, type TcpNetConnectOpts } from "node:net";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
 
 const timeoutMs = 10_000;
@@ -35,9 +35,9 @@ export class StandIn implements Disposable {
   readonly #replies = new Map<number, (isSuccess: boolean) => void>();
   #unread = Buffer.alloc(0);
 
-  constructor(route: { readonly port: number; readonly localAddress: string }, tls: ConnectionOptions) {
+  constructor(route: TcpNetConnectOpts, tls: ConnectionOptions) {
     const close = (): void => this[Symbol.dispose]();
-    this.#raw = connect({ ...route, host: "127.0.0.1", noDelay: true }).on("error", close);
+    this.#raw = connect({ ...route, noDelay: true }).on("error", close);
     this.#raw.write(Buffer.of(protocols.tls), () => {
       if (this.#raw.destroyed) return;
       const socket = connectTls({ ...tls, socket: this.#raw })

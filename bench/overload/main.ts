@@ -15,7 +15,7 @@ import { must } from "../../src/lib/assert.ts";
 import { memoryMibOf } from "../../tools/harness/process-usage.ts";
 import { program as defaultProgram } from "../../tools/harness/program.ts";
 import { forEachConcurrently, transact } from "../support/http-client.ts";
-import { jsonOf, LoopbackCluster, type Member } from "../support/loopback-cluster.ts";
+import { jsonOf, Cluster, type Member } from "../support/cluster.ts";
 import { makeNoise, noises, timeCall, type Application, type Call, type Timed } from "./noise.ts";
 import type { LoadReport } from "../../src/wire/load/structs.ts";
 
@@ -42,7 +42,7 @@ const size = {
 const write = (): Call => ({ path: "kv/tree/0", body: randomUUID() });
 const health = (): Call => ({ path: "health/service/s1" });
 
-async function startCluster(cluster: LoopbackCluster): Promise<void> {
+async function startCluster(cluster: Cluster): Promise<void> {
   const token = randomUUID();
   const acl = { enabled: true, default_policy: "deny", tokens: { agent: token, initial_management: token } };
   const config = { acl, performance: { raft_multiplier: 1 } };
@@ -63,11 +63,11 @@ async function startCluster(cluster: LoopbackCluster): Promise<void> {
   );
 }
 
-async function applicationAt({ host, http }: Member): Promise<Application & { readonly accessor: string }> {
+async function applicationAt({ url, http }: Member): Promise<Application & { readonly accessor: string }> {
   const accessor = randomUUID();
   const token = randomUUID();
   await http.put("/v1/acl/token", { AccessorID: accessor, SecretID: token, Policies: [{ Name: "app" }] });
-  return { url: host.url, token, accessor };
+  return { url, token, accessor };
 }
 
 function watchMemory(members: readonly Member[]): Disposable & { peakMib(): number } {
@@ -136,7 +136,7 @@ async function rankInTop({ http }: Member, accessor: string): Promise<number> {
 }
 
 async function measure(name: string): Promise<object> {
-  await using cluster = new LoopbackCluster();
+  await using cluster = new Cluster();
   await startCluster(cluster);
   const { servers, clients } = cluster;
   const noisyAgent = must(clients[0], "the noisy application has an agent");

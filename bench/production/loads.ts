@@ -4,10 +4,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { range } from "../dns-load.ts";
-import { coldKeyCount, keyCount, type ProductionCluster } from "./cluster.ts";
+import { wrk } from "../wrk.ts";
+import { coldKeyCount, keyCount, type Application } from "./application.ts";
 
 /** Runs for the given time and returns the number of completed operations. */
-type Run = (cluster: ProductionCluster, seconds: number) => Promise<number>;
+type Run = (app: Application, seconds: number) => Promise<number>;
 
 export interface Load {
   readonly name: string;
@@ -16,7 +17,7 @@ export interface Load {
   /** Operations of the warm-up that one of this load counts for. Default: 1. */
   readonly weight?: number;
   /** Prepares the load, outside the measured time. */
-  readonly open: (cluster: ProductionCluster) => Promise<Running>;
+  readonly open: (app: Application) => Promise<Running>;
 }
 
 interface Running extends AsyncDisposable {
@@ -29,28 +30,25 @@ const watchedServiceCount = 500;
 
 const load = (name: string, run: Run): Load => ({
   name,
-  open: (cluster) =>
+  open: (app) =>
     Promise.resolve({
-      run: (seconds) => run(cluster, seconds),
+      run: (seconds) => run(app, seconds),
       [Symbol.asyncDispose]: () => Promise.resolve(),
     }),
 });
 
 /** Each run continues the cluster's sequence of requests, so that it finds no cached responses of the last one. */
-const sentCounts = new WeakMap<ProductionCluster, number>();
+const sentCounts = new WeakMap<Application, number>();
 
 /**
  * `request` is the Lua argument list of `wrk.format`, in which `n` counts the requests. `tokens` take turns, and
  * shift by one after each pass over the cold keys.
  */
-function wrk(clients: number, request: string, tokens: readonly string[] = []): Run {
-  return async (cluster, seconds) => {
-    const { folder, token, address, serviceCount } = cluster;
-    const sentCount = sentCounts.get(cluster) ?? 0;
-    const script = join(folder, "load.lua");
-    writeFileSync(
-      script,
-      `wrk.headers["X-Consul-Token"] = "${token}"
+function requests(clients: number, request: string, tokens: readonly string[] = []): Run {
+  return async (app, seconds) => {
+    const { token, address, serviceCount } = app;
+    const sentCount = sentCounts.get(app) ?? 0;
+    const script = `wrk.headers["X-Consul-Token"] = "${token}"
       wrk.headers["Accept-Encoding"] = "gzip"
       local n, keys, services = ${sentCount}, ${keyCount}, ${serviceCount}
       local tokens = {${tokens.map((one) => `"${one}"`).join()}}
@@ -58,19 +56,15 @@ function wrk(clients: number, request: string, tokens: readonly string[] = []): 
         n = n + 1
         local turn = n + math.floor(n / ${coldKeyCount})
         if #tokens > 0 then wrk.headers["X-Consul-Token"] = tokens[turn % #tokens + 1] end
-        return wrk.format(${request}) end`,
-    );
-    const args = ["-t1", `-c${clients}`, `-d${seconds}s`, "-s", script, `http://${address}:8500`];
-    const { stdout } = await promisify(execFile)("wrk", args);
-    if (stdout.includes("Non-2xx")) throw new Error(`requests failed:\n${stdout}`);
-    const count = Number(/(\d+) requests in/u.exec(stdout)?.[1]);
-    sentCounts.set(cluster, sentCount + count + clients);
+        return wrk.format(${request}) end`;
+    const { count } = await wrk({ url: `http://${address}:8500`, clients, seconds, script });
+    sentCounts.set(app, sentCount + count + clients);
     return count;
   };
 }
 
-const dnsperf: Run = async ({ folder, address, serviceCount }, seconds) => {
-  const file = join(folder, "queries");
+const dnsperf: Run = async ({ cluster, address, serviceCount }, seconds) => {
+  const file = join(cluster.folder, "queries");
   writeFileSync(
     file,
     range(serviceCount)
@@ -84,15 +78,15 @@ const dnsperf: Run = async ({ folder, address, serviceCount }, seconds) => {
 
 /** Changes the health of one instance every `changeIntervalMs` during a run. */
 function withChanges(run: Run): Run {
-  return async (cluster, seconds) => {
+  return async (app, seconds) => {
     const endMs = performance.now() + seconds * 1_000;
     const change = async (): Promise<void> => {
       for (let at = 0; performance.now() < endMs; at += 1) {
-        await cluster.toggleHealth((at * 7) % cluster.serviceCount);
+        await app.toggleHealth((at * 7) % app.serviceCount);
         await Bun.sleep(changeIntervalMs);
       }
     };
-    const [count] = await Promise.all([run(cluster, seconds), change()]);
+    const [count] = await Promise.all([run(app, seconds), change()]);
     return count;
   };
 }
@@ -105,16 +99,16 @@ async function repeat(seconds: number, operation: (at: number) => Promise<void>)
   return count;
 }
 
-const registrations: Run = async ({ application }, seconds) => {
+const registrations: Run = async ({ http }, seconds) => {
   const counts = await Promise.all(
     range(4).map((client) =>
       repeat(seconds, async () => {
-        await application.put("/v1/agent/service/register", {
+        await http.put("/v1/agent/service/register", {
           Name: `r${client}`,
           Port: 1,
           Check: { TTL: "30s" },
         });
-        await application.put(`/v1/agent/service/deregister/r${client}`);
+        await http.put(`/v1/agent/service/deregister/r${client}`);
       }),
     ),
   );
@@ -122,12 +116,12 @@ const registrations: Run = async ({ application }, seconds) => {
 };
 
 /** Makes one change at a time, and waits until the watchers of that service have it. */
-async function openWatchers(cluster: ProductionCluster): Promise<Running> {
-  const serviceCount = Math.min(cluster.serviceCount, watchedServiceCount);
+async function openWatchers(app: Application): Promise<Running> {
+  const serviceCount = Math.min(app.serviceCount, watchedServiceCount);
   const pathOf = (at: number): string => `/v1/health/service/s${at % serviceCount}?passing`;
   const listeners = new Map<string, () => void>();
   const paths = range(serviceCount * watchersPerService).map(pathOf);
-  const watchers = await cluster.application.watch(paths, (path) => listeners.get(path)?.());
+  const watchers = await app.http.watch(paths, (path) => listeners.get(path)?.());
   // Gives the last blocking queries time to reach the servers.
   await Bun.sleep(1_000);
   const change = async (at: number): Promise<void> => {
@@ -135,7 +129,7 @@ async function openWatchers(cluster: ProductionCluster): Promise<Running> {
     const delivered = new Promise<void>((resolve) => {
       listeners.set(pathOf(at * 7), () => (--waiting === 0 ? resolve() : undefined));
     });
-    await cluster.toggleHealth((at * 7) % serviceCount);
+    await app.toggleHealth((at * 7) % serviceCount);
     await delivered;
   };
   return { run: (seconds) => repeat(seconds, change), [Symbol.asyncDispose]: watchers[Symbol.asyncDispose] };
@@ -144,27 +138,29 @@ async function openWatchers(cluster: ProductionCluster): Promise<Running> {
 /** Reads that do not recur, so that no agent can repeat a response. */
 const coldLoad = (name: string, runWith: (tokens: readonly string[]) => Run): Load => ({
   name,
-  open: async (cluster) => load(name, runWith(await cluster.prepareColdReads())).open(cluster),
+  open: async (app) => load(name, runWith(await app.prepareColdReads())).open(app),
 });
 
 const readKey = `"GET", "/v1/kv/app/" .. n % keys`;
 const readHealth = (query: string): Run =>
-  withChanges(wrk(32, `"GET", "/v1/health/service/s" .. n % services .. "${query}"`));
+  withChanges(requests(32, `"GET", "/v1/health/service/s" .. n % services .. "${query}"`));
 
 export const loads: readonly Load[] = [
-  load("KV GET, 32 clients", wrk(32, readKey)),
-  { ...load("KV GET, 1 client", wrk(1, readKey)), weight: 5 },
-  load("KV PUT, 32 clients", wrk(32, `"PUT", "/v1/kv/app/" .. n % keys, nil, "value " .. n`)),
+  load("KV GET, 32 clients", requests(32, readKey)),
+  { ...load("KV GET, 1 client", requests(1, readKey)), weight: 5 },
+  load("KV PUT, 32 clients", requests(32, `"PUT", "/v1/kv/app/" .. n % keys, nil, "value " .. n`)),
   load("health of 10 instances, 32 clients", readHealth("?passing")),
   { ...load("the same with `?cached`", readHealth("?passing&cached")), lacksFloor: true },
   { ...load("DNS, 32 queries in flight", withChanges(dnsperf)), lacksFloor: true },
   { ...load("register with a check and deregister, 4 clients", registrations), weight: 20 },
   { name: "a change reaches 4 of 2,000 watchers", open: openWatchers, lacksFloor: true, weight: 100 },
   coldLoad("100,000 keys read once each, with 50 tokens", (tokens) =>
-    wrk(32, `"GET", "/v1/kv/app/many/" .. n * 7919 % ${coldKeyCount}`, tokens),
+    requests(32, `"GET", "/v1/kv/app/many/" .. n * 7919 % ${coldKeyCount}`, tokens),
   ),
   // One service less, so that each meets every token.
   coldLoad("health of changing services, with 50 tokens", (tokens) =>
-    withChanges(wrk(32, `"GET", "/v1/health/service/s" .. n * 7919 % (services - 1) .. "?passing"`, tokens)),
+    withChanges(
+      requests(32, `"GET", "/v1/health/service/s" .. n * 7919 % (services - 1) .. "?passing"`, tokens),
+    ),
   ),
 ];

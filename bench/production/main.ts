@@ -4,11 +4,12 @@
  *     bun bench/production/main.ts [--peer PROGRAM] [--program PROGRAM] [--services N] [--only PATTERN]
  *                                  [--seconds N] [--rounds N] [--warm-up N] [--floor]
  *
- * `--floor` adds `floor/relay.ts`. Needs `wrk` and `dnsperf`.
+ * Runs the program with and without the audit log. `--floor` adds `floor/relay.ts`. Needs `wrk` and `dnsperf`.
  */
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { cpuSecondsOf, memoryMibOf } from "../../tools/harness/process-usage.ts";
+import type { Layout } from "../support/cluster.ts";
 import {
   columnNames,
   renderTables,
@@ -18,12 +19,13 @@ import {
   type Figure,
   type Sample,
 } from "../support/rounds.ts";
-import { ProductionCluster } from "./cluster.ts";
+import { Application, floorCommand } from "./application.ts";
 import { loads, type Load } from "./loads.ts";
 
 /** An agent releases memory once in the first 45 idle seconds, which is not its lasting cost. */
 const settleSeconds = 50;
 const idleSeconds = 30;
+const cpuTable = "CPU µs of all agents per operation";
 
 const text = { type: "string" } as const;
 const { values: options } = parseArgs({
@@ -39,24 +41,24 @@ const { values: options } = parseArgs({
 });
 const serviceCount = Number(options.services ?? 500);
 
-async function warmUpLoad(cluster: ProductionCluster, load: Load): Promise<void> {
-  await using running = await load.open(cluster);
+async function warmUpLoad(app: Application, load: Load): Promise<void> {
+  await using running = await load.open(app);
   await warmUp(Number(options["warm-up"]) / (load.weight ?? 1), () => running.run(1));
 }
 
-async function measureRound(cluster: ProductionCluster, { name, open }: Load): Promise<readonly Figure[]> {
-  await using running = await open(cluster);
-  const [cpuBefore, startMs] = [cluster.cpuSeconds(), performance.now()];
+async function measureRound(app: Application, { name, open }: Load): Promise<readonly Figure[]> {
+  await using running = await open(app);
+  const [cpuBefore, startMs] = [app.cpuSeconds(), performance.now()];
   const count = await running.run(Number(options.seconds ?? 4));
   const rate = (count * 1_000) / (performance.now() - startMs);
-  const cpuMicros = ((cluster.cpuSeconds() - cpuBefore) * 1e6) / count;
+  const cpuMicros = ((app.cpuSeconds() - cpuBefore) * 1e6) / count;
   return [
     { table: "Per second", name, value: rate },
-    { table: "CPU µs of all agents per operation", name, value: cpuMicros, lessIsBetter: true },
+    { table: cpuTable, name, value: cpuMicros, lessIsBetter: true },
   ];
 }
 
-async function measureIdle({ clientPid, serverPids }: ProductionCluster): Promise<readonly Figure[]> {
+async function measureIdle({ clientPid, serverPids }: Application): Promise<readonly Figure[]> {
   await Bun.sleep(settleSeconds * 1_000);
   const before = cpuSecondsOf(clientPid);
   await Bun.sleep(idleSeconds * 1_000);
@@ -68,27 +70,31 @@ async function measureIdle({ clientPid, serverPids }: ProductionCluster): Promis
   }).map(([name, value]) => ({ table: "Idle after the loads", name, value, lessIsBetter: true }));
 }
 
-async function main(): Promise<void> {
-  const ours = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
-  await using stack = new AsyncDisposableStack();
-  const clusters = [ours, options.peer ?? []]
-    .flat()
-    .map((program) => stack.use(new ProductionCluster(resolve(program), serviceCount)));
-  const agent = [process.execPath, join(import.meta.dirname, "../floor/relay.ts")];
-  const floor =
-    options.floor === true ? [stack.use(new ProductionCluster(resolve(ours), serviceCount, { agent }))] : [];
-  for (const cluster of [...clusters, ...floor]) await cluster.waitUntilReady();
-  for (const cluster of clusters) await cluster.populate();
-  const chosen = new RegExp(options.only ?? "", "u");
-  const samples: Sample[] = [];
-  for (const load of loads.filter(({ name }) => chosen.test(name))) {
-    const subjects = load.lacksFloor ? clusters : [...clusters, ...floor];
-    for (const cluster of subjects) await warmUpLoad(cluster, load);
-    samples.push(...(await takeTurns(subjects, options, (cluster) => measureRound(cluster, load))));
-  }
-  if (options.only === undefined)
-    samples.push(...(await takeTurns(clusters, { rounds: "1", isConcurrent: true }, measureIdle)));
-  console.log(renderTables(columnNames(options), samples));
+const program = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
+await using stack = new AsyncDisposableStack();
+
+async function start(layout: Layout): Promise<Application> {
+  const app = stack.use(new Application(serviceCount));
+  await app.start(layout);
+  return app;
 }
 
-await main();
+const apps = [await start({ program }), await start({ program, config: { audit: { enabled: false } } })];
+if (options.peer !== undefined) apps.push(await start({ program: options.peer }));
+const floor = options.floor === true ? [await start({ program, command: floorCommand("relay.ts") })] : [];
+for (const app of apps) await app.populate();
+const chosen = new RegExp(options.only ?? "", "u");
+const samples: Sample[] = [];
+for (const load of loads.filter(({ name }) => chosen.test(name))) {
+  const subjects = load.lacksFloor ? apps : [...apps, ...floor];
+  for (const app of subjects) await warmUpLoad(app, load);
+  samples.push(...(await takeTurns(subjects, options, (app) => measureRound(app, load))));
+}
+if (options.only === undefined)
+  samples.push(...(await takeTurns(apps, { rounds: "1", isConcurrent: true }, measureIdle)));
+console.log(renderTables(columnNames(options).toSpliced(1, 0, "No audit log"), samples));
+// This table's ratio is the CPU time with the audit log to that without.
+const costs = samples
+  .filter(({ table }) => table === cpuTable)
+  .map((one) => ({ ...one, lessIsBetter: false }));
+console.log(renderTables(["With the audit log", "Without"], costs));

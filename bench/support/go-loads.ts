@@ -28,32 +28,32 @@ export async function buildGoLoads(folder: string): Promise<string> {
 export interface GoTarget {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** The processes whose CPU time is reported, by role. */
+  readonly pids?: Readonly<Record<string, readonly number[]>>;
   /** Overrides the pattern of the loads. */
   readonly only?: string;
   /** Further loads by name, which return their rate. */
   readonly loads?: Readonly<Record<string, (seconds: number) => Promise<number>>>;
 }
 
-/** `cpuMicros` are those of the Go client, and then of the agent and the servers in the variable `MEASURED_PIDS`. */
-function figuresOf(name: string, [value = 0, ...cpuMicros]: readonly number[]): readonly Figure[] {
+/** `cpuMicros` are those of the Go client, and then of each of `pids`. */
+function figuresOf(
+  name: string,
+  [value = 0, ...cpuMicros]: readonly number[],
+  pids: GoTarget["pids"] = {},
+): readonly Figure[] {
   if (name === "spread")
     return [
       { table: "Fairness", name: "most / fewest acquisitions of a contender", value, lessIsBetter: true },
     ];
   const rate = { table: rateTable, name, value };
-  const [go = 0, agent, ...servers] = cpuMicros;
-  if (agent === undefined) return [rate];
-  const byProcess = {
-    "Go client": go,
-    "client agent": agent,
-    servers: servers.reduce((sum, one) => sum + one, 0),
-  };
+  if (cpuMicros.length === 0) return [rate];
   return [
     rate,
-    ...Object.entries(byProcess).map(([role, micros]) => ({
+    ...Object.entries({ "Go client": [0], ...pids }).map(([role, { length }]) => ({
       table: `CPU µs of the ${role} per operation`,
       name,
-      value: micros,
+      value: cpuMicros.splice(0, length).reduce((sum, one) => sum + one, 0),
       lessIsBetter: true,
     })),
   ];
@@ -61,12 +61,13 @@ function figuresOf(name: string, [value = 0, ...cpuMicros]: readonly number[]): 
 
 async function runLoads(
   client: string,
-  { args, env, only = "", loads = {} }: GoTarget,
+  { args, env, pids = {}, only = "", loads = {} }: GoTarget,
   seconds: number,
 ): Promise<readonly Figure[]> {
-  const { stdout } = await run(client, [...args, String(seconds), only], { env: { ...process.env, ...env } });
+  const variables = { ...process.env, ...env, MEASURED_PIDS: Object.values(pids).flat().join(" ") };
+  const { stdout } = await run(client, [...args, String(seconds), only], { env: variables });
   const figures = [...stdout.matchAll(/^(.+?)\t(.+)$/gmu)].flatMap(([, name = "", values = ""]) =>
-    figuresOf(name, values.split("\t").map(Number)),
+    figuresOf(name, values.split("\t").map(Number), pids),
   );
   for (const [name, load] of Object.entries(loads))
     if (new RegExp(only, "u").test(name)) figures.push(...figuresOf(name, [await load(seconds)]));

@@ -1,7 +1,7 @@
 /** One server, one client agent, their catalog, and a meter of their CPU time. Disposing kills them. */
 import { threadSecondsOf } from "../../tools/harness/process-usage.ts";
 import { forEachConcurrently, type HttpClient } from "../support/http-client.ts";
-import { LoopbackCluster, type Member } from "../support/loopback-cluster.ts";
+import { Cluster, ports, type Member } from "../support/cluster.ts";
 
 const rootToken = "11111111-1111-4111-8111-111111111111";
 export const appToken = "22222222-2222-4222-8222-222222222222";
@@ -24,7 +24,7 @@ export const hostOf = (at: number): { readonly Node: string; readonly Address: s
 
 export class Datacenter implements AsyncDisposable {
   readonly #program: string;
-  readonly #cluster = new LoopbackCluster();
+  readonly #cluster = new Cluster();
   /** The last reading of each thread, since one that has ended can no longer be read. */
   readonly #threadSeconds = new Map<string, number>();
   #idleCores = 0;
@@ -52,6 +52,7 @@ export class Datacenter implements AsyncDisposable {
     const tokens = { initial_management: rootToken, agent: rootToken };
     const config = {
       log_level: "info",
+      ports: { grpc: ports.grpc },
       acl: { enabled: true, default_policy: "deny", tokens },
       connect: { enabled: true, ca_config: { csr_max_per_second: 0 } },
     };

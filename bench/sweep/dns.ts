@@ -2,7 +2,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect } from "node:net";
-import type { Member } from "../support/loopback-cluster.ts";
+import { ports, type Member } from "../support/cluster.ts";
 
 const typeCodes = { A: 1, PTR: 12, SRV: 33 };
 type RecordType = keyof typeof typeCodes;
@@ -19,16 +19,16 @@ function requireAnswer(name: string, reply: Buffer): void {
   if (reply.readUInt16BE(answerCountOffset) === 0) throw new Error(`no answer for ${name}`);
 }
 
-export async function queryUdp({ host }: Member, name: string, type: RecordType): Promise<void> {
+export async function queryUdp({ address }: Member, name: string, type: RecordType): Promise<void> {
   await using socket = createSocket("udp4");
-  socket.send(encodeQuery(name, type), host.port("dns"), "127.0.0.1");
+  socket.send(encodeQuery(name, type), ports.dns, address);
   const [reply] = (await once(socket, "message", { signal: AbortSignal.timeout(timeoutMs) })) as [Buffer];
   requireAnswer(name, reply);
 }
 
-export async function queryTcp({ host }: Member, name: string, type: RecordType): Promise<void> {
+export async function queryTcp({ address }: Member, name: string, type: RecordType): Promise<void> {
   const query = encodeQuery(name, type);
-  const socket = connect(host.port("dns"), "127.0.0.1");
+  const socket = connect(ports.dns, address);
   try {
     socket.write(Buffer.of(0, query.length, ...query));
     const [reply] = (await once(socket, "data", { signal: AbortSignal.timeout(timeoutMs) })) as [Buffer];

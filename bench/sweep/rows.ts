@@ -2,7 +2,7 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 import { AdsProxy } from "../../tools/harness/ads-proxy.ts";
 import type { HttpClient, Reply } from "../support/http-client.ts";
-import { jsonOf } from "../support/loopback-cluster.ts";
+import { jsonOf, ports } from "../support/cluster.ts";
 import { appToken, hostOf, type Datacenter } from "./datacenter.ts";
 import { queryTcp, queryUdp } from "./dns.ts";
 
@@ -98,7 +98,7 @@ async function prepareEndpointUpdate(
   await app.put("/v1/agent/service/register", { Name: "front", Port: 80, Connect });
   cleanup.defer(async () => void (await app.put("/v1/agent/service/deregister/front")));
   const proxy = cleanup.use(
-    new AdsProxy({ grpcPort: client.host.port("grpc"), id: "front-sidecar-proxy", token: appToken }),
+    new AdsProxy({ host: client.address, grpcPort: ports.grpc, id: "front-sidecar-proxy", token: appToken }),
   );
   const hasEndpoint = (address: string): boolean =>
     proxy.names.some((name) =>

@@ -12,6 +12,7 @@ import { ProtoWriter } from "../../src/wire/protobuf/encode.ts";
 import { ProtoMessage } from "../../src/wire/protobuf/testing/raw-message.ts";
 
 export interface AdsProxyOptions {
+  readonly host?: string;
   readonly grpcPort: number;
   /** Service ID of the proxy's registration. */
   readonly id: string;
@@ -39,8 +40,8 @@ export class AdsProxy implements Disposable {
   readonly #watchers = new Set<() => void>();
   #end: string | undefined;
 
-  constructor({ grpcPort, id, token }: AdsProxyOptions) {
-    this.#session = connect(`http://127.0.0.1:${grpcPort}`);
+  constructor({ host = "127.0.0.1", grpcPort, id, token }: AdsProxyOptions) {
+    this.#session = connect(`http://${host}:${grpcPort}`);
     // Errors surface when the stream ends.
     this.#session.on("error", () => undefined);
     const stream = this.#session.request({

@@ -59,6 +59,10 @@ export class EtcdMember {
     this.#child = child;
   }
 
+  get pid(): number {
+    return this.#child?.pid ?? 0;
+  }
+
   signal(signal: NodeJS.Signals): void {
     this.#child?.kill(signal);
   }
