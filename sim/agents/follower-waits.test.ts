@@ -1,4 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
+import type { ReadOptions } from "../../src/server/blocking.ts";
 import { ReadIndex } from "../../src/server/freshness/read-index.ts";
 import type { SimHost } from "../cluster/host.ts";
 import { SimCluster } from "./cluster.ts";
@@ -55,7 +56,10 @@ test.each([1, 2])(
 );
 
 test("the check finds a follower that skips the read index", () => {
-  using _ = spyOn(ReadIndex.prototype, "admit").mockImplementation(async (call) => call);
+  using _ = spyOn(ReadIndex.prototype, "admit").mockImplementation(async (call) => ({
+    ...call,
+    request: { ...(call.request as ReadOptions), hasReadIndex: true },
+  }));
   expect(run(1).stale).toBeGreaterThan(0);
 }, 120_000);
 

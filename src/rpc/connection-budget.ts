@@ -4,9 +4,9 @@ const unsentLimits = { totalBytes: 64 * 1024 * 1024, chargeBytesMax: 16 * 1024 *
 
 /**
  * Blocking queries count apart, since a follower forwards those of all its agents over one connection. They never take
- * the room of its writes and renewals.
+ * the room of its writes and renewals. Large ones never take the room of ordinary ones, which only their count bounds.
  */
-export const waitLimits = { count: 65_536, bytes: 128 * 1024 * 1024 } as const;
+export const waitLimits = { count: 65_536, bytes: 128 * 1024 * 1024, exemptBytes: 2_048 } as const;
 
 /** Resource limits shared by all streams of one connection. */
 export class ConnectionBudget {
@@ -34,7 +34,8 @@ export class ConnectionBudget {
     const isFull =
       waitBytes === 0
         ? this.#requests >= this.#requestsMax
-        : this.#waits >= waitLimits.count || this.#waitBytes + waitBytes > waitLimits.bytes;
+        : this.#waits >= waitLimits.count ||
+          (waitBytes > waitLimits.exemptBytes && this.#waitBytes + waitBytes > waitLimits.bytes);
     if (!isFull) this.#count(1, waitBytes);
     return !isFull;
   }

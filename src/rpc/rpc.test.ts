@@ -411,6 +411,8 @@ describe("the RPC server", () => {
   ])("a connection holds blocking queries of %d bytes up to %d", (bytes, count) => {
     const budget = new ConnectionBudget({ requests: 1, heldBytes: 0 });
     expect(Array.from({ length: count + 1 }, () => budget.begin(bytes)).indexOf(false)).toBe(count);
+    expect(budget.begin(waitLimits.exemptBytes)).toBe(count < waitLimits.count);
+    budget.end(bytes);
     budget.end(bytes);
     expect([budget.begin(bytes), budget.begin(0), budget.begin(0)]).toEqual([true, true, false]);
   });

@@ -14,7 +14,7 @@ import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { afterWork, type MaybeSliced } from "../lib/async/sliced-work.ts";
-import { moveJitterMs } from "../wire/rpc/freshness.ts";
+import { currentAgeMsMax, moveJitterMs } from "../wire/rpc/freshness.ts";
 import { knowsLeader } from "./freshness/tracker.ts";
 import { QueryMovedError, type WaitEnd } from "./waiting-queries.ts";
 
@@ -241,7 +241,8 @@ export function readMeta(server: ServerContext, options: ReadOptions, index: num
   return {
     Index: index,
     KnownLeader,
-    LastContact: options.hasReadIndex ? 0 : LastContact,
+    LastContact:
+      options.hasReadIndex && KnownLeader && LastContact <= currentAgeMsMax * millisecondNs ? 0 : LastContact,
     ResultsFilteredByACLs: false,
     ConsistencyLevel: options.RequireConsistent ? "consistent" : options.AllowStale ? "stale" : "leader",
   };

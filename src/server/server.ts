@@ -463,7 +463,8 @@ export class Server implements RpcService {
       return this.#relay.pass(call, caller).then((passed) => (passed === undefined ? serve() : passed.reply));
     if (this.#readIndex?.covers(call) === true && this.#hasCompleteState())
       return this.#readIndex.admit(call).then(async (admitted) => {
-        if (admitted === undefined || this.#isLeaving) return this.#forward(call, caller);
+        if (this.#isLeaving) throw new NoLeaderError();
+        if (admitted.request.hasReadIndex !== true) return this.#forward(admitted, caller);
         if (caller.resolve().kind === "pending") await caller.learn();
         return this.#dispatch(endpoint, admitted, caller);
       });

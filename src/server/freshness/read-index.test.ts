@@ -49,6 +49,7 @@ async function setUp(status: Partial<ConsensusStatus> = {}) {
 test.each<[string, Partial<ServiceSpecificRequest>, Partial<ConsensusStatus>]>([
   ["follower", {}, {}],
   ["leader", { MinQueryIndex: 0 }, {}],
+  ["leader", { MaxQueryTime: 1 }, {}],
   ["leader", { RequireConsistent: true }, {}],
   ["leader", { MinQueryIndex: 1_000 }, {}],
   ["leader", {}, { diskProblem: "stalled" }],

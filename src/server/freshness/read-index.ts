@@ -7,7 +7,7 @@
  * request only until it is sent.
  */
 import { isUnknownMethod } from "../../domain/errors/match.ts";
-import { isBlocking } from "../../domain/wait-spent.ts";
+import { isBlocking, withWaitSpent } from "../../domain/wait-spent.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { serversFormQuorum } from "../../ports/consensus.ts";
 import { healthServiceNodes } from "../../wire/rpc/methods.ts";
@@ -15,6 +15,7 @@ import { statusReadIndex } from "../../wire/rpc/status-methods.ts";
 import type { ReadOptions } from "../blocking.ts";
 import { endpoint, type RootContext } from "../context.ts";
 import type { Forwarder } from "../forward.ts";
+import { runsConsul } from "../known-servers.ts";
 import { otherLeader, type RoutedCall } from "../routing.ts";
 
 /** Limits the requests that the leader gets from one follower. */
@@ -35,6 +36,7 @@ export class ReadIndex {
   /** The outcome of the request that is not sent yet. */
   #next: Promise<number> | undefined;
   #sentMs = -Infinity;
+  #askedTerm = -1;
   /** A term whose leader lacks the method. */
   #unsupportedTerm = -1;
 
@@ -45,18 +47,19 @@ export class ReadIndex {
 
   covers({ method, request }: RoutedCall): boolean {
     if (method.name !== healthServiceNodes.name || !isBlocking(request)) return false;
-    const { AllowStale, RequireConsistent } = request as ReadOptions;
-    return !AllowStale && !RequireConsistent && this.#isUsable();
+    const { AllowStale, RequireConsistent, MaxQueryTime } = request as ReadOptions;
+    // With the shortest wait, an agent asks for the leader's own result.
+    return !AllowStale && !RequireConsistent && MaxQueryTime !== 1 && this.#isUsable();
   }
 
-  /** Resolves with the call to serve here, or with `undefined` if it must be forwarded. */
-  async admit(call: RoutedCall): Promise<RoutedCall | undefined> {
-    const request = call.request as ReadOptions;
+  /** Resolves with the rest of the call. Without `hasReadIndex`, it must be forwarded. */
+  async admit(call: RoutedCall): Promise<RoutedCall & { readonly request: ReadOptions }> {
+    const { clock, settings } = this.#context;
+    const startMs = clock.monotonicMs();
     const index = await (this.#next ??= this.#reachReadIndex());
+    const request = withWaitSpent(call.request as ReadOptions, clock.monotonicMs() - startMs, settings);
     // Only the leader can tell that an index is from before a rebuild.
-    return request.MinQueryIndex > index
-      ? undefined
-      : { ...call, request: { ...request, hasReadIndex: true } };
+    return { ...call, request: request.MinQueryIndex > index ? request : { ...request, hasReadIndex: true } };
   }
 
   #isUsable(): boolean {
@@ -69,13 +72,17 @@ export class ReadIndex {
 
   /** Resolves with the read index once it is applied here, and with 0 on any failure. */
   async #reachReadIndex(): Promise<number> {
-    const { clock, consensus } = this.#context;
+    const { clock, consensus, pool } = this.#context;
     await pause(clock, Math.max(0, this.#sentMs + requestSpacingMs - clock.monotonicMs()));
     this.#next = undefined;
     this.#sentMs = clock.monotonicMs();
     const status = consensus.status();
     const leader = otherLeader(status);
     if (leader === undefined) return 0;
+    // Consul would log an error for the request.
+    if (status.term !== this.#askedTerm && runsConsul(pool, leader.id)) this.#unsupportedTerm = status.term;
+    this.#askedTerm = status.term;
+    if (status.term === this.#unsupportedTerm) return 0;
     const timeout = new AbortController();
     using _ = clock.after(timeoutMs, () => timeout.abort());
     try {

@@ -31,8 +31,9 @@ export class AuditEvents {
   }
 
   render({ id, at, outcome }: AuditEventFields): string {
-    const { type, operation, endpoint, query, namespace, remoteAddress, userAgent, host } = this.#request;
+    const { type, namespace } = this.#request;
     if (this.#common === "" || namespace !== this.#namespace) {
+      const { operation, endpoint, query, remoteAddress, userAgent, host } = this.#request;
       const request = {
         id: this.#requestId,
         operation,
