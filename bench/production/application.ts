@@ -24,11 +24,10 @@ export const floorCommand =
 export class Application implements AsyncDisposable {
   readonly cluster = new Cluster();
   readonly serviceCount: number;
-  /** Address of the client agent. */
-  readonly address = this.cluster.addressOf(3);
   readonly token = randomUUID();
-  /** Sends the application's requests to the client agent. */
-  readonly http = new HttpClient(`http://${this.address}:${ports.http}`, { "X-Consul-Token": this.token });
+  /** The client agent in use. The second one, if the layout has it, runs without the audit log. */
+  client: 0 | 1 = 0;
+  readonly #connections = [this.#connect(3), this.#connect(4)] as const;
   #coldTokens: Promise<readonly string[]> | undefined;
   readonly #failing = new Set<number>();
 
@@ -36,12 +35,28 @@ export class Application implements AsyncDisposable {
     this.serviceCount = serviceCount;
   }
 
+  #connect(at: number): HttpClient {
+    return new HttpClient(`http://${this.cluster.addressOf(at)}:${ports.http}`, {
+      "X-Consul-Token": this.token,
+    });
+  }
+
+  /** Address of the client agent. */
+  get address(): string {
+    return this.cluster.addressOf(3 + this.client);
+  }
+
+  /** Sends the application's requests to the client agent. */
+  get http(): HttpClient {
+    return this.#connections[this.client];
+  }
+
   get serverPids(): readonly number[] {
     return this.cluster.servers.map(({ agent }) => agent.pid);
   }
 
   get clientPid(): number {
-    return this.cluster.clients[0]?.agent.pid ?? 0;
+    return this.cluster.clients.find(({ address }) => address === this.address)?.agent.pid ?? 0;
   }
 
   get #operator(): HttpClient {
@@ -56,7 +71,12 @@ export class Application implements AsyncDisposable {
   /** Resolves once the application can write through the client agent. */
   async start(layout: Layout): Promise<void> {
     const config = { limits: { http_max_conns_per_client: 5_000 }, ...layout.config };
-    await this.cluster.start({ ...layout, config, clientCount: 1, isSecured: true });
+    await this.cluster.start({
+      ...layout,
+      config,
+      clientCount: layout.hasUnauditedClient === true ? 2 : 1,
+      isSecured: true,
+    });
     await until("a leader", () =>
       this.#operator.put("/v1/acl/policy", { Name: "app", Rules: applicationRules }),
     );
@@ -104,7 +124,7 @@ export class Application implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.http[Symbol.dispose]();
+    for (const http of this.#connections) http[Symbol.dispose]();
     await this.cluster[Symbol.asyncDispose]();
   }
 }

@@ -4,7 +4,8 @@
  *     bun bench/production/main.ts [--peer PROGRAM] [--program PROGRAM] [--services N] [--only PATTERN]
  *                                  [--seconds N] [--rounds N] [--warm-up N] [--floor]
  *
- * Runs the program with and without the audit log. `--floor` adds `floor/relay.ts`. Needs `wrk` and `dnsperf`.
+ * Two client agents, with and without the audit log, share their servers, whose cost varies more than that log's.
+ * `--floor` adds `floor/relay.ts`. Needs `wrk` and `dnsperf`.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -79,19 +80,31 @@ async function start(layout: Layout): Promise<Application> {
   return app;
 }
 
-const apps = [await start({ program }), await start({ program, config: { audit: { enabled: false } } })];
+function select(app: Application, column: number): Application {
+  app.client = column === 1 ? 1 : 0;
+  return app;
+}
+
+const own = await start({ program, hasUnauditedClient: true });
+const apps = [own, own];
 if (options.peer !== undefined) apps.push(await start({ program: options.peer }));
 const floor = options.floor === true ? [await start({ program, command: floorCommand("relay.ts") })] : [];
-for (const app of apps) await app.populate();
+for (const app of new Set(apps)) await app.populate();
 const chosen = new RegExp(options.only ?? "", "u");
 const samples: Sample[] = [];
 for (const load of loads.filter(({ name }) => chosen.test(name))) {
   const subjects = load.lacksFloor ? apps : [...apps, ...floor];
-  for (const app of subjects) await warmUpLoad(app, load);
-  samples.push(...(await takeTurns(subjects, options, (app) => measureRound(app, load))));
+  for (const [column, app] of subjects.entries()) await warmUpLoad(select(app, column), load);
+  samples.push(
+    ...(await takeTurns(subjects, options, (app, column) => measureRound(select(app, column), load))),
+  );
 }
 if (options.only === undefined)
-  samples.push(...(await takeTurns(apps, { rounds: "1", isConcurrent: true }, measureIdle)));
+  samples.push(
+    ...(await takeTurns(apps, { rounds: "1", isConcurrent: true }, (app, column) =>
+      measureIdle(select(app, column)),
+    )),
+  );
 console.log(renderTables(columnNames(options).toSpliced(1, 0, "No audit log"), samples));
 // This table's ratio is the CPU time with the audit log to that without.
 const costs = samples

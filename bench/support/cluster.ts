@@ -22,6 +22,8 @@ export interface Layout {
   readonly clientCount?: number;
   readonly config?: object;
   readonly clientConfig?: object;
+  /** Turns the audit log off on the last client agent. */
+  readonly hasUnauditedClient?: boolean;
   /** Replaces `-bootstrap-expect`. */
   readonly engineFlags?: readonly string[] | undefined;
   /** The management token of `config`. */
@@ -181,6 +183,8 @@ export class Cluster implements AsyncDisposable {
         ...(layout.isSecured === true && this.#equivalentSettings(isServer)),
       }),
       ...layout.config,
+      ...(layout.hasUnauditedClient === true &&
+        at === serverCount + (layout.clientCount ?? 0) - 1 && { audit: { enabled: false } }),
     };
     const file = join(configDir, "bench.json");
     await Bun.write(file, JSON.stringify(settings));
