@@ -101,8 +101,8 @@ class Trail implements AuditTrail {
     if (!this.#sinks.some(({ filter }) => filter.wantsStatus(status))) return;
     const atMs = this.#deps.clock.wallMs();
     const write = (): void => {
-      const text = this.#render(atMs, { status, error });
-      for (const { file, filter } of this.#sinks) if (filter.wantsStatus(status)) file.add(text);
+      const line = this.#line(atMs, { status, error });
+      for (const { file, filter } of this.#sinks) if (filter.wantsStatus(status)) file.add(line);
     };
     if (this.identified === undefined) write();
     else void this.identified.then(write);
@@ -110,19 +110,29 @@ class Trail implements AuditTrail {
 
   /** Writes the start event. Resolves when all enforced sinks have written it. */
   #start(): Promise<void> | undefined {
-    let text: string | undefined;
+    let line: (() => string) | undefined;
     let written: Promise<void>[] | undefined;
     for (const { file, filter, isEnforced } of this.#sinks) {
       if (filter.needsStatus) continue;
-      text ??= this.#render(this.#deps.clock.wallMs(), undefined);
-      if (isEnforced) (written ??= []).push(file.addEnforced(text));
-      else file.add(text);
+      line ??= this.#line(this.#deps.clock.wallMs(), undefined);
+      if (isEnforced) (written ??= []).push(file.addEnforced(line()));
+      else file.add(line);
     }
     return written && Promise.all(written).then(() => undefined);
   }
 
-  #render(atMs: number, outcome: AuditEventFields["outcome"]): string {
-    this.#events ??= new AuditEvents(this.#request, randomUUID(), this.#accessor);
-    return this.#events.render({ id: randomUUID(), at: this.#deps.timestamp(atMs), outcome });
+  /** Returns a function that renders the event as it is now, once for all sinks. */
+  #line(atMs: number, outcome: AuditEventFields["outcome"]): () => string {
+    const { namespace } = this.#request;
+    let text: string | undefined;
+    return () => {
+      this.#events ??= new AuditEvents(this.#request, randomUUID(), this.#accessor);
+      return (text ??= this.#events.render({
+        id: randomUUID(),
+        at: this.#deps.timestamp(atMs),
+        namespace,
+        outcome,
+      }));
+    };
   }
 }

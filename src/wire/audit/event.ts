@@ -11,6 +11,7 @@ export interface AuditEventFields {
   readonly id: string;
   /** RFC 3339 timestamp. */
   readonly at: string;
+  readonly namespace: string | undefined;
   /** Absent in the start event. */
   readonly outcome: { readonly status: string; readonly error: string | undefined } | undefined;
 }
@@ -30,8 +31,8 @@ export class AuditEvents {
     this.#accessor = accessor;
   }
 
-  render({ id, at, outcome }: AuditEventFields): string {
-    const { type, namespace } = this.#request;
+  render({ id, at, namespace, outcome }: AuditEventFields): string {
+    const { type } = this.#request;
     if (this.#common === "" || namespace !== this.#namespace) {
       const { operation, endpoint, query, remoteAddress, userAgent, host } = this.#request;
       const request = {
