@@ -125,7 +125,7 @@ export class OutageTopology implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const { home, far } = this;
+    const { home } = this;
     await home.startPrimary();
     await Promise.all([home.startClient(), this.#startFar(), ...(this.#isFull ? [this.#startPeer()] : [])]);
     await home.client.add({ name: "db" });
