@@ -2,7 +2,7 @@
 import { AuditError, type AuditedRequest, type AuditLog, type AuditTrail } from "../ports/audit.ts";
 import { isApiPath } from "./api-path.ts";
 import type { App } from "./app.ts";
-import { remoteOf, redactedQuery, withoutSecrets } from "./request-log.ts";
+import { remoteOf, redactedPath, redactedQuery, withoutSecrets } from "./request-log.ts";
 import { requestToken, requestNamespace } from "./request-token.ts";
 import { plainResponse } from "./respond.ts";
 import { forbidRepeat } from "./retained-responses.ts";
@@ -44,7 +44,7 @@ class AuditedHttpRequest implements AuditedRequest {
   readonly #request: HttpRequest;
 
   constructor(request: HttpRequest) {
-    const { path } = request;
+    const path = redactedPath(request.path);
     this.#request = request;
     this.operation = request.method;
     this.endpoint = path.startsWith("/v1/acl/") ? path.replace(tokenPath, "$1<hidden>") : path;

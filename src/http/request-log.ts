@@ -11,8 +11,8 @@ import type { HttpRequest } from "./types.ts";
 const hidden = "<hidden>";
 /** ACL paths that end in a token or its ID. `self` is not a secret. */
 const aclPath = /^(\/v1\/acl\/(?:create|update|destroy|info|clone|list|token)\/)(?!self$)(.+)$/u;
-/** Matches `token` in any case and percent-encoding. */
-const tokenParam = /(^|&)((?:t|%74)(?:o|%6f)(?:k|%6b)(?:e|%65)(?:n|%6e)=)([^&]*)/giu;
+/** Matches `token` in any case and percent-encoding, also after a mistyped separator. */
+const tokenParam = /(^|[&?;])((?:t|%74)(?:o|%6f)(?:k|%6b)(?:e|%65)(?:n|%6e)=)([^&]*)/giu;
 /** The reason of a failed attempt is a worker's output. It needs `key:read`, and the log only `agent:read`. */
 const queuePath = /^\/v1\/queue\//u;
 const reasonParam = /((?:^|&)reason=)[^&]*/gu;
@@ -28,8 +28,13 @@ function clipped(text: string): string {
 }
 
 export function redactedUrl({ path, search }: Pick<HttpRequest, "path" | "search">): string {
-  const shown = path.replace(aclPath, `$1${hidden}`);
+  const shown = redactedPath(path).replace(aclPath, `$1${hidden}`);
   return search === "" ? shown : `${shown}?${redactedQuery({ path, search })}`;
+}
+
+/** Hides a token parameter that a missing `?` has left in the path. */
+export function redactedPath(path: string): string {
+  return path.includes("=") ? path.replace(tokenParam, `$1$2${hidden}`) : path;
 }
 
 export function redactedQuery({ path, search }: Pick<HttpRequest, "path" | "search">): string {
@@ -107,7 +112,9 @@ function about(request: HttpRequest): LogFields {
 
 /** Redacts the request's secrets from an error message, and cuts a long one. */
 export function withoutSecrets(text: string, request: HttpRequest): string {
-  const inQuery = [...request.search.matchAll(tokenParam)].map(([, , , value = ""]) => decoded(value));
+  const inQuery = [...`${request.path}&${request.search}`.matchAll(tokenParam)].map(([, , , value = ""]) =>
+    decoded(value),
+  );
   const inPath = aclPath.exec(request.path)?.[2];
   const bearer = request.header("authorization")?.replace(/^bearer\s+/iu, "");
   const secrets = [request.header("x-consul-token"), bearer, ...inQuery, decoded(inPath ?? "")];

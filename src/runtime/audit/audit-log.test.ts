@@ -257,3 +257,23 @@ test.skipIf(!existsSync("/dev/full"))("reports a full disk", async () => {
   const audit = open({ path: "/dev/full", isEnforced: true });
   expect(await refusal(audit)).toContain("no space left on device");
 });
+
+test.each([
+  ["/v1/kv/x", "raw?token=secret-1"],
+  ["/v1/kv/x", "a=1;token=secret-1"],
+  ["/v1/kv/x&token=secret-1", ""],
+])("hides the token of the mistyped URL %s %s", async (path, search) => {
+  const file = join(folder, "mistyped/audit.json");
+  const log = open({ path: file });
+  const read = { method: "GET", path, search, remoteAddress: "", header: () => undefined };
+  await auditedApp(
+    () => ({ status: 403, headers: {}, body: `denied: ${path}` }),
+    log,
+  )(read as unknown as HttpRequest);
+  await log.close();
+  expect(
+    readFileSync(file, "utf8")
+      .match(/token=[^"]*/gu)
+      ?.every((one) => one === "token=<hidden>"),
+  ).toBe(true);
+});
