@@ -400,3 +400,22 @@ test.each([
     expect(envoy.text("endpoint").includes("10.0.0.1")).toBe(keeps);
   },
 );
+
+test.each(["none", "Health.ServiceNodes"])(
+  "an upstream that is unregistered goes, with the failing method %s",
+  async (failing) => {
+    const envoy = await new FakeEnvoy().connect(startAgent());
+    const world = startAgent(withUpstream({ DestinationName: "mail" }));
+    world.servers.refuse = (method) => (method === failing ? new NoServersError() : undefined);
+    await envoy.connect(world);
+    expect(envoy.text("listener") + envoy.text("cluster")).not.toContain("db.default");
+  },
+);
+
+test.each(["intentions", "leaf"])("a sidecar's stream ends with the denial of its %s", async (what) => {
+  const world = startAgent();
+  const denial = new PermissionDeniedError(what);
+  if (what === "leaf") world.leafError = denial;
+  else world.servers.refuse = (method) => (method === "Intention.Match" ? denial : undefined);
+  expect((await new FakeEnvoy().connect(world)).error).toBe(denial);
+});

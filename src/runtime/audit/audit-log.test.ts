@@ -277,3 +277,24 @@ test.each([
       ?.every((one) => one === "token=<hidden>"),
   ).toBe(true);
 });
+
+test("a sink for errors gets only the last line of a failed request", async () => {
+  const path = join(folder, "errors/audit.json");
+  const log = open({ path, statuses: ["error"] });
+  for (const status of ["200", "403"]) log.begin(request).end(status, undefined);
+  await log.close();
+  expect(events(path).map(({ payload }) => payload.response)).toEqual([{ status: "403" }]);
+});
+
+test("an enforced sink admits a request only once its own line is written, and refuses beyond its queue", async () => {
+  const where = join(folder, "queued");
+  const log = open({ path: join(where, "audit.json"), isEnforced: true, rotateBytes: 1 });
+  const large = { ...request, endpoint: "x".repeat(5 * 1024 * 1024) };
+  const outcomes = [large, large, request].map(async (one) =>
+    log.begin(one).admitted?.then(() => readdirSync(where).length, messageOf),
+  );
+  expect((await Promise.all(outcomes)).slice(1)).toEqual([
+    2,
+    expect.stringContaining("the disk is too slow"),
+  ]);
+});

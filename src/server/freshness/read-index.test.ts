@@ -5,6 +5,7 @@ import { NodeService } from "../../wire/definitions/service.ts";
 import { catalogRegister, healthServiceNodes, kvsGet } from "../../wire/rpc/methods.ts";
 import { statusReadIndex } from "../../wire/rpc/status-methods.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
+import * as knownServers from "../known-servers.ts";
 import { Cluster, failure, followerStatus, leaderless, leaderStatus, read } from "../testing/role-cluster.ts";
 
 /** A leader and a follower whose copies of one service name their server. */
@@ -121,4 +122,18 @@ test("a wait fails like a forwarded one if no leader returns", async () => {
   follower.consensus.become({ ...leaderless, lastContactMs: 5_000 });
   await pass(10_000);
   expect(String(await reply)).toContain("No cluster leader");
+});
+
+test("a server that leaves during the admission starts no wait", async () => {
+  const { follower, watch, pass, waiting } = await setUp();
+  const reply = failure(watch(waiting));
+  follower.server.leave();
+  await pass(2_000);
+  expect(String(await reply)).toContain("No cluster leader");
+});
+
+test("a leader that runs Consul is not asked", async () => {
+  const { served, requestCount } = await setUp();
+  using _ = spyOn(knownServers, "runsConsul").mockReturnValue(true);
+  expect([await served(), requestCount()]).toEqual(["leader 0", 0]);
 });
