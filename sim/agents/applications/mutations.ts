@@ -21,7 +21,7 @@ export const applicationMutations: readonly Mutation[] = [
   {
     name: "a waiter joins a shared query although the server has not confirmed it",
     harm: /freshness: a blocking read/u,
-    seed: 11,
+    seed: 23,
     patch: () =>
       patched(
         ClientRpc.prototype,

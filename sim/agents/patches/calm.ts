@@ -42,7 +42,7 @@ export async function checkQuietMinutes(deps: Deps): Promise<void> {
   const read = (search: string): Promise<{ readonly index: number }> =>
     context.require(client, `GET /v1/health/service/web?${search}`, sending);
   const resolve = (): Promise<unknown> => dig(cluster, client, "A dns.web.service.consul");
-  const { index } = await read("tag=blocking");
+  const { index } = await read("tag=blocking&consistent");
   await read("tag=cached&cached");
   const change = async (): Promise<number> => {
     for (let ms = 0; ms < quietMs; ms += lookupIntervalMs)
@@ -52,7 +52,8 @@ export async function checkQuietMinutes(deps: Deps): Promise<void> {
     await cluster.sleep(1_000).then(resolve);
     return length;
   };
-  const [start] = await Promise.all([change(), read(`tag=blocking&index=${index}`)]);
+  // A follower forwards no default watch of health.
+  const [start] = await Promise.all([change(), read(`tag=blocking&consistent&index=${index}`)]);
   for (const tag of calmTags) judge(deps, tag, start);
 }
 
