@@ -78,6 +78,7 @@ const rare: Readonly<Record<string, readonly [file: string, text: string]>> = {
   consul_raft_storage_repairing: ["src/main/server/storage-watch.ts", '"raft.storage.repairing"'],
   consul_audit_lost: ["src/runtime/audit/audit-file.ts", '"audit.lost"'],
   consul_dns_dropped: ["src/dns/dns-server.ts", '"dns.dropped"'],
+  consul_xds_server_stale_proxy: ["src/agent/mesh/stale-proxies.ts", '"xds.server.stale_proxy"'],
   consul_leader_replication_paused_objects: [
     "src/server/telemetry/usage-metrics.ts",
     '"leader.replication.paused_objects"',
