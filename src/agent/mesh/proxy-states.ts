@@ -227,8 +227,8 @@ export class AgentProxyStates implements ProxyStates {
       isLocal ? localRegistration(this.#deps, localKey(query)) : catalogRegistration(this.#deps, query),
     );
     if (registration === undefined) return { state: undefined, refusal, problem: undefined };
-    const service = (memory.service = registration.service);
-    const token = isLocal ? registration.token || this.#deps.userToken() : query.token;
+    const { service, token } = registration;
+    memory.service = service;
     if (memory.lost?.token !== token || isAccepted(read(memory.lost.source))) {
       memory.lost = undefined;
       const inputs = new ProxyInputs(read, this.#deps);

@@ -22,15 +22,16 @@ export interface Registration {
  */
 const missingMaxMs = 10_000;
 
-/** Watches a local registration. Its token is "" if it uses the agent's default. */
+/** Watches a local registration. */
 export function localRegistration(
-  { state, clock }: { readonly state: LocalState; readonly clock: Clock },
+  { state, clock, userToken }: { readonly state: LocalState; readonly clock: Clock; userToken(): string },
   id: string,
 ): Source<Registration> {
   const find = (): Registration | undefined => {
     const service = state.service(id);
     if (service === undefined) return undefined;
-    return { service, token: state.services.get(id)?.token ?? "" };
+    const serviceToken = state.services.get(id)?.token ?? "";
+    return { service, token: serviceToken === "" ? userToken() : serviceToken };
   };
   return {
     key: "registration here",

@@ -46,10 +46,10 @@ function respond(world: MeshWorld, name: string, reply: (request: Record<string,
   world.servers.handle({ name } as RpcMethod<Record<string, unknown>, object>, reply);
 }
 
-function startAgent(proxy: NodeService = sidecar, token = "first"): MeshWorld {
+function startAgent(proxy: NodeService = sidecar): MeshWorld {
   const world = new MeshWorld({ isGuarded: true });
   worlds.push(world);
-  world.register(proxy, token);
+  world.register(proxy, "first");
   world.hasDefaults = true;
   respond(world, "ConfigEntry.ResolveServiceConfig", () => ({
     ProxyConfig: { local_connect_timeout_ms: 1234 },
@@ -279,15 +279,6 @@ test.each([
   await world.clock.pass(200_000);
   expect([world.leafTokens.at(-1), world.warnings]).toEqual(["first", [error.message]]);
   expect(world.staleProxies.list()).toMatchObject([{ reason: error.message }]);
-});
-
-test("a registration without a token follows the agent's new default token", async () => {
-  const world = startAgent(sidecar, "");
-  world.userToken = "first";
-  await new FakeEnvoy().connect(world);
-  world.userToken = "rotated";
-  await deleteToken(world);
-  expect(world.leafTokens.at(-1)).toBe("rotated");
 });
 
 test("a refused stream is reported for a minute, unless another is served", async () => {

@@ -71,7 +71,6 @@ export class MeshWorld {
   });
   leafError: Error | undefined;
   hasDefaults = false;
-  userToken = "of the agent";
   readonly states: AgentProxyStates;
   readonly ending = new AbortController();
   /** Revokes the stream slots of agentless proxies. */
@@ -111,7 +110,7 @@ export class MeshWorld {
       leaves: { get: (request, signal) => this.#leaf(request, signal) },
       access: isGuarded ? access : undefined,
       intentionPolicy,
-      userToken: () => this.userToken,
+      userToken: () => "of the agent",
       streamLimiter: { take: () => ({ lost: this.slotRevoked.signal, [Symbol.dispose]: () => undefined }) },
     });
   }
