@@ -121,7 +121,11 @@ class Mixed implements AsyncDisposable {
       ];
       return lists.every((items) => items.at(-1) === expected.at(-1)) ? lists : undefined;
     });
-    for (const { failures } of this.own) expect(failures).toEqual([]);
+    // A deposed library leader may still send from its log, which by then has its successor's entries.
+    const lateAppend = /of term \d+, after term (\d+), from a leader of term \1"/u;
+    const isLate = (text: string): boolean => text.includes('"peer":"go-') && lateAppend.test(text);
+    for (const { failures } of this.own)
+      expect(failures.filter((one) => !isLate(JSON.stringify(one)))).toEqual([]);
     for (const items of others) expect(items).toEqual(first);
     expect(first.filter((item) => !this.#unacknowledged.has(item))).toEqual(expected as string[]);
   }
