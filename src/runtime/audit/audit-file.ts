@@ -41,8 +41,6 @@ const writeTimeoutMs = 5_000;
 /** After a write, a best-effort sink collects lines for this long: a write costs as much as some hundred lines. */
 const batchMs = 50;
 const batchBytes = 1024 * 1024;
-/** Lines are rendered in groups, which keeps that code in the CPU's caches. Each holds its request until then. */
-const unrenderedMax = 64;
 const folderMode = 0o700;
 
 /** The audit file cannot be opened at startup. */
@@ -61,7 +59,6 @@ export class AuditFile {
   #bytes = 0;
   #begunMs = 0;
   #waiting = new LineBatch();
-  readonly #unrendered: (() => string)[] = [];
   #writing: Promise<void> | undefined;
   /** Lines dropped since the last successful write. */
   #lost = 0;
@@ -94,14 +91,12 @@ export class AuditFile {
   }
 
   /** Queues a newline-terminated line, best effort. */
-  add(render: () => string): void {
-    if (this.#unrendered.push(render) >= unrenderedMax) this.#renderAll();
-    this.#writing ??= this.#writeAll();
+  add(text: string): void {
+    this.#enqueue(text, undefined);
   }
 
   /** Resolves when the line is written. Rejects with `AuditError` otherwise. */
   addEnforced(text: string): Promise<void> {
-    this.#renderAll();
     return new Promise((resolve, reject) => {
       this.#enqueue(text, (error) => (error === undefined ? resolve() : reject(error)));
     });
@@ -120,12 +115,6 @@ export class AuditFile {
     return this.#options.rotateBytes !== undefined || this.#options.rotateDurationMs !== undefined;
   }
 
-  /** Returns the number of lines that then wait. */
-  #renderAll(): number {
-    for (const render of this.#unrendered.splice(0)) this.#enqueue(render(), undefined);
-    return this.#waiting.count;
-  }
-
   #enqueue(text: string, listener: LineListener | undefined): void {
     if (this.#waiting.byteLength() > waitingBytesMax || (this.#isStuck && listener !== undefined)) {
       const error = this.#drop(1, "the disk is too slow");
@@ -140,7 +129,7 @@ export class AuditFile {
     // Batches the lines of one tick.
     await after;
     try {
-      for (let spare = new LineBatch(); this.#renderAll() > 0; spare.clear()) {
+      for (let spare = new LineBatch(); this.#waiting.count > 0; spare.clear()) {
         const lines = this.#waiting;
         this.#waiting = spare;
         await this.#write(lines);

@@ -142,10 +142,10 @@ test("a best-effort sink writes its first line at once, and then after a delay o
   const log = open({ path }, { clock });
   log.begin(request);
   await until("the first line", () => events(path).length === 1);
-  for (let count = 0; count < 64; count += 1) log.begin({ ...request, endpoint: "x".repeat(16 * 1024) });
-  await until("the full batch", () => events(path).length === 65);
+  log.begin({ ...request, endpoint: "x".repeat(1024 * 1024) });
+  await until("the full batch", () => events(path).length === 2);
   log.begin(request);
-  await until("the delayed line", () => clock.pass(50).then(() => events(path).length === 66));
+  await until("the delayed line", () => clock.pass(50).then(() => events(path).length === 3));
   await log.close();
 });
 

@@ -101,8 +101,8 @@ class Trail implements AuditTrail {
     if (!this.#sinks.some(({ filter }) => filter.wantsStatus(status))) return;
     const atMs = this.#deps.clock.wallMs();
     const write = (): void => {
-      const line = this.#line(atMs, { status, error });
-      for (const { file, filter } of this.#sinks) if (filter.wantsStatus(status)) file.add(line);
+      const text = this.#render(atMs, { status, error });
+      for (const { file, filter } of this.#sinks) if (filter.wantsStatus(status)) file.add(text);
     };
     if (this.identified === undefined) write();
     else void this.identified.then(write);
@@ -110,29 +110,19 @@ class Trail implements AuditTrail {
 
   /** Writes the start event. Resolves when all enforced sinks have written it. */
   #start(): Promise<void> | undefined {
-    let line: (() => string) | undefined;
+    let text: string | undefined;
     let written: Promise<void>[] | undefined;
     for (const { file, filter, isEnforced } of this.#sinks) {
       if (filter.needsStatus) continue;
-      line ??= this.#line(this.#deps.clock.wallMs(), undefined);
-      if (isEnforced) (written ??= []).push(file.addEnforced(line()));
-      else file.add(line);
+      text ??= this.#render(this.#deps.clock.wallMs(), undefined);
+      if (isEnforced) (written ??= []).push(file.addEnforced(text));
+      else file.add(text);
     }
     return written && Promise.all(written).then(() => undefined);
   }
 
-  /** Returns a function that renders the event as it is now, once for all sinks. */
-  #line(atMs: number, outcome: AuditEventFields["outcome"]): () => string {
-    const { namespace } = this.#request;
-    let text: string | undefined;
-    return () => {
-      this.#events ??= new AuditEvents(this.#request, randomUUID(), this.#accessor);
-      return (text ??= this.#events.render({
-        id: randomUUID(),
-        at: this.#deps.timestamp(atMs),
-        namespace,
-        outcome,
-      }));
-    };
+  #render(atMs: number, outcome: AuditEventFields["outcome"]): string {
+    this.#events ??= new AuditEvents(this.#request, randomUUID(), this.#accessor);
+    return this.#events.render({ id: randomUUID(), at: this.#deps.timestamp(atMs), outcome });
   }
 }

@@ -11,7 +11,6 @@ export interface AuditEventFields {
   readonly id: string;
   /** RFC 3339 timestamp. */
   readonly at: string;
-  readonly namespace: string | undefined;
   /** Absent in the start event. */
   readonly outcome: { readonly status: string; readonly error: string | undefined } | undefined;
 }
@@ -31,8 +30,8 @@ export class AuditEvents {
     this.#accessor = accessor;
   }
 
-  render({ id, at, namespace, outcome }: AuditEventFields): string {
-    const { type } = this.#request;
+  render({ id, at, outcome }: AuditEventFields): string {
+    const { type, namespace } = this.#request;
     if (this.#common === "" || namespace !== this.#namespace) {
       const { operation, endpoint, query, remoteAddress, userAgent, host } = this.#request;
       const request = {
