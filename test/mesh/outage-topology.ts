@@ -164,7 +164,11 @@ export class OutageTopology implements AsyncDisposable {
       Peer: isPeer ? "west" : "",
       Permissions,
     }));
-    await (isPeer ? site : this.home).server.entries({ Kind: "service-intentions", Name: service, Sources });
+    const { server } = isPeer ? site : this.home;
+    // A busy machine can cause an election.
+    await until("the intentions", () =>
+      server.entries({ Kind: "service-intentions", Name: service, Sources }),
+    );
   }
 
   #addPath(name: string, service: string, site: Site): void {
