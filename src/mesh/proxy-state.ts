@@ -32,7 +32,7 @@ export type Endpoints = readonly CheckServiceNode[] | undefined;
 /** Fields shared by all proxy kinds. */
 export interface CommonState {
   /**
-   * What the state may lack; each value includes the earlier ones. `routes` means upstreams that a running gateway may
+   * Extent of missing data; each value includes the earlier ones. `routes` means upstreams that a running gateway may
    * have in its listeners, and that the agent has yet to read.
    */
   readonly missing?: "endpoints" | "upstreams" | "routes" | undefined;

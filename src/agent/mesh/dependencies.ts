@@ -21,7 +21,7 @@ export interface Source<R> {
   hold(changed: () => void): CacheSubscription<R>;
 }
 
-/** What the agent has of a source. `error` says why it is not current. */
+/** A source's status and last value. `error` says why it is not current. */
 export type Input<R> =
   | {
       readonly status: "known";

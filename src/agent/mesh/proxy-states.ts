@@ -80,7 +80,7 @@ function toStale(service: NodeService, reason: string): StaleProxy {
 /** An outage also ends a refusal, but does not show that the token exists. */
 const isAccepted = (input: Input<unknown>): boolean => input.status === "known" && !input.hasFailed;
 
-/** What one proxy's evaluations remember. */
+/** State that lasts between the evaluations of one proxy. */
 interface ProxyMemory {
   service?: NodeService;
   /** The registration's token, if the servers do not know it. `source` stays watched, to notice its return. */
