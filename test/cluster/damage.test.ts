@@ -37,6 +37,7 @@ const exitOf = async (agent: ClusterAgent): Promise<number | null> => {
 };
 const reads = (agent: ClusterAgent, key: string, query = ""): Promise<string> =>
   until(`${key} is read`, () => get(agent, key, query), { explain: outputs([agent]) });
+const reportsLoss = (agent: ClusterAgent): boolean => agent.output().includes("writes may be missing");
 const findingOf = (agent: ClusterAgent, kind: string): Promise<string> =>
   until(
     `the finding ${kind}`,
@@ -234,18 +235,20 @@ describe("three servers", () => {
         );
       restart(intact);
       expect(await reads(wiped, "acknowledged", "&consistent")).toBe("yes");
+      expect(servers.some(reportsLoss)).toBe(false);
     },
     slowMs,
   );
 
   test(
-    "two that are damaged at once are repaired from the third",
+    "two that are damaged at once are repaired from the third, which reports that writes may be missing",
     async () => {
       const [, ...followers] = await settled();
       await Promise.all(servers.map((server) => server.end("SIGKILL")));
       for (const follower of followers) truncateSync(logFile(follower, firstSegment), 0);
       for (const server of servers) restart(server);
       for (const server of await settled()) expect(await get(server, "acknowledged", "&stale")).toBe("yes");
+      await until("the leader's report", () => servers.some(reportsLoss), { explain: outputs(servers) });
     },
     slowMs,
   );

@@ -69,6 +69,8 @@ export class RaftCore {
   /** Token of the write that persists the latest vote. A candidate counts its own vote only once it is durable (R3). */
   #voteToken = 0;
   #reported: Leadership;
+  /** Describes the last election that this server has won. */
+  #mayHaveLostEntries = false;
   #status: RaftStatus | undefined;
 
   /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */
@@ -360,7 +362,7 @@ export class RaftCore {
     }
     if (!election.isWon(this.#state)) return;
     if (election.kind === "preVote") this.#campaign("vote", false);
-    else this.#becomeLeader();
+    else this.#becomeLeader(election);
   }
 
   #written(token: number): void {
@@ -416,8 +418,9 @@ export class RaftCore {
     this.#previousPreVotes = new Map();
   }
 
-  #becomeLeader(): void {
+  #becomeLeader(election: Election): void {
     const state = this.#state;
+    this.#mayHaveLostEntries = election.mayHaveLostEntries(state);
     this.#stopCampaign();
     state.endRepair();
     state.leader = { id: state.id, address: state.address };
@@ -461,7 +464,10 @@ export class RaftCore {
   }
 
   #leadership(): Leadership {
-    return { role: this.#role(), term: this.#state.term, leader: this.#state.leader };
+    const current = { role: this.#role(), term: this.#state.term, leader: this.#state.leader };
+    return current.role === "leader" && this.#mayHaveLostEntries
+      ? { ...current, mayHaveLostEntries: true }
+      : current;
   }
 
   #takeLeadership(): Leadership | undefined {

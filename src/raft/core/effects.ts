@@ -244,6 +244,8 @@ export interface Leadership {
   readonly role: Role;
   readonly term: Term;
   readonly leader: Leader | undefined;
+  /** Set on a leader that was elected after a quorum of the voters had lost their logs. */
+  readonly mayHaveLostEntries?: true;
 }
 
 /** Actions for the driver, to be executed in field order unless noted otherwise. */

@@ -48,14 +48,24 @@ export class Election {
   }
 
   /** Requires a quorum of grants (§3.4). If some are provisional, the others must suffice by `quorumIsIntact`. */
-  isWon({ rules, membership }: RaftState): boolean {
-    const { voters, latest } = membership;
-    if (!rules.electionIsWon(this.#granted, voters)) return false;
+  isWon(state: RaftState): boolean {
+    const { voters, latest } = state.membership;
+    if (!state.rules.electionIsWon(this.#granted, voters)) return false;
+    const isUnanimous = latest.configuration.servers.every(({ id }) => this.#granted.has(id));
+    return this.#isIntact(state, isUnanimous);
+  }
+
+  /** Tests a won election: a whole quorum may have lost entries that no other server had. */
+  mayHaveLostEntries(state: RaftState): boolean {
+    return !this.#isIntact(state, false);
+  }
+
+  #isIntact({ rules, membership: { voters } }: RaftState, isUnanimous: boolean): boolean {
     if (this.#provisional.size === 0) return true;
     return rules.quorumIsIntact({
       intactCount: voters.filter((id) => this.#granted.has(id) && !this.#provisional.has(id)).length,
       voterCount: voters.length,
-      isUnanimous: latest.configuration.servers.every(({ id }) => this.#granted.has(id)),
+      isUnanimous,
     });
   }
 }

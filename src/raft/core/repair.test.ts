@@ -55,6 +55,7 @@ describe("a candidate with provisional votes", () => {
   /** Campaigns, and answers each server as `votes` says. The others stay silent. */
   function roleAfter(members: readonly string[], votes: Record<string, "full" | "provisional">): string {
     const server = new TestServer({ members, terms: [2] });
+    let reportsLoss = false;
     server.pass(2_000);
     for (let round = 0; round < 6; round += 1) {
       server.sync();
@@ -67,16 +68,17 @@ describe("a candidate with provisional votes", () => {
           term: message.term,
           ...vote,
         };
-        server.step({ kind: "response", requestId, message: response as never });
+        const { leadership } = server.step({ kind: "response", requestId, message: response as never });
+        reportsLoss ||= leadership?.mayHaveLostEntries === true;
       }
     }
-    return server.core.status().role;
+    return `${server.core.status().role}${reportsLoss ? " after a loss" : ""}`;
   }
 
   test.each([
     ["loses while a silent voter may have more", ["n1", "n2", "n3"], { n2: "provisional" }, "candidate"],
     ["wins with an intact quorum", ["n1", "n2", "n3"], { n2: "provisional", n3: "full" }, "leader"],
-    ["wins unanimously", ["n1", "n2", "n3"], { n2: "provisional", n3: "provisional" }, "leader"],
+    ["wins unanimously", ["n1", "n2", "n3"], { n2: "provisional", n3: "provisional" }, "leader after a loss"],
     [
       "wins among two voters, since it is part of every quorum",
       ["n1", "n2"],
@@ -93,7 +95,7 @@ describe("a candidate with provisional votes", () => {
       "asks the nonvoter",
       ["n1", "n2", "n3", "n4?"],
       { n2: "provisional", n3: "provisional", n4: "full" },
-      "leader",
+      "leader after a loss",
     ],
   ] as const)("%s", (...[, members, votes, role]) => {
     expect(roleAfter(members, votes)).toBe(role);

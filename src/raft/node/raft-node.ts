@@ -428,10 +428,11 @@ export class RaftNode implements Consensus {
     });
   }
 
-  #leadershipChanged(leadership: Leadership): void {
-    const { role, term: newTerm, leader } = leadership;
-    this.#deps.log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
-    const { metrics } = this.#deps;
+  #leadershipChanged({ role, term: newTerm, leader, mayHaveLostEntries }: Leadership): void {
+    const { log, metrics } = this.#deps;
+    log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
+    if (mayHaveLostEntries)
+      log.error("most voters have lost log entries: writes may be missing, and fencing tokens may repeat");
     metrics.count(`raft.state.${role}`);
     // Becoming a candidate counts as a heartbeat timeout.
     if (role === "candidate") metrics.count("raft.transition.heartbeat_timeout");
