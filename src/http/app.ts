@@ -16,12 +16,7 @@ import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
 import { Renderings, type RenderingsDeps } from "./rendering.ts";
-import {
-  forbidRepeat,
-  isBlockingRead,
-  RetainedResponses,
-  type RetainedResponsesDeps,
-} from "./retained-responses.ts";
+import { forbidRepeat, RetainedResponses, type RetainedResponsesDeps } from "./retained-responses.ts";
 import {
   decodePath,
   HttpError,
@@ -39,6 +34,7 @@ import { RequestContexts, type Recording } from "./request-context.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 import { tokenOf } from "./read-params.ts";
+import { isBlockingRead } from "../wire/http/blocking-read.ts";
 import { ParkedQueries, type QueryTimes } from "./scheduling/parked-queries.ts";
 import { RequestJob } from "./scheduling/request-job.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
@@ -340,7 +336,7 @@ class Routed implements RoutedRequest {
   }
   header(name: string): string | undefined {
     const value = this.#request.header(name);
-    this.#target.recording?.vary.set(name, value);
+    this.#target.recording?.vary.add(name, value);
     return value;
   }
   body(

@@ -14,6 +14,7 @@ import { DefaultNamer } from "../wire/schema/namespaced.ts";
 import { tokenOf } from "./read-params.ts";
 import type { Route, RoutedRequest, HttpContext, HttpCache } from "./types.ts";
 import { namesDefault } from "./namespaces/tenancy.ts";
+import type { Variant } from "./scheduling/equal-reads.ts";
 import type { RecordedReads } from "../wire/rpc/retained.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -21,8 +22,7 @@ import type { Metrics } from "../lib/metrics.ts";
 /** Collects what a response depends on. The client's address is not recorded, so no reply may depend on it. */
 export interface Recording {
   readonly reads: RecordedReads;
-  /** The request headers that the handler has read. */
-  readonly vary: Map<string, string | undefined>;
+  readonly vary: Variant;
   /** Replay the handler's metrics. A use runs no handler, so timers record only its wait. */
   readonly measurements: ((waitedMs?: number) => void)[];
   /** Time that the request has waited before its handler, which timers include. */

@@ -9,14 +9,15 @@ import { assert } from "../lib/assert.ts";
 import { hashText, Recurrence } from "../lib/retention/recurrence.ts";
 import { permitMsMax, type RepeatPermit, type RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { RetainedMap } from "../lib/retention/retention.ts";
+import { isBlockingRead } from "../wire/http/blocking-read.ts";
 import type { Confirmation } from "../wire/rpc/dependency.ts";
 import { RecordedReads } from "../wire/rpc/retained.ts";
 import type { HttpContext, HttpRequest, HttpResponse } from "./types.ts";
+import { requestKey, Variant } from "./scheduling/equal-reads.ts";
 import type { Recording } from "./request-context.ts";
 import type { ServerCall } from "../lib/load/request-trace.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 
-const keyLengthMax = 2_048;
 /** Larger responses are still rendered once for each result, and are not worth a second copy. */
 const bodyBytesMax = 1024 * 1024;
 const lastContactHeader = "X-Consul-Lastcontact";
@@ -65,12 +66,11 @@ export class RetainedResponses {
   /** Requires a retainable route. Throws or rejects as the handler does. */
   respond(caller: Caller): Responding {
     const { request, handle, job } = caller;
-    // Each blocking query has another index, and must not displace the requests that recur.
     const isPlain = request.method === "GET" && !isBlockingRead(request) && !consistent.test(request.search);
     const key = isPlain ? requestKey(request, this.#deps.context) : undefined;
     if (key === undefined) return handle();
     const entry = this.#entries.get(key);
-    if (entry === undefined || !isSameVariant(entry, request)) return this.#miss(caller, key);
+    if (entry === undefined || !entry.vary.matches(request)) return this.#miss(caller, key);
     const finish = (lastContactMs: Confirmation): Responding => {
       if (lastContactMs !== undefined) return this.#use(caller, entry, lastContactMs);
       if (confirmation instanceof Promise) job.trace?.close("forwarded");
@@ -104,7 +104,7 @@ export class RetainedResponses {
     const { context } = this.#deps;
     assert(request.method === "GET", "only the response to a GET is retained");
     const reads = new RecordedReads(context.rpc);
-    const vary = new Map<string, string | undefined>();
+    const vary = new Variant();
     const measurements: (() => void)[] = [];
     let isRetained = false;
     try {
@@ -159,23 +159,4 @@ export class RetainedResponses {
     const { slot, generation } = permit;
     return { slot, generation, validForMs: Math.min(permitMsMax, guarantee.validForMs) };
   }
-}
-
-export function isBlockingRead({ method, search }: HttpRequest): boolean {
-  return method === "GET" && search.includes("index=");
-}
-
-/** Identifies a read with its token and namespace. Returns `undefined` if it is too long to keep. */
-export function requestKey(
-  request: HttpRequest,
-  context: Pick<HttpContext, "agentToken">,
-): string | undefined {
-  const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}\n${request.header("x-consul-namespace")}`;
-  const key = `${request.path}?${request.search}\n${tokens}\n${request.header("accept-encoding")}\n${context.agentToken?.()}`;
-  return key.length > keyLengthMax ? undefined : key;
-}
-
-export function isSameVariant({ vary }: Pick<Recording, "vary">, request: HttpRequest): boolean {
-  for (const name of vary.keys()) if (request.header(name) !== vary.get(name)) return false;
-  return true;
 }

@@ -9,8 +9,9 @@ import { queryWaitMs } from "../../domain/wait-spent.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import { RecordedReads } from "../../wire/rpc/retained.ts";
 import type { Recording } from "../request-context.ts";
-import { isSameVariant, requestKey, type Caller, type Responding } from "../retained-responses.ts";
+import type { Caller, Responding } from "../retained-responses.ts";
 import type { HttpContext, HttpResponse } from "../types.ts";
+import { requestKey, Variant } from "./equal-reads.ts";
 import { restOf, SharedQuery, type BlockingCall, type Outcome } from "./shared-query.ts";
 
 /** Sharing costs two RPCs, so this many equal queries run alone. */
@@ -86,7 +87,7 @@ export class ParkedQueries {
     const joiner = { request, handle, job, arrivedMs };
     if (shared === undefined)
       return unshared.test(request.search) ? handle() : this.#open(joiner, group, times);
-    if (!shared.query.isOpen || !isSameVariant(shared, request)) return handle();
+    if (!shared.query.isOpen || !shared.vary.matches(request)) return handle();
     if (shared.namespace !== undefined) request.namespace = shared.namespace;
     const { query } = shared;
     return new Promise((resolve) => {
@@ -101,7 +102,7 @@ export class ParkedQueries {
     const { request, handle, arrivedMs } = joiner;
     const recording: Recording = this.#intercept(async (method, args, signal) => {
       const call = blockingCall(method, args, times);
-      if (call === undefined || (group.shared !== undefined && !isSameVariant(group.shared, request)))
+      if (call === undefined || (group.shared !== undefined && !group.shared.vary.matches(request)))
         return this.#deps.rpc.call(method, args, signal);
       const { query } = (group.shared ??= {
         query: new SharedQuery(this.#deps, call),
@@ -118,7 +119,7 @@ export class ParkedQueries {
 
   #copy({ request, arrivedMs }: Joiner, outcome: Outcome | undefined): HttpResponse | undefined {
     const copy = outcome && this.#copies.get(outcome);
-    if (copy === undefined || !isSameVariant(copy, request)) return undefined;
+    if (copy === undefined || !copy.vary.matches(request)) return undefined;
     const waitedMs = this.#deps.clock.monotonicMs() - arrivedMs;
     for (const replay of copy.measurements) replay(waitedMs);
     return copy.response;
@@ -158,7 +159,7 @@ export class ParkedQueries {
     const call: Send = (method, args, signal) =>
       (count += 1) === 1 ? first(method, args, signal) : this.#deps.rpc.call(method, args, signal);
     const reads = new RecordedReads({ call: call as Rpc["call"] });
-    return { reads, vary: new Map(), measurements: [], callCount: () => count };
+    return { reads, vary: new Variant(), measurements: [], callCount: () => count };
   }
 }
 

@@ -2,6 +2,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { HttpRequest, RepeatRequest } from "../../http/types.ts";
 import type { RepeatCache } from "../../lib/retention/repeat-cache.ts";
+import { isBlockingRead } from "../../wire/http/blocking-read.ts";
 import type { RequestHead } from "../../wire/http/request-head.ts";
 import { RequestBody } from "./body.ts";
 
@@ -95,7 +96,8 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
 
   /** Sets `repeat` if the request recurs. Call it before the app gets the request. */
   askForPermit(repeats: Pick<RepeatCache<unknown>, "wantsPermit"> | undefined): void {
-    const isWanted = this.isPlainRead && this.keepsAlive && repeats?.wantsPermit(this.text) === true;
+    const mayRepeat = this.isPlainRead && this.keepsAlive && !isBlockingRead(this);
+    const isWanted = mayRepeat && repeats?.wantsPermit(this.text) === true;
     this.repeat = isWanted ? { isWanted, sentMs: performance.now() } : undefined;
   }
 
