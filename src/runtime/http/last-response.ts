@@ -1,3 +1,4 @@
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { RepeatedResponse } from "./repeated-response.ts";
 
 interface SmallResponse {
@@ -6,7 +7,7 @@ interface SmallResponse {
   readonly body: string | Uint8Array;
 }
 
-/** Keeps the bytes of a response that is sent many times in a row, as to the waiters of equal blocking queries. */
+/** Keeps the bytes of a response that is sent many times in a row, as to the queries that one change wakes. */
 export class LastResponse {
   #last: SmallResponse | undefined;
   #encodings: string | undefined;
@@ -31,10 +32,10 @@ export class LastResponse {
   #isLast({ status, headers, body }: SmallResponse, encodings: string | undefined): boolean {
     const last = this.#last;
     return (
-      last?.headers === headers &&
-      last.body === body &&
+      last?.body === body &&
       last.status === status &&
-      this.#encodings === encodings
+      this.#encodings === encodings &&
+      isSameValue(last.headers, headers)
     );
   }
 }

@@ -176,21 +176,22 @@ export class WatchRegistry {
       [Symbol.dispose]: (): void => {
         if (!isActive) return;
         isActive = false;
-        for (const name of set.topics) remove(this.#topics, name, once);
-        for (const name of set.indexes) remove(this.#indexes, name, once);
-        for (const key of set.kvKeys) remove(this.#keys, key, once);
-        for (const prefix of set.kvPrefixes) {
-          if (remove(this.#prefixes, prefix, once)) this.#countLength(prefix.length, -1);
-        }
+        this.#update(set, once, -1);
       },
     };
-    for (const name of set.topics) add(this.#topics, name, once);
-    for (const name of set.indexes) add(this.#indexes, name, once);
-    for (const key of set.kvKeys) add(this.#keys, key, once);
-    for (const prefix of set.kvPrefixes) {
-      if (add(this.#prefixes, prefix, once)) this.#countLength(prefix.length, 1);
-    }
+    this.#update(set, once, 1);
     return handle;
+  }
+
+  /** Adds or removes a watch. Most of a set's kinds are empty, and an iterator costs more than the test. */
+  #update({ topics, indexes, kvKeys, kvPrefixes }: WatchSet, fire: Fire, by: 1 | -1): void {
+    const change = by === 1 ? add : remove;
+    if (topics.size > 0) for (const name of topics) change(this.#topics, name, fire);
+    if (indexes.size > 0) for (const name of indexes) change(this.#indexes, name, fire);
+    if (kvKeys.size > 0) for (const key of kvKeys) change(this.#keys, key, fire);
+    if (kvPrefixes.size > 0)
+      for (const prefix of kvPrefixes)
+        if (change(this.#prefixes, prefix, fire)) this.#countLength(prefix.length, by);
   }
 
   /** Fires everything that depends on the topics, keys or last indexes. */
