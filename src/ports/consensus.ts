@@ -70,6 +70,13 @@ export interface ConsensusStatus {
    * nothing. Unlike a `leaseMs` of 0, this excludes a new leader and a leadership transfer.
    */
   readonly isCutOff?: boolean;
+  /**
+   * True while this server rejects its latest leader, whose log contradicts this server's snapshot. An interrupted
+   * restore leaves such a snapshot. The server's indexes then say nothing about that leader's log.
+   */
+  readonly isDiverged?: boolean;
+  /** True on a leader that was elected after a quorum of the voters had lost their logs, until it restores a snapshot. */
+  readonly mayLackWrites?: boolean;
   /** Address of the candidate that got this server's vote in `term`. */
   readonly votedFor?: string | undefined;
   /** Set while this server cannot store entries or votes. */
