@@ -17,6 +17,7 @@ test("a check that saw no file fails", () => {
 
 test.each([
   { what: "500 lines", path: "src/a.ts", text: lines(500) },
+  { what: "blank lines and lone braces", path: "src/a.ts", text: `{\n\n${lines(500)}\n}\n` },
   { what: "a coined word outside a name", path: "src/a.ts", text: 'f("usual"); // as usual.\n' },
   { what: "a long test", path: "src/a.test.ts", text: lines(900) },
   { what: "a long table", path: "src/a.table.ts", text: lines(900) },

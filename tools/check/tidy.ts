@@ -23,6 +23,8 @@ export interface TidyReport {
 }
 
 const lineCountMax = 500;
+/** Blank lines and lone braces do not count, so that the limit does not discourage paragraphs. */
+const layoutLine = /^\s*[{}]?\s*$/u;
 const columnCountMax = 120;
 
 // Built from parts, so that this file passes its own rules.
@@ -87,8 +89,9 @@ function checkCode(path: string, text: string): readonly string[] {
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.
   const lines = rawLines.some(mayBreak) ? withoutLiterals(parsed.program, text).split("\n") : rawLines;
-  if (lines.length - 1 > lineCountMax && !isLengthExempt(path)) {
-    problems.push(`${path}:${lineCountMax}: ${lines.length - 1} lines, at most ${lineCountMax}`);
+  const lineCount = rawLines.filter((line) => !layoutLine.test(line)).length;
+  if (lineCount > lineCountMax && !isLengthExempt(path)) {
+    problems.push(`${path}:${lineCountMax}: ${lineCount} lines, at most ${lineCountMax}`);
   }
   for (const [index, line] of lines.entries()) {
     if (blockingMatcher.test(line)) {
