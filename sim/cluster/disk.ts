@@ -282,8 +282,10 @@ class SimSnapshotStore implements SnapshotStore {
     this.#sync = sync;
   }
 
-  newest(): Promise<SnapshotMeta | undefined> {
-    return Promise.resolve(this.#data.snapshots.find((one) => !this.#failsChecksum(one))?.meta);
+  newest(_skipped?: unknown, accepts?: (meta: SnapshotMeta) => boolean): Promise<SnapshotMeta | undefined> {
+    return Promise.resolve(
+      this.#data.snapshots.find((one) => accepts?.(one.meta) !== false && !this.#failsChecksum(one))?.meta,
+    );
   }
 
   /** Atomic: a crash before the final sync leaves nothing. */

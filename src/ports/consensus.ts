@@ -75,7 +75,7 @@ export interface ConsensusStatus {
    * restore leaves such a snapshot. The server's indexes then say nothing about that leader's log.
    */
   readonly isDiverged?: boolean;
-  /** True on a leader that was elected after a quorum of the voters had lost their logs, until it restores a snapshot. */
+  /** True on a leader that was elected after a quorum of the voters had lost their logs, until it raises the index. */
   readonly mayLackWrites?: boolean;
   /** Address of the candidate that got this server's vote in `term`. */
   readonly votedFor?: string | undefined;

@@ -31,7 +31,7 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
   }
   return {
     ...(snapshots.integrity !== undefined && { integrity: snapshots.integrity }),
-    newest: (skipped) => snapshots.newest(skipped),
+    newest: (skipped, accepts) => snapshots.newest(skipped, accepts),
     open: (end) => snapshots.open(end),
     remove: (end) => snapshots.remove(end),
     removeBefore: (end) => snapshots.removeBefore(end),

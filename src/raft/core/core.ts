@@ -15,21 +15,18 @@ import { assert, must, unreachable } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import { term as toTerm, type LogIndex, type Term } from "../../domain/log-index.ts";
 import { compactLog, nextSnapshotMetadata, takeSnapshot } from "./compaction.ts";
-import { acceptEntries, acceptSnapshot, appendResponse, isStaleSnapshot } from "./follower.ts";
+import { acceptEntries, appendResponse } from "./follower.ts";
 import type { Effects, Input, Leadership, LogWrite, Role } from "./effects.ts";
 import { lacksPreVote, requestVotes, Election, type ElectionKind } from "./election.ts";
 import type { ServerId, SnapshotMetadata } from "./entry.ts";
 import { LeaderState } from "./leader.ts";
-import { responseProblem, receivedSnapshotProblem, requestProblem, termMax } from "./message-problem.ts";
-import type {
-  AppendEntriesRequest,
-  InstallSnapshotRequest,
-  RequestPreVoteResponse,
-  RequestVoteRequest,
-} from "./messages.ts";
+import { conflictProblem, responseProblem, requestProblem, termMax } from "./message-problem.ts";
+import type { AppendEntriesRequest, RequestPreVoteResponse, RequestVoteRequest } from "./messages.ts";
 import { protocolVersion } from "./messages.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { statusOf } from "./build-status.ts";
+import { findDivergence, type LeaderRequest } from "./snapshots/divergence.ts";
+import { SnapshotReceiver } from "./snapshots/receiver.ts";
 import { RaftState } from "./state.ts";
 import type { RaftStart, RaftStatus } from "./status.ts";
 import {
@@ -46,12 +43,6 @@ import { ElectionTimer } from "./failover/election-timer.ts";
 /** Error message of hashicorp/raft. */
 const versionError = "operation not supported with current protocol version";
 
-/** An InstallSnapshot request whose data is still being received, and its sender. */
-interface Receiving {
-  readonly message: InstallSnapshotRequest;
-  readonly from: string | undefined;
-}
-
 type InboundRequest = Extract<Input, { kind: "request" }>;
 type InboundResponse = Extract<Input, { kind: "response" }>;
 
@@ -64,7 +55,7 @@ export class RaftCore {
   /** Requests of the previous pre-vote round for the same term. Late grants from slow peers still count. */
   #previousPreVotes: ReadonlyMap<number, ServerId> = new Map();
   readonly #timer: ElectionTimer;
-  readonly #receiving = new Map<number, Receiving>();
+  readonly #snapshots: SnapshotReceiver;
   #writeToken = 0;
   /** Token of the write that persists the latest vote. A candidate counts its own vote only once it is durable (R3). */
   #voteToken = 0;
@@ -77,6 +68,7 @@ export class RaftCore {
   constructor(start: RaftStart) {
     this.#state = new RaftState(start);
     this.#timer = new ElectionTimer(this.#state);
+    this.#snapshots = new SnapshotReceiver(this.#state);
     if (start.options.soleVoterCampaignsAtOnce) this.campaignIfAlone();
     this.#reported = this.#leadership();
   }
@@ -194,7 +186,8 @@ export class RaftCore {
       case "compact":
         return compactLog(this.#state, 0, input.through);
       case "snapshotReceived":
-        return this.#snapshotReceived(input.inboundId, input.ok);
+        if (this.#snapshots.end(input.inboundId, input.ok)) this.#timer.recordContact();
+        return;
       default:
         return unreachable(input);
     }
@@ -211,13 +204,12 @@ export class RaftCore {
     if (problem !== undefined) return outbox.refuseRequest(inboundId, { message, from, problem });
     switch (message.kind) {
       case "appendEntries":
-        return this.#appendEntries(inboundId, message);
+      case "installSnapshot":
+        return this.#leaderRequest(input, message);
       case "requestVote":
         return this.#requestVote(inboundId, message);
       case "requestPreVote":
         return outbox.reply(inboundId, decidePreVote(this.#state, message, this.#timer.isSyncing));
-      case "installSnapshot":
-        return this.#installSnapshot(inboundId, { message, from });
       case "timeoutNow":
         outbox.reply(inboundId, { kind: "timeoutNowResponse", header: this.#state.header });
         if (
@@ -232,55 +224,32 @@ export class RaftCore {
     }
   }
 
-  /** Rejects a stale leader with the current term, which makes it step down (§3.3). Otherwise follows the sender. */
+  /** Follows the sender, unless it is deposed, or its log contradicts the snapshot (R16) or a committed entry (R6). */
+  #leaderRequest({ inboundId, from }: InboundRequest, message: LeaderRequest): void {
+    const state = this.#state;
+    const divergence = findDivergence(state, message);
+    if (divergence !== undefined) {
+      state.divergence = divergence;
+      this.#timer.recordRejectedLeader();
+    }
+
+    const problem = divergence?.problem ?? conflictProblem(state, message);
+    if (problem !== undefined) return state.outbox.refuseRequest(inboundId, { message, from, problem });
+
+    if (message.term >= state.term) this.#acceptLeader(message);
+    if (message.kind === "appendEntries") this.#appendEntries(inboundId, message);
+    else this.#snapshots.begin(inboundId, { message, from });
+  }
+
+  /** Rejects a stale leader with the current term, which makes it step down (§3.3). */
   #appendEntries(inboundId: number, message: AppendEntriesRequest): void {
     const state = this.#state;
     if (message.term < state.term) {
       const late = appendResponse(state, { lastLog: state.log.lastIndex, success: false });
       return state.outbox.reply(inboundId, { ...late, noRetryBackoff: false });
     }
-    this.#acceptLeader(message);
     state.recordLeaderCommit(message.commitHint ?? message.leaderCommit);
     acceptEntries(state, inboundId, message);
-  }
-
-  #installSnapshot(inboundId: number, receiving: Receiving): void {
-    const state = this.#state;
-    const { message } = receiving;
-    const response = { kind: "installSnapshotResponse", header: state.header } as const;
-    if (message.term < state.term)
-      return state.outbox.reply(inboundId, { ...response, term: state.term, success: false });
-    this.#acceptLeader(message);
-    state.recordLeaderCommit(message.lastLogIndex);
-    if (isStaleSnapshot(state, message))
-      return state.outbox.replyAfterWrite(inboundId, { ...response, term: state.term, success: true });
-    state.adoptClusterId(message.header.clusterId);
-    this.#receiving.set(inboundId, receiving);
-    state.outbox.receiveSnapshot({ inboundId, ...receiving });
-  }
-
-  /** Installs a received snapshot. Safe even after a leader change, because it holds only committed state. */
-  #snapshotReceived(inboundId: number, ok: boolean): void {
-    const state = this.#state;
-    const { message, from } = must(
-      this.#receiving.get(inboundId),
-      "a snapshot must be requested before it is received",
-    );
-    this.#receiving.delete(inboundId);
-    const problem = ok ? receivedSnapshotProblem(state, message) : undefined;
-    // Delete a rejected or outdated snapshot, or a restart could load it.
-    if (ok && (problem !== undefined || message.lastLogIndex < (state.snapshot?.index ?? 0)))
-      state.outbox.dropSnapshot({ index: message.lastLogIndex, term: message.lastLogTerm });
-    if (problem !== undefined) return state.outbox.refuseRequest(inboundId, { message, from, problem });
-    if (ok && this.#leading === undefined && !isStaleSnapshot(state, message)) acceptSnapshot(state, message);
-    if (ok && message.term === state.term && this.#leading === undefined) this.#timer.recordContact();
-    const response = {
-      kind: "installSnapshotResponse",
-      header: state.header,
-      term: state.term,
-      success: ok,
-    } as const;
-    state.outbox.replyAfterWrite(inboundId, response);
   }
 
   /** Handles RequestVote. A grant waits for the disk (R3) and resets the election timer; a denial does not (§3.4). */
@@ -307,7 +276,7 @@ export class RaftCore {
   }
 
   /** Accepts the sender as leader and resets the election timer. Its term must not be lower than the local one. */
-  #acceptLeader(message: AppendEntriesRequest | InstallSnapshotRequest): void {
+  #acceptLeader(message: LeaderRequest): void {
     const state = this.#state;
     if (state.rules.isNewerTerm(message.term, state.term)) this.#enterTerm(message.term);
     assert(this.#leading === undefined, "a term must not have two leaders");
@@ -423,6 +392,7 @@ export class RaftCore {
     this.#mayHaveLostEntries = election.mayHaveLostEntries(state);
     this.#stopCampaign();
     state.endRepair();
+    state.divergence = undefined;
     state.leader = { id: state.id, address: state.address };
     this.#leading = new LeaderState(state);
   }
@@ -441,11 +411,11 @@ export class RaftCore {
 
   /** Steps down without changing the term. */
   #becomeFollower(): void {
-    const wasLeading = this.#leading;
+    const wasLeading = must(this.#leading, "only a leader steps down");
     this.#leading = undefined;
-    wasLeading?.end(false);
+    wasLeading.end(false);
     this.#state.leader = undefined;
-    this.#timer.recordStepDown();
+    this.#timer.recordStepDown(wasLeading.quorumContactMs());
   }
 
   /** Combines hard state and log changes in one atomic write, so that no entry is durable before its term (R1). */
@@ -464,7 +434,7 @@ export class RaftCore {
   }
 
   #leadership(): Leadership {
-    const current = { role: this.#role(), term: this.#state.term, leader: this.#state.leader };
+    const current = { role: this.#role(), term: this.#state.term, leader: this.#state.followedLeader };
     return current.role === "leader" && this.#mayHaveLostEntries
       ? { ...current, mayHaveLostEntries: true }
       : current;
@@ -472,7 +442,8 @@ export class RaftCore {
 
   #takeLeadership(): Leadership | undefined {
     const { role, term, leader } = this.#reported;
-    if (role === this.#role() && term === this.#state.term && leader === this.#state.leader) return undefined;
+    if (role === this.#role() && term === this.#state.term && leader === this.#state.followedLeader)
+      return undefined;
     this.#reported = this.#leadership();
     return this.#reported;
   }

@@ -96,7 +96,7 @@ export type Input =
    * `core.isRestoring(proposalId)` true. Yields `proposed` for the no-op that follows the snapshot.
    */
   | { readonly kind: "restored"; readonly proposalId: number }
-  /** The planned snapshot could not be stored or decoded; normal operation resumes. Ignored if no longer planned. */
+  /** The planned snapshot is not in the store, and never will be; normal operation resumes. Ignored if not planned. */
   | { readonly kind: "restoreFailed"; readonly proposalId: number }
   /** ReadIndex request: confirms leadership with a quorum after this input. Yields `verified` or `refused`. */
   | { readonly kind: "verifyLeader"; readonly proposalId: number }
@@ -261,7 +261,7 @@ export interface Effects {
   readonly sendAfterWrite: readonly Outgoing[];
   readonly receiveSnapshot: readonly ReceiveSnapshot[];
   readonly sendSnapshot: readonly SendSnapshot[];
-  /** Received snapshots to delete, so that a restart cannot load them. */
+  /** Received snapshots to delete before the next one is stored, so that a restart cannot load them. */
   readonly dropSnapshots: readonly SnapshotEnd[];
   readonly refused: readonly RefusedMessage[];
   /** Restore the state machine from this received snapshot, after all earlier `apply` and before this one. */

@@ -1,5 +1,5 @@
 /**
- * Follower side of log replication: handles AppendEntries and InstallSnapshot.
+ * Follower side of log replication: handles AppendEntries.
  *
  * The consistency check on the previous entry maintains the Log Matching Property (R14). The caller has already checked
  * the term and validated the message (`message-problem.ts`); the assertions reached from here rely on that.
@@ -7,8 +7,7 @@
  * Source: protocol/raft.md §3; Ongaro 2014, §3.5, §5.
  */
 import { logIndex, term as toTerm, type LogIndex } from "../../domain/log-index.ts";
-import type { SnapshotMetadata } from "./entry.ts";
-import type { AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest } from "./messages.ts";
+import type { AppendEntriesRequest, AppendEntriesResponse } from "./messages.ts";
 import type { RaftState } from "./state.ts";
 
 const diskFullError = "no space left on device";
@@ -27,6 +26,7 @@ export function acceptEntries(state: RaftState, inboundId: number, message: Appe
   if (mayFill && !state.isDiskStuck) state.followRepair(message);
   const matches = mayFill && previousMatches(state, message);
   if (matches) {
+    if (message.prevLogIndex >= state.commitIndex) state.divergence = undefined;
     // A full or stalled disk accepts no new entries, but those already stored can still be committed.
     if (!state.isDiskStuck) appendNewEntries(state, message);
     const matched = logIndex(message.prevLogIndex + (state.isDiskStuck ? 0 : message.entries.length));
@@ -73,39 +73,7 @@ function endRepairIfComplete(state: RaftState, message: AppendEntriesRequest): v
   if (state.votedFor === undefined) state.vote(message.leader);
 }
 
-/** Reports whether the snapshot is already covered by the commit index. Installing it could roll back applied state. */
-export function isStaleSnapshot(state: RaftState, message: InstallSnapshotRequest): boolean {
-  return message.lastLogIndex <= state.commitIndex;
-}
-
-export function snapshotMetadataOf(message: InstallSnapshotRequest): SnapshotMetadata {
-  const { lastLogIndex: index, lastLogTerm: term, configuration, configurationIndex, checksums } = message;
-  return { index, term, configuration, configurationIndex, checksums };
-}
-
-/**
- * Installs a snapshot that is durable on disk.
- *
- * If the log contains the snapshot's last entry, the entries after it are retained, because this server may have
- * acknowledged them. Otherwise the log conflicts or is too short, and is discarded (§5.1).
- */
-export function acceptSnapshot(state: RaftState, message: InstallSnapshotRequest): void {
-  const term = state.rules.snapshotTerm(message.lastLogTerm);
-  const metadata = snapshotMetadataOf(message);
-  if (state.log.termAt(metadata.index) === metadata.term) {
-    state.log.setSnapshotEnd({ index: metadata.index, term });
-    state.commitThrough(metadata.index);
-  } else {
-    state.log.restart({ index: metadata.index, term });
-    state.membership.restart({
-      configuration: metadata.configuration,
-      index: metadata.configurationIndex,
-    });
-  }
-  state.jumpTo(metadata);
-}
-
-/** Runs the consistency check (§3.5). A compacted entry is committed, so it matches by Leader Completeness. */
+/** Runs the consistency check (§3.5). A compacted entry matches, since `findDivergence` has passed its term. */
 function previousMatches(state: RaftState, message: AppendEntriesRequest): boolean {
   if (message.prevLogIndex === 0) return true;
   const local = state.log.termAt(message.prevLogIndex);
@@ -118,7 +86,7 @@ function previousMatches(state: RaftState, message: AppendEntriesRequest): boole
  * cannot remove entries that were already acknowledged (§3.5).
  */
 function appendNewEntries(state: RaftState, message: AppendEntriesRequest): void {
-  // Skip compacted entries. They are committed and therefore identical to the leader's.
+  // Skip compacted entries, which the snapshot covers.
   const first = state.log.firstIndex;
   const entries = message.entries.filter((entry) => entry.index >= first);
   const present = state.rules.countPresent(entries, (index) => state.log.termAt(index));

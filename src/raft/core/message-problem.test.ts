@@ -190,26 +190,15 @@ describe("a snapshot that finishes arriving after the log has advanced", () => {
     expect(installSnapshot).toBeUndefined();
   });
 
-  test("is rejected and deleted by a leader that lacks its last entry", () => {
-    const { server, inboundId } = begun([50, 4]);
+  test.each([
+    { what: "lacks", index: 50, lastTerm: 4 },
+    { what: "has", index: 4, lastTerm: 3 },
+  ])("is deleted by a leader that $what its last entry", ({ index, lastTerm }) => {
+    const { server, inboundId } = begun([index, lastTerm]);
     server.elect();
-    const { refused, dropSnapshots } = server.step({ kind: "snapshotReceived", inboundId, ok: true });
-    expect(refused).toHaveLength(1);
-    expect(dropSnapshots).toHaveLength(1);
-    expect(server.core.status().role).toBe("leader");
-  });
-
-  test("has no effect on a leader that has its last entry but has not yet committed it", () => {
-    const { server, inboundId } = begun([4, 3]);
-    server.elect();
-    const { refused, dropSnapshots, installSnapshot } = server.step({
-      kind: "snapshotReceived",
-      inboundId,
-      ok: true,
-    });
-    expect({ refused, dropSnapshots, installSnapshot }).toEqual({
+    expect(server.step({ kind: "snapshotReceived", inboundId, ok: true })).toMatchObject({
       refused: [],
-      dropSnapshots: [],
+      dropSnapshots: [{ index, term: lastTerm }],
       installSnapshot: undefined,
     });
     expect(server.core.status().role).toBe("leader");

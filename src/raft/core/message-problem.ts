@@ -24,6 +24,7 @@ import type {
   RequestPreVoteRequest,
   RequestVoteRequest,
 } from "./messages.ts";
+import { describeContradiction, type LeaderRequest } from "./snapshots/divergence.ts";
 import type { RaftState } from "./state.ts";
 import { describeLog, isClusterId } from "../../domain/joining/cluster-id.ts";
 
@@ -34,9 +35,7 @@ export const termLeapMax = 2 ** 32;
 /** Maximum log index. Far above any restored snapshot's index, which leaves room for the entries after it. */
 export const indexMax = 2 ** 53 - 2 ** 32;
 
-type FromLeader = AppendEntriesRequest | InstallSnapshotRequest;
-
-/** Returns a description of the protocol violation in a request, or undefined if it is valid. */
+/** Describes the protocol violation in a request, if any. `conflictProblem` compares a valid one with the log. */
 export function requestProblem(state: RaftState, message: RaftRequest): string | undefined {
   const problem = clusterProblem(state, message.header);
   if (problem !== undefined) return problem;
@@ -45,9 +44,7 @@ export function requestProblem(state: RaftState, message: RaftRequest): string |
       return termProblem(state, message.term) ?? appendProblem(state, message);
     case "installSnapshot":
       return (
-        termProblem(state, message.term) ??
-        snapshotShapeProblem(message) ??
-        snapshotConflictProblem(state, message)
+        termProblem(state, message.term) ?? snapshotShapeProblem(message) ?? leaderProblem(state, message)
       );
     case "requestVote":
       if (message.candidate === "") return "a candidate without an address";
@@ -78,20 +75,23 @@ function clusterProblem({ header, rules, log }: RaftState, { clusterId }: Header
     : undefined;
 }
 
+/** Leader Completeness: describes the conflict of a leader's request with the committed log, if any. */
+export function conflictProblem(state: RaftState, message: LeaderRequest): string | undefined {
+  // A deposed leader's log may legitimately differ. It gets the normal rejection with the current term.
+  if (message.term < state.term) return undefined;
+  return message.kind === "appendEntries"
+    ? logProblem(state, message)
+    : snapshotConflictProblem(state, message);
+}
+
 /** Revalidates a snapshot once its data has arrived, because the log may have advanced meanwhile. */
 export function receivedSnapshotProblem(
   state: RaftState,
   message: InstallSnapshotRequest,
 ): string | undefined {
-  const { lastLogIndex, lastLogTerm } = message;
-  const isLeading = state.leader?.id === state.id;
-  // Leader Completeness: a leader has every committed entry, even if its commit index lags.
-  if (isLeading && lastLogIndex > state.commitIndex && state.log.termAt(lastLogIndex) !== lastLogTerm)
-    return `a snapshot through ${lastLogIndex}, which this leader does not have`;
-  return snapshotConflictProblem(state, message);
+  return snapshotConflictProblem(state, message) ?? leaderProblem(state, message);
 }
 
-/** Checks a snapshot against the committed log. A snapshot holds only committed state, whatever its sender's term. */
 function snapshotConflictProblem(state: RaftState, message: InstallSnapshotRequest): string | undefined {
   const { lastLogIndex, lastLogTerm } = message;
   if (lastLogIndex > state.commitIndex) {
@@ -99,9 +99,9 @@ function snapshotConflictProblem(state: RaftState, message: InstallSnapshotReque
     if (lastLogTerm < committedTerm)
       return `a snapshot through ${lastLogIndex} of term ${lastLogTerm}, behind a committed entry of term ${committedTerm}`;
   } else if (contradicts(state, lastLogIndex, lastLogTerm)) {
-    return contradiction("a snapshot through", lastLogIndex);
+    return describeContradiction(`a snapshot through ${lastLogIndex}`);
   }
-  return leaderProblem(state, message);
+  return undefined;
 }
 
 /** Bounds the term. Terms never decrease, so one absurd value would spread and exhaust them for the whole cluster. */
@@ -132,9 +132,8 @@ function appendProblem(state: RaftState, message: AppendEntriesRequest): string 
     logPositionProblem(prevLogIndex, prevLogTerm) ??
     orderProblem(message) ??
     contentProblem(state, message.entries);
-  // A deposed leader's log may legitimately differ. It gets the normal rejection with the current term.
   if (problem !== undefined || term < state.term) return problem;
-  return leaderProblem(state, message) ?? logProblem(state, message);
+  return leaderProblem(state, message);
 }
 
 /** Checks that indexes are contiguous, and that terms neither decrease nor exceed the leader's. */
@@ -195,7 +194,7 @@ function snapshotShapeProblem(message: InstallSnapshotRequest): string | undefin
 }
 
 /** Election Safety: rejects a second leader in the current term. */
-function leaderProblem(state: RaftState, message: FromLeader): string | undefined {
+function leaderProblem(state: RaftState, message: LeaderRequest): string | undefined {
   if (message.leader === "") return "a leader without an address";
   const { leader } = state;
   if (message.term !== state.term || leader === undefined) return undefined;
@@ -206,16 +205,15 @@ function leaderProblem(state: RaftState, message: FromLeader): string | undefine
   return isSame ? undefined : `a second leader of term ${state.term} beside ${leader.address}`;
 }
 
-/** Leader Completeness: rejects entries that conflict with the committed log. */
 function logProblem(state: RaftState, message: AppendEntriesRequest): string | undefined {
   const { prevLogIndex, prevLogTerm } = message;
   // A configuration is known to be committed once a later one follows it, even if `commitIndex` lags.
   const through = Math.max(state.commitIndex, state.membership.committed.index);
   if (prevLogIndex > 0 && prevLogIndex <= through && contradicts(state, prevLogIndex, prevLogTerm))
-    return contradiction("entries after", prevLogIndex);
+    return describeContradiction(`entries after ${prevLogIndex}`);
   for (const { index, term } of message.entries) {
     if (index > through) break;
-    if (contradicts(state, index, term)) return contradiction("entry", index);
+    if (contradicts(state, index, term)) return describeContradiction(`entry ${index}`);
   }
   return undefined;
 }
@@ -224,8 +222,4 @@ function logProblem(state: RaftState, message: AppendEntriesRequest): string | u
 function contradicts(state: RaftState, index: LogIndex, term: Term): boolean {
   const localTerm = state.log.termAt(index);
   return localTerm !== undefined && localTerm !== term;
-}
-
-function contradiction(what: string, index: LogIndex): string {
-  return `${what} ${index}, where our committed log has another term`;
 }

@@ -7,7 +7,7 @@
  * Source: Ongaro, "Consensus: Bridging Theory and Practice" (2014). Section numbers below refer to it.
  */
 import type { LogIndex, Term } from "../../domain/log-index.ts";
-import type { Entry, LogEnd, ServerId, Server } from "./entry.ts";
+import type { Entry, LogEnd, LogView, ServerId, Server } from "./entry.ts";
 import type { RaftOptions } from "./options.ts";
 import { majority, reachedByMajority } from "./quorum.ts";
 import { areOtherClusters } from "../../domain/joining/cluster-id.ts";
@@ -108,6 +108,25 @@ export interface Rules {
   leaseWaitMs(leaseMs: number): number;
   /** §5.1: a snapshot retains its last included term for the consistency check of the next entry. */
   snapshotTerm(term: Term): Term;
+  /**
+   * Terms never decrease within a log, so two positions in the opposite order belong to different histories. A server
+   * that overlooked this below its snapshot would acknowledge entries without storing them (R16).
+   */
+  areContradictory(a: LogEnd, b: LogEnd): boolean;
+  /** A server also rejects the heartbeats of a leader that contradicts its snapshot, or it would seem current (R16). */
+  remembersDivergence(): boolean;
+  /**
+   * A snapshot is installed only in its sender's term. One from a restore may be uncommitted, and would replace entries
+   * that this server has acknowledged to the successor (R25).
+   */
+  mayInstallSnapshot(senderTerm: Term, current: Term): boolean;
+  /**
+   * Tests a stored snapshot at a start. If the log ends in a later term without continuing it, a crash has preceded its
+   * installation or its removal. It was never acknowledged, but the entries may have been (R25).
+   */
+  isAbandoned(snapshot: LogEnd, log: LogView): boolean;
+  /** Returns the least time from a leader's last contact with a quorum to its next campaign (R12). */
+  campaignAfterStepDownMs(options: RaftOptions): number;
 }
 
 /** The correct rules. Only mutation tests use others. */
@@ -147,4 +166,11 @@ export const defaultRules: Rules = Object.freeze({
   roundFactor: (failedCount) => Math.min(2 ** failedCount, roundFactorMax),
   leaseWaitMs: (leaseMs) => Math.ceil(leaseMs * 1.05) + 1,
   snapshotTerm: (term) => term,
+  areContradictory: (a, b) =>
+    (a.index <= b.index && a.term > b.term) || (a.index >= b.index && a.term < b.term),
+  remembersDivergence: () => true,
+  mayInstallSnapshot: (senderTerm, current) => senderTerm === current,
+  isAbandoned: ({ index, term }, log) =>
+    log.firstIndex <= index && log.termAt(index) !== term && (log.termAt(log.lastIndex) ?? 0) > term,
+  campaignAfterStepDownMs: (options) => 2 * options.electionTimeoutMs,
 } satisfies Rules);

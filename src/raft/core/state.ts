@@ -26,6 +26,7 @@ import { Outbox } from "./outbox.ts";
 import { RaftLog } from "./raft-log.ts";
 import { Repair } from "./repair.ts";
 import { defaultRules, type Rules } from "./rules.ts";
+import type { Divergence } from "./snapshots/divergence.ts";
 import type { RaftStart } from "./status.ts";
 
 const scanBytesMax = 1_048_576;
@@ -59,6 +60,8 @@ export class RaftState {
   /** Time of the last contact from the leader or the last granted vote. */
   lastContactMs: MonotonicMs | undefined;
   snapshot: SnapshotMetadata | undefined;
+  /** Set from the rejection of a leader until this server leads, or a leader continues or replaces its snapshot. */
+  divergence: Divergence | undefined;
   /** True while writes fail for lack of space. */
   isDiskFull = false;
   /** The server lives on its reserve of disk space. */
@@ -118,6 +121,14 @@ export class RaftState {
   /** True if the disk accepts no writes. The server then neither votes, campaigns nor stores entries. */
   get isDiskStuck(): boolean {
     return this.isDiskFull || this.isDiskHung;
+  }
+  /** True while this server rejects a leader that contradicts its snapshot (R16). */
+  get isDiverged(): boolean {
+    return this.divergence !== undefined && this.leader?.id !== this.id;
+  }
+  /** The leader to report. A diverged server has none, but denies votes to others until the lease has ended (R22). */
+  get followedLeader(): Leader | undefined {
+    return this.isDiverged ? undefined : this.leader;
   }
   get header(): Header {
     return this.#header;

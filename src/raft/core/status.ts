@@ -49,6 +49,8 @@ export interface RaftStatus {
   readonly term: Term;
   readonly votedFor: string | undefined;
   readonly leader: Leader | undefined;
+  /** See `ConsensusStatus`. */
+  readonly isDiverged: boolean;
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;

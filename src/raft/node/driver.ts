@@ -8,7 +8,7 @@
  * in a long iteration, so that the disk writes one part of a batch while this thread reads the rest. In a
  * cluster, proposals may wait longer: see `NextBatch`.
  */
-import { assert, must } from "../../lib/assert.ts";
+import { assert } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
@@ -153,7 +153,7 @@ export class Driver {
     this.#commits = new CommitQueue(
       { store: deps.store, clock, mayBlock: mayHoldUp, meter: this.#meter },
       {
-        written: (token) => this.#written(token),
+        written: (token) => this.#stepWith({ kind: "written", token }),
         full: (error) => this.#diskFull(error),
         hangs: (hangs) => this.#diskHangs(hangs),
         failed,
@@ -181,6 +181,8 @@ export class Driver {
       applier: this.applier,
       violations: this.#violations,
       input,
+      step: (one) => this.#stepWith(one),
+      failed,
       snapshotIndex: () => deps.core.status().snapshotIndex,
       discardThrough: () => this.compactor.discardThrough(),
       stored: () => this.compactor.snapshotStored(),
@@ -330,9 +332,9 @@ export class Driver {
     });
   }
 
-  #written(token: number): void {
+  #stepWith(input: Input): void {
     if (this.#isStopped) return;
-    this.#inputs.push({ kind: "written", token });
+    this.#inputs.push(input);
     this.#step();
   }
 
@@ -367,7 +369,6 @@ export class Driver {
       this.#verified = undefined;
       this.#batchStartMs = undefined;
       this.#executeEffects(this.#deps.core.step(inputs));
-      this.snapshotter.received.clear();
     } catch (error) {
       this.#fail(error);
     } finally {
@@ -390,8 +391,10 @@ export class Driver {
       this.snapshotter.receive(request, this.#inbound.takeTransfer(request.inboundId));
     }
     for (const send of effects.sendSnapshot) this.#outbound.sendSnapshot(send);
-    for (const end of effects.dropSnapshots) this.snapshotter.drop(end);
-    this.#install(effects.installSnapshot);
+    if (effects.dropSnapshots.length > 0) this.snapshotter.dropReceived();
+    if (effects.installSnapshot !== undefined) {
+      this.applier.pushInstall(effects.installSnapshot, this.snapshotter.acceptReceived());
+    }
     if (effects.apply.length > 0) {
       this.applier.pushEntries(effects.apply);
       this.#deps.metrics.gauge("raft.commitNumLogs", effects.apply.length);
@@ -421,15 +424,6 @@ export class Driver {
     this.compactor.applied();
     // Start the commit last, because the store may block the thread while it syncs.
     if (!this.#isStopped) this.#commits.start();
-  }
-
-  #install(metadata: SnapshotMetadata | undefined): void {
-    if (metadata === undefined) return;
-    const replace = this.snapshotter.received.take(metadata);
-    this.applier.pushInstall(
-      metadata,
-      must(replace, "the core must accept the snapshot that was just stored"),
-    );
   }
 
   #reportWait(): void {

@@ -18,8 +18,8 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.#clock = clock;
   }
 
-  newest(): Promise<SnapshotMeta | undefined> {
-    return Promise.resolve(this.#snapshots[0]?.meta);
+  newest(_skipped?: unknown, accepts?: (meta: SnapshotMeta) => boolean): Promise<SnapshotMeta | undefined> {
+    return Promise.resolve(this.#snapshots.find(({ meta }) => accepts?.(meta) !== false)?.meta);
   }
 
   async write(metadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {

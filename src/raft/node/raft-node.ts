@@ -33,7 +33,7 @@ import { configurationCodec } from "./configuration-codec.ts";
 import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
 import type { Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
-import { prepareNewest } from "./restore-newest.ts";
+import { prepareToStart } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { readSnapshot } from "./snapshot-store.ts";
 import { fromServers, toConsensusMetadata, CurrentServers } from "./status/servers.ts";
@@ -78,6 +78,7 @@ export class RaftNode implements Consensus {
   readonly #followListeners = new Set<() => void>();
   readonly #damageAtStart: string | undefined;
   #leading = false;
+  #mayLackWrites = false;
   #isDecoding = false;
   #term: number;
   #closing: Promise<void> | undefined;
@@ -163,6 +164,8 @@ export class RaftNode implements Consensus {
         status.role === "leader" ? 0 : lastContactMs === undefined ? undefined : nowMs - lastContactMs,
       leaderCommitIndex: status.leaderCommitIndex,
       quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
+      isDiverged: status.isDiverged,
+      mayLackWrites: this.#mayLackWrites,
       isCutOff: nowMs > status.cutOffAtMs,
       leaseMs: this.#driver.isStopped ? 0 : Math.max(0, status.leadsUntilMs - nowMs),
     };
@@ -284,21 +287,24 @@ export class RaftNode implements Consensus {
    * Followers receive it through InstallSnapshot.
    */
   async restore(state: Uint8Array, lastIndex = 0, check?: StateCheck): Promise<void> {
+    const startIndex = this.#core.status().lastIndex;
     const replace = await this.#decode(state, check);
     // Apply all acknowledged writes before replacing the state.
     await this.verifyLeader();
     const { proposalId, metadata } = await this.#planRestore(logIndex(lastIndex));
-    const { snapshotter } = this.#driver;
-    let committed: Promise<unknown>;
+
+    let committed: Promise<unknown> | undefined;
     try {
-      await snapshotter.storeUser(metadata, state);
-      committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes: state.length });
+      await this.#driver.snapshotter.storeUser(metadata, state, () => {
+        committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes: state.length });
+      });
     } catch (error) {
       this.#driver.input({ kind: "restoreFailed", proposalId });
-      await snapshotter.removeUser(metadata);
       throw error;
     }
+
     await committed;
+    if (lastIndex > startIndex) this.#mayLackWrites = false;
   }
 
   close(): Promise<void> {
@@ -431,6 +437,7 @@ export class RaftNode implements Consensus {
   #leadershipChanged({ role, term: newTerm, leader, mayHaveLostEntries }: Leadership): void {
     const { log, metrics } = this.#deps;
     log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
+    this.#mayLackWrites = mayHaveLostEntries === true;
     if (mayHaveLostEntries)
       log.error("most voters have lost log entries: writes may be missing, and fencing tokens may repeat");
     metrics.count(`raft.state.${role}`);
@@ -453,7 +460,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   const problems = checkOptions(options.raft);
   if (problems.length > 0) throw new RaftDataError(`raft options: ${problems.join("; ")}`);
   const { store, clock, machine } = deps;
-  const prepared = await prepareNewest(deps, machine);
+  const prepared = await prepareToStart(deps, machine);
   const snapshot = prepared?.metadata;
   const commands = new Commands(machine);
   const core = new RaftCore({

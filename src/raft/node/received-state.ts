@@ -2,7 +2,6 @@
  * Validates a leader's snapshot before it is stored. A truncated, corrupt or unsupported one never becomes the latest
  * snapshot, and the current state stays intact.
  */
-import type { SnapshotEnd } from "../core/entry.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Chunks } from "./snapshot-store.ts";
 
@@ -31,27 +30,4 @@ export async function* checkedState(
   if (seen !== sizeBytes)
     throw new StorageError("failed", `received ${seen} bytes of a snapshot of ${sizeBytes}`);
   await check(pieces);
-}
-
-/** Decoded snapshots that await the core's decision in the next step. */
-export class ReceivedStates {
-  readonly #byEnd = new Map<string, () => void>();
-
-  /** `replace` installs the state. */
-  add(end: SnapshotEnd, replace: () => void): void {
-    this.#byEnd.set(nameOf(end), replace);
-  }
-
-  take(end: SnapshotEnd): (() => void) | undefined {
-    return this.#byEnd.get(nameOf(end));
-  }
-
-  /** Releases all held snapshots. */
-  clear(): void {
-    this.#byEnd.clear();
-  }
-}
-
-function nameOf({ term, index }: SnapshotEnd): string {
-  return `${term}-${index}`;
 }

@@ -25,7 +25,7 @@ import { ChunkAssembler } from "./chunking.ts";
 import type { LogStore } from "./log-store.ts";
 import { parsePeersJson } from "./peers-json.ts";
 import { RaftDataError } from "./refusal.ts";
-import { prepareNewest } from "./restore-newest.ts";
+import { prepareNewest, prepareToStart } from "./restore-newest.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { entriesAfter, lastConfiguration, logStart } from "./stored-log.ts";
 
@@ -112,7 +112,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
     throw new RaftDataError(
       "recovery failed: peers.json does not match recovery.json: apply the plan again, or delete recovery.json",
     );
-  const prepared = await prepareNewest(deps, machine);
+  const prepared = await prepareToStart(deps, machine);
   prepared?.install();
   const snapshot = prepared?.metadata;
   if (snapshot === undefined && store.lastIndex === 0 && store.hardState.term === 0)

@@ -3,8 +3,8 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import { RaftDataError } from "./refusal.ts";
-import { readSnapshot } from "./snapshot-store.ts";
-import { newestUsable, type Stores } from "./stored-log.ts";
+import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
+import { chooseSnapshot, type Stores } from "./stored-log.ts";
 
 /** A decoded snapshot that has not touched the state machine yet. */
 export interface PreparedSnapshot {
@@ -13,13 +13,26 @@ export interface PreparedSnapshot {
   install(): void;
 }
 
+/** Like `prepareNewest`, but also removes the abandoned snapshots, which a later log might not reveal as such. */
+export async function prepareToStart(
+  stores: Stores,
+  machine: StateMachine,
+): Promise<PreparedSnapshot | undefined> {
+  const { snapshot, abandoned } = await chooseSnapshot(stores);
+  for (const end of abandoned) await stores.snapshots.remove(end);
+  return snapshot && prepare(stores, machine, snapshot);
+}
+
 /** Returns undefined if there is no snapshot. Rejects with `StorageError` "corrupt" or `RaftDataError`. */
 export async function prepareNewest(
   stores: Stores,
   machine: StateMachine,
 ): Promise<PreparedSnapshot | undefined> {
-  const meta = await newestUsable(stores);
-  if (meta === undefined) return undefined;
+  const { snapshot } = await chooseSnapshot(stores);
+  return snapshot && prepare(stores, machine, snapshot);
+}
+
+async function prepare(stores: Stores, machine: StateMachine, meta: SnapshotMeta): Promise<PreparedSnapshot> {
   await using snapshot = await stores.snapshots.open(meta);
   if (snapshot === undefined) throw new RaftDataError(`snapshot ${meta.id} vanished while it was opened`);
   const state = await readSnapshot(snapshot);

@@ -28,8 +28,14 @@ export interface OpenSnapshot extends AsyncDisposable {
 export interface SnapshotStore {
   /** Absent for a store in memory. */
   readonly integrity?: Integrity;
-  /** Returns the latest intact snapshot. Logs corrupt ones, passes them to `skipped`, and leaves them in place. */
-  newest(skipped?: (damage: StorageError) => void): Promise<SnapshotMeta | undefined>;
+  /**
+   * Returns the latest intact snapshot that passes `accepts`. Logs corrupt ones, passes them to `skipped`, and leaves
+   * them in place.
+   */
+  newest(
+    skipped?: (damage: StorageError) => void,
+    accepts?: (meta: SnapshotMeta) => boolean,
+  ): Promise<SnapshotMeta | undefined>;
   /**
    * Resolves once the snapshot is durable and checksummed, and deletes the oldest. Rejects with `StorageError` or the
    * error from `chunks`, leaving nothing behind. `crc` is the checksum that the chunks must have.

@@ -11,11 +11,11 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { LogIndex } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Input, ReceiveSnapshot } from "../core/effects.ts";
-import type { SnapshotEnd, SnapshotMetadata } from "../core/entry.ts";
-import { snapshotMetadataOf } from "../core/follower.ts";
+import type { SnapshotMetadata } from "../core/entry.ts";
+import { snapshotMetadataOf } from "../core/snapshots/receiver.ts";
 import type { Applier } from "./applier.ts";
 import type { ViolationReporter } from "./violation-reporter.ts";
-import { checkedState, ReceivedStates } from "./received-state.ts";
+import { checkedState } from "./received-state.ts";
 import type { SnapshotMeta, SnapshotStore } from "./snapshot-store.ts";
 import type { SnapshotTransfer } from "./transport/transport.ts";
 
@@ -33,6 +33,10 @@ export interface SnapshotterDeps {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly input: (input: Input) => void;
+  /** Like `input`, but steps the core before it returns. */
+  readonly step: (input: Input) => void;
+  /** Stops the node. */
+  readonly failed: (error: unknown) => void;
   /** Returns the index of the core's latest snapshot, or 0. */
   readonly snapshotIndex: () => number;
   /** Returns `through` for the input `snapshotTaken`. */
@@ -47,10 +51,17 @@ interface LastSnapshot {
   readonly appliedBytes: number;
 }
 
+/** A leader's snapshot that is decoded and stored. `replace` swaps in its state. */
+interface Received {
+  readonly meta: SnapshotMeta;
+  readonly replace: () => void;
+  isDropped: boolean;
+}
+
 export class Snapshotter {
   readonly #deps: SnapshotterDeps;
-  /** Received snapshots that the core may install in its next step. */
-  readonly received = new ReceivedStates();
+  /** Set during the step in which the core decides on it. */
+  #received: Received | undefined;
   /** Resolves when the store is idle. */
   #store: Promise<unknown> = Promise.resolve();
   /** Number of incoming transfers so far. A newer transfer cancels the older ones. */
@@ -120,58 +131,79 @@ export class Snapshotter {
     });
   }
 
-  /** Stores a user snapshot under `metadata`. */
-  storeUser(metadata: SnapshotMetadata, state: Uint8Array): Promise<SnapshotMeta> {
-    return this.#exclusively(async () => this.#record(await this.#deps.store.write(metadata, pieces(state))));
-  }
-
-  /** Undoes `storeUser`, so that a restart cannot load that snapshot. */
-  removeUser(metadata: SnapshotMetadata): Promise<void> {
-    return this.#exclusively(() => this.#deps.store.remove(metadata));
-  }
-
-  /** Removes a received snapshot that will not be used. */
-  drop(end: SnapshotEnd): void {
-    const { store, log } = this.#deps;
-    this.#exclusively(() => store.remove(end)).catch((error: unknown) => {
-      log.error("failed to remove a snapshot", { index: end.index, error: String(error) });
+  /**
+   * Stores a user snapshot under `metadata` and calls `install`. If either fails, it removes the snapshot before it
+   * rejects: the leader then appends other entries at that index, and a restart must not load it over them.
+   */
+  storeUser(metadata: SnapshotMetadata, state: Uint8Array, install: () => void): Promise<void> {
+    const { store, failed } = this.#deps;
+    return this.#exclusively(async () => {
+      try {
+        const meta = await store.write(metadata, pieces(state));
+        install();
+        this.#record(meta);
+      } catch (error) {
+        await store.remove(metadata).catch(failed);
+        throw error;
+      }
     });
   }
 
-  /** Streams a leader's snapshot to the store, validates it and reports the result to the core. */
+  /** Returns the function that installs the received snapshot on which the core is deciding. */
+  acceptReceived(): () => void {
+    return must(this.#received, "the core installs the snapshot that was just stored").replace;
+  }
+
+  /** Marks that snapshot for removal. */
+  dropReceived(): void {
+    must(this.#received, "the core drops the snapshot that was just stored").isDropped = true;
+  }
+
+  /**
+   * Streams a leader's snapshot to the store, validates it and reports the result to the core. Holds the store until a
+   * dropped snapshot is gone: the next may have the same end, or would displace the one that the log continues.
+   */
   receive(request: ReceiveSnapshot, transfer: SnapshotTransfer | undefined): void {
-    const { store, machine, clock, input } = this.#deps;
+    const { store, log, input, step } = this.#deps;
     const { message, inboundId } = request;
     this.#receivedCount += 1;
     const number = this.#receivedCount;
-    let replace: (() => void) | undefined;
-    const metadata = snapshotMetadataOf(message);
-    const written = this.#exclusively(() => {
-      if (transfer === undefined) throw new StorageError("failed", "the snapshot's sender disconnected");
-      const { message: announced } = transfer;
-      // A slow or endless transfer must not block a later leader's snapshot.
-      const requireWanted = (): void => {
-        if (this.#isStopped) throw new RaftShutdownError();
-        if (number !== this.#receivedCount)
-          throw new StorageError("failed", "superseded by another snapshot");
-      };
-      const chunks = whileWanted(transfer.chunks, requireWanted);
-      const check = async (received: readonly Uint8Array[]): Promise<void> => {
-        replace = await clock.slicer.run(interruptible(decode(machine, received), requireWanted));
-      };
-      return store.write(metadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
+
+    this.#exclusively(async () => {
+      const received = await this.#storeTransfer(transfer, number).catch((error: unknown) =>
+        this.#notReceived(request, error),
+      );
+      if (received === undefined) return input({ kind: "snapshotReceived", inboundId, ok: false });
+
+      this.#received = received;
+      step({ kind: "snapshotReceived", inboundId, ok: true });
+      this.#received = undefined;
+
+      if (received.isDropped) await store.remove(received.meta);
+      else this.#record(received.meta);
+    }).catch((error: unknown) => {
+      log.error("failed to remove a snapshot", { index: message.lastLogIndex, error: String(error) });
     });
-    written.then(
-      (meta) => {
-        this.#record(meta);
-        this.received.add(metadata, must(replace, "a stored snapshot must have been read"));
-        input({ kind: "snapshotReceived", inboundId, ok: true });
-      },
-      (error: unknown) => {
-        this.#notReceived(request, error);
-        input({ kind: "snapshotReceived", inboundId, ok: false });
-      },
-    );
+  }
+
+  async #storeTransfer(transfer: SnapshotTransfer | undefined, number: number): Promise<Received> {
+    if (transfer === undefined) throw new StorageError("failed", "the snapshot's sender disconnected");
+    const { store, machine, clock } = this.#deps;
+    const { message } = transfer;
+
+    // A slow or endless transfer must not block a later leader's snapshot.
+    const requireWanted = (): void => {
+      if (this.#isStopped) throw new RaftShutdownError();
+      if (number !== this.#receivedCount) throw new StorageError("failed", "superseded by another snapshot");
+    };
+    let replace: (() => void) | undefined;
+    const check = async (received: readonly Uint8Array[]): Promise<void> => {
+      replace = await clock.slicer.run(interruptible(decode(machine, received), requireWanted));
+    };
+
+    const chunks = checkedState(whileWanted(transfer.chunks, requireWanted), message.sizeBytes, check);
+    const meta = await store.write(snapshotMetadataOf(message), chunks, message.crc);
+    return { meta, replace: must(replace, "a stored snapshot must have been read"), isDropped: false };
   }
 
   #notReceived({ message, from }: ReceiveSnapshot, error: unknown): void {

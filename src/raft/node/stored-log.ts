@@ -3,6 +3,7 @@ import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksum
 import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { entryType, type Configuration, type Entry, type LogEnd, type Server } from "../core/entry.ts";
+import { defaultRules, type Rules } from "../core/rules.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import type { LogStore } from "./log-store.ts";
 import type { SnapshotMeta, SnapshotStore } from "./snapshot-store.ts";
@@ -14,6 +15,8 @@ export const logStart: LogEnd = { index: logIndex(0), term: term(0) };
 export interface Stores {
   readonly store: LogStore;
   readonly snapshots: SnapshotStore;
+  /** Overrides the safety rule, for the simulator. */
+  readonly rules?: Pick<Rules, "isAbandoned">;
 }
 
 /** The position and membership that a stopped server would start with. */
@@ -26,12 +29,34 @@ export interface StoredLog {
   readonly servers: readonly Server[];
 }
 
-/** Returns the newest intact snapshot. Rejects with `StorageError` "corrupt" if the log does not reach back to it. */
-export async function newestUsable({ store, snapshots }: Stores): Promise<SnapshotMeta | undefined> {
+/** The snapshot to start from, and the newer ones that a crash has left before their removal (R25). */
+export interface SnapshotChoice {
+  readonly snapshot: SnapshotMeta | undefined;
+  readonly abandoned: readonly SnapshotMeta[];
+}
+
+/** Chooses the newest intact snapshot. Rejects with `StorageError` "corrupt" if the log does not reach back to it. */
+export async function chooseSnapshot(stores: Stores): Promise<SnapshotChoice> {
+  const { store, snapshots, rules = defaultRules } = stores;
   const skipped: StorageError[] = [];
-  const snapshot = await snapshots.newest((damage) => skipped.push(damage));
+  const abandoned: SnapshotMeta[] = [];
+  const snapshot = await snapshots.newest(
+    (damage) => skipped.push(damage),
+    (meta) => {
+      if (!rules.isAbandoned(meta, store)) return true;
+      abandoned.push(meta);
+      return false;
+    },
+  );
+
   const index = snapshot?.index ?? 0;
-  if (store.firstIndex <= index + 1) return snapshot;
+  if (store.firstIndex <= index + 1) return { snapshot, abandoned };
+
+  // Only the installation of a snapshot deletes the one before it. So the crash has preceded the reset of the log.
+  if (abandoned.length > 0 && skipped.length === 0) {
+    return chooseSnapshot({ store, snapshots, rules: { isAbandoned: () => false } });
+  }
+
   throw new StorageError(
     "corrupt",
     `${skipped[0]?.message ?? "a snapshot in raft/snapshots is missing"}: ` +
@@ -42,7 +67,7 @@ export async function newestUsable({ store, snapshots }: Stores): Promise<Snapsh
 /** Reads all that a start would. Rejects with `StorageError` "corrupt". */
 export async function storedLogOf(stores: Stores): Promise<StoredLog> {
   const { store } = stores;
-  const snapshot = await newestUsable(stores);
+  const { snapshot } = await chooseSnapshot(stores);
   const snapshotIndex = snapshot?.index ?? 0;
   const hasTail = continuesSnapshot(store, snapshot);
   const configuration = await lastConfiguration(stores);
@@ -62,10 +87,10 @@ export async function storedLogOf(stores: Stores): Promise<StoredLog> {
  * Returns a stopped server's latest configuration, from its log or else its latest snapshot; `undefined` if it has
  * none. Throws `DecodeError` if the entry is malformed.
  */
-export async function lastConfiguration({ store, snapshots }: Stores): Promise<Configuration | undefined> {
-  const snapshot = await snapshots.newest();
+export async function lastConfiguration(stores: Stores): Promise<Configuration | undefined> {
+  const { snapshot } = await chooseSnapshot(stores);
   let last = snapshot?.configuration;
-  for (const entry of entriesAfter(store, snapshot))
+  for (const entry of entriesAfter(stores.store, snapshot))
     if (entry.type === entryType.configuration) last = configurationCodec.decode(entry.data);
   return last;
 }
@@ -94,7 +119,7 @@ export function* entriesAfter(store: LogStore, snapshot: LogEnd | undefined): Ge
 
 /** Returns the checksums of the stored log, through an index or its snapshot. Rejects with `StorageError` "corrupt". */
 export async function storedChecksums(stores: Stores, through: number): Promise<readonly LogChecksum[]> {
-  const snapshot = await newestUsable(stores);
+  const { snapshot } = await chooseSnapshot(stores);
   const chains = new LogChains(snapshot ?? logStart);
   for (const entry of entriesAfter(stores.store, snapshot)) {
     if (entry.index > through) break;

@@ -32,8 +32,8 @@ export function withReserve(
     store: new ReservedLog(store, reserve),
     snapshots: {
       ...(snapshots.integrity === undefined ? {} : { integrity: snapshots.integrity }),
-      newest: async (skipped) => {
-        const meta = await snapshots.newest(skipped);
+      newest: async (skipped, accepts) => {
+        const meta = await snapshots.newest(skipped, accepts);
         reserve.snapshotBytes = meta?.sizeBytes ?? 0;
         return meta;
       },

@@ -85,12 +85,16 @@ class FileSnapshotStore implements SnapshotStore {
     this.#log = options.log;
   }
 
-  async newest(skipped?: (damage: StorageError) => void): Promise<SnapshotMeta | undefined> {
+  async newest(
+    skipped?: (damage: StorageError) => void,
+    accepts?: (meta: SnapshotMeta) => boolean,
+  ): Promise<SnapshotMeta | undefined> {
     const skip = (id: string, damage: StorageError): void => {
       this.#log.error("skipping a damaged snapshot", { id, problem: damage.message });
       skipped?.(damage);
     };
     for (const meta of await this.#list(skip)) {
+      if (accepts?.(meta) === false) continue;
       try {
         await using handle = await open(this.#statePath(meta), "r");
         for await (const chunk of readState(handle, meta)) void chunk;

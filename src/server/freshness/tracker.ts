@@ -12,7 +12,7 @@
  * Only lag has hysteresis. An election interrupts the contact of all servers, and must leave no trace.
  */
 import { assert } from "../../lib/assert.ts";
-import type { ConsensusStatus } from "../../ports/consensus.ts";
+import { serversFormQuorum, type ConsensusStatus } from "../../ports/consensus.ts";
 import { currentAgeMsMax, type Freshness } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 
@@ -53,7 +53,7 @@ export class FreshnessTracker {
     const pending = this.#pending;
     while (pending[0] !== undefined && pending[0].index <= appliedIndex)
       this.#confirmedMs = pending.shift()?.contactMs;
-    if (knowsLeader(status)) {
+    if (knowsLeader(status) && !hasUnconfirmedSnapshot(status)) {
       // A leader applies its own writes before it acknowledges them, so only its backlog as a follower counts.
       const index =
         status.role === "leader"
@@ -81,7 +81,7 @@ export class FreshnessTracker {
     const isBehind = lagMs > lagMsMax || status.diskProblem !== undefined;
     // Catching up after a start is no reason to distrust a server.
     if (isBehind && this.#currentMs !== undefined) this.#laggingUntilMs = nowMs + recoveryMs;
-    if (this.#confirmedMs === undefined) return "lagging";
+    if (this.#confirmedMs === undefined || hasUnconfirmedSnapshot(status)) return "lagging";
     if (isBehind || ageMs > currentAgeMsMax || nowMs < this.#laggingUntilMs) return "lagging";
     if (nowMs - (this.#currentMs ?? nowMs) > currentAgeMsMax) this.#unsteadyUntilMs = nowMs + unsteadyMs;
     this.#currentMs = this.#confirmedMs;
@@ -105,6 +105,15 @@ export function knowsLeader({ leaderId, leaderAddress }: ConsensusStatus): boole
 /** Tests whether a follower hears its leader, or a leader its quorum. */
 export function hasContact(status: ConsensusStatus): boolean {
   return knowsLeader(status) && silenceOf(status) <= currentAgeMsMax;
+}
+
+/**
+ * Tests whether the state is a snapshot that no entry of the current leader continues yet. It may be from an
+ * interrupted restore, which heartbeats do not reveal.
+ */
+function hasUnconfirmedSnapshot(status: ConsensusStatus): boolean {
+  const { lastTerm, term, commitIndex, lastSnapshotIndex } = status;
+  return lastTerm < term && commitIndex > 0 && commitIndex === lastSnapshotIndex && serversFormQuorum(status);
 }
 
 function silenceOf({ role, leaseMs, quorumContactMs = 0, lastContactMs = 0 }: ConsensusStatus): number {

@@ -146,13 +146,18 @@ test("a repeated vote request is no failed vote", () => {
   expect(nextRoundMs(server)).toBeWithin(1_000, 2_000);
 });
 
-test("a leader that has lost its quorum campaigns after its followers", () => {
-  const server = new TestServer({ options });
-  server.elect();
-  server.pass(1_001);
-  server.takeRequests();
-  expect(nextRoundMs(server)).toBeWithin(2_000, 3_000);
-});
+test.each([1_001, 1_900])(
+  "a leader that steps down after %d ms campaigns just after its followers",
+  (silenceMs) => {
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const server = new TestServer({ options, seed });
+      server.elect();
+      server.pass(silenceMs);
+      server.takeRequests();
+      expect(silenceMs + nextRoundMs(server)).toBeWithin(2_000, 2_500);
+    }
+  },
+);
 
 test("the end of an earlier write does not start the timer of a vote", () => {
   const server = new TestServer({ options });

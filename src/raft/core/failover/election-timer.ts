@@ -74,10 +74,23 @@ export class ElectionTimer {
     this.restart(options.heartbeatTimeoutMs);
   }
 
-  /** Lets the followers campaign first, since the fault that has cost this leader its quorum may return. */
-  recordStepDown(): void {
+  /**
+   * Lets the followers campaign first, since the fault that has cost this leader its quorum may return. Their timers
+   * end within two timeouts of `quorumContactMs`. It waits little longer, since only its log may be able to win.
+   */
+  recordStepDown(quorumContactMs: number): void {
+    const { nowMs, options, rules, rng } = this.#state;
     this.recordContact();
-    this.#campaignMs += this.#state.options.heartbeatTimeoutMs;
+
+    const earliestMs = Math.min(quorumContactMs, nowMs) + rules.campaignAfterStepDownMs(options);
+    this.#campaignMs =
+      Math.max(earliestMs, this.#leaseEndMs) + rng.below(Math.ceil(options.electionTimeoutMs / 2));
+  }
+
+  /** Postpones a campaign while a leader that this server rejects is alive, since the others may follow it. */
+  recordRejectedLeader(): void {
+    this.#roundMs = Infinity;
+    if (!this.isSyncing) this.restart(this.#state.options.heartbeatTimeoutMs);
   }
 
   /** Records that another candidate gets this server's vote, which outdates a refusal. */
