@@ -28,9 +28,9 @@ export function clusterFacts(servers: readonly SurveyedServer[]): ClusterFacts {
   return { servers, responding, leader, configuration, voters };
 }
 
-/** Orders logs as an election does: by last term, then by last index. */
+/** Orders logs as an election does: by last term, then by last index. Diverged servers come last. */
 export function newestLogFirst({ Report: a }: RespondingServer, { Report: b }: RespondingServer): number {
-  return b.LastTerm - a.LastTerm || b.LastIndex - a.LastIndex;
+  return Number(a.Diverged) - Number(b.Diverged) || b.LastTerm - a.LastTerm || b.LastIndex - a.LastIndex;
 }
 
 /**
@@ -45,6 +45,7 @@ export function voterProblem(
   if (Report === null) return `does not respond (${error})`;
   if (Gossip === "leaving" || Gossip === "left") return "is leaving";
   if (Report.Disk !== "") return `has a ${Report.Disk} disk`;
+  if (Report.Diverged) return "has a snapshot that contradicts the leader's log";
   if (Report.Repairing) return "has lost its log, and is catching up";
   if (Report.Leader !== leader.Report.Leader) return "does not follow the leader";
   // Autopilot removes a voter that the leader's gossip does not list.

@@ -16,6 +16,7 @@ import {
   voterProblem,
   type ClusterFacts,
 } from "./cluster-facts.ts";
+import { divergedFindings } from "./diverged-findings.ts";
 import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
 import { serverFindings } from "./server-findings.ts";
@@ -52,6 +53,7 @@ export function diagnose(
   const problems = voterProblems(facts);
   const healthy = leader === undefined ? [] : voters.filter((one) => !problems.has(one));
   const found = [
+    ...divergedFindings(facts, healthy),
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
     ...serverFindings(facts),
     ...clockSkewFindings(facts),
@@ -59,7 +61,7 @@ export function diagnose(
     ...responding.flatMap(({ Name, Report }) => certificateFindings(Name, Report.Certificates ?? [])),
     // Other findings cover the voters that do not respond, cannot write or have another log or configuration.
     ...[...problems]
-      .filter(([{ Report }]) => Report?.Disk === "" && !hasOtherLog(Report, leader))
+      .filter(([{ Report }]) => Report?.Disk === "" && !Report.Diverged && !hasOtherLog(Report, leader))
       .filter(([, problem]) => problem !== otherVotersProblem)
       .map(([{ Name }, problem]) =>
         finding("warning", "unhealthy-voter", {
@@ -88,8 +90,8 @@ export function diagnose(
 
 /** Returns the explanation and the remedy if the cause is one that gossip cannot show. */
 export function leaderlessCause(servers: readonly SurveyedServer[]): string | undefined {
-  const found = diagnose(servers).Findings?.find(
-    ({ Kind }) => Kind === "logs-lost" || Kind === "servers-unreachable",
+  const found = diagnose(servers).Findings?.find(({ Kind }) =>
+    ["diverged", "logs-lost", "servers-unreachable"].includes(Kind),
   );
   return found === undefined ? undefined : `${found.Fact} ${found.Remedy}`;
 }

@@ -1,9 +1,10 @@
 /** Finds the main reason why no leader responds. Pure. */
-import type { QuorumFinding } from "../../wire/structs/quorum.ts";
+import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { skippedBootstrapRemedy } from "../leader/absence.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
-import { namesOf, newestLogFirst, type ClusterFacts } from "./cluster-facts.ts";
+import { namesOf, type ClusterFacts } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
+import { recoverySteps } from "./recovery-steps.ts";
 
 export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   const { servers, responding, voters } = facts;
@@ -90,7 +91,22 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
   });
 }
 
-function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumFinding {
+function lostQuorumRemedy(facts: ClusterFacts, missing: readonly SurveyedServer[]): string {
+  const mayRun = missing.filter(({ Gossip }) => Gossip === "alive");
+  if (mayRun.length > 0)
+    return `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`;
+
+  const usable = facts.voters.filter(({ Report }) => Report?.Diverged === false);
+  const neededCount = Math.min(missing.length, quorumOf(facts.voters.length) - usable.length);
+  return (
+    `Start ${neededCount} of them with their data directories: that loses nothing. ` +
+    'If they run at new addresses, run "proconsul join ADDRESS" here with each. ' +
+    `If they are lost for good, ${recoverySteps(facts)}`
+  );
+}
+
+function electionFinding(facts: ClusterFacts): QuorumFinding {
+  const { servers, responding, voters } = facts;
   const followed = servers.find(
     ({ Address, Report }) => Report === null && responding.some((one) => one.Report.Leader === Address),
   );
@@ -104,19 +120,9 @@ function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumF
     });
   if (present.length < quorum) {
     const missing = voters.filter(({ Report }) => Report === null);
-    const [newest] = responding.toSorted(newestLogFirst);
-    const procedure = responding.some(({ Partial }) => Partial)
-      ? "write raft/peers.json by hand, since not all run a current Proconsul"
-      : 'run "proconsul operator recover inspect" on each';
-    const mayRun = missing.filter(({ Gossip }) => Gossip === "alive");
     return finding("critical", "quorum-lost", {
       fact: `Only ${present.length} of ${voters.length} voters ${present.length === 1 ? "responds" : "respond"}, and an election needs ${quorum}. Missing: ${namesOf(missing)}.`,
-      remedy:
-        mayRun.length > 0
-          ? `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`
-          : `Start ${quorum - present.length} of them with their data directories: that loses nothing. ` +
-            'If they run at new addresses, run "proconsul join ADDRESS" here with each. ' +
-            `If they are lost for good, stop the remaining servers and ${procedure}. The newest log is on ${newest?.Name}.`,
+      remedy: lostQuorumRemedy(facts, missing),
     });
   }
   const emptied = present.filter(({ Report }) => Report.Repairing);
@@ -126,8 +132,8 @@ function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumF
       fact: `The log of ${namesOf(emptied)} is lost, and the other responding voters are no quorum.`,
       remedy:
         missing.length > 0
-          ? `Start ${namesOf(missing)}, which may have the last copy of some writes. If that is impossible, stop the servers and run "proconsul operator recover inspect" on those that have a log.`
-          : 'An election needs all servers, and a log as new as the lost ones. If none succeeds within a minute, stop the servers and run "proconsul operator recover inspect" on those that have a log.',
+          ? `Start ${namesOf(missing)}, which may have the last copy of some writes. If that is impossible, ${recoverySteps(facts)}`
+          : `An election needs all servers, and a log as new as the lost ones. If none succeeds within a minute, ${recoverySteps(facts)}`,
     });
   }
   const writable = present.filter(({ Report }) => Report.Disk === "");

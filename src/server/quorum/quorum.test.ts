@@ -4,46 +4,13 @@ import { silentLog } from "../../lib/log.ts";
 import type { Member } from "../../ports/members.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { RecoveryMarker, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { RecoveryMarker, ServerReport, type SurveyedServer } from "../../wire/structs/quorum.ts";
 import { diagnose } from "./diagnosis.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
 import { judgeStop, type StopQuery } from "./stop-rules.ts";
 import { survey, type CallOneServer } from "./survey.ts";
+import { addressOf, down, fresh, idle, up, voters } from "./testing/surveyed.ts";
 
-const addressOf = (id: string): string => `10.0.0.${id.charCodeAt(0) - 96}:8300`;
-const voters = (ids: string): ServerReport["Configuration"] =>
-  Array.from(ids, (ID) => ({ ID, Address: addressOf(ID), Voter: true }));
-
-/** A healthy server of the cluster a, b, c, which a leads. */
-function up(
-  ID: string,
-  report: Partial<ServerReport> = {},
-  rest: Partial<SurveyedServer> = {},
-): SurveyedServer {
-  const Report = ServerReport.make({
-    ID,
-    Role: ID === "a" ? "leader" : "follower",
-    Leader: addressOf("a"),
-    LastContact: "10ms",
-    Term: 2,
-    LastTerm: 2,
-    LastIndex: 900,
-    CommitIndex: 900,
-    Configuration: voters("abc"),
-    Alive: ["a", "b", "c"],
-    ...report,
-  });
-  return SurveyedServer.make({ ID, Name: ID, Address: addressOf(ID), Gossip: "alive", Report, ...rest });
-}
-const down = (id: string, rest: Partial<SurveyedServer> = {}): SurveyedServer =>
-  up(id, {}, { Report: null, Gossip: "failed", Error: "connect: connection refused", ...rest });
-const idle = (
-  id: string,
-  report: Partial<ServerReport> = {},
-  rest: Partial<SurveyedServer> = {},
-): SurveyedServer => up(id, { Role: "candidate", Leader: "", LastContact: "1m", ...report }, rest);
-const fresh = (id: string, BootstrapExpect: number): SurveyedServer =>
-  idle(id, { Configuration: [], LastIndex: 0, LastTerm: 0 }, { BootstrapExpect });
 const cannotReach = (ids: string, error = "i/o timeout"): Partial<ServerReport> => ({
   Unreachable: Array.from(ids, (ID) => ({ ID, Error: error })),
 });

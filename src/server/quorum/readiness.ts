@@ -42,7 +42,9 @@ const pollMs = 50;
 /** Compares with the leader's own index, because a follower's commit index ends at the entries that it has. */
 export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdict | undefined> {
   const { ownId, consensus, clock } = deps;
-  const { role, lastIndex, leaderAddress } = consensus.status();
+  const { role, lastIndex, leaderAddress, isDiverged } = consensus.status();
+  if (isDiverged === true)
+    return { Ready: false, Reason: "this server's snapshot contradicts the leader's log" };
   if (leaderAddress === undefined) return undefined;
   const target = role === "leader" ? lastIndex : await deps.lastIndexAt(leaderAddress);
   if (target === undefined) return undefined;

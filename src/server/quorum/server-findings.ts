@@ -19,6 +19,7 @@ import { twoClustersFinding } from "./other-clusters.ts";
 export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   return [
     ...lostEntriesFindings(facts),
+    ...lostMajorityFindings(facts),
     ...membershipFindings(facts),
     ...mismatchFindings(facts),
     ...facts.servers.flatMap((server) => (server.Report === null ? [missingFinding(facts, server)] : [])),
@@ -43,6 +44,19 @@ function lostEntriesFindings({ responding }: ClusterFacts): readonly QuorumFindi
     finding("critical", "external-log-lost-entries", {
       fact: `${newest.Report.ExternalLog} has lost entries. They exist only in the memory of ${namesOf(holders)}, and the newest state is on ${newest.Name}, at index ${newest.Report.LastIndex}.`,
       remedy: `Stop no server yet. Run "proconsul snapshot save -stale FILE" on ${newest.Name}, restart ${namesOf(holders)}, then run "proconsul snapshot restore FILE".`,
+    }),
+  ];
+}
+
+function lostMajorityFindings({ leader }: ClusterFacts): readonly QuorumFinding[] {
+  if (leader?.Report.MayLackWrites !== true) return [];
+
+  return [
+    finding("warning", "writes-may-be-missing", {
+      fact: `${leader.Name} was elected after most voters had lost their logs. Acknowledged writes may be missing, and fencing tokens may repeat.`,
+      remedy:
+        'Raise the index: stop the applications that write, then run "proconsul snapshot save FILE" and "proconsul snapshot restore -raise-index FILE", with a management token if ACLs are on. ' +
+        "That brings no write back. The next election ends this finding, but not the risk.",
     }),
   ];
 }
@@ -72,7 +86,8 @@ function membershipFindings({
     return [twoClustersFinding(configured, `The servers form separate clusters. The voters are ${text}.`)];
   // A leader sends nothing to a server that it has removed.
   const peers = configured.filter(
-    ({ ID }) => leader === undefined || configuration.some((one) => one.ID === ID),
+    ({ ID, Report }) =>
+      !Report.Diverged && (leader === undefined || configuration.some((one) => one.ID === ID)),
   );
   if (!peers.some((a) => peers.some((b) => countsOtherVoters(a, b)))) return [];
   return [

@@ -175,6 +175,8 @@ export class ServerQuorum implements QuorumService {
       Disk: status.diskProblem ?? "",
       DiskShort: status.isDiskShort === true,
       Repairing: status.repairFromIndex !== undefined,
+      Diverged: status.isDiverged === true,
+      MayLackWrites: status.mayLackWrites === true,
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,
       HasCAKey: this.#deps.joining?.caHash() !== undefined,

@@ -60,6 +60,8 @@ export const ServerReport = struct("ServerReport", {
   Disk: str,
   DiskShort: bool,
   Repairing: bool,
+  Diverged: bool,
+  MayLackWrites: bool,
   Damage: str,
   DamageRepaired: bool,
   LostWrites: list(str),

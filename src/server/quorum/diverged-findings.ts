@@ -1,0 +1,43 @@
+/** Explains servers whose snapshot contradicts their leader's log. Pure. */
+import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
+import { namesOf, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
+import { finding } from "./finding.ts";
+import { recoverySteps } from "./recovery-steps.ts";
+
+/** `healthy` has the voters that store the leader's entries. */
+export function divergedFindings(
+  facts: ClusterFacts,
+  healthy: readonly SurveyedServer[],
+): readonly QuorumFinding[] {
+  const othersCommit = healthy.length >= quorumOf(facts.voters.length);
+
+  return facts.responding
+    .filter(({ Report }) => Report.Diverged)
+    .map((server) =>
+      finding("critical", "diverged", {
+        fact: `${server.Name} rejects the leader's log, because its snapshot contradicts it, as after an interrupted restore.`,
+        remedy: othersCommit
+          ? replacementRemedy(server)
+          : `Keep the data of ${server.Name} for now: the other voters do not commit without it. If it wins an election, the restore takes effect. ${quorumRemedy(facts)}`,
+      }),
+    );
+}
+
+function replacementRemedy({ Name }: RespondingServer): string {
+  return (
+    `The other voters commit without it. Stop ${Name}, move its raft directory aside, and start it again. ` +
+    "If no restore has failed, it may have writes that the leader lacks: follow docs/operate/data-mismatch.md instead."
+  );
+}
+
+function quorumRemedy(facts: ClusterFacts): string {
+  const others = facts.voters.filter(({ Report }) => Report?.Diverged !== true);
+  const missing = others.filter(({ Report }) => Report === null);
+
+  if (missing.length > 0)
+    return `Start or reconnect ${namesOf(missing)} first, and repeat this command. Only if too few can ever return, ${recoverySteps(facts)}`;
+  if (others.length < quorumOf(facts.voters.length))
+    return `The others are too few for a quorum. If this lasts for a minute, ${recoverySteps(facts)}`;
+  return "Resolve the other findings, and repeat this command.";
+}

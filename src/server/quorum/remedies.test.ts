@@ -1,0 +1,67 @@
+import { describe, expect, test } from "bun:test";
+import type { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { diagnose, leaderlessCause } from "./diagnosis.ts";
+import { judgeStop } from "./stop-rules.ts";
+import { down, idle, up, voters } from "./testing/surveyed.ts";
+
+const findingsOf = (servers: readonly SurveyedServer[]) => diagnose(servers).Findings ?? [];
+const diverged = (id: string, report: Partial<ServerReport> = {}): SurveyedServer =>
+  idle(id, { Diverged: true, LastIndex: 100_000_094, ...report });
+const two = { Configuration: voters("ab") };
+const five = { Configuration: voters("abcde"), Alive: Array.from("abcde") };
+
+describe("a diverged server", () => {
+  const move = "raft directory aside";
+
+  test.each([5, 900, 100_000_094])("at index %d is named, and is no healthy voter", (LastIndex) => {
+    const servers = [up("a"), up("b"), up("c", { Diverged: true, LastIndex, ...two })];
+    const stop = (ownId: string) =>
+      judgeStop(servers, { ownId, leaves: false, shutsDown: true, committedIndex: 900 });
+
+    expect(diagnose(servers)).toMatchObject({
+      Status: "critical",
+      FailureTolerance: 0,
+      Findings: [{ Kind: "diverged", Remedy: expect.stringContaining(`Stop c, move its ${move}`) }],
+    });
+    expect(leaderlessCause(servers)).toStartWith("c rejects");
+    expect(stop("b")).toEqual({ MayStop: false, Reason: expect.stringContaining("c has a snapshot") });
+    expect(stop("c").MayStop).toBe(true);
+  });
+
+  test("may be replaced beside a second one, if three of five commit", () => {
+    const servers = [up("a", five), up("b", five), up("c", five), diverged("d", five), diverged("e", five)];
+    expect(findingsOf(servers).map(({ Remedy }) => Remedy.includes(move))).toEqual([true, true]);
+  });
+
+  test.each<[string, SurveyedServer[]]>([
+    ["reconnect b first", [up("a"), down("b"), diverged("c")]],
+    ["newest log is on a. Leave c out of the plan, with -lost=c.", [idle("a"), down("b"), diverged("c")]],
+    ["Leave c out of that file", [idle("a", {}, { Partial: true }), down("b"), diverged("c")]],
+    ["Only the data of c is left", [down("a"), idle("b", { LastIndex: 0 }), diverged("c")]],
+    ["Resolve the other", [idle("a"), idle("b"), diverged("c")]],
+    ["Resolve the other", [up("a"), up("b", { LastTerm: 1 }), diverged("c")]],
+    ["Resolve the other", [up("a"), up("b", { Disk: "full" }), diverged("c")]],
+    ["Resolve the other", [up("a"), up("b", { Stop: "granted" }), diverged("c")]],
+    ["too few for a quorum", [up("a", two), diverged("b", two)]],
+    ["-lost=b -lost=c", [idle("a"), diverged("b"), diverged("c")]],
+    [
+      "reconnect c first",
+      [up("a", five), up("b", five), down("c"), diverged("d", five), diverged("e", five)],
+    ],
+  ])("keeps its data while the others do not commit: %s", (remedy, servers) => {
+    const findings = findingsOf(servers);
+
+    expect(findings[0]?.Remedy).toContain(remedy);
+    expect(JSON.stringify(findings)).not.toContain(move);
+  });
+
+  test("does not count among the voters that a quorum still needs", () => {
+    const servers = [idle("a", five), diverged("b", five), down("c"), down("d"), down("e")];
+    expect(findingsOf(servers)[1]?.Remedy).toMatch(/^Start 2 of them.*newest log is on a/u);
+  });
+});
+
+test("a possible loss of writes precedes the other warnings", () => {
+  const findings = findingsOf([up("a", { MayLackWrites: true }), up("b"), down("c")]);
+  expect(findings.map(({ Kind }) => Kind)).toEqual(["writes-may-be-missing", "down"]);
+});
