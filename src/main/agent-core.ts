@@ -43,6 +43,8 @@ export interface AgentCore {
   readonly expectServers?: () => void;
   /** Resets a client's choice of cluster, after an operator has made it join this address. */
   readonly onJoined?: (address: string) => Promise<void>;
+  /** Calls the listener whenever a client has moved to another cluster. */
+  readonly onClusterMove?: (listener: () => void) => Disposable;
   /** Servers that clients can be directed to. Servers only. */
   readonly readyServers: ReadyServers | undefined;
   /** Limits the xDS sessions of proxies that can use any server. Servers only. */

@@ -1,10 +1,14 @@
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import type { AgentCore } from "../agent-core.ts";
 
-/** Calls `up` when this agent may have found a server, or a leader. */
-export function watchServers({ consensus, pools, pendingRestore }: AgentCore, up: () => void): Disposable {
+/** Calls `up` when this agent may have found a server, a leader or another cluster. */
+export function watchServers(
+  { consensus, pools, pendingRestore, onClusterMove }: AgentCore,
+  up: () => void,
+): Disposable {
   void pendingRestore?.()?.then(up);
   const watching = [
+    onClusterMove?.(up),
     pools.lan.onMember(({ kind, member }) => {
       if (kind === "join" && parseServer(member) !== undefined) up();
     }),
@@ -18,7 +22,7 @@ export function watchServers({ consensus, pools, pendingRestore }: AgentCore, up
   ];
   return {
     [Symbol.dispose]: () => {
-      for (const one of watching) one[Symbol.dispose]();
+      for (const one of watching) one?.[Symbol.dispose]();
     },
   };
 }
