@@ -39,14 +39,20 @@ if (!("Deno" in globalThis)) appendFileSync(process.env.${usageVariable} ?? "/de
   );
 }
 
-/** Unpacks `commit` into the new directory `tree`. The release's tests use the working tree's npm packages. */
-export function checkOut(commit: string, tree: string, library: "old" | "new"): void {
+/** Unpacks `commit` into the new directory `tree`. The release uses the working tree's npm packages. */
+export function unpack(commit: string, tree: string): void {
   mkdirSync(tree);
   execFileSync("git", ["-C", root, "archive", `--output=${tree}.tar`, commit]);
   execFileSync("tar", ["-xf", `${tree}.tar`, "-C", tree]);
+  symlinkSync(join(root, "node_modules"), join(tree, "node_modules"));
+}
+
+/** Unpacks `commit`, and replaces its program, its CLI and optionally its library. */
+export function checkOut(commit: string, tree: string, library: "old" | "new"): void {
+  unpack(commit, tree);
   // Without its entry module, the release's own program cannot run by mistake.
   for (const path of ["src/main.ts", "bin/proconsul"]) rmSync(join(tree, path));
-  for (const path of ["node_modules", "bin/proconsul"]) symlinkSync(join(root, path), join(tree, path));
+  symlinkSync(join(root, "bin/proconsul"), join(tree, "bin/proconsul"));
   for (const path of cliModules) redirect(join(tree, path), path, "cli");
   if (library === "old") return;
   for (const path of libraryModules) redirect(join(tree, path), path, "library");

@@ -1,8 +1,9 @@
 /**
- * Runs the end-to-end tests of a release against the working tree.
+ * Runs the end-to-end tests of a release against the working tree, and compares their simulated outages.
  *
  *     npm run test:released                        the last release
  *     npm run test:released -- reload new-library  suites whose name contains one of the words
+ *     npm run test:released -- outages             only the outages; `outages:2of3` selects rows
  *     npm run test:released -- --release COMMIT    another release
  */
 import { spawnSync } from "node:child_process";
@@ -15,8 +16,9 @@ import { buildProgram, settingsFor } from "../runner/environment.ts";
 import { endTests, runTestGroup } from "../runner/process.ts";
 import { printOutcome } from "../runner/report.ts";
 import { checkOut, root, usageVariable, writeLauncher } from "./checkout.ts";
+import { compareOutages, type Target } from "./outages.ts";
 import { lastRelease, releases } from "./releases.ts";
-import { suitesOf, type Suite } from "./suites.ts";
+import { selectRuns, suitesOf, type Suite } from "./suites.ts";
 import { fullRunProblems, suiteProblems, type SuiteResult } from "./verdict.ts";
 
 async function runSuite(suite: Suite, scratch: string, program: string): Promise<SuiteResult> {
@@ -62,6 +64,19 @@ async function testRelease(revision: string, words: readonly string[]): Promise<
   const release = releases.find((one) => commit.startsWith(one.commit));
   const scratch = mkdtempSync(join(tmpdir(), "released-"));
   process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
+
+  const { suiteWords, outageWords } = selectRuns(words);
+  const target = { commit, release, scratch };
+  return [
+    ...(suiteWords === undefined ? [] : await runSuites(target, suiteWords)),
+    ...(outageWords === undefined ? [] : await compareOutages(target, outageWords)),
+  ];
+}
+
+async function runSuites(
+  { commit, release, scratch }: Target,
+  words: readonly string[],
+): Promise<readonly string[]> {
   for (const library of ["old", "new"] as const) checkOut(commit, join(scratch, library), library);
   const isComplete = words.length === 0;
   const waiting = suitesOf((path) => existsSync(join(scratch, "old", path))).filter(

@@ -78,3 +78,16 @@ export function suitesOf(exists: (path: string) => boolean): readonly Suite[] {
     ...clientFiles.map((entry) => suite(entry, ["program", "library"])),
   ];
 }
+
+/** Divides the command's words between suites and outages. An empty list selects all, and an absent one none. */
+export function selectRuns(words: readonly string[]): {
+  suiteWords?: readonly string[];
+  outageWords?: readonly string[];
+} {
+  if (words.length === 0) return { suiteWords: [], outageWords: [] };
+
+  const prefix = /^outages(?::|$)/u;
+  const suiteWords = words.filter((word) => !prefix.test(word));
+  const outageWords = words.filter((word) => prefix.test(word)).map((word) => word.replace(prefix, ""));
+  return { ...(suiteWords.length > 0 && { suiteWords }), ...(outageWords.length > 0 && { outageWords }) };
+}

@@ -1,5 +1,6 @@
 /** Compares the results of a release's tests with the expected ones. */
 import type { GroupOutcome } from "../runner/process.ts";
+import type { AcceptedOutage } from "./outage-verdict.ts";
 import type { Suite } from "./suites.ts";
 
 export interface ExpectedFailure {
@@ -15,6 +16,7 @@ export interface Release {
   /** Number of tests in a full run, skipped ones included. */
   readonly tests: number;
   readonly failures: readonly ExpectedFailure[];
+  readonly worseOutages?: readonly AcceptedOutage[];
 }
 
 export interface SuiteResult {

@@ -1,0 +1,61 @@
+import { expect, test } from "bun:test";
+import { timeoutMs } from "../testing/suites.ts";
+import { Progress } from "./progress.ts";
+import { runOutage } from "./run.ts";
+import { outageNamed, outages } from "./table.ts";
+
+const run = (name: string) => runOutage(outageNamed(name), 1);
+
+test("the table has each cluster size with each fault, and with each timing", () => {
+  const count = (keys: readonly string[]) => new Set(keys).size;
+  expect(count(outages.map(({ name }) => name))).toBe(72);
+  expect(count(outages.map((one) => `${one.voterCount} ${one.fault}`))).toBe(4 * 3);
+  expect(count(outages.map((one) => `${one.voterCount} ${one.durationMs} ${one.raftMultiplier}`))).toBe(
+    4 * 4,
+  );
+});
+
+test("an interruption ends when the changes have caught up", () => {
+  const progress = new Progress();
+  progress.arrive(progress.send(0), 10);
+  expect(progress.resumedMs(5_000)).toBe(0);
+
+  for (const atMs of [5_000, 6_000, 7_000]) progress.send(atMs);
+  progress.arrive(2, 7_100);
+  expect(progress.resumedMs(7_100)).toBe(Infinity);
+
+  progress.arrive(4, 7_200);
+  progress.arrive(3, 9_000);
+  progress.arrive(progress.send(9_000), 9_010);
+  expect(progress.resumedMs(20_000)).toBe(7_200);
+});
+
+test(
+  "a killed follower costs nothing, and a cut leader an election",
+  () => {
+    expect(Object.values(run("1of3-followers/killed/6s/x5"))).toEqual([0, 0, 0, 0, 0]);
+    expect(run("1of3-leader/cut/6s/x5").writesMs).toBeWithin(2_000, 20_000);
+  },
+  timeoutMs,
+);
+
+test(
+  "a long outage fails requests and outlasts the TTL, and its times count from the return",
+  () => {
+    const { failedRequests, lostLocks, ...times } = run("1of1-all/killed/45s/x5");
+    expect(failedRequests).toBeGreaterThan(30);
+    expect(lostLocks).toBe(1);
+    for (const ms of Object.values(times)) expect(ms).toBeWithin(1, 40_000);
+  },
+  timeoutMs,
+);
+
+test(
+  "a wiped cluster loses both locks, and a seed replays exactly",
+  () => {
+    const figures = run("1of1-all/wiped/6s/x5");
+    expect(figures.lostLocks).toBe(2);
+    expect(run("1of1-all/wiped/6s/x5")).toEqual(figures);
+  },
+  timeoutMs,
+);

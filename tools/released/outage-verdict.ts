@@ -1,0 +1,107 @@
+/** Compares an outage's figures in a release and in the working tree. Pure. */
+import { operatorMs, type Figures, type Sample } from "../../sim/agents/outages/table.ts";
+
+type Figure = keyof Figures;
+
+export interface AcceptedOutage {
+  readonly reason: string;
+  /** Maps each row's name to the highest medians that the reason explains. */
+  readonly rows: Readonly<Record<string, Partial<Figures>>>;
+}
+
+/** Both sides have the same seeds. */
+export interface Comparison {
+  readonly name: string;
+  readonly before: readonly Sample[];
+  readonly after: readonly Sample[];
+}
+
+/** A median is clearly worse if it exceeds the other by this share plus the figure's slack. */
+const tolerance = 0.2;
+const columns = [
+  { figure: "writesMs", title: "writes", slack: 2_000 },
+  { figure: "watchesMs", title: "watches", slack: 2_000 },
+  { figure: "registrationsMs", title: "registrations", slack: 3_000 },
+  { figure: "failedRequests", title: "failed requests", slack: 3 },
+  { figure: "lostLocks", title: "lost locks", slack: 0 },
+] as const;
+type Column = (typeof columns)[number];
+
+/** A row advances to the next number of seeds while it looks worse, so that chance rarely fails it. */
+const seedCounts = [3, 9, 21];
+
+/** Returns `NaN` if every run failed. */
+function median(samples: readonly Sample[], figure: Figure): number {
+  const values = samples.flatMap((sample) => (typeof sample === "string" ? [] : sample[figure]));
+  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
+}
+
+function worseColumns({ before, after }: Comparison): readonly Column[] {
+  return columns.filter(({ figure, slack }) => {
+    const [was, is] = [median(before, figure), median(after, figure)];
+    return is > was * (1 + tolerance) + slack || (is === operatorMs && was < operatorMs);
+  });
+}
+
+function reasonFor(
+  { name, after }: Comparison,
+  { figure }: Column,
+  accepted: readonly AcceptedOutage[],
+): string | undefined {
+  return accepted.find(({ rows }) => median(after, figure) <= (rows[name]?.[figure] ?? -1))?.reason;
+}
+
+function unexplainedColumns(row: Comparison, accepted: readonly AcceptedOutage[]): readonly Column[] {
+  return worseColumns(row).filter((column) => reasonFor(row, column, accepted) === undefined);
+}
+
+export function needsSeed(row: Comparison, accepted: readonly AcceptedOutage[]): boolean {
+  const count = row.after.length;
+  if (count >= Math.max(...seedCounts)) return false;
+  return !seedCounts.includes(count) || unexplainedColumns(row, accepted).length > 0;
+}
+
+/** Returns one line for each failed run of the working tree, and for each worse figure without a reason. */
+export function outageProblems(row: Comparison, accepted: readonly AcceptedOutage[]): readonly string[] {
+  const problems = [
+    ...failuresOf(row.after),
+    ...unexplainedColumns(row, accepted).map((column) => `worse ${column.title}: ${renderCell(row, column)}`),
+  ];
+
+  const failures = failuresOf(row.before);
+  if (failures.length === row.before.length) problems.push(`no run of the release ended: ${failures[0]}`);
+  return problems.map((problem) => `${row.name}: ${problem}`);
+}
+
+function failuresOf(samples: readonly Sample[]): readonly string[] {
+  return samples.filter((sample) => typeof sample === "string");
+}
+
+export const outageHeader = renderLine(
+  "outage",
+  "seeds",
+  columns.map(({ title }) => title),
+);
+
+export function renderOutage(row: Comparison, accepted: readonly AcceptedOutage[]): string {
+  const notes = new Set([
+    ...worseColumns(row).map((column) => reasonFor(row, column, accepted) ?? "WORSE"),
+    ...failuresOf(row.before).map((failure) => `The release fails with ${failure}`),
+  ]);
+  const cells = columns.map((column) => renderCell(row, column));
+  return renderLine(row.name, String(row.after.length), [...cells, ...notes]);
+}
+
+function renderLine(name: string, seeds: string, cells: readonly string[]): string {
+  return [name.padEnd(29), seeds.padEnd(6), ...cells.map((cell) => cell.padEnd(17))].join(" ").trimEnd();
+}
+
+function renderCell({ before, after }: Comparison, { figure }: Column): string {
+  const texts = [before, after].map((samples) => renderValue(median(samples, figure), figure));
+  return [...new Set(texts)].join(" -> ");
+}
+
+function renderValue(value: number, figure: Figure): string {
+  if (!figure.endsWith("Ms")) return String(value);
+  return value === operatorMs ? "operator" : `${(value / 1_000).toFixed(1)}s`;
+}
