@@ -1,12 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import type { Clock } from "../../lib/clock.ts";
-import { monotonicMs, wallMs } from "../../lib/clock.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { ConsensusServer } from "../../ports/consensus.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import { BootstrapExpect, bootstrapConfiguration, decideBootstrap } from "./bootstrap-expect.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
-import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 function member(name: string, tags: Readonly<Record<string, string>> = {}): Member {
   return {
@@ -131,20 +129,10 @@ function setUp(o: {
   wasMember?: boolean;
 }) {
   const pool = new Pool(o.members);
-  const delays: number[] = [];
   const errors: string[] = [];
   const attempts = new Map<string, number>();
   const bootstrapped: (readonly ConsensusServer[])[] = [];
-  const clock: Clock = {
-    monotonicMs: () => monotonicMs(0),
-    wallMs: () => wallMs(0),
-    slicer: untimedSlicer(),
-    after: (ms, fn) => {
-      delays.push(ms);
-      queueMicrotask(fn);
-      return { [Symbol.dispose]: () => undefined };
-    },
-  };
+  const clock = new ManualClock();
   const log: Log = { ...silentLog, error: (message) => void errors.push(message) };
   const driver = new BootstrapExpect({
     pool,
@@ -167,21 +155,25 @@ function setUp(o: {
       return Promise.resolve().then(() => o.peersOf(name, attempt));
     },
   });
-  return { pool, driver, delays, errors, bootstrapped, attempts };
+  return { pool, driver, clock, errors, bootstrapped, attempts };
 }
 
-const settle = async (): Promise<void> => {
-  for (let turn = 0; turn < 20; turn += 1) await new Promise((resolve) => setImmediate(resolve));
-};
+/** Makes the named servers silent, and all others empty. */
+function silent(...names: readonly string[]): (name: string) => readonly string[] {
+  return (name) => {
+    if (names.includes(name)) throw new Error("refused");
+    return [];
+  };
+}
 
 describe("driver", () => {
   test("waits for the third server, then bootstraps once", async () => {
     const local = setUp({ members: three.slice(0, 2), peersOf: () => [] });
-    await settle();
+    await local.clock.pass(0);
     expect(local.bootstrapped).toEqual([]);
     local.pool.join(three[2]!);
     local.pool.join(client("n9"));
-    await settle();
+    await local.clock.pass(0);
     expect(local.bootstrapped.map((servers) => servers.length)).toEqual([3]);
     expect(local.driver.isDone).toBe(true);
     expect(local.pool.listeners.size).toBe(0);
@@ -189,20 +181,20 @@ describe("driver", () => {
 
   test("a server with peers ends the wait", async () => {
     const local = setUp({ members: [...three], peersOf: (name) => (name === "n2" ? ["10.0.0.9:8300"] : []) });
-    await settle();
+    await local.clock.pass(0);
     expect(local.bootstrapped).toEqual([]);
     expect(local.driver.isDone).toBe(true);
   });
 
   test("data on disk ends the wait", async () => {
     const local = setUp({ members: [], peersOf: () => [], lastIndex: 4 });
-    await settle();
+    await local.clock.pass(0);
     expect(local.driver.isDone).toBe(true);
   });
 
   test("a damaged log that was set aside ends the wait", async () => {
     const local = setUp({ members: [...three], peersOf: () => [], repairFromIndex: 4 });
-    await settle();
+    await local.clock.pass(0);
     expect([local.driver.isDone, local.bootstrapped]).toEqual([true, []]);
   });
 
@@ -212,34 +204,73 @@ describe("driver", () => {
       return name === "n2" ? ["10.0.0.9:8300"] : [];
     };
     const local = setUp({ members: [...three], peersOf, wasMember: true });
-    await settle();
+    await local.clock.pass(600_000);
     expect([local.driver.isDone, local.bootstrapped, local.attempts.get("n2")]).toEqual([true, [], 21]);
   });
 
-  test("an unreachable server is retried with exponential backoff", async () => {
-    const local = setUp({
-      members: [...three],
-      peersOf: (name, attempt) => {
-        if (name === "n3" && attempt < 4) throw new Error("refused");
-        return [];
-      },
-    });
-    await settle();
-    expect(local.delays).toEqual([1_000, 2_000, 4_000]);
-    expect(local.bootstrapped.length).toBe(1);
+  test("a silent server is asked with bounded backoff until it responds", async () => {
+    const peersOf = (name: string, attempt: number) => (attempt <= 20 ? silent("n3")(name) : []);
+    const { clock, attempts, bootstrapped } = setUp({ members: [...three], peersOf });
+
+    await clock.pass(7_000);
+    expect(attempts.get("n3")).toBe(4);
+    await clock.pass(16 * 8_000);
+    expect([attempts.get("n3"), bootstrapped.length]).toEqual([20, 0]);
+    await clock.pass(8_000);
+    expect(bootstrapped.length).toBe(1);
   });
 
-  test("an unreachable server counts as new after six attempts", async () => {
-    const local = setUp({
-      members: [...three],
-      peersOf: (name) => {
-        if (name === "n3") throw new Error("refused");
-        return [];
-      },
-    });
-    await settle();
-    expect(local.attempts.get("n3")).toBe(6);
-    expect(local.errors.length).toBe(6);
+  test.each([
+    { what: "two empty voters", more: [] },
+    { what: "two empty voters and a read replica", more: [member("n4", { read_replica: "1" })] },
+    { what: "two empty voters and a non-voter", more: [member("n4", { nonvoter: "1" })] },
+    { what: "two empty voters under three names", more: [{ ...member("n2"), name: "former" }] },
+    { what: "a former member and two empty voters", more: [member("n4")], wasMember: true },
+  ])("$what never bootstrap beside a silent server", async ({ more, wasMember = false }) => {
+    const local = setUp({ members: [...three, ...more], peersOf: silent("n3"), wasMember });
+    await local.clock.pass(600_000);
+    expect([local.driver.isDone, local.bootstrapped]).toEqual([false, []]);
+  });
+
+  test.each([
+    { what: "voter", tags: {}, voter: true },
+    { what: "read replica", tags: { read_replica: "1" }, voter: false },
+  ])("a dead $what only delays three voters, and stays in the configuration", async ({ tags, voter }) => {
+    const { clock, bootstrapped } = setUp({ members: [...three, member("n4", tags)], peersOf: silent("n4") });
+
+    await clock.pass(62_999);
+    expect(bootstrapped).toEqual([]);
+    await clock.pass(1);
+    expect(bootstrapped.flat().map((server) => server.voter)).toEqual([true, true, true, voter]);
+  });
+
+  test.each([
+    { what: "a fourth server responds late with peers", late: "n4" },
+    { what: "a server that was empty has bootstrapped during the wait", late: "n2" },
+  ])("writes no second configuration if $what", async ({ late }) => {
+    const peersOf = (name: string, attempt: number) =>
+      name === late && attempt === 11 ? ["10.0.0.9:8300"] : silent("n4")(name);
+    const local = setUp({ members: [...three, member("n4")], peersOf });
+    await local.clock.pass(63_000);
+    expect([local.driver.isDone, local.bootstrapped]).toEqual([true, []]);
+  });
+
+  test.each([false, true])(
+    "follows the members that change during the wait; former member: %p",
+    async (wasMember) => {
+      const { clock, pool, bootstrapped } = setUp({ members: [...three], peersOf: silent("n3"), wasMember });
+      await clock.pass(20_000);
+
+      pool.list.pop();
+      pool.join(member("n4"));
+      await clock.pass(8_000);
+      expect(bootstrapped.flat().map(({ id }) => id)).toEqual(["id-n1", "id-n2", "id-n4"]);
+    },
+  );
+
+  test("a server that cannot dial its own address counts itself", async () => {
+    const local = setUp({ members: [...three], peersOf: silent("n1") });
+    await local.clock.pass(0);
     expect(local.bootstrapped.length).toBe(1);
   });
 
@@ -248,7 +279,7 @@ describe("driver", () => {
       members: [...three.slice(0, 2), member("n4", { expect: "5" })],
       peersOf: () => [],
     });
-    await settle();
+    await local.clock.pass(0);
     expect(local.errors.length).toBe(1);
     expect(local.driver.isDone).toBe(false);
   });
@@ -261,7 +292,7 @@ describe("driver", () => {
         return [];
       },
     });
-    await settle();
+    await local.clock.pass(0);
     expect(local.bootstrapped).toEqual([]);
   });
 });

@@ -1,9 +1,9 @@
 /**
  * Bootstraps the first Raft configuration with `bootstrap_expect`.
  *
- * Each server waits until gossip shows that many servers and asks each for its Raft peers. If none has any, all write
- * the same configuration. Any evidence of an existing cluster disables the bootstrap permanently. Source: Consul's
- * `maybeBootstrap`.
+ * Each server waits until gossip shows that many voters, and asks all servers for their Raft peers, in rounds. Once
+ * that many voters have responded without any, all write the same configuration. Any evidence of an existing cluster
+ * disables the bootstrap permanently. Source: Consul's `maybeBootstrap`, which also counts a silent server as empty.
  */
 import { unreachable } from "../../lib/assert.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
@@ -13,12 +13,11 @@ import type { Log } from "../../lib/log.ts";
 import type { Member, MemberPool } from "../../ports/members.ts";
 import { hostPort } from "../../lib/net.ts";
 import { parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
 
-/** Attempts to query a server's peers before assuming it has none, as in Consul. */
-const peerAttemptsMax = 6;
-/** Doubles with each attempt. */
-const backoff = { firstMs: 1_000, maxMs: Infinity };
+/** Time for which a silent server delays a bootstrap that has enough voters without it. Consul retries as long. */
+const silenceMsMax = 63_000;
+/** Pause between two rounds. */
+const backoff = { firstMs: 1_000, maxMs: 8_000 };
 
 export interface BootstrapView {
   readonly members: readonly Member[];
@@ -65,6 +64,29 @@ export function decideBootstrap(view: BootstrapView): BootstrapDecision {
   return { kind: "ask", servers, strangers };
 }
 
+/** A round in which no server has reported peers. */
+interface Round {
+  readonly empty: readonly ServerInfo[];
+  /** The duration of each other server's silence. */
+  readonly silencesMs: readonly number[];
+}
+
+/** Returns the reason to ask again, or `undefined` if the round allows the bootstrap. */
+function findObstacle(
+  { empty, silencesMs }: Round,
+  { expect, wasMember }: Pick<BootstrapDeps, "expect" | "wasMember">,
+): string | undefined {
+  if (wasMember === true && silencesMs.length > 0)
+    return 'a silent server may have the data: start it, or run "force-leave -prune" on it';
+
+  // A server also responds for a dead member whose address it has taken.
+  const voters = new Set(empty.filter(({ nonVoter }) => !nonVoter).map(({ rpc }) => hostPort(rpc)));
+  if (voters.size < expect)
+    return `only ${voters.size} of ${expect} voters have responded, and another may have the data: start it`;
+
+  return silencesMs.some((ms) => ms < silenceMsMax) ? "a silent server may still respond" : undefined;
+}
+
 /** Builds the initial Raft configuration. */
 export function bootstrapConfiguration(servers: readonly ServerInfo[]): readonly ConsensusServer[] {
   return servers.map((server) => {
@@ -98,6 +120,9 @@ export class BootstrapExpect implements Disposable {
   #isEvaluating = false;
   /** Membership changed during an evaluation. */
   #mustReevaluate = false;
+  #retryCount = 0;
+  /** Start of the silence, by the name of each server that has missed the last round. */
+  #silentSinceMs = new Map<string, number>();
   #pause: { readonly timer: Disposable; readonly end: () => void } | undefined;
 
   constructor(deps: BootstrapDeps) {
@@ -182,15 +207,19 @@ export class BootstrapExpect implements Disposable {
 
   async #bootstrap(servers: readonly ServerInfo[]): Promise<void> {
     const { log, consensus } = this.#deps;
-    for (const server of servers) {
-      const peers = await this.#peersOf(server);
-      if (this.#isDone) return;
-      if (peers.length > 0) {
-        // The existing cluster will add this server; a configuration of our own would disrupt it.
-        log.info("Existing Raft peers reported by server, disabling bootstrap mode", { server: server.name });
-        return this[Symbol.dispose]();
-      }
+    const round = await this.#poll(servers);
+    if (round === undefined) return this[Symbol.dispose]();
+
+    const reason = findObstacle(round, this.#deps);
+    if (reason !== undefined) {
+      const retryMs = backoffMs(backoff, this.#retryCount);
+      const silent = [...this.#silentSinceMs.keys()].join(",");
+      log.warn(`not bootstrapping yet: ${reason}`, { silent, retry_interval: `${retryMs / 1_000}s` });
+      this.#retryCount += 1;
+      this.#mustReevaluate = true;
+      return this.#sleep(retryMs);
     }
+
     const configuration = bootstrapConfiguration(servers);
     log.info("Found expected number of peers, attempting bootstrap", {
       peers: configuration.map(({ address }) => address).join(","),
@@ -200,27 +229,49 @@ export class BootstrapExpect implements Disposable {
     await consensus.bootstrap(configuration);
   }
 
-  /** Returns no peers if the server stays unreachable: it is new too, or unusable. A former member rejects instead. */
-  async #peersOf(server: ServerInfo): Promise<readonly string[]> {
-    const { peersOf, log } = this.#deps;
-    for (let attempt = 0; attempt < peerAttemptsMax && !this.#isDone; attempt += 1) {
-      try {
-        return await peersOf(server);
-      } catch (error) {
-        const retryMs = backoffMs(backoff, attempt);
-        log.error("Failed to confirm peer status for server (will retry).", {
-          server: server.name,
-          retry_interval: `${retryMs / 1_000}s`,
-          error: String(error),
-        });
-        await this.#sleep(retryMs);
+  /**
+   * Asks each server once. Earlier responses do not count, since their servers may have bootstrapped by now. Resolves
+   * with `undefined` if a cluster exists, or after disposal.
+   */
+  async #poll(servers: readonly ServerInfo[]): Promise<Round | undefined> {
+    const { clock, log } = this.#deps;
+    const startMs = clock.monotonicMs();
+    const empty: ServerInfo[] = [];
+    const silentSinceMs = new Map<string, number>();
+
+    for (const server of servers) {
+      const { name } = server;
+      const peers = await this.#peersOf(server);
+      if (this.#isDone) return undefined;
+
+      if (peers === undefined) silentSinceMs.set(name, this.#silentSinceMs.get(name) ?? startMs);
+      else if (peers.length === 0) empty.push(server);
+      else {
+        // The existing cluster will add this server; a configuration of our own would disrupt it.
+        log.info("Existing Raft peers reported by server, disabling bootstrap mode", { server: name });
+        return undefined;
       }
     }
-    if (this.#deps.wasMember !== true || this.#isDone) return [];
-    this.#mustReevaluate = true;
-    throw new RpcError(
-      `${server.name} does not respond, and may have the data: start it, or run "force-leave -prune" on it`,
-    );
+
+    this.#silentSinceMs = silentSinceMs;
+    return { empty, silencesMs: Array.from(silentSinceMs.values(), (sinceMs) => startMs - sinceMs) };
+  }
+
+  /** Resolves with `undefined` if another server does not respond. */
+  async #peersOf(server: ServerInfo): Promise<readonly string[] | undefined> {
+    const { peersOf, pool, log } = this.#deps;
+    try {
+      return await peersOf(server);
+    } catch (error) {
+      // Behind NAT, a server may not reach its own advertised address. It knows that its log is empty.
+      if (server.name === pool.localMember().name) return [];
+
+      log.error("Failed to confirm peer status for server (will retry).", {
+        server: server.name,
+        error: String(error),
+      });
+      return undefined;
+    }
   }
 
   #sleep(ms: number): Promise<void> {
