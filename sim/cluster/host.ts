@@ -22,6 +22,7 @@ import type { ServerHost } from "../../src/main/server/server-deps.ts";
 import { buildInfo } from "../../src/runtime/build-info.ts";
 import { readTlsMaterial } from "../../src/runtime/checks/tls.ts";
 import { LogHub, type LogRecord } from "../../src/runtime/logging/text-log.ts";
+import { simArchiveTools } from "./process/archives.ts";
 import { simCheckIo } from "./process/checks.ts";
 import { SimFiles } from "./process/files.ts";
 import { SimProcess } from "./process/process.ts";
@@ -283,6 +284,7 @@ export class SimHost {
     return {
       stores: this.disk.storesOf(process),
       raftOptions: this.plan.raftOptions,
+      archiveTools: simArchiveTools,
       knownVoters: this.disk.knownVoters,
       // Lets reads, messages and faults arrive within a pause.
       defer: (run) => scheduler.after(isPaused ? pauseMs : 0, process, run),

@@ -20,7 +20,7 @@ export class NoLeaderError extends ProconsulError {
 export class NotLeaderError extends ProconsulError {
   readonly code = "not-leader";
   constructor() {
-    super("node is not the leader");
+    super(codes.notLeader.text);
   }
 }
 

@@ -11,6 +11,7 @@ import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import { every, pause } from "../lib/async/pause.ts";
+import { retry } from "../lib/async/retry.ts";
 import type { TokenBucket } from "../lib/async/token-bucket.ts";
 import {
   isServerFailure,
@@ -18,6 +19,7 @@ import {
   isUnavailable,
   lacksLeader,
   mayRetry,
+  mayRetrySave,
   NoServersError,
   RateExceededError,
   RpcAbandonedError,
@@ -200,11 +202,12 @@ export class ClientRpc implements Rpc {
     return { reply, dependency };
   }
 
-  /** Rejects as `call` does, but does not wait for a leader. */
+  /** Rejects as `call` does, but only a save waits for a leader. */
   async transfer<T>(transfer: Transfer<T>): Promise<T> {
-    const { servers, clock, metrics } = this.#deps;
+    const { servers, clock, metrics, timeouts } = this.#deps;
     metrics.count("client.rpc");
     admit(this.#deps, clock.monotonicMs());
+
     const choose = ([preferred]: readonly RpcServer[]): RpcServer => {
       if (preferred === undefined) throw new NoServersError();
       return preferred;
@@ -214,10 +217,17 @@ export class ClientRpc implements Rpc {
         if (isServerFailure(error)) this.#avoid(server);
         throw error;
       });
-    return tryEach(
-      { clock, monitor: this.#monitor, servers: () => servers.servers, choose },
-      { isIdempotent: transfer.kind !== "restore", send },
-    );
+    const tryServers = (): Promise<T> =>
+      tryEach(
+        { clock, monitor: this.#monitor, servers: () => servers.servers, choose },
+        { isIdempotent: transfer.kind !== "restore", send },
+      );
+    if (transfer.kind !== "save") return tryServers();
+
+    await servers.joining;
+    const endMs = clock.monotonicMs() + timeouts.rpcHoldTimeoutMs;
+    const isRetryable = (error: unknown): boolean => mayRetrySave(error) && clock.monotonicMs() < endMs;
+    return retry({ clock, isRetryable, retryMs: (count) => this.#backoffMs(count) }, tryServers);
   }
 
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
@@ -301,7 +311,10 @@ export class ClientRpc implements Rpc {
     if (isAbandoned) return undefined;
     if (failsOverAtOnce(error, request))
       next ??= withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
-    if (next === undefined) await this.#pause((retries.pauseCount += 1), signal);
+    if (next === undefined) {
+      retries.pauseCount += 1;
+      await pause(clock, this.#backoffMs(retries.pauseCount - 1), signal);
+    }
     return next;
   }
 
@@ -363,11 +376,11 @@ export class ClientRpc implements Rpc {
     );
   }
 
-  #pause(pauseCount: number, signal: AbortSignal | undefined): Promise<void> {
-    const { clock, random, timeouts } = this.#deps;
+  #backoffMs(earlierCount: number): number {
+    const { random, timeouts } = this.#deps;
     const holdMs = timeouts.rpcHoldTimeoutMs;
     const policy = { firstMs: holdMs / firstPauseFraction, maxMs: holdMs };
-    return pause(clock, backoffMs(policy, pauseCount - 1, fullJitter(random)), signal);
+    return backoffMs(policy, earlierCount, fullJitter(random));
   }
 }
 

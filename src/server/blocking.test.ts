@@ -114,3 +114,32 @@ test("a query with an index that a rebuilt cluster has skipped returns at once",
   await clock.pass(100);
   expect(returned).toEqual([8, 100]);
 });
+
+test("a late query whose index any restore has lowered returns after a second, and no other does", async () => {
+  const store = new StateStore();
+  const clock = new ManualClock();
+  const server = { ...testContext(store, new InstantConsensus(stateMachine(store))), clock };
+  kvSet(store, 9, DirEntry.make({ Key: key }));
+  store.commit();
+  // The last snapshot ends beyond all these queries, and `isUndone` remembers only index 7.
+  for (const lastIndex of [7, 6, 20]) {
+    replaceState(store, (fresh) => {
+      kvSet(fresh, 5, DirEntry.make({ Key: key }));
+      kvSet(fresh, lastIndex, DirEntry.make({ Key: "other" as ByteString }));
+    });
+  }
+  await clock.pass(60_000);
+
+  const returned: number[] = [];
+  const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
+  for (const MinQueryIndex of [5, 6, 9, 10]) {
+    const options = { MinQueryIndex, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
+    const read: Read<number> = (scope) => ({ index: kvGet(scope, key).index, value: MinQueryIndex });
+    void blockingRead({ server, caller }, options, read).then(({ value }) => returned.push(value));
+  }
+
+  await clock.pass(999);
+  expect(returned).toEqual([]);
+  await clock.pass(1);
+  expect(returned).toEqual([6, 9]);
+});

@@ -2,8 +2,9 @@
  * Blocking queries: run the read, compare the index, wait on its watch set, repeat.
  *
  * As in Consul, the wait is `MaxQueryTime` (default 5 minutes, maximum 10) plus up to 1/16 of jitter, and the returned
- * index is never 0. A snapshot restore ends the wait regardless of indexes. An index beyond the leader's log, as from
- * before a rebuild, waits for the next change.
+ * index is never 0. A snapshot restore ends the wait regardless of indexes. A query that arrives after it, as from a
+ * slower server, waits only briefly if its result's index has fallen. An index beyond the leader's log, as from before
+ * a rebuild, waits for the next change.
  */
 import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { queryWaitMs } from "../domain/wait-spent.ts";
@@ -21,6 +22,8 @@ import { QueryMovedError, type WaitEnd } from "./waiting-queries.ts";
 const afterRestoreMs = 2000;
 /** Wait for an index that a restore has discarded or skipped. With 0, a client that keeps its index would spin. */
 const undoneWaitMs = 100;
+/** Wait for an index that a restore may have lowered. Longer, since a client may also have it from another query. */
+const loweredWaitMs = 1000;
 
 /** The QueryOptions fields that affect reads. */
 export interface ReadOptions {
@@ -117,6 +120,8 @@ async function waitAndRead<T>(
       earlyWatch?.[Symbol.dispose]();
     }
     const index = Math.max(1, result.index);
+    if (index < awaitedIndex && caller.scope.changes.predatesRestore(awaitedIndex))
+      deadlineMs = Math.min(deadlineMs, server.clock.monotonicMs() + loweredWaitMs);
     const leftMs = deadlineMs - server.clock.monotonicMs();
     const isRestored = caller.scope.changes.epoch !== epoch;
     // A read in progress during the restore may have seen the old state.

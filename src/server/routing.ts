@@ -24,6 +24,8 @@ export interface RoutedCall extends ForwardedCall<unknown, unknown> {
   position?: WritePosition | undefined;
   /** Start of a blocking query that has already waited at this server. */
   readonly sinceMs?: number | undefined;
+  /** Set while a moved query waits: the epoch of this server's state at its arrival. */
+  readonly movedEpoch?: number;
 }
 
 export interface CommonRequest {

@@ -8,7 +8,7 @@
  */
 import { assert } from "../lib/assert.ts";
 import * as codes from "../domain/errors/codes.ts";
-import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
+import { LeadershipLostError, NoLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
 import { pause } from "../lib/async/pause.ts";
@@ -17,7 +17,7 @@ import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
-import { isBlocking, queryWaitMs, withWaitSpent } from "../domain/wait-spent.ts";
+import { isBlocking, queryWaitMs } from "../domain/wait-spent.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
@@ -45,6 +45,7 @@ import {
 } from "./routing.ts";
 import { HeldRequests } from "./leader/held-requests.ts";
 import { ReadLease } from "./leader/read-lease.ts";
+import { restOfCall, untilRestore } from "./freshness/moved-query.ts";
 import { ReadIndex } from "./freshness/read-index.ts";
 import { ReadRelay } from "./freshness/relay.ts";
 import { QueryMovedError } from "./waiting-queries.ts";
@@ -73,8 +74,6 @@ export class Server implements RpcService {
   #isReady = false;
   /** True from a snapshot restore at this leader until it is ready again. */
   #isRestored = false;
-  #isLeaving = false;
-  #isHoldSuspended = false;
   /** Generation counter for leadership changes and restores, to ignore stale barriers. */
   #leadership = 0;
 
@@ -241,7 +240,7 @@ export class Server implements RpcService {
   }
 
   #whileFollowing(leader: string | undefined, dependency: Dependency): Dependency | undefined {
-    return onlyWhile(dependency, () => !this.#isLeaving && this.#otherLeader()?.id === leader);
+    return onlyWhile(dependency, () => !this.#held.isClosed && this.#otherLeader()?.id === leader);
   }
 
   #freshnessOf(
@@ -251,7 +250,7 @@ export class Server implements RpcService {
   ): () => Confirmation {
     const { MaxStaleDuration: maxStaleNs = 0 } = request as CommonRequest;
     return () => {
-      if (this.#isLeaving) return undefined;
+      if (this.#held.isClosed) return undefined;
       if (this.#isReady) return this.#lease.holds() ? 0 : undefined;
       if (!this.#canServeLocally(endpoint, request)) return undefined;
       const { KnownLeader, LastContact } = contactMeta(this.#context);
@@ -280,6 +279,7 @@ export class Server implements RpcService {
   ): Promise<unknown> {
     identify(caller, call);
     const position = (call.position = this.#writes.issuePosition(call, caller.job));
+    const { epoch } = this.#context.store.changes;
     let sinceMs: number | undefined;
     try {
       if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
@@ -297,7 +297,7 @@ export class Server implements RpcService {
         }
       }
       const method = addressedLike(endpoint.method, call.method);
-      return await this.#callLeader(endpoint, { ...call, method, sinceMs }, caller);
+      return await this.#callLeader(endpoint, { ...call, method, sinceMs, epoch }, caller);
     } finally {
       position?.leave();
     }
@@ -357,19 +357,18 @@ export class Server implements RpcService {
 
   /** Holds requests past their hold timeout until this server is ready or leaving, or `limit` resolves. */
   async holdUntilReady(limit: Promise<void>): Promise<void> {
-    if (this.#isReady || this.#isLeaving) return;
-    let watching: Disposable | undefined;
-    this.#isHoldSuspended = true;
-    await Promise.race([limit, new Promise<void>((wake) => (watching = this.#held.onWake(wake)))]);
-    this.#isHoldSuspended = false;
-    watching?.[Symbol.dispose]();
+    if (!this.#isReady && !this.#held.isClosed) await this.#held.suspendTimeouts(limit);
+  }
+
+  /** Lets a snapshot save wait for a leader, as a read does. */
+  holdSave<T>(save: () => Promise<T>): Promise<T> {
+    return this.#held.retrySave(save);
   }
 
   /** Stops forwarding and holding requests, because the server is shutting down. */
   leave(): void {
-    this.#isLeaving = true;
+    this.#held.close();
     this.#replies.outdateAll();
-    this.#held.wakeAll();
   }
 
   /** Ends the waiting blocking queries with their current results. Returns their number. */
@@ -398,7 +397,7 @@ export class Server implements RpcService {
 
   async #callLeader(
     endpoint: Endpoint<unknown, unknown>,
-    call: RoutedCall,
+    call: RoutedCall & { readonly epoch: number },
     caller: TokenCaller,
   ): Promise<unknown> {
     const { clock, random, settings } = this.#context;
@@ -407,12 +406,10 @@ export class Server implements RpcService {
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
     hold.renew(call.position?.heldSinceMs);
     for (let firstMs = call.sinceMs; ;) {
-      if (this.#isLeaving) throw new NoLeaderError();
+      if (this.#held.isClosed) throw new NoLeaderError();
       const startMs = clock.monotonicMs();
-      const rest =
-        firstMs === undefined
-          ? call
-          : { ...call, request: withWaitSpent(call.request, startMs - firstMs, settings) };
+      const progress = { spentMs: startMs - (firstMs ?? startMs), hasMoved, epoch: call.epoch };
+      const rest = firstMs === undefined ? call : restOfCall(this.#context, call, progress);
       firstMs ??= startMs;
       const wasReady = this.#isReady;
       const leader = this.#otherLeader()?.id;
@@ -450,8 +447,7 @@ export class Server implements RpcService {
       // Restart the hold timeout for a long blocking query whose leader went away.
       const tookMs = clock.monotonicMs() - startMs;
       if (wasInFlight(failure) && tookMs > settings.rpcHoldTimeoutMs) hold.renew(call.position?.heldSinceMs);
-      if (hold.isOver && !this.#isHoldSuspended)
-        throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
+      this.#held.throwIfOver(hold, failure);
       // Blocking queries keep their jitter, or all would reach a new leader at once.
       const isUrgent = !isWait;
       // Skip the pause if its wake-up was missed during the attempt.
@@ -468,7 +464,7 @@ export class Server implements RpcService {
       return this.#relay.pass(call, caller).then((passed) => (passed === undefined ? serve() : passed.reply));
     if (this.#readIndex?.covers(call) === true && this.#hasCompleteState())
       return this.#readIndex.admit(call).then(async (admitted) => {
-        if (this.#isLeaving) throw new NoLeaderError();
+        if (this.#held.isClosed) throw new NoLeaderError();
         if (admitted.request.hasReadIndex !== true) return this.#forward(admitted, caller);
         if (caller.resolve().kind === "pending") await caller.learn();
         return this.#dispatch(endpoint, admitted, caller);
@@ -481,12 +477,15 @@ export class Server implements RpcService {
   #forward(call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     assert(call.method.kind !== "local", "a local method is never forwarded");
     const leader = this.#otherLeader();
-    if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
+    const forwarder = this.#forwarder;
+    if (leader === undefined || forwarder === undefined) return Promise.reject(new NoLeaderError());
     // A refused write can go to another server, but one that was sent in vain cannot.
     if (this.#context.freshness.isLeaderUnreachable && !isIdempotent(call.method))
       return Promise.reject(new NoLeaderError());
     refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
-    const reply = this.#forwarder.forward(leader, forOlderLeader(this.#context, call), caller.signal);
+    const reply = untilRestore({ server: this.#context, caller }, call, (signal) =>
+      forwarder.forward(leader, forOlderLeader(this.#context, call), signal),
+    );
     setForwarded(caller.job, true);
     return traceRemote(caller.job.trace, call, reply);
   }

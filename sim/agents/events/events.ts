@@ -54,7 +54,7 @@ function restart(cluster: SimCluster, hosts: readonly SimHost[]): void {
   }
 }
 
-/** The routes of a handover and a restore need gRPC and the real machine. */
+/** The route of a handover needs gRPC, and that of a restore a binary body. */
 function consensusOf({ leader }: SimCluster): Consensus {
   return must(leader.core?.consensus, "the leader runs");
 }

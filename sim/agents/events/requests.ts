@@ -111,6 +111,14 @@ export const requestKinds = {
         app.send("PUT /v1/txn", [{ KV: { Verb: "cas", Key: `${app.name}/${round}`, Index: 0 } }]),
       ),
   },
+  "snapshot save": {
+    options: [],
+    run: async (app) => {
+      // One save outlasts a handover, so several take turns to meet it.
+      const saveRepeatedly = () => app.repeat(() => app.send("GET /v1/snapshot"), "gapless");
+      await Promise.all(Array.from({ length: 4 }, saveRepeatedly));
+    },
+  },
   lock: {
     options: ["queue=10s"],
     run: async (app, option) => {

@@ -8,6 +8,8 @@ import type { ErrorCode, StatusCode } from "./code.ts";
 
 // Availability
 export const noLeader: ErrorCode = { text: "No cluster leader" };
+export const notLeader: ErrorCode = { text: "node is not the leader" };
+export const raftShutdown: ErrorCode = { text: "raft is already shutdown" };
 export const transferInProgress: ErrorCode = { text: "leadership transfer in progress" };
 export const restoreInProgress: ErrorCode = { text: "a snapshot is being restored" };
 export const leadershipLost: ErrorCode = { text: "leadership lost while committing log" };

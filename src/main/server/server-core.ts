@@ -233,7 +233,7 @@ function loadBalancing(
 
 function usersSnapshots(
   { config, clock, host, tokens }: ServerCoreDeps,
-  { consensus, context }: RunningServer,
+  { consensus, context, server }: RunningServer,
   {
     pool,
     datacenters,
@@ -251,13 +251,14 @@ function usersSnapshots(
     freshness: context.freshness,
     log: context.log,
     metrics: context.metrics,
-    tools: archiveTools,
+    tools: host?.archiveTools ?? archiveTools,
     unpackedBytesMax: unpackedBytesMax(memoryLimitBytes()),
     clock,
     datacenter: config.datacenter,
     access: context.access,
     remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
     forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
+    holdSave: (save) => server.holdSave(save),
     requireAmountSupport: () => context.consensus.gate.require(features.indexRaise),
     stateCheck: () => {
       if (context.consensus.gate.serversBelow(ownFeatureLevel).length === 0) return undefined;

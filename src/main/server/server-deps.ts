@@ -1,4 +1,5 @@
 /** Dependencies of a server. */
+import type { ArchiveTools } from "../../wire/snapshot/archive.ts";
 import type { AgentTokens } from "../../agent/access/tokens.ts";
 import type { Config } from "../../config/config.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
@@ -100,6 +101,8 @@ export interface ServerHost {
   pool(pool: MemberPool): MemberPool;
   /** Replaces HTTP as the way to the sources of mirrors. */
   readonly mirrorSources?: OpenMirrorSource;
+  /** Replaces the compression of snapshot archives, which uses other threads. */
+  readonly archiveTools?: ArchiveTools;
   /** Overrides Raft's rules, to break one on purpose. */
   readonly raftRules?: Rules;
 }

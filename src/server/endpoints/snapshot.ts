@@ -67,6 +67,8 @@ export interface SnapshotOptions {
   readonly access?: Access | undefined;
   /** Without it, followers reject requests that need the leader. */
   readonly forwarder?: SnapshotForwarder;
+  /** Repeats a save while the leader changes. Without it, the save fails at once. */
+  readonly holdSave?: (save: () => Promise<SavedSnapshot>) => Promise<SavedSnapshot>;
   /** Returns a check while a server of this datacenter cannot hold every state. The check throws `RpcError`. */
   readonly stateCheck?: () => ((restored: Scope) => SlicedWork<void>) | undefined;
   /** Throws `RpcError` if a server of this datacenter would ignore `raiseIndexBy`. */
@@ -85,20 +87,28 @@ export class Snapshots {
   }
 
   /** Returns the archive and its index. Rejects with `NoLeaderError` or `RpcError`. */
-  async save(target: SnapshotTarget): Promise<SavedSnapshot> {
+  save(target: SnapshotTarget): Promise<SavedSnapshot> {
+    const { holdSave, datacenter } = this.#options;
+    const needsOwnLeader = !target.allowStale && target.datacenter === datacenter;
+    return needsOwnLeader && holdSave !== undefined ? holdSave(() => this.#save(target)) : this.#save(target);
+  }
+
+  async #save(target: SnapshotTarget): Promise<SavedSnapshot> {
     const { consensus, tools, clock, datacenter, freshness = new FreshnessTracker() } = this.#options;
     const leader = this.#leaderFor(target);
     if (leader !== undefined) {
       return leader.save(target).catch((error: unknown) => {
         const hasSuccessor = error instanceof RpcAbandonedError && target.datacenter === datacenter;
         if (!hasSuccessor) throw error;
-        return this.save(target);
+        return this.#save(target);
       });
     }
+
+    // Applies all acknowledged writes, which a new leader needs both for the token and for the snapshot.
+    if (!target.allowStale) await consensus.verifyLeader();
     await this.#authorize(target);
-    // As in a consistent read, the snapshot includes all acknowledged writes.
     if (target.allowStale) requireAppliedLog(consensus.status());
-    else await consensus.verifyLeader();
+
     const modifiedSeconds = Math.floor(clock.wallMs() / 1000);
     const { index, state: archive } = await consensus.snapshot((metadata, state) =>
       writeArchive(tools, state, { position: positionOf(metadata), modifiedSeconds }),

@@ -1,6 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { secondNs } from "../../lib/duration.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
+import type { StateStore } from "../../state/store/store.ts";
+import { replaceState } from "../../state/testing/replace-state.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { catalogRegister, healthServiceNodes, kvsGet } from "../../wire/rpc/methods.ts";
 import { statusReadIndex } from "../../wire/rpc/status-methods.ts";
@@ -136,4 +138,19 @@ test("a leader that runs Consul is not asked", async () => {
   const { served, requestCount } = await setUp();
   using _ = spyOn(knownServers, "runsConsul").mockReturnValue(true);
   expect([await served(), requestCount()]).toEqual(["leader 0", 0]);
+});
+
+test.each([
+  ["ends a wait that has moved to the leader", {}, "leader 0"],
+  ["leaves a wait that began at the leader", { RequireConsistent: true }, "waiting"],
+])("a snapshot at the follower %s", async (_name, options, expected) => {
+  const { follower, watch, pass, waiting } = await setUp();
+  const watching = watch({ ...waiting, ...options });
+  const outcomeAfter = (ms: number) => Promise.race([watching, pass(ms).then(() => "waiting")]);
+  await pass(500);
+  follower.consensus.role = { ...followerStatus, leaderCommitIndex: 1_000 };
+  expect(await outcomeAfter(10_000)).toBe("waiting");
+
+  replaceState(follower.server.context.store as StateStore, () => undefined);
+  expect(await outcomeAfter(3_000)).toBe(expected);
 });

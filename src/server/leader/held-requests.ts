@@ -1,5 +1,8 @@
 import { pauseOrChange } from "../../lib/async/pause.ts";
+import { NoLeaderError, NotLeaderError } from "../../ports/consensus.ts";
+import { mayRetrySave, wasInFlight } from "../../wire/rpc/error-text.ts";
 import type { Caller, ServerContext } from "../context.ts";
+import { HoldTime } from "../forward.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -8,30 +11,77 @@ const retryFraction = 16;
 export class HeldRequests {
   readonly #context: ServerContext;
   readonly #waiting = new Set<() => void>();
+  #isSuspended = false;
+  #isClosed = false;
 
   constructor(context: ServerContext) {
     this.#context = context;
+  }
+
+  /** True once the server shuts down, and holds no more requests. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.wakeAll();
+  }
+
+  /** Suspends all hold timeouts until the next `wakeAll`, or until `limit` resolves. */
+  async suspendTimeouts(limit: Promise<void>): Promise<void> {
+    const woken = Promise.withResolvers<void>();
+    using _ = this.#onWake(woken.resolve);
+    this.#isSuspended = true;
+    await Promise.race([limit, woken.promise]);
+    this.#isSuspended = false;
+  }
+
+  /** Throws the request's last failure if its hold timeout has passed. */
+  throwIfOver(hold: HoldTime, failure: unknown): void {
+    if (hold.isOver && !this.#isSuspended)
+      throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
+  }
+
+  /** Repeats a snapshot save until a leader serves it, or the hold timeout has passed. */
+  async retrySave<T>(save: () => Promise<T>): Promise<T> {
+    const { clock, settings } = this.#context;
+    const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
+
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        return await save();
+      } catch (error) {
+        if (!mayRetrySave(error)) throw error;
+        if (this.#isClosed) throw new NoLeaderError();
+        // Only once, since a large save may be what makes each leader fail.
+        if (isFirst && wasInFlight(error)) hold.renew();
+        this.throwIfOver(hold, error);
+      }
+
+      await this.pause({}, true);
+    }
   }
 
   /**
    * Sleeps until this server is ready as leader, the retry is due, or the caller cancels. An urgent call also wakes
    * when another leader is known.
    */
-  pause({ signal, job }: Caller, isUrgent: boolean): Promise<void> {
+  pause({ signal, job }: Partial<Caller>, isUrgent: boolean): Promise<void> {
     const { clock, settings, random } = this.#context;
     const delayMs = 1 + random(Math.max(1, Math.floor(settings.rpcHoldTimeoutMs / retryFraction)));
     const subscribe = (wake: () => void): Disposable => {
       const all = new DisposableStack();
-      all.use(this.onWake(wake));
+      all.use(this.#onWake(wake));
       if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
       return all;
     };
     const paused = pauseOrChange(subscribe, { clock, delayMs, signal });
-    job.trace?.during("leader", paused);
+    job?.trace?.during("leader", paused);
     return paused;
   }
 
-  onWake(wake: () => void): Disposable {
+  #onWake(wake: () => void): Disposable {
     this.#waiting.add(wake);
     return { [Symbol.dispose]: () => void this.#waiting.delete(wake) };
   }

@@ -135,6 +135,7 @@ export class ChangeLog {
   #lastIndex = 0;
   #epoch = 0;
   #undone = { after: 0, through: 0 };
+  #replacedThrough = 0;
   #erasedThrough = 0;
   #erasures = 0;
   /** True from a restore until the next commit. */
@@ -214,9 +215,15 @@ export class ChangeLog {
     return index > this.#undone.after && index <= this.#undone.through;
   }
 
+  /** Tests whether `index` may come from a state that any restore has replaced. */
+  predatesRestore(index: number): boolean {
+    return index <= this.#replacedThrough;
+  }
+
   /** Resets the log after a restore to a state whose last change was at `index`. */
   restart(index: number): void {
     if (index < this.#lastIndex) this.#undone = { after: index, through: this.#lastIndex };
+    this.#replacedThrough = Math.max(this.#replacedThrough, this.#lastIndex);
     this.#commits = [];
     this.#evicted = 0;
     this.#changes = 0;

@@ -99,6 +99,19 @@ export function mayRetry(error: unknown, isRead: boolean): boolean {
   return isRead && error instanceof RpcError && hasCode(error, ...connectionCodes);
 }
 
+const leaderChangeCodes = [
+  codes.notLeader,
+  codes.leadershipLost,
+  codes.raftShutdown,
+  codes.restoreInProgress,
+  codes.dialFailed,
+];
+
+/** Tests whether a snapshot save may succeed at the next leader. Consul and earlier releases pass Raft's errors on. */
+export function mayRetrySave(error: unknown): boolean {
+  return mayRetry(error, true) || hasCode(error, ...leaderChangeCodes);
+}
+
 const unavailableCodes = [
   codes.noLeader,
   codes.leaderNotTracked,
