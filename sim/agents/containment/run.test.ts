@@ -1,6 +1,9 @@
 import { describe, expect, test } from "bun:test";
+import { ReadRelay } from "../../../src/server/freshness/relay.ts";
+import { WaitingQueries } from "../../../src/server/waiting-queries.ts";
 import { http } from "../http.ts";
-import { testReplay, timeoutMs } from "../testing/suites.ts";
+import { patched } from "../scenario.ts";
+import { testMutations, testReplay, timeoutMs } from "../testing/suites.ts";
 import { check } from "./checker.ts";
 import { History, type Observer, type Request } from "./history.ts";
 import { cellCount, drawPlan } from "./plan.ts";
@@ -132,3 +135,18 @@ test(
 );
 
 testReplay(runContainmentSeed, 29);
+
+testMutations(runContainmentSeed, [
+  {
+    name: "a lagging server answers stale reads itself",
+    harm: /stale staying:read:key:stale/u,
+    seed: 2,
+    patch: () => patched(ReadRelay.prototype, "takes", () => () => false),
+  },
+  {
+    name: "a lagging server keeps its waiting queries",
+    harm: /stale staying:wait/u,
+    seed: 2,
+    patch: () => patched(WaitingQueries.prototype, "move", () => () => undefined),
+  },
+]);

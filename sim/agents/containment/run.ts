@@ -71,6 +71,12 @@ function play(world: World, plan: Plan, roles: string[]): void {
     roles.push(`${client.name} uses ${server.name}`);
   }
   const active = [...clients, pick(rng, cluster.servers.filter(isHealthy))];
+
+  // A server that is paused or cut off can do nothing for a caller that stays.
+  const canPassReadsOn = victim.isServer && ["hang", "crawl", "timing"].includes(sickness.kind);
+  const fixedServer = canPassReadsOn ? victim : pick(rng, cluster.servers.filter(isHealthy));
+  world.startStayingCaller(exposed, fixedServer);
+  roles.push(`a caller stays at ${fixedServer.name}`);
   world.startApplications(cluster.hosts.filter(isHealthy), active);
 
   world.markOnset();

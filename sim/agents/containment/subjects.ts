@@ -9,7 +9,7 @@ export interface Row {
 
 export const subjects: readonly Subject[] = ["key", "quiet", "web", "fleet"];
 
-function isKey(subject: Subject): boolean {
+export function isKey(subject: Subject): boolean {
   return subject === "key" || subject === "quiet";
 }
 

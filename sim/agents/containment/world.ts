@@ -15,6 +15,7 @@ import { Applications } from "./applications.ts";
 import { check, type Finding } from "./checker.ts";
 import { History, type Subject } from "./history.ts";
 import { inject, type Sickness } from "./sickness.ts";
+import { StayingCaller } from "./staying-caller.ts";
 import { subjects, writeOf } from "./subjects.ts";
 
 const applicationSecret = "5ec2e700-0000-4000-8000-000000000002";
@@ -148,6 +149,11 @@ export class World {
     }
     cluster.pass(500 + cluster.rng.fork("onset").below(2_000));
     for (const subject of subjects) cluster.spawn(() => this.#change(subject, writers));
+  }
+
+  /** Reads and watches at one server from `host`, past that machine's agent. */
+  startStayingCaller(host: SimHost, server: SimHost): void {
+    new StayingCaller(this.cluster, this.history, { host, server, token: applicationSecret }).start();
   }
 
   /** Starts the grace period, unless it has begun. */
