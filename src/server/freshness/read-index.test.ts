@@ -154,3 +154,14 @@ test.each([
   replaceState(follower.server.context.store as StateStore, () => undefined);
   expect(await outcomeAfter(3_000)).toBe(expected);
 });
+
+test("a snapshot at the follower leaves a wait that was only held for an election", async () => {
+  const { follower, watch, pass, waiting } = await setUp(leaderless);
+  const watching = watch({ ...waiting, RequireConsistent: true });
+  await pass(500);
+  follower.consensus.become(followerStatus);
+  await pass(1_000);
+
+  replaceState(follower.server.context.store as StateStore, () => undefined);
+  expect(await Promise.race([watching, pass(3_000).then(() => "waiting")])).toBe("waiting");
+});
