@@ -6,6 +6,7 @@
  * - `bun sim/main.ts federation …` freezes servers of several datacenters (cluster/federation/main.ts).
  * - `bun sim/main.ts identity …` tests the cluster ID (cluster/identity/main.ts).
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
+ * - `bun sim/main.ts recoveries …` interrupts restores, repairs and other recoveries (cluster/recoveries/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
  * - `bun sim/main.ts agents …`, `registry …`, `load …` and `patches …` run whole agents (agents/main.ts).
  * - `bun sim/main.ts containment …` checks that one sick machine harms no other (agents/containment/main.ts).
@@ -20,6 +21,7 @@ import { runFederation } from "./cluster/federation/main.ts";
 import { runCluster } from "./cluster/main.ts";
 import { runIdentity } from "./cluster/identity/main.ts";
 import { runMirrors } from "./cluster/mirrors/main.ts";
+import { runRecoveries } from "./cluster/recoveries/main.ts";
 import { runGossip } from "./gossip/main.ts";
 import { runQuorum } from "./quorum/main.ts";
 import { runRaftSeed, type Verdict } from "./raft/run.ts";
@@ -35,6 +37,7 @@ function main(): number | Promise<number> {
   if (area === "identity") return runIdentity(rest);
   if (area === "mirrors") return runMirrors(rest);
   if (area === "containment") return runContainment(rest);
+  if (area === "recoveries") return runRecoveries(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "rollouts") return runRollouts(rest);
   if (area === "agents" || area === "registry" || area === "load" || area === "patches")

@@ -68,6 +68,8 @@ export interface HostWorld {
   leadership(host: SimHost, leading: boolean, term: number): void;
   failed(host: SimHost, error: unknown): void;
   mirrorSources?(host: SimHost, clock: Clock): OpenMirrorSource;
+  /** Wraps the environment of a server's process. */
+  serverHost?(host: SimHost, plain: ServerHost): ServerHost;
 }
 
 export class SimHost {
@@ -281,7 +283,8 @@ export class SimHost {
     const raftRules = this.setup.raftRules ?? this.#world.raftRules;
     const mirrorSources = this.#world.mirrorSources?.(this, process.clock);
     let isPaused = false;
-    return {
+    const plain: ServerHost = {
+      peersFile: this.disk.data.peersFile,
       stores: this.disk.storesOf(process),
       raftOptions: this.plan.raftOptions,
       archiveTools: simArchiveTools,
@@ -304,6 +307,7 @@ export class SimHost {
       ...(raftRules === undefined ? {} : { raftRules }),
       ...(mirrorSources === undefined ? {} : { mirrorSources }),
     };
+    return this.#world.serverHost?.(this, plain) ?? plain;
   }
 
   #openLogs(clock: Clock): LogHub {

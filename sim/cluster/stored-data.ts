@@ -5,6 +5,7 @@ import type { Rng } from "../../src/lib/rng.ts";
 import type { Entry, LogEnd } from "../../src/raft/core/entry.ts";
 import { MemoryLogStore } from "../../src/raft/node/memory-log-store.ts";
 import type { SnapshotMeta } from "../../src/raft/node/snapshot-store.ts";
+import type { PlannedPeersFile } from "../../src/runtime/raft-store/peers-file.ts";
 import type { DamageKind } from "../../src/runtime/raft-store/testing/file-damage.ts";
 
 const blockEntriesMax = 16;
@@ -23,6 +24,8 @@ export class StoredData {
   readonly damagedEntries = new Set<Entry>();
   /** The log's files are damaged. A scrub or a start finds that even if every entry can be read, as from the tail. */
   isLogDamaged = false;
+  /** A recovery that the next start applies. */
+  peersFile: PlannedPeersFile | undefined;
 
   /** Creates an empty directory. `repair` is the end of the log that it replaces. */
   constructor(repair?: LogEnd) {
@@ -51,6 +54,17 @@ export class StoredData {
     const { term: stored, repair } = this.log.hardState;
     const hasDamage = this.snapshots.some(({ isDamaged }) => isDamaged);
     return stored > 0 && repair === undefined && this.isUsable && !hasDamage;
+  }
+
+  /** Writes `peers.json`, and `recovery.json` if there is a plan. */
+  writePeersFile(peers: string, plan: string | undefined): void {
+    this.peersFile = {
+      read: () => peers,
+      readPlan: () => plan,
+      remove: () => {
+        this.peersFile = undefined;
+      },
+    };
   }
 
   /** Returns the entries from `index` on. */

@@ -5,12 +5,8 @@
 import { planRecovery, recoveryFiles } from "../../src/cli/recovery/plan.ts";
 import { must } from "../../src/lib/assert.ts";
 import { logIndex } from "../../src/domain/log-index.ts";
-import { silentLog } from "../../src/lib/log.ts";
-import { plannedRecovery } from "../../src/main/server/recovery.ts";
 import { dataReportOf } from "../../src/main/server/stopped-server.ts";
 import { entryType } from "../../src/raft/core/entry.ts";
-import { parsePeersJson } from "../../src/raft/node/peers-json.ts";
-import { recoverCluster } from "../../src/raft/node/recovery.ts";
 import { prepareNewest } from "../../src/raft/node/restore-newest.ts";
 import { storedLogOf } from "../../src/raft/node/stored-log.ts";
 import { StateStore } from "../../src/state/store/store.ts";
@@ -85,7 +81,7 @@ function divergeLogs(world: QuorumWorld): void {
 }
 
 /** Replays a stopped server's snapshot and log, independently of the recovery. */
-async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
+export async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
   const store = new StateStore();
   const machine = stateMachine(store);
   const snapshot = await prepareNewest(disk.offlineStores(), machine);
@@ -99,7 +95,7 @@ async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
   return keysOf(store);
 }
 
-/** Runs look, plan and apply, and the part of the next start that recovers. Returns the IDs declared lost. */
+/** Runs inspect, plan and apply. Returns the IDs declared lost. */
 export async function recover(survivors: readonly SimHost[], isUnguarded: boolean): Promise<string[]> {
   const reports = await Promise.all(
     survivors.map(async ({ id, disk }) => dataReportOf(id, await storedLogOf(disk.offlineStores()))),
@@ -108,12 +104,9 @@ export async function recover(survivors: readonly SimHost[], isUnguarded: boolea
   const lost = members.filter((id) => !survivors.some((one) => one.id === id));
   const addresses = Object.fromEntries(survivors.map(({ id, address }) => [id, `${address}:8300`]));
   const { peers, marker } = recoveryFiles(planRecovery({ reports, lost, addresses }));
-  const configuration = parsePeersJson(isUnguarded ? peers.replaceAll("true", "false") : peers);
-  for (const { id: ownId, disk } of survivors) {
-    const store = new StateStore();
-    const planned = isUnguarded ? undefined : plannedRecovery(marker, { store, ownId, wallMs: 0 });
-    const stores = disk.offlineStores();
-    await recoverCluster({ ...stores, machine: stateMachine(store), log: silentLog, planned }, configuration);
+  for (const { disk } of survivors) {
+    if (isUnguarded) disk.data.writePeersFile(peers.replaceAll("true", "false"), undefined);
+    else disk.data.writePeersFile(peers, marker);
   }
   return lost;
 }

@@ -66,10 +66,15 @@ export class QuorumWorld extends SimCluster {
     return this.run(work, "a request", timeoutMs);
   }
 
+  /** The key of the latest write. */
+  get lastKey(): string {
+    return `k/${this.#writeCount}`;
+  }
+
   /** Sends a write of a new key to `host`, if it is running. */
   write(host: SimHost | undefined): void {
     this.#writeCount += 1;
-    const key = `k/${this.#writeCount}`;
+    const key = this.lastKey;
     const DirEnt = DirEntry.make({ Key: utf8ByteString(key) });
     const request = {
       Datacenter: "dc1",

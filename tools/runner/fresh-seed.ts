@@ -25,6 +25,7 @@ const simulations = [
   "registry --count 10",
   "quorum --count 1",
   "identity --count 1",
+  "recoveries --count 3",
   "federation --count 1",
   "mirrors --brief --count 1",
   ...["acls", "zones", "leases", "health", "backups", "storage", "coordination"].map(

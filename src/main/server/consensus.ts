@@ -100,7 +100,11 @@ async function startRaft(
       machine,
       ...stores,
       space,
-      transport: withRecoveryFence(transport, { ...deps, store, consensus: () => opened.node }),
+      transport: withRecoveryFence(host?.transport?.(transport) ?? transport, {
+        ...deps,
+        store,
+        consensus: () => opened.node,
+      }),
       clock,
       rng: deps.rng.fork("raft"),
       log: log.named("server.raft"),

@@ -28,13 +28,15 @@ const statsRetryMs = 500;
 
 /** Applies the configuration in `raft/peers.json`, if the file exists. */
 export async function applyPendingRecovery(
-  { config, clock, log: root, nodeId: ownId }: ServerDeps,
+  { config, clock, host, log: root, nodeId: ownId }: ServerDeps,
   stores: Pick<RecoveryDeps, "store" | "snapshots">,
   machineOf: (store: StateStore) => StateMachine,
 ): Promise<void> {
-  if (config.dataDir === undefined) return;
   const log = root.named("server.raft");
-  const file = openPeersFile(join(config.dataDir, "raft"), log);
+  const file =
+    config.dataDir === undefined ? host?.peersFile : openPeersFile(join(config.dataDir, "raft"), log);
+  if (file === undefined) return;
+
   const store = new StateStore();
   const plan = file.readPlan();
   const planned =

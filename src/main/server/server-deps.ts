@@ -13,6 +13,7 @@ import type { Rng } from "../../lib/rng.ts";
 import type { Consensus, ConsensusServer, PeerPosition, StateMachine } from "../../ports/consensus.ts";
 import type { RaftOptions } from "../../raft/core/options.ts";
 import type { Rules } from "../../raft/core/rules.ts";
+import type { PlannedPeersFile } from "../../runtime/raft-store/peers-file.ts";
 import type { Reserve } from "../../runtime/raft-store/reserve.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
 import type { SnapshotSettings } from "../../raft/node/compaction/policy.ts";
@@ -87,6 +88,10 @@ export interface ServerHost {
   readonly stores: { readonly store: LogStore; readonly snapshots: SnapshotStore };
   /** Replaces the file `known-voters`. */
   readonly knownVoters?: readonly string[] | undefined;
+  /** Replaces the files `peers.json` and `recovery.json`. */
+  readonly peersFile?: PlannedPeersFile | undefined;
+  /** Wraps Raft's transport. */
+  readonly transport?: (transport: Transport) => Transport;
   /** Overrides options that the configuration cannot set. */
   readonly raftOptions?: Partial<RaftOptions> | undefined;
   /** Replaces `afterIo`. */

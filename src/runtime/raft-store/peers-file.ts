@@ -11,6 +11,10 @@ import { syncPathNow } from "../data/sync.ts";
 /** The plan of `operator recover`, which accompanies a `peers.json`. */
 export const recoveryFileName = "recovery.json";
 
+export interface PlannedPeersFile extends PeersFile {
+  readPlan(): string | undefined;
+}
+
 const readme = `
 peers.json recovers a cluster that has permanently lost its quorum and cannot elect a
 leader. It does not exist in normal operation, and nothing else reads it.
@@ -53,7 +57,7 @@ export function hasPeersFile(folder: string): boolean {
  * Creates the directory if needed. On the first start, writes `peers.info` and deletes any `peers.json`. Throws
  * `StorageError`.
  */
-export function openPeersFile(folder: string, log: Log): PeersFile & { readPlan(): string | undefined } {
+export function openPeersFile(folder: string, log: Log): PlannedPeersFile {
   const peers = join(folder, "peers.json");
   const plan = join(folder, recoveryFileName);
   const info = join(folder, "peers.info");

@@ -1,0 +1,97 @@
+/** Crashes or cuts off servers when one of them reaches a chosen step. */
+import type { Rng } from "../../../src/lib/rng.ts";
+import type { SimCluster } from "../../agents/cluster.ts";
+import { pick } from "../../agents/scenario.ts";
+import { leaderOf } from "../convergence.ts";
+import type { SimHost } from "../host.ts";
+import { dropStep, type Step } from "./steps.ts";
+
+/** Shorter than a heartbeat timeout, about an election, and long enough for a successor to commit. */
+const outagesMs = [200, 2_000, 5_000, 5_000];
+/** A slow step outlasts the election of a successor. */
+const slowStepMs = 4_000;
+
+export class Interruptions {
+  /** Steps that were interrupted, in order. */
+  readonly hit: Step[] = [];
+  /** Each is interrupted once, at the next server that reaches it. */
+  pending: Step[] = [];
+  /** End of the last outage. */
+  untilMs = 0;
+  /** Steps that are slow on all servers, as with a large snapshot. */
+  readonly #slowUntilMs = new Map<Step, number>();
+  readonly #cluster: SimCluster;
+  readonly #rng: Rng;
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster;
+    this.#rng = cluster.rng.fork("interruptions");
+  }
+
+  /** See `ProbeDeps`. */
+  reach(host: SimHost, step: Step): Promise<void> | undefined {
+    const { scheduler, log } = this.#cluster;
+    log(`STEP ${step} on ${host.name}`);
+    const { life } = host;
+    const slowMs = (this.#slowUntilMs.get(step) ?? 0) - scheduler.nowMs;
+    if (slowMs > 0) return new Promise((resolve) => scheduler.after(slowMs, life, resolve));
+    if (!this.pending.includes(step)) return undefined;
+
+    this.pending.splice(this.pending.indexOf(step), 1);
+    this.hit.push(step);
+    const delayMs = this.#rng.chance(1, 2) ? slowStepMs : 0;
+    if (this.#rng.chance(2, 3)) this.#slowUntilMs.set(step, scheduler.nowMs + delayMs);
+    this.untilMs = Math.max(this.untilMs, scheduler.nowMs + delayMs);
+
+    // A crash needs its own event, since the process's microtasks would outlive it.
+    return new Promise((resolve) => {
+      scheduler.after(0, undefined, () => {
+        if (step === dropStep) this.#crash(host);
+        else this.#interrupt(host);
+        scheduler.after(delayMs, life, resolve);
+      });
+    });
+  }
+
+  #interrupt(host: SimHost): void {
+    const { hosts } = this.#cluster;
+    const leader = leaderOf(hosts) ?? host;
+    const others = hosts.filter((one) => one !== host);
+    const victims = pick(this.#rng, [[host], [host], [leader], [leader], others, hosts]);
+
+    const isCrash = this.#rng.chance(1, 2);
+    for (const victim of victims) {
+      if (isCrash) this.#crash(victim);
+      else this.#cutOff(victim);
+    }
+  }
+
+  #crash(host: SimHost): void {
+    if (!host.isUp) return;
+
+    host.crash(this.#rng.chance(1, 2));
+    this.#scheduleEnd(`crash ${host.name}`, () => {
+      if (!host.isUp) host.start();
+    });
+  }
+
+  #cutOff({ name, address }: SimHost): void {
+    const { network, hosts } = this.#cluster;
+    const links = hosts
+      .filter((other) => other.address !== address)
+      .flatMap((other) => [[address, other.address] as const, [other.address, address] as const]);
+
+    for (const link of links) network.cut(...link);
+    this.#scheduleEnd(`cut off ${name}`, () => {
+      for (const link of links) network.restore(...link);
+    });
+  }
+
+  #scheduleEnd(fault: string, end: () => void): void {
+    const { scheduler, log } = this.#cluster;
+    const outageMs = pick(this.#rng, outagesMs);
+    log(`FAULT ${fault} for ${outageMs} ms`);
+    this.untilMs = Math.max(this.untilMs, scheduler.nowMs + outageMs);
+    scheduler.after(outageMs, undefined, end);
+  }
+}
