@@ -2,7 +2,7 @@
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { LocalMachine } from "./local-machine.ts";
+import { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 setDefaultTimeout(180_000);
 const machines = new AsyncDisposableStack();

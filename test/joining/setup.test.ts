@@ -5,7 +5,7 @@ import { createAuthority, createCertificate } from "../../src/runtime/cli/certif
 import { openJoinChannel } from "../../src/runtime/joining/channel.ts";
 import { testAuthority } from "../../src/runtime/tls/testing/authority.ts";
 import { startImpostor } from "./impostor.ts";
-import { LocalMachine } from "./local-machine.ts";
+import { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 setDefaultTimeout(180_000);
 const machines = new AsyncDisposableStack();

@@ -2,7 +2,7 @@
 import { openTempDirectory } from "../../src/runtime/data/scratch-folder.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Clocks } from "../../tools/torture/clocks.ts";
-import { LocalMachine } from "../joining/local-machine.ts";
+import { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 const settings = `autopilot { server_stabilization_time = "1s" }
 performance { leave_drain_time = "1s" }`;

@@ -4,7 +4,7 @@ import { must } from "../../src/lib/assert.ts";
 import { have } from "../../tools/harness/needs.ts";
 import { clockLibrary } from "../../tools/torture/clocks.ts";
 import { JoinedCluster } from "./year-joined-cluster.ts";
-import type { LocalMachine } from "../joining/local-machine.ts";
+import type { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 const library = clockLibrary();
 const isReady = have("clocks that jump", library === undefined ? "libfaketime is not installed" : undefined);

@@ -18,6 +18,7 @@
  * `--federation on` instead freezes the servers of two datacenters, and checks that reads stay available.
  * `--mirrors on` instead checks a mirror between two clusters, under their faults and restores of the source.
  * `--workers on` instead runs `--jobs N` (20,000) through real queue workers, under restarts and token rotations.
+ * `--restores on` instead kills servers at `--rounds N` (30) random moments of a restore, under writes.
  * `--porcupine on` instead has Porcupine judge `--histories N` (200) of transactions and trees, each with one fault,
  * and checks their change streams. It needs Go. `--stale-reads on` plants a bug that must fail it.
  * `--rounds N` ends the run early, after N faults.
@@ -37,6 +38,7 @@ import { checkHistory, type Verdict } from "../../sim/histories/check-history.ts
 import { buildJudge, judgeFile, type Verdict as PorcupineVerdict } from "./porcupine/judge.ts";
 import { torturePorcupine } from "./porcupine/run.ts";
 import { tortureWorkers } from "./queues/run.ts";
+import { tortureRestores } from "./restores/run.ts";
 import { torture } from "./run.ts";
 import { storageFaultNames } from "./storage-faults.ts";
 
@@ -53,6 +55,7 @@ interface Options {
   readonly hasClientAgent: boolean;
   readonly hasFederation: boolean;
   readonly hasMirrors: boolean;
+  readonly hasRestores: boolean;
   readonly hasWorkers: boolean;
   readonly jobs: number;
   readonly hasPorcupine: boolean;
@@ -80,6 +83,7 @@ const flags = [
   "agent",
   "federation",
   "mirrors",
+  "restores",
   "workers",
   "jobs",
   "porcupine",
@@ -98,6 +102,7 @@ const timeFlags = ["minutes", "seconds", "rounds"];
 const separateRuns: Readonly<Record<string, readonly string[]>> = {
   federation: timeFlags,
   mirrors: timeFlags,
+  restores: ["rounds"],
   workers: ["jobs"],
   porcupine: ["histories", "faults", "stale-reads", "judge"],
 };
@@ -163,7 +168,7 @@ function parseOptions(argv: readonly string[]): Options {
   if (!Number.isInteger(histories) || histories < 1) throw new Error("--histories is a positive integer");
   return {
     seconds: given.has("seconds") ? number("seconds", 0) : number("minutes", 1) * 60,
-    rounds: number("rounds", Infinity),
+    rounds: number("rounds", isOn("restores") ? 30 : Infinity),
     seed: number("seed", Math.floor(Math.random() * 1_000_000)),
     servers,
     hasAcls: isOn("acls"),
@@ -174,6 +179,7 @@ function parseOptions(argv: readonly string[]): Options {
     hasClientAgent: isOn("agent"),
     hasFederation: isOn("federation"),
     hasMirrors: isOn("mirrors"),
+    hasRestores: isOn("restores"),
     hasWorkers: isOn("workers"),
     jobs: number("jobs", 20_000),
     hasPorcupine: isOn("porcupine"),
@@ -223,6 +229,7 @@ async function judgeAgain(path: string, { hasPorcupine }: Options): Promise<bool
 
 function describeSize(options: Options): string {
   if (options.hasPorcupine) return `${options.histories} histories`;
+  if (options.hasRestores) return `${options.rounds} restores`;
   return options.hasWorkers ? `${options.jobs} jobs` : `${options.servers} servers, ${options.seconds} s`;
 }
 
@@ -244,6 +251,7 @@ async function main(options: Options): Promise<boolean> {
     const verdict = await torturePorcupine({ ...options, folder, say, signal: ending.signal });
     return printPorcupine(verdict, join(folder, "history-N.json"));
   }
+  if (options.hasRestores) return tortureRestores({ ...options, folder, say, signal: ending.signal });
   if (options.hasWorkers) return tortureWorkers({ ...options, folder, say, signal: ending.signal });
   if (options.hasMirrors) return tortureMirrors({ ...options, folder, say, signal: ending.signal });
   if (options.hasFederation) return tortureAvailability({ ...options, folder, say, signal: ending.signal });

@@ -1,9 +1,9 @@
 /** Machines on loopback for `cluster init` and `cluster join`, each with its own directories and ports. */
 import { mkdirSync } from "node:fs";
 import { until } from "../../src/runtime/testing/until.ts";
-import { program } from "../../tools/harness/program.ts";
-import { LoopbackHost, type LaunchedAgent, type LaunchOptions } from "../../tools/harness/launch.ts";
-import { BaseMachine } from "../../tools/harness/machine.ts";
+import { program } from "./program.ts";
+import { LoopbackHost, type LaunchedAgent, type LaunchOptions } from "./launch.ts";
+import { BaseMachine } from "./machine.ts";
 
 const quickSettings = `performance { raft_multiplier = 1 }
 autopilot { server_stabilization_time = "100ms" }`;
@@ -14,12 +14,15 @@ interface MachineOptions {
   /** Also opens DNS, WAN gossip and gRPC. */
   readonly hasAllPorts?: boolean;
   readonly env?: LaunchOptions["env"];
+  /** Defaults to this checkout's. */
+  readonly program?: string | undefined;
 }
 
 export class LocalMachine extends BaseMachine implements AsyncDisposable {
   /** HTTP; RPC and gossip follow. */
   readonly port: number;
   readonly #host: LoopbackHost;
+  readonly #program: string;
   readonly #env: LaunchOptions["env"];
 
   static async create(name: string, options: MachineOptions = {}): Promise<LocalMachine> {
@@ -32,6 +35,7 @@ export class LocalMachine extends BaseMachine implements AsyncDisposable {
     this.port = host.port("http");
     this.#host = host;
     this.#env = env;
+    this.#program = options.program ?? program;
     const ports = ["http", "server", "serf_lan", "serf_wan", "dns", "grpc_tls"].map(
       (key, at) => `${key} = ${at < 3 || hasAllPorts ? this.port + at : -1}`,
     );
@@ -44,7 +48,10 @@ export class LocalMachine extends BaseMachine implements AsyncDisposable {
   }
 
   protected override launch(argv: readonly string[], options?: LaunchOptions): LaunchedAgent {
-    return this.#host.launch([program, ...argv], { ...options, env: { ...this.#env, ...options?.env } });
+    return this.#host.launch([this.#program, ...argv], {
+      ...options,
+      env: { ...this.#env, ...options?.env },
+    });
   }
 
   /** Runs `cluster init` or `cluster join`. Returns the exit code, followed by the output. */
