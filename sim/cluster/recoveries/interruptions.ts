@@ -14,18 +14,28 @@ const slowStepMs = 4_000;
 export class Interruptions {
   /** Steps that were interrupted, in order. */
   readonly hit: Step[] = [];
-  /** Each is interrupted once, at the next server that reaches it. */
-  pending: Step[] = [];
   /** End of the last outage. */
   untilMs = 0;
   /** Steps that are slow on all servers, as with a large snapshot. */
   readonly #slowUntilMs = new Map<Step, number>();
+  #pending: Step[] = [];
+  /** The step during which all followers lose their leader, so that they must drop its snapshot. */
+  #deposingStep: Step | undefined;
   readonly #cluster: SimCluster;
   readonly #rng: Rng;
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
     this.#rng = cluster.rng.fork("interruptions");
+  }
+
+  /** Interrupts each step once, at the next server that reaches it. */
+  arm(steps: readonly Step[]): void {
+    this.#pending = [...steps];
+    if (steps[0] !== dropStep) return;
+
+    this.#deposingStep = pick(this.#rng, ["snapshot-decoding", "snapshot-storing", "snapshot-stored"]);
+    this.#pending.push(this.#deposingStep);
   }
 
   /** See `ProbeDeps`. */
@@ -35,18 +45,20 @@ export class Interruptions {
     const { life } = host;
     const slowMs = (this.#slowUntilMs.get(step) ?? 0) - scheduler.nowMs;
     if (slowMs > 0) return new Promise((resolve) => scheduler.after(slowMs, life, resolve));
-    if (!this.pending.includes(step)) return undefined;
+    if (!this.#pending.includes(step)) return undefined;
 
-    this.pending.splice(this.pending.indexOf(step), 1);
+    this.#pending.splice(this.#pending.indexOf(step), 1);
     this.hit.push(step);
-    const delayMs = this.#rng.chance(1, 2) ? slowStepMs : 0;
-    if (this.#rng.chance(2, 3)) this.#slowUntilMs.set(step, scheduler.nowMs + delayMs);
+    const deposes = step === this.#deposingStep;
+    const delayMs = deposes || this.#rng.chance(1, 2) ? slowStepMs : 0;
+    if (deposes || this.#rng.chance(2, 3)) this.#slowUntilMs.set(step, scheduler.nowMs + delayMs);
     this.untilMs = Math.max(this.untilMs, scheduler.nowMs + delayMs);
 
     // A crash needs its own event, since the process's microtasks would outlive it.
     return new Promise((resolve) => {
       scheduler.after(0, undefined, () => {
         if (step === dropStep) this.#crash(host);
+        else if (deposes) this.#cutOff(leaderOf(this.#cluster.hosts) ?? host, slowStepMs);
         else this.#interrupt(host);
         scheduler.after(delayMs, life, resolve);
       });
@@ -62,7 +74,7 @@ export class Interruptions {
     const isCrash = this.#rng.chance(1, 2);
     for (const victim of victims) {
       if (isCrash) this.#crash(victim);
-      else this.#cutOff(victim);
+      else this.#cutOff(victim, pick(this.#rng, outagesMs));
     }
   }
 
@@ -70,26 +82,25 @@ export class Interruptions {
     if (!host.isUp) return;
 
     host.crash(this.#rng.chance(1, 2));
-    this.#scheduleEnd(`crash ${host.name}`, () => {
+    this.#scheduleEnd(`crash ${host.name}`, pick(this.#rng, outagesMs), () => {
       if (!host.isUp) host.start();
     });
   }
 
-  #cutOff({ name, address }: SimHost): void {
+  #cutOff({ name, address }: SimHost, outageMs: number): void {
     const { network, hosts } = this.#cluster;
     const links = hosts
       .filter((other) => other.address !== address)
       .flatMap((other) => [[address, other.address] as const, [other.address, address] as const]);
 
     for (const link of links) network.cut(...link);
-    this.#scheduleEnd(`cut off ${name}`, () => {
+    this.#scheduleEnd(`cut off ${name}`, outageMs, () => {
       for (const link of links) network.restore(...link);
     });
   }
 
-  #scheduleEnd(fault: string, end: () => void): void {
+  #scheduleEnd(fault: string, outageMs: number, end: () => void): void {
     const { scheduler, log } = this.#cluster;
-    const outageMs = pick(this.#rng, outagesMs);
     log(`FAULT ${fault} for ${outageMs} ms`);
     this.untilMs = Math.max(this.untilMs, scheduler.nowMs + outageMs);
     scheduler.after(outageMs, undefined, end);

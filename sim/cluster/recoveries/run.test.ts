@@ -25,7 +25,7 @@ function runUntil(cell: string, event: string): string[] {
 
 test("every recovery and every step is interrupted, and no write is lost", () => {
   const seen = [
-    ...runUntil("foreign-backup/snapshot-decoding", dropStep),
+    ...runUntil("foreign-backup/snapshot-dropping", dropStep),
     ...runUntil("index-raise/backup-stored", "remedy"),
   ];
   const parts = (): string[] => seen.flatMap((cell) => cell.split("/"));
@@ -46,13 +46,13 @@ test.each([
   {
     bug: "installs a snapshot after its sender's term",
     rules: { mayInstallSnapshot: () => true },
-    cell: "foreign-backup/snapshot-decoding",
+    cell: "foreign-backup/snapshot-dropping",
     failure: "which it had acknowledged",
   },
   {
     bug: "starts from a snapshot that it was about to drop",
     rules: { isAbandoned: () => false },
-    cell: "foreign-backup/snapshot-decoding",
+    cell: "foreign-backup/snapshot-dropping",
     failure: "which it had acknowledged",
   },
   {

@@ -4,7 +4,15 @@ import { Violation } from "../../raft/checkers.ts";
 import { pick } from "../../agents/scenario.ts";
 import { catchUp, recoverByHand, recoverByPlan, repairDamaged, repairWiped, rewriteLog } from "./repairs.ts";
 import { raiseIndex, restoreForeignBackup, restoreOwnBackup } from "./restores.ts";
-import { peersSteps, repairSteps, restoreSteps, rewriteSteps, transferSteps, type Step } from "./steps.ts";
+import {
+  dropStep,
+  peersSteps,
+  repairSteps,
+  restoreSteps,
+  rewriteSteps,
+  transferSteps,
+  type Step,
+} from "./steps.ts";
 import { RecoveryWorld, type RecoveryOptions } from "./world.ts";
 
 interface Recovery {
@@ -14,9 +22,13 @@ interface Recovery {
 }
 
 const recoveries: readonly Recovery[] = [
-  { name: "own-backup", play: restoreOwnBackup, steps: [...restoreSteps, ...transferSteps] },
-  { name: "foreign-backup", play: restoreForeignBackup, steps: [...restoreSteps, ...transferSteps] },
-  { name: "index-raise", play: raiseIndex, steps: [...restoreSteps, ...transferSteps] },
+  { name: "own-backup", play: restoreOwnBackup, steps: [...restoreSteps, ...transferSteps, dropStep] },
+  {
+    name: "foreign-backup",
+    play: restoreForeignBackup,
+    steps: [...restoreSteps, ...transferSteps, dropStep],
+  },
+  { name: "index-raise", play: raiseIndex, steps: [...restoreSteps, ...transferSteps, dropStep] },
   { name: "catch-up", play: catchUp, steps: transferSteps },
   { name: "wiped", play: repairWiped, steps: [...repairSteps, ...transferSteps] },
   { name: "damaged", play: repairDamaged, steps: [...repairSteps, ...transferSteps] },

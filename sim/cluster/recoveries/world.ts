@@ -80,7 +80,7 @@ export class RecoveryWorld extends QuorumWorld {
     this.#faults = new Faults({ scheduler, network, hosts, log, plan, rng: this.rng.fork("faults") });
     this.#faults.start();
 
-    this.interruptions.pending = [...steps, ...(this.rng.chance(2, 3) ? ([dropStep] as const) : [])];
+    this.interruptions.arm(this.rng.chance(2, 3) ? [...steps, dropStep] : steps);
     this.#scheduleDiagnosis();
   }
 
@@ -94,7 +94,7 @@ export class RecoveryWorld extends QuorumWorld {
     this.log("FAULT all heal");
     this.#faults?.heal();
     this.wait(healMsMax, () => this.#problem());
-    interruptions.pending = [];
+    interruptions.arm([]);
     this.awaitWrite();
 
     this.isWriting = false;
