@@ -8,8 +8,8 @@ import { until } from "../../../src/runtime/testing/until.ts";
 import type { LocalMachine } from "../../harness/local-machine.ts";
 import { Site, snapshotsOf, type Write } from "./site.ts";
 
-/** Makes the snapshot larger than the socket buffers, so that a kill can cut its transfer short. */
-const ballast = { keyCount: 16, valueBytes: 400_000 };
+/** Makes each step of a restore long enough for a kill to hit it. */
+const ballast = { keyCount: 8, valueBytes: 400_000 };
 /** Time for writes to reach a leader whose quorum may be gone, and for an election that may be impossible. */
 const exposureMs = { writes: 1_000, election: 3_000 };
 /** By the number of servers that have stored the backup. */
@@ -33,9 +33,8 @@ interface Trial {
   readonly site: Site;
   readonly rng: Rng;
   readonly archive: ArrayBuffer;
-  /** Duration of an undisturbed restore until the leader has stored it, and from then on. */
-  readonly storeMs: number;
-  readonly transferMs: number;
+  /** Time that a leader last took to store the backup. Its followers take about as long again. */
+  storeMs: number;
 }
 
 /** Returns true if no write was lost, and the cluster recovered each time. */
@@ -52,7 +51,6 @@ export async function tortureRestores({
   try {
     await site.start(program);
     const trial = await prepare(site, seededRng(seed));
-    say(`the leader stores a backup in ${trial.storeMs} ms, and a quorum ${trial.transferMs} ms later`);
 
     for (let round = 1; round <= rounds && !signal.aborted; round += 1) {
       await playRound(trial, (event) => {
@@ -76,17 +74,7 @@ async function prepare(site: Site, rng: Rng): Promise<Trial> {
   for (let number = 0; number < ballast.keyCount; number += 1)
     await until("a large write", () => site.call(`kv/ballast/${number}`, "x".repeat(ballast.valueBytes)));
   const archive = await must(site.servers[0], "the site has servers").saveSnapshot();
-
-  const leader = await site.leader();
-  const startMs = performance.now();
-  const restored = site.restore(leader, archive, 0);
-  await awaitStored(leader, restored);
-  const storeMs = Math.ceil(performance.now() - startMs);
-  if (!(await restored)) throw new Error("an undisturbed restore has failed");
-  const transferMs = Math.max(1, Math.ceil(performance.now() - startMs - storeMs));
-
-  await site.heal();
-  return { site, rng, archive, storeMs, transferMs };
+  return { site, rng, archive, storeMs: 0 };
 }
 
 async function playRound(trial: Trial, report: (event: string) => void): Promise<void> {
@@ -130,9 +118,10 @@ async function checkWrites(
 
 /** Three kills in four come after the leader has stored the backup. */
 async function interruptRestore(
-  { site, rng, archive, storeMs, transferMs }: Trial,
+  trial: Trial,
   report: (event: string) => void,
 ): Promise<{ readonly victims: readonly LocalMachine[]; readonly isReported: boolean }> {
+  const { site, rng, archive } = trial;
   const { servers } = site;
   const leader = await site.leader();
   const follower = pick(
@@ -149,10 +138,13 @@ async function interruptRestore(
   const earlier = new Set(servers.flatMap(snapshotsOf));
 
   const restored = site.restore(leader, archive, pick(rng, [0, 50, defaultIndexRaise]));
-  if (rng.chance(1, 4)) await Bun.sleep(rng.below(storeMs + transferMs));
+  const startMs = performance.now();
+  const share = rng.below(1_000) / 1_000;
+  if (rng.chance(1, 4) && trial.storeMs > 0) await Bun.sleep(2 * share * trial.storeMs);
   else {
     await awaitStored(leader, restored);
-    await Bun.sleep(rng.below(1 + rng.below(transferMs)));
+    trial.storeMs = performance.now() - startMs;
+    await Bun.sleep(2 * share ** 2 * trial.storeMs);
   }
 
   const killed = Promise.all(victims.map((one) => one.kill()));
