@@ -29,13 +29,13 @@ export class Interruptions {
     this.#rng = cluster.rng.fork("interruptions");
   }
 
-  /** Interrupts each step once, at the next server that reaches it. */
+  /** Interrupts each step once, at the next server that reaches it. The others wait for the first. */
   arm(steps: readonly Step[]): void {
     this.#pending = [...steps];
     if (steps[0] !== dropStep) return;
 
     this.#deposingStep = pick(this.#rng, ["snapshot-decoding", "snapshot-storing", "snapshot-stored"]);
-    this.#pending.push(this.#deposingStep);
+    this.#pending.unshift(this.#deposingStep, dropStep);
   }
 
   /** See `ProbeDeps`. */
@@ -45,7 +45,8 @@ export class Interruptions {
     const { life } = host;
     const slowMs = (this.#slowUntilMs.get(step) ?? 0) - scheduler.nowMs;
     if (slowMs > 0) return new Promise((resolve) => scheduler.after(slowMs, life, resolve));
-    if (!this.#pending.includes(step)) return undefined;
+    const isDue = this.hit.length === 0 ? this.#pending[0] === step : this.#pending.includes(step);
+    if (!isDue) return undefined;
 
     this.#pending.splice(this.#pending.indexOf(step), 1);
     this.hit.push(step);

@@ -40,14 +40,14 @@ test.each([
   {
     bug: "overlooks that its snapshot contradicts the leader",
     rules: { areContradictory: () => false },
-    cell: "foreign-backup/snapshot-sending",
+    cell: "foreign-backup/backup-stored",
     failure: "which it has not stored",
   },
   {
     bug: "installs a snapshot after its sender's term",
     rules: { mayInstallSnapshot: () => true },
     cell: "foreign-backup/snapshot-dropping",
-    failure: "which it had acknowledged",
+    failure: /which it had acknowledged|invalid message .* message=installSnapshot/u,
   },
   {
     bug: "starts from a snapshot that it was about to drop",
