@@ -65,6 +65,7 @@ test("a row gets more seeds while it is worse without a reason", () => {
   const stops = (writesMs: number) =>
     [0, 1, 3, 4, 9, 21].filter((count) => !needsSeed(row({ writesMs }, count), accepted));
   expect([stops(5_000), stops(9_000), stops(20_000)]).toEqual([[3, 9, 21], [3, 9, 21], [21]]);
+  expect([6_700, 6_900].map((writesMs) => needsSeed(row({ writesMs }), []))).toEqual([false, true]);
 });
 
 test("each reason names rows of the table", () => {

@@ -29,6 +29,8 @@ type Column = (typeof columns)[number];
 
 /** A row advances to the next number of seeds while it looks worse, so that chance rarely fails it. */
 const seedCounts = [3, 9, 21];
+/** A row looks worse from this share of its margin, because few seeds may also understate a regression. */
+const suspectShare = 0.6;
 
 /** Returns `NaN` if every run failed. */
 function median(samples: readonly Sample[], figure: Figure): number {
@@ -36,10 +38,10 @@ function median(samples: readonly Sample[], figure: Figure): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
 }
 
-function worseColumns({ before, after }: Comparison): readonly Column[] {
+function worseColumns({ before, after }: Comparison, marginShare = 1): readonly Column[] {
   return columns.filter(({ figure, slack }) => {
     const [was, is] = [median(before, figure), median(after, figure)];
-    return is > was * (1 + tolerance) + slack || (is === operatorMs && was < operatorMs);
+    return is - was > marginShare * (was * tolerance + slack) || (is === operatorMs && was < operatorMs);
   });
 }
 
@@ -51,14 +53,18 @@ function reasonFor(
   return accepted.find(({ rows }) => median(after, figure) <= (rows[name]?.[figure] ?? -1))?.reason;
 }
 
-function unexplainedColumns(row: Comparison, accepted: readonly AcceptedOutage[]): readonly Column[] {
-  return worseColumns(row).filter((column) => reasonFor(row, column, accepted) === undefined);
+function unexplainedColumns(
+  row: Comparison,
+  accepted: readonly AcceptedOutage[],
+  marginShare = 1,
+): readonly Column[] {
+  return worseColumns(row, marginShare).filter((column) => reasonFor(row, column, accepted) === undefined);
 }
 
 export function needsSeed(row: Comparison, accepted: readonly AcceptedOutage[]): boolean {
   const count = row.after.length;
   if (count >= Math.max(...seedCounts)) return false;
-  return !seedCounts.includes(count) || unexplainedColumns(row, accepted).length > 0;
+  return !seedCounts.includes(count) || unexplainedColumns(row, accepted, suspectShare).length > 0;
 }
 
 /** Returns one line for each failed run of the working tree, and for each worse figure without a reason. */

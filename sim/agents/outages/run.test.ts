@@ -59,3 +59,5 @@ test(
   },
   timeoutMs,
 );
+
+test("a cut server keeps its data", () => expect(run("1of1-all/cut/6s/x5").lostLocks).toBe(0), timeoutMs);
