@@ -14,6 +14,8 @@ import { keepsQuorum, operatorMs, type Figures, type Outage } from "./table.ts";
 
 /** A run ends once the servers are back, and everything has worked for this long. */
 const steadyMs = 8_000;
+/** Extends the run if all servers are wiped. They know no client, so a client's suspicion of them may still expire. */
+const suspicionMs = 15_000;
 /** Lets the agents finish the syncs and the gossip of their start. */
 const settleMs = 5_000;
 
@@ -40,8 +42,10 @@ export function runOutage(outage: Outage, seed: number, log?: (line: string) => 
   const { writes, watches, registrations } = applications;
   const originMs = keepsQuorum(outage) ? faultMs : returnMs;
   const resumedMs = (progress: Progress): number => progress.resumedMs(scheduler.nowMs);
+  const isRebuilt = outage.fault === "wiped" && outage.victimCount === outage.voterCount;
+  const calmMs = returnMs + (isRebuilt ? suspicionMs : 0);
   const steadyAtMs = (): number =>
-    Math.max(returnMs, ...[writes, watches, registrations].map(resumedMs)) + steadyMs;
+    Math.max(calmMs, ...[writes, watches, registrations].map(resumedMs)) + steadyMs;
   while (scheduler.nowMs < Math.min(steadyAtMs(), originMs + operatorMs)) applications.tick();
 
   const recoveryMs = (progress: Progress): number =>
