@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { electionMs } from "../../src/agent/servers/cluster-guard.ts";
+import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
 import type { SimHost } from "../cluster/host.ts";
 import { SimCluster } from "./cluster.ts";
 import { http } from "./http.ts";
@@ -22,6 +23,10 @@ class World extends SimCluster {
 
   send(host: SimHost, line: string, body?: string): string {
     return this.run(() => http(host, line, { body })).text;
+  }
+
+  firstRemedy(host: SimHost): string | undefined {
+    return (JSON.parse(this.send(host, "GET /v1/agent/diagnose")) as QuorumDiagnosis).Findings?.[0]?.Remedy;
   }
 
   /** Bootstraps the first server again at its address, before gossip misses it. */
@@ -77,7 +82,7 @@ scenario(
     world.client.crash(false);
     world.client.start();
     world.pass(5_000);
-    expect(world.answers(20)).toEqual(["No known Consul servers"]);
+    expect(world.answers(20)).toEqual([expect.stringMatching(/^No known Consul servers/u)]);
     expectBothIds(world.client);
     const others = world.clients.slice(1);
     for (const { name } of world.originals) {
@@ -120,4 +125,36 @@ scenario("a survivor without a leader keeps the clients for the time of an elect
   expect(world.answers(5)).toEqual(["original"]);
   world.pass(electionMs);
   expect(world.answers()).toEqual(["copy"]);
+});
+
+scenario("a client whose servers have no leader names the join to the cluster that has one", (world) => {
+  const { client, copy, originals } = world;
+  const advice = `proconsul join ${copy.address}:8301`;
+  world.rebuild();
+  world.pass(10_000);
+  originals[0]!.crash(false);
+  world.pass(30_000);
+
+  expect(world.send(client, "GET /v1/kv/cluster")).toMatch(new RegExp(`No cluster leader.*${advice}`, "u"));
+  expect(world.firstRemedy(client)).toContain(advice);
+});
+
+scenario("the advised join returns a client from an emptied server that had started first", (world) => {
+  const { client, copy, originals } = world;
+  for (const host of world.hosts) host.crash(false);
+  client.start();
+  world.rebuild();
+  world.pass(electionMs + 10_000);
+  expect(world.answers(1, [client])).toEqual(["copy"]);
+
+  for (const host of originals) host.start();
+  world.pass(45_000);
+  copy.stop();
+  world.pass(45_000);
+
+  const [error = ""] = world.answers(1, [client]);
+  const [advice = "", address] = /Only a cluster.*"proconsul join (\S+)"/u.exec(error) ?? [];
+  expect(world.firstRemedy(client)).toStartWith(advice);
+  world.send(client, `PUT /v1/agent/join/${address}`);
+  expect(world.answers(1, [client])).toEqual(["original"]);
 });

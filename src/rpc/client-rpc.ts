@@ -26,7 +26,7 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type Rpc, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
+import { isIdempotent, type Rpc, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { isBlocking, queryWaitMs, withWaitSpent } from "../domain/wait-spent.ts";
@@ -70,6 +70,8 @@ export interface ClientRpcDeps extends ServerCaller, Pick<ServerMonitorDeps, "ad
   readonly servers: ServerSource;
   readonly replicas: ReplicaSource;
   readonly leader?: LeaderSource;
+  /** Returns sentences to append to the error of a call that finds no server or no leader. */
+  readonly outageAdvice?: () => string | undefined;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -209,7 +211,7 @@ export class ClientRpc implements Rpc {
     admit(this.#deps, clock.monotonicMs());
 
     const choose = ([preferred]: readonly RpcServer[]): RpcServer => {
-      if (preferred === undefined) throw new NoServersError();
+      if (preferred === undefined) throw new NoServersError(this.#deps.outageAdvice?.());
       return preferred;
     };
     const send = (server: RpcServer): Promise<T> =>
@@ -245,7 +247,7 @@ export class ClientRpc implements Rpc {
         next ??
         (to === "voters" ? this.#voterFor(list, retries?.tried) : undefined) ??
         this.#serverFor(method, request, list);
-      if (server === undefined) throw this.#reportFailure(new NoServersError());
+      if (server === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (next === undefined && (to === "any" || attempt > 1)) admit(this.#deps, startMs);
       try {
@@ -304,7 +306,8 @@ export class ClientRpc implements Rpc {
       if (retries.hasSoughtLeader !== true && lacksLeader(error) && isLocal(request, server))
         next = await this.#monitor.findWithLeader(server);
       retries.hasSoughtLeader = true;
-      if (next === undefined) throw this.#reportFailure(error, fields);
+      if (next === undefined)
+        throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
     }
     if (!isAbandoned || !this.#monitor.isReplaced(server)) log.warn("Retrying RPC to server", fields);
     // Another server has just responded.
@@ -316,6 +319,11 @@ export class ClientRpc implements Rpc {
       await pause(clock, this.#backoffMs(retries.pauseCount - 1), signal);
     }
     return next;
+  }
+
+  #withAdvice(error: unknown): unknown {
+    const advice = hasCode(error, noLeader) ? this.#deps.outageAdvice?.() : undefined;
+    return advice === undefined ? error : new RpcError(`${messageOf(error)}. ${advice}`, { cause: error });
   }
 
   /** Counts a failed call, and logs it if it has reached a server. Returns the error. */

@@ -179,7 +179,10 @@ describe("three servers", () => {
         const diagnosis = await servers[0]!.json<QuorumDiagnosis>("/v1/agent/diagnose");
         const ends = new Set(diagnosis.Servers?.map(({ Report }) => Report?.LastIndex));
         const isKnown = servers.every(({ dataDir }) => existsSync(join(dataDir, "known-voters")));
-        return diagnosis.Status === "passing" && ends.size === 1 && isKnown && diagnosis;
+        const isHealthy = (diagnosis.Findings ?? []).every(
+          ({ Severity, Kind }) => Severity === "info" || Kind === "writes-may-be-missing",
+        );
+        return isHealthy && ends.size === 1 && isKnown && diagnosis;
       },
       { explain: outputs(servers) },
     );

@@ -5,7 +5,11 @@ import { must } from "../../src/lib/assert.ts";
 const inapplicable: readonly (readonly [clause: RegExp, reason: string])[] = [
   [/For a new cluster, run "[^"]+"/gu, "the emptied server's cluster exists"],
   [/To rebuild a cluster from "cluster init", [^"]+"[^"]+"/gu, "the other servers have their data"],
-  [/"proconsul operator recover inspect DATA-DIR"/gu, "a quorum always returns, or a backup replaces it"],
+  [
+    /"proconsul operator recover (?:inspect|plan|apply) [^"]+"/gu,
+    "a quorum always returns, or a backup replaces it",
+  ],
+  [/wait until both vote, and run "proconsul leave"/gu, "no server replaces a sole one"],
 ];
 
 /** Returns the arguments of each command that `text` has in quotes. */

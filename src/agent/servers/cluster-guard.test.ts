@@ -21,7 +21,7 @@ const tags = {
 };
 /** The first letter of a name is its cluster. */
 const members = ["a1", "a2", "b1"].map(
-  (name) => ({ name, address: rpc.host, status: "alive", tags }) as unknown as Member,
+  (name) => ({ name, address: rpc.host, port: 8301, status: "alive", tags }) as unknown as Member,
 );
 
 function open(errors: Record<string, string> = {}) {
@@ -112,4 +112,17 @@ test("a server that refused the agent beside its leader gives it no certificate,
 
 test("an agent without a cluster ID is never locked out", async () => {
   expect(await open({ a1: refusal, a2: refusal, b1: refusal }).guard.isLockedOut()).toBe(false);
+});
+
+test("a join is advised while only a refused cluster has a leader", async () => {
+  const errors: Record<string, string> = {};
+  const { guard, state } = open(errors);
+  const adviceAfterSurvey = () => guard.isLockedOut().then(() => guard.joinAdvice());
+  expect(await adviceAfterSurvey()).toBeUndefined();
+
+  Object.assign(errors, { a1: down, a2: down });
+  expect(await adviceAfterSurvey()).toContain('b1 has your data, run "proconsul join 127.0.0.1:8301"');
+
+  state.LastContact = "never";
+  expect(await adviceAfterSurvey()).toBeUndefined();
 });

@@ -9,6 +9,7 @@ import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import { hostPort } from "../../lib/net.ts";
 import { externalLogTag, type MemberEvent, type MemberPool } from "../../ports/members.ts";
 import { featureLevelOf, parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { features } from "../../wire/gossip/features.ts";
@@ -56,8 +57,10 @@ export interface ClusterGuardDeps {
 /** A live server of a release that has cluster IDs. */
 interface Tracked {
   server: Server;
+  gossipAddress: string;
   /** Its last answer. */
   id: string;
+  hasLeader?: boolean;
   connection?: object | undefined;
   answeredMs: number;
   /** Set until a survey has recorded its ID, and again after each gossip event. */
@@ -100,6 +103,18 @@ export class ClusterGuard implements Disposable {
     const others = this.#others().map(({ server, id }) => `${server.name} (cluster ID ${id})`);
     if (others.length === 0) return undefined;
     return `This agent uses cluster ID ${this.#choice.id}, and sends no requests to ${others.join(", ")}.`;
+  }
+
+  /** Returns the advice to join another cluster, if only others had a leader when they last answered. */
+  joinAdvice(): string | undefined {
+    const led = [...this.#tracked.values()].filter(({ hasLeader }) => hasLeader === true);
+    if (led.length === 0 || !led.every(({ id }) => areOtherClusters(id, this.#choice.id))) return undefined;
+
+    const offers = [...new Map(led.map((one) => [one.id, one])).values()].map(
+      ({ server, gossipAddress }) =>
+        `If the cluster of ${server.name} has your data, run "proconsul join ${gossipAddress}" on this agent.`,
+    );
+    return `Only a cluster that this agent refuses has a leader. ${offers.join(" ")}`;
   }
 
   /** Returns `undefined` if a request may go to the server now. Rejects with `RpcConnectionError` if none may. */
@@ -155,18 +170,20 @@ export class ClusterGuard implements Disposable {
     const stats = await raftStats(server).catch((error: unknown) => {
       // A server that refuses a certificate accepts the connection, and then closes it.
       tracked.isRefusing = error instanceof RpcConnectionError && error.mayHaveArrived;
+      tracked.hasLeader = false;
       throw error;
     });
     tracked.isRefusing = false;
     this.#suspects.delete(server.name);
     tracked.id = stats.ClusterID;
+    tracked.hasLeader = freshnessOf(stats) !== "isolated";
     tracked.connection = connectionOf(server);
     tracked.answeredMs = clock.monotonicMs();
     return {
       name: server.name,
       id: stats.ClusterID,
       lastIndex: stats.LastIndex,
-      hasLeader: freshnessOf(stats) !== "isolated",
+      hasLeader: tracked.hasLeader,
     };
   }
 
@@ -178,7 +195,8 @@ export class ClusterGuard implements Disposable {
     const hasIds = featureLevelOf(member) >= features.clusterId.level && !(externalLogTag in member.tags);
     if (hasIds && (kind === "join" || kind === "update")) {
       const tracked = known ?? { id: "", answeredMs: -Infinity, isExcluded: false };
-      this.#tracked.set(name, Object.assign(tracked, { server, isDue: true }));
+      const gossipAddress = hostPort({ host: member.address, port: member.port });
+      this.#tracked.set(name, Object.assign(tracked, { server, gossipAddress, isDue: true }));
     } else {
       this.#tracked.delete(name);
       if (known?.isExcluded === true) this.#deps.setExcluded(server, false);

@@ -22,6 +22,9 @@ export function describeLog(clusterId: string | undefined, lastIndex: number): s
 
 /** Takes no side, since neither the longer log nor the one with a leader need hold the wanted data. */
 export const twoClustersRemedy =
-  'Run "proconsul snapshot save -stale FILE" on a server of each, with a management token if ACLs are on. ' +
+  'Run "proconsul snapshot save -stale FILE" on the leader of each cluster that has one, with its management token if ACLs are on. ' +
+  "A cluster without a leader may refuse that, so its raft directories are its backup. " +
   "Choose the cluster to keep: a higher index need not mean newer data. " +
-  "Then stop all servers of the other cluster, move their raft directories aside, and start them without -bootstrap or -bootstrap-expect.";
+  "Then stop all servers of the other cluster, move their raft directories aside, and keep those. " +
+  'If the chosen cluster has no leader, follow "proconsul operator diagnose" there. ' +
+  "Once it has one, start the emptied servers without -bootstrap or -bootstrap-expect.";

@@ -72,6 +72,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     grpc,
     servers: router,
     admit: (server) => guard.admit(server),
+    outageAdvice: () => guard.joinAdvice(),
     nodeCount: () => lan.members().length,
     replicas,
     leader: routeToLeader(deps, { router, pool }),

@@ -53,14 +53,19 @@ export function nameAt(lan: MemberPool, given: string): string | undefined {
 export function withChoice(diagnosis: QuorumDiagnosis, guard: ClusterGuard): QuorumDiagnosis {
   const fact = guard.describeOthers();
   if (fact === undefined) return diagnosis;
+
+  const advice = guard.joinAdvice();
+  const choice =
+    advice === undefined
+      ? 'Start the servers of its cluster if they are down. To use the other cluster instead, run "proconsul join ADDRESS" here, with the IP address of one of its servers.'
+      : `${advice} Otherwise start the servers of the agent's own cluster.`;
   const remedy =
-    'Start the servers of its cluster if they are down. To use the other cluster instead, run "proconsul join ADDRESS" here, with the IP address of one of its servers. ' +
-    'To move all clients after its servers are gone for good, run "proconsul force-leave -prune NODE" for each of them.';
+    `${choice} With ACLs, the join takes this agent's recovery token. ` +
+    'To move all clients after their servers are gone for good, run "proconsul force-leave -prune NODE" for each, on the leader of the other cluster.';
+  const own = finding("critical", "two-clusters", { fact, remedy });
+
   // The other remedies would be about the wrong cluster.
   const shared = (diagnosis.Findings ?? []).filter(({ Kind }) => Kind === "two-clusters");
-  return {
-    ...diagnosis,
-    Status: "critical",
-    Findings: [...shared, finding("critical", "two-clusters", { fact, remedy })],
-  };
+  const Findings = advice === undefined ? [...shared, own] : [own, ...shared];
+  return { ...diagnosis, Status: "critical", Findings };
 }

@@ -16,7 +16,7 @@ export function mismatchFindings({ responding }: ClusterFacts): readonly QuorumF
     finding("critical", "data-mismatch", {
       fact: `The servers hold different data, so reads depend on which one responds. ${facts.toSorted().join(" ")}`,
       remedy:
-        'Nothing is repaired automatically, because the minority may hold acknowledged writes. Wipe no server yet. Run "proconsul snapshot save -stale FILE" on each of them, and compare the files with "proconsul snapshot diff". Then follow "Servers with different data" on the outage page of the manual.',
+        'Nothing is repaired automatically, because the minority may hold acknowledged writes. Wipe no server yet. Run "proconsul snapshot save -stale FILE" on each of them, with a management token if ACLs are on, and compare the files with "proconsul snapshot diff FILE FILE". If a server refuses, its raft directory is its backup. Then follow docs/operate/data-mismatch.md.',
     }),
   ];
 }

@@ -4,7 +4,10 @@ import { skippedBootstrapRemedy } from "../leader/absence.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, type ClusterFacts } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
-import { recoverySteps } from "./recovery-steps.ts";
+import { pairRemedy, recoverySteps } from "./recovery-steps.ts";
+
+/** The commands depend on how the cluster was set up, which a survey does not show. */
+const rebuildSteps = 'follow "All servers are lost" in docs/operate/recovery.md.';
 
 export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   const { servers, responding, voters } = facts;
@@ -49,7 +52,7 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
       fact: `No responding server has a log, and that of ${namesOf(damaged)} was damaged.`,
       remedy:
         'Start a server that has its data. If there is none, stop all servers. Then run "proconsul operator recover salvage DATA-DIR" on each, ' +
-        'or move their raft directories away, start them and run "proconsul snapshot restore FILE".',
+        `or ${rebuildSteps}`,
     });
   const silent = servers.filter(({ Report }) => Report === null);
   const hasSkipped = responding.some(({ BootstrapExpect }) => BootstrapExpect === 1);
@@ -57,7 +60,9 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
     return finding("critical", "servers-unreachable", {
       fact: `There is no Raft configuration on ${namesOf(responding)}, and no response from ${silent.map(({ Name, Error: error }) => `${Name} (${error})`).join(", ")}. A working cluster may exist there.`,
       remedy:
-        'Run "proconsul operator diagnose" there, and restore the connection to the RPC port. Do not bootstrap or recover.',
+        `Start ${namesOf(silent)}, or restore the connection to the RPC port: a silent server does not count for bootstrap_expect. ` +
+        'If one is running, run "proconsul operator diagnose" there. Do not bootstrap or recover. ' +
+        `Only if no server has data any more, ${rebuildSteps}`,
     });
   const candidates = servers.filter(({ ReadReplica }) => !ReadReplica);
   const expecting = candidates.filter(({ BootstrapExpect }) => BootstrapExpect > 0);
@@ -95,6 +100,9 @@ function lostQuorumRemedy(facts: ClusterFacts, missing: readonly SurveyedServer[
   const mayRun = missing.filter(({ Gossip }) => Gossip === "alive");
   if (mayRun.length > 0)
     return `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`;
+
+  const ofPair = pairRemedy(facts);
+  if (ofPair !== undefined) return ofPair;
 
   const usable = facts.voters.filter(({ Report }) => Report?.Diverged === false);
   const neededCount = Math.min(missing.length, quorumOf(facts.voters.length) - usable.length);

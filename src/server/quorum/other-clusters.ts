@@ -1,7 +1,7 @@
 /** Separates the servers of a survey by their cluster IDs. Pure. */
 import { areOtherClusters, describeLog, twoClustersRemedy } from "../../domain/joining/cluster-id.ts";
 import type { QuorumFinding, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
-import { clusterFacts, type RespondingServer } from "./cluster-facts.ts";
+import { clusterFacts, namesOf, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 
 interface ClusterMismatch {
@@ -22,8 +22,10 @@ export function findClusterMismatch(servers: readonly SurveyedServer[]): Cluster
 
 export function twoClustersFinding(servers: readonly RespondingServer[], fact: string): QuorumFinding {
   const logs = servers.map(({ Name, Report }) => `${Name} has ${logOf(Report)}`);
+  const leaders = servers.filter(({ Report }) => Report.Role === "leader");
+
   return finding("critical", "two-clusters", {
-    fact: `${fact} ${logs.join("; ")}.`,
+    fact: `${fact} ${logs.join("; ")}. Leaders: ${namesOf(leaders) || "none"}.`,
     remedy: twoClustersRemedy,
   });
 }

@@ -86,3 +86,9 @@ test("concurrent requests, which need no token, cost the leader one RPC", async 
   await Promise.all([send(), send(), send()]);
   expect(world.requestCount).toBe(1);
 });
+
+test("a diverged server does not keep its last verdict", async () => {
+  const { verdict } = setUp();
+  expect(await verdict()).toStartWith("true");
+  expect(await verdict({ isDiverged: true, leaderAddress: undefined })).toMatch(/^false: .*contradicts/u);
+});

@@ -29,3 +29,17 @@ export function recoverySteps({ responding }: ClusterFacts): string {
   const flags = diverged.map(({ ID }) => `-lost=${shellWord(ID)}`).join(" ");
   return `${choice} Leave ${namesOf(diverged)} out of ${isByHand ? "that file" : `the plan, with ${flags}`}.`;
 }
+
+/** Covers two servers of which one is down, as when a sole server has stopped after its replacement has joined. */
+export function pairRemedy({ servers, responding: [survivor] }: ClusterFacts): string | undefined {
+  const missing = servers.find(({ Report }) => Report === null);
+  if (servers.length !== 2 || missing === undefined) return undefined;
+  if (survivor === undefined || survivor.Partial || survivor.Report.Diverged) return undefined;
+
+  return (
+    `Start ${missing.Name} with its data directory: that loses nothing. If it runs at a new address, run "proconsul join ADDRESS" here. ` +
+    `If ${survivor.Name} is to replace it, wait until both vote, and run "proconsul leave" on ${missing.Name}. ` +
+    `If it is lost for good, stop ${survivor.Name}, and keep the data that it has received: run "proconsul operator recover plan -format=json -lost=${shellWord(missing.ID)} DATA-DIR > plan.json" and "proconsul operator recover apply -plan=plan.json DATA-DIR", and start it. ` +
+    'To start empty instead, follow "Replace a single server" in docs/operate/upgrades.md.'
+  );
+}

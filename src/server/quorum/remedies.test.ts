@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { diagnose, leaderlessCause } from "./diagnosis.ts";
 import { judgeStop } from "./stop-rules.ts";
-import { down, idle, up, voters } from "./testing/surveyed.ts";
+import { down, fresh, idle, up, voters } from "./testing/surveyed.ts";
 
 const findingsOf = (servers: readonly SurveyedServer[]) => diagnose(servers).Findings ?? [];
 const diverged = (id: string, report: Partial<ServerReport> = {}): SurveyedServer =>
@@ -64,4 +64,19 @@ describe("a diverged server", () => {
 test("a possible loss of writes precedes the other warnings", () => {
   const findings = findingsOf([up("a", { MayLackWrites: true }), up("b"), down("c")]);
   expect(findings.map(({ Kind }) => Kind)).toEqual(["writes-may-be-missing", "down"]);
+});
+
+test.each<[boolean, SurveyedServer[]]>([
+  [true, [down("a"), idle("b", two)]],
+  [false, [down("a", { Gossip: "alive" }), idle("b", two)]],
+  [false, [down("a"), idle("b", two, { Partial: true })]],
+  [false, [down("a"), diverged("b", two)]],
+  [false, [down("a"), idle("b", two), down("c")]],
+])("a whole plan is advised only for the intact survivor of two servers: %p", (isAdvised, servers) => {
+  expect(JSON.stringify(findingsOf(servers)).includes("plan -format=json -lost=a")).toBe(isAdvised);
+});
+
+test("two empty servers beside a silent one advise its start before a rebuild", () => {
+  const [first] = findingsOf([fresh("a", 3), fresh("b", 3), down("c")]);
+  expect(first?.Remedy).toMatch(/^Start c,.*Do not bootstrap.*All servers are lost/u);
 });

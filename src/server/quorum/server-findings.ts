@@ -109,7 +109,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   if (successor !== undefined && !isMember && Gossip !== "unknown")
     return finding("info", "replaced", {
       fact: `${Name} (${ID}) was replaced by ${successor.Name} at ${Address}, and is no longer a Raft peer.`,
-      remedy: `Run "proconsul force-leave ${shellWord(Name)}" to remove it from the members and the catalog.`,
+      remedy: `Run "proconsul force-leave ${shellWord(Name)}" once there is a leader, to remove it from the members and the catalog.`,
     });
   if (successor !== undefined)
     return finding("warning", "replaced", {
@@ -121,7 +121,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true))
     return finding("warning", "lost", {
       fact: `${who} was declared lost in the recovery, and does not respond: ${error}.`,
-      remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${shellWord(Name)}".`,
+      remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${shellWord(Name)}" once there is a leader.`,
     });
   if (isTlsFailure(error))
     return finding("warning", "tls", {
@@ -167,7 +167,7 @@ function lostWritesFindings({ Name, Report }: RespondingServer): readonly Quorum
   return (Report.LostWrites ?? []).map((path) =>
     finding("warning", "lost-writes", {
       fact: `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
-      remedy: `On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
+      remedy: `These commands need a leader, and a management token if ACLs are on. On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
     }),
   );
 }

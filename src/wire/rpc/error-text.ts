@@ -60,8 +60,8 @@ export class RateExceededError extends ProconsulError {
 
 export class NoServersError extends ProconsulError {
   readonly code = "no-servers";
-  constructor() {
-    super(codes.noServers.text);
+  constructor(advice?: string) {
+    super(advice === undefined ? codes.noServers.text : `${codes.noServers.text}. ${advice}`);
   }
 }
 

@@ -1,6 +1,9 @@
 /** Replaces the servers' state with a snapshot, or restores a part of it. */
+import { StatusError } from "../../../client/http/errors.ts";
 import { snapshotRestore } from "../../../client/operator/snapshot.ts";
 import { withoutUnknownRecords } from "../../../client/operator/snapshot-records.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode, isIndefinite } from "../../../domain/errors/match.ts";
 import { overflowWarning, type IndexRaise } from "../../../domain/index-raise.ts";
 import { boolFlag, listFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
@@ -13,6 +16,8 @@ import { absentMachinesText } from "../../../domain/joining/remedies.ts";
 const chunkBytes = 64 * 1024;
 /** A whole restore must refuse these: it would ignore `-dry-run`. */
 const partialFlags = ["prune", "include-locked", "as-ready", "dry-run", "yes", "namespace"] as const;
+const unknownOutcomeText =
+  '\nThe restore may still take effect, even after a later election. Run "proconsul operator diagnose", and check the data before you repeat it.';
 
 interface Upload {
   readonly archive: AsyncIterable<Uint8Array>;
@@ -34,6 +39,13 @@ async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): P
   return { archive: chunks(), size: archive.length, skipped };
 }
 
+/** Errs toward true. A status above 500 may come from a proxy. */
+function isOutcomeUnknown(error: Error): boolean {
+  if (hasCode(error, codes.noLeader, codes.noServers, codes.connectionRefused)) return false;
+  if (!(error instanceof StatusError)) return true;
+  return error.status > 500 || (error.status === 500 && isIndefinite(error));
+}
+
 function reportRaise(output: Record<"out" | "err", (line: string) => void>, raise: IndexRaise): void {
   const { from, to } = raise;
   output.out(`Raised the index by ${to - from}, from ${from} to ${to}, so that fencing tokens keep rising`);
@@ -47,8 +59,8 @@ export const snapshotRestoreCommand = defineCommand({
 
     $ {program} snapshot restore backup.snap
 
-Intended for disaster recovery into a fresh cluster: a server that fails during the restore may be left
-behind. With ACLs enabled, requires a management token.
+Intended for disaster recovery into a fresh cluster. A restore that fails because the leader was interrupted
+may still take effect. With ACLs enabled, requires a management token.
 
 A rebuilt cluster raises its index by 100,000,000, so that fencing tokens keep rising. If the lost cluster's
 index may have risen by more since the backup, pass a larger -raise-index-by. An index cannot be lowered again.
@@ -124,7 +136,8 @@ Enterprise namespace or partition.`,
             raiseIndexBy,
             onReport: (given) => void (report = given),
           }),
-          (reason) => `Error restoring snapshot: ${reason}`,
+          (reason, error) =>
+            `Error restoring snapshot: ${reason}${isSent && isOutcomeUnknown(error) ? unknownOutcomeText : ""}`,
         );
       },
       () =>

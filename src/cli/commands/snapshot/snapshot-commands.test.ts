@@ -106,6 +106,20 @@ describe("snapshot restore", () => {
     expect([exit, stderr.includes("bootstrap is open")]).toEqual([0, warns]);
   });
 
+  test.each([
+    [500, "leadership lost while committing log", true],
+    [500, "rpc error making call: EOF", true],
+    [502, "Bad Gateway", true],
+    [500, "No cluster leader", false],
+    [429, "too many connections", false],
+  ])("after %d (%s), says that the restore may take effect: %p", async (status, body, isUnknown) => {
+    const { exit, stderr } = await runFake(["snapshot", "restore", "f"], {
+      respond: () => ({ status, body }),
+      files: { f: "bytes" },
+    });
+    expect([exit, stderr.includes("may still take effect")]).toEqual([1, isUnknown]);
+  });
+
   test("sends the amount, prints the raise, and warns beyond 31 bits or if it was ignored", async () => {
     const run = (headers: Record<string, string>): ReturnType<typeof runFake> =>
       runFake(["snapshot", "restore", "-raise-index-by=3000000000", "f"], {
