@@ -52,7 +52,7 @@ function main(): number | Promise<number> {
     return 2;
   }
   const startedMs = performance.now();
-  const sum = { steps: 0, applied: 0, acknowledged: 0, reads: 0, leaders: 0, healMsMax: 0 };
+  const sum = { steps: 0, applied: 0, acknowledged: 0, reads: 0, leaders: 0, interruptions: 0, healMsMax: 0 };
   for (let seed = first; seed < first + count; seed += 1) {
     const verdict = runRaftSeed(seed);
     if (verdict.failure !== undefined) {
@@ -64,6 +64,7 @@ function main(): number | Promise<number> {
     sum.acknowledged += verdict.acknowledgedCount;
     sum.reads += verdict.readCount;
     sum.leaders += verdict.leaderCount;
+    sum.interruptions += verdict.events.filter((event) => event.includes(" after ")).length;
     sum.healMsMax = Math.max(sum.healMsMax, verdict.healMs);
   }
   const seconds = (performance.now() - startedMs) / 1000;
@@ -72,7 +73,7 @@ function main(): number | Promise<number> {
   );
   console.log(
     `  ${sum.steps} steps, ${sum.applied} entries applied, ${sum.acknowledged} acknowledged, ${sum.reads} reads proved, ` +
-      `${sum.leaders} leaderships, slowest recovery ${sum.healMsMax} ms`,
+      `${sum.leaders} leaderships, ${sum.interruptions} interrupted recoveries, slowest recovery ${sum.healMsMax} ms`,
   );
   return 0;
 }

@@ -4,32 +4,12 @@
  * Source: Ongaro & Ousterhout 2014, figure 3 (the five properties), plus the guarantees to clients.
  */
 import type { LogIndex, Term } from "../../src/domain/log-index.ts";
-import {
-  entryType,
-  type Entry,
-  type HardState,
-  type LogEnd,
-  type ServerId,
-} from "../../src/raft/core/entry.ts";
+import { entryType, type Entry, type HardState, type ServerId } from "../../src/raft/core/entry.ts";
 import type { RaftCore } from "../../src/raft/core/core.ts";
+import { digestOf, History } from "./history.ts";
+import { Violation } from "./violation.ts";
 
-/** A safety or liveness property was violated. */
-export class Violation extends Error {
-  override readonly name = "Violation";
-}
-
-interface Applied {
-  readonly term: Term;
-  readonly digest: number;
-}
-
-/** The simulated state machine: a running hash of all applied entries. */
-export function digestOf(before: number, entry: Entry): number {
-  let hash = before ^ entry.type;
-  hash = Math.imul(hash ^ entry.term, 0x01000193);
-  for (const byte of entry.data) hash = Math.imul(hash ^ byte, 0x01000193);
-  return (hash ^ (hash >>> 13)) >>> 0;
-}
+export { Violation };
 
 /** A leader's status before a step. */
 export interface LeaderBefore {
@@ -41,11 +21,10 @@ export interface LeaderBefore {
 /** One instance per run. Methods throw `Violation`. */
 export class Checkers {
   readonly #leaders = new Map<Term, ServerId>();
-  /** First entry applied at each index (1-based), by any server. */
-  readonly #applied: Applied[] = [];
+  readonly history = new History();
   readonly #appliedProposals = new Set<number>();
   readonly #refusedProposals = new Set<number>();
-  #restored: number | undefined;
+  #lastLeaderTerm = 0;
   #acknowledged = 0;
   #readCount = 0;
   #acknowledgedCount = 0;
@@ -55,23 +34,14 @@ export class Checkers {
     return this.#acknowledged;
   }
   get appliedIndex(): number {
-    return this.#applied.length;
-  }
-  /** The last entry that any server has applied. */
-  get appliedEnd(): LogEnd | undefined {
-    const last = this.#applied.at(-1);
-    return last === undefined ? undefined : { index: this.#applied.length as LogIndex, term: last.term };
-  }
-  /** Index of the restored user snapshot, if any. */
-  get restoredIndex(): number | undefined {
-    return this.#restored;
+    return this.history.end?.index ?? 0;
   }
   get leaderCount(): number {
     return this.#leaders.size;
   }
 
   get lastLeaderTerm(): number {
-    return Math.max(0, ...this.#leaders.keys());
+    return this.#lastLeaderTerm;
   }
   get readCount(): number {
     return this.#readCount;
@@ -82,7 +52,7 @@ export class Checkers {
 
   /** Election safety, and leader completeness for what has been applied anywhere. */
   becameLeader(id: ServerId, core: RaftCore): void {
-    const { term, firstIndex, lastIndex, configuration, committedConfiguration } = core.status();
+    const { term, firstIndex, snapshotTerm, configuration, committedConfiguration } = core.status();
     if (
       ![...configuration.servers, ...committedConfiguration.servers].some(
         (s) => s.id === id && s.suffrage === "voter",
@@ -94,12 +64,13 @@ export class Checkers {
     if (other !== undefined && other !== id)
       throw new Violation(`election safety: ${other} and ${id} lead in term ${term}`);
     this.#leaders.set(term, id);
-    for (let index: number = firstIndex; index <= this.#applied.length; index += 1) {
-      const entry = this.#applied[index - 1];
-      if (entry === undefined || entry.term >= term) break;
-      if (index > lastIndex || core.termAt(index as LogIndex) !== entry.term) {
+    this.#lastLeaderTerm = Math.max(this.#lastLeaderTerm, term);
+
+    for (const { index, term: entryTerm } of this.history.versions()) {
+      const hasEntry = index < firstIndex ? entryTerm <= snapshotTerm : core.termAt(index) === entryTerm;
+      if (entryTerm < term && !hasEntry) {
         throw new Violation(
-          `leader completeness: ${id} leads in term ${term} without entry ${index} of term ${entry.term}`,
+          `leader completeness: ${id} leads in term ${term} without entry ${index} of term ${entryTerm}`,
         );
       }
     }
@@ -110,28 +81,13 @@ export class Checkers {
     const { entry } = o;
     if (entry.index !== o.after + 1)
       throw new Violation(`order: ${o.id} applied ${entry.index} after ${o.after}`);
-    const digest = digestOf(o.before, entry);
-    const known = this.#applied[entry.index - 1];
-    if (known === undefined) this.#appliedFirst(entry, digest);
-    else if (known.digest !== digest || known.term !== entry.term) {
-      throw new Violation(
-        `state machine safety: ${o.id} applied another entry ${entry.index} (term ${entry.term}, not ${known.term})`,
-      );
-    }
-    return digest;
+    if (this.history.apply(entry, o.before)) this.#appliedFirst(entry);
+    return digestOf(o.before, entry);
   }
 
-  /** Records a user snapshot restore at the index after the last applied entry. Requires an idle cluster. */
-  restored(o: { index: LogIndex; term: Term; digest: number }): void {
-    if (o.index !== this.#applied.length + 1)
-      throw new Violation(`order: restored at ${o.index}, behind ${this.#applied.length}`);
-    this.#applied.push({ term: o.term, digest: o.digest });
-    this.#restored = o.index;
-  }
-
-  /** Checks that an installed snapshot matches the applied entries. */
+  /** Checks that an installed snapshot matches the applied entries, or was forced. */
   installed(id: ServerId, index: LogIndex, digest: number): void {
-    if (this.#applied[index - 1]?.digest !== digest)
+    if (!this.history.has(index, digest) && this.history.findForced(index, digest) === undefined)
       throw new Violation(`state machine safety: ${id} installed a wrong snapshot at ${index}`);
   }
 
@@ -214,10 +170,7 @@ export class Checkers {
     }
   }
 
-  #appliedFirst(entry: Entry, digest: number): void {
-    if (entry.index !== this.#applied.length + 1)
-      throw new Violation(`order: entry ${entry.index} was applied before ${this.#applied.length + 1}`);
-    this.#applied.push({ term: entry.term, digest });
+  #appliedFirst(entry: Entry): void {
     if (entry.type !== entryType.command) return;
     const proposal = proposalOf(entry);
     if (this.#appliedProposals.has(proposal)) throw new Violation(`proposal ${proposal} was applied twice`);

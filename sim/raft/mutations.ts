@@ -127,4 +127,28 @@ export const mutations: readonly Mutation[] = [
     harm: "entries after a snapshot attach to nothing",
     rules: { snapshotTerm: () => term(0) },
   }),
+  mutation("takes all entries below its snapshot for compacted", {
+    harm: "after an interrupted restore, it acknowledges entries without storing them",
+    rules: { areContradictory: () => false },
+  }),
+  mutation("accepts the heartbeats of a leader that contradicts its snapshot", {
+    harm: "a leader keeps its lease through a server that stores nothing",
+    rules: { remembersDivergence: () => false },
+  }),
+  mutation("installs a snapshot after its sender's term", {
+    harm: "an interrupted restore replaces the successor's entries",
+    rules: { mayInstallSnapshot: () => true },
+  }),
+  mutation("starts from a snapshot that it was about to drop", {
+    harm: "a crash replaces the successor's entries",
+    rules: { isAbandoned: () => false },
+  }),
+  mutation("campaigns right after it has lost its quorum", {
+    harm: "a leader with a recurring fault is elected again",
+    rules: { campaignAfterStepDownMs: (options) => options.electionTimeoutMs },
+  }),
+  mutation("waits three timeouts after it has lost its quorum", {
+    harm: "the only server that can win delays the election",
+    rules: { campaignAfterStepDownMs: (options) => 3 * options.electionTimeoutMs },
+  }),
 ];

@@ -33,6 +33,13 @@ export class Network {
     this.#cut.add(linkOf(from, to));
   }
 
+  isolate(server: SimServer, all: readonly SimServer[]): void {
+    for (const other of all) {
+      this.cut(server, other);
+      this.cut(other, server);
+    }
+  }
+
   healLinks(): void {
     this.#cut.clear();
   }

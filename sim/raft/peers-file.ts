@@ -9,7 +9,7 @@ import { seededRng } from "../../src/lib/rng.ts";
 import { entryType, type Configuration } from "../../src/raft/core/entry.ts";
 import { recoveredConfigurationIndex } from "../../src/raft/core/membership.ts";
 import { defaultRules } from "../../src/raft/core/rules.ts";
-import { Violation } from "./checkers.ts";
+import { Violation } from "./violation.ts";
 import { drawPlan } from "./plan.ts";
 import { waitUntil } from "./run.ts";
 import type { SimServer } from "./sim-server.ts";
@@ -23,7 +23,15 @@ export function runPeersFileSeed(seed: number): void {
   const drawn = drawPlan(rng.fork("plan"));
   // Without pre-vote, a survivor that cannot win but has a fast clock keeps the others from campaigning.
   const options = { ...drawn.options, preVote: true };
-  const plan = { ...drawn, options, serverCount: 6, spareCount: 0, crashAfterVoteRate: 0 };
+  const plan = {
+    ...drawn,
+    options,
+    serverCount: 6,
+    spareCount: 0,
+    crashAfterVoteRate: 0,
+    interruptionRate: 0,
+    snapshotMs: 30,
+  };
   const world = new World({ plan, rules: defaultRules, rng });
   const wait = (what: string, holds: () => boolean): number => waitUntil({ world, timeoutMs, what }, holds);
   const settle = (what: string, servers: readonly SimServer[]): void => {
@@ -81,8 +89,6 @@ function votersOf(servers: readonly SimServer[]): Configuration {
 function recover(world: World, server: SimServer, configuration: Configuration): void {
   const end = must(server.running.snapshotMetadata(), "entries are applied");
   const metadata = { ...end, configuration, configurationIndex: recoveredConfigurationIndex };
-  server.disk.storeSnapshot({ metadata, digest: server.machineDigest });
-  server.disk.beginCompact(end.index);
-  server.disk.sync(Infinity);
   world.crash(server);
+  server.disk.recover({ metadata, digest: server.machineDigest });
 }

@@ -6,8 +6,24 @@
 import type { Rng } from "../../src/lib/rng.ts";
 import { defaultRaftOptions, type RaftOptions } from "../../src/raft/core/options.ts";
 
+export const recoverySteps = [
+  "restore planned",
+  "restore stored",
+  "restore installed",
+  "snapshot sent",
+  "snapshot decoding",
+  "snapshot stored",
+  "snapshot installed",
+  "snapshot dropped",
+  "repair begun",
+  "repair filling",
+  "repair complete",
+  "peers.json applied",
+] as const;
+export type RecoveryStep = (typeof recoverySteps)[number];
+
 /** Rates are per 1,000 unless noted; 0 disables a fault. */
-export interface Plan {
+export interface Plan extends Recoveries {
   readonly serverCount: number;
   /** Running servers that are not in the initial configuration. */
   readonly spareCount: number;
@@ -52,6 +68,20 @@ export interface Plan {
   readonly multipliers: readonly number[];
 }
 
+type Faults = Omit<Plan, "slowSyncMs" | "multipliers" | keyof Recoveries>;
+
+interface Recoveries {
+  /** Chances per fault roll of a restore, and of a recovery by `peers.json`. */
+  readonly restoreRate: number;
+  readonly peersFileRate: number;
+  /** A subset, since a recovery that is interrupted early never reaches its later steps. */
+  readonly interruptedSteps: readonly RecoveryStep[];
+  /** Chance that a server crashes or is cut off after such a step. */
+  readonly interruptionRate: number;
+  /** Longest time to decode and store a snapshot. */
+  readonly snapshotMs: number;
+}
+
 export function drawPlan(rng: Rng): Plan {
   const plan = drawFaults(rng);
   const { electionTimeoutMs, preVote } = plan.options;
@@ -61,6 +91,33 @@ export function drawPlan(rng: Rng): Plan {
     ...plan,
     slowSyncMs: preVote && rng.chance(1, 4) ? perServer(() => (rng.chance(2, 3) ? syncMs : 0)) : [],
     multipliers: preVote && rng.chance(1, 4) ? perServer(() => (rng.chance(1, 2) ? 3 : 1)) : [],
+    ...drawRecoveries(rng, plan),
+  };
+}
+
+function drawRecoveries(rng: Rng, { options, storageLossRate }: Faults): Recoveries & Partial<Faults> {
+  const slowMs = 4 * options.electionTimeoutMs;
+  if (rng.chance(1, 8)) {
+    // A successor must replicate while a follower still decodes, which few seeds with other faults allow.
+    const calm = { cutRate: 0, oneWayCutRate: 0, crashRate: 0, diskFullRate: 0, storageLossRate: 0 };
+    const interruptedSteps = ["snapshot sent", "snapshot dropped"] as const;
+    return {
+      ...calm,
+      restoreRate: 500,
+      peersFileRate: 0,
+      interruptedSteps,
+      interruptionRate: 1_000,
+      snapshotMs: slowMs,
+    };
+  }
+
+  return {
+    restoreRate: rng.chance(1, 3) ? 1 + rng.below(300) : 0,
+    // The only voter of a recovered cluster must keep its log.
+    peersFileRate: storageLossRate === 0 && rng.chance(1, 6) ? 40 : 0,
+    interruptedSteps: recoverySteps.filter(() => rng.chance(1, 2)),
+    interruptionRate: rng.chance(2, 3) ? 1 + rng.below(1_000) : 0,
+    snapshotMs: rng.chance(2, 3) ? 30 : slowMs,
   };
 }
 
@@ -74,7 +131,7 @@ export function optionsOf({ options, multipliers }: Plan, serverIndex: number): 
   };
 }
 
-function drawFaults(rng: Rng): Omit<Plan, "slowSyncMs" | "multipliers"> {
+function drawFaults(rng: Rng): Faults {
   const some = (numerator: number, denominator: number, value: number): number =>
     rng.chance(numerator, denominator) ? 1 + rng.below(value) : 0;
   const serverCount = [1, 3, 3, 3, 5, 5][rng.below(6)] ?? 3;

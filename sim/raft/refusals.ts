@@ -1,6 +1,6 @@
 /** Injects refused connections to the leader, true and false ones, and checks that they cut no lease short (R22). */
 import type { Rng } from "../../src/lib/rng.ts";
-import { Violation } from "./checkers.ts";
+import { Violation } from "./violation.ts";
 import type { Plan } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";
 import type { World } from "./world.ts";

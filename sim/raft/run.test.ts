@@ -3,6 +3,7 @@ import { runSeedsUntil, testSeed, testSeeds } from "../../test/support/seed.ts";
 import keptSeeds from "../seeds.json" with { type: "json" };
 import { mutations } from "./mutations.ts";
 import { runPeersFileSeed } from "./peers-file.ts";
+import { recoverySteps } from "./plan.ts";
 import { runRaftSeed } from "./run.ts";
 
 /** `npm run sim` runs a thousand. */
@@ -36,6 +37,21 @@ test.each([...testSeeds(seedCount)])(
     expect(() => runPeersFileSeed(seed)).not.toThrow();
   },
 );
+
+test("each step of a recovery is interrupted, and the cluster converges", () => {
+  const wanted = [
+    ...recoverySteps,
+    "crash after",
+    "cut after",
+    "diverged server wiped",
+    "abandoned snapshot removed",
+  ];
+  runSeedsUntil(wanted, (seed) => {
+    const verdict = runRaftSeed(seed);
+    expect(verdict).toMatchObject({ seed, failure: undefined });
+    return verdict.events;
+  });
+}, 600_000);
 
 test("a seed replays identically", () => {
   const play = (): string[] => {

@@ -1,12 +1,14 @@
 /**
  * Runs one seed of the Raft simulation.
  *
- * Phase one injects faults and checks safety. Phase two heals them and requires an election, a commit and catch-up
- * within a deadline. Then a server restarts in the idle cluster, and finally a user snapshot is restored.
+ * Phase one injects faults, runs and interrupts recoveries, and checks safety. Phase two heals the faults and requires an
+ * election, a commit and catch-up within a deadline. Then a server restarts in the idle cluster, and finally a user
+ * snapshot is restored.
  */
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import { defaultRules, type Rules } from "../../src/raft/core/rules.ts";
-import { Violation } from "./checkers.ts";
+import type { RaftStatus } from "../../src/raft/core/status.ts";
+import { Violation } from "./violation.ts";
 import { drawPlan, type Plan } from "./plan.ts";
 import { Workload } from "./workload.ts";
 import { World } from "./world.ts";
@@ -23,6 +25,8 @@ export interface Verdict {
   readonly leaderCount: number;
   /** Simulated time to converge after healing. */
   readonly healMs: number;
+  /** See `World.events`. */
+  readonly events: readonly string[];
 }
 
 /** Fixed part of the convergence deadline: the election and other costs independent of log length. */
@@ -55,17 +59,17 @@ export function runRaftSeed(seed: number, o: { rules?: Rules; log?: (line: strin
     workload.stopFaults();
     if (plan.slowSyncMs.length > 0) electWithSlowDisks(world, workload, plan);
     const goal = world.checkers.appliedIndex + 1;
-    const longest = Math.max(...world.servers.map((server) => server.running.status().lastIndex));
+    const longest = Math.max(...world.servers.map(({ running }) => lengthOf(running.status())));
     const timeoutMs = healMsBase * (plan.options.preVote ? 1 : disruptedFactor) + healMsPerEntry * longest;
     const isHealed = (): boolean =>
       world.checkers.acknowledgedIndex >= goal && hasConverged(world, workload, goal);
     healMs = waitUntil({ world, timeoutMs, what: "converged" }, isHealed);
     workload.stopClients();
     restartOne(world, rng.fork("restart"));
-    const isQuiet = (): boolean => hasConverged(world, workload, lastIndexOf(world));
+    const isQuiet = (): boolean => hasConverged(world, workload, world.checkers.appliedIndex);
     waitUntil({ world, timeoutMs, what: "quiet" }, isQuiet);
     matchLogs(world);
-    waitUntil({ world, timeoutMs, what: "restored" }, () => isRestored(world, workload));
+    restoreWhileIdle(world, workload, timeoutMs);
     restartOne(world, rng.fork("restart again"));
     waitUntil({ world, timeoutMs, what: "quiet again" }, isQuiet);
   } catch (error) {
@@ -77,11 +81,12 @@ export function runRaftSeed(seed: number, o: { rules?: Rules; log?: (line: strin
     failure,
     plan,
     stepCount: world.stepCount,
-    appliedCount: world.checkers.appliedIndex,
+    appliedCount: world.checkers.history.size,
     acknowledgedCount: world.checkers.acknowledgedCount,
     readCount: world.checkers.readCount,
     leaderCount: world.checkers.leaderCount,
     healMs,
+    events: world.events,
   };
 }
 
@@ -119,32 +124,33 @@ function restartOne(world: World, rng: Rng): void {
   world.restart(server);
 }
 
-/**
- * Retries the restore until a leader accepts it (a new leader refuses). Then waits for all servers to apply it and the
- * next entry.
- */
-function isRestored(world: World, workload: Workload): boolean {
-  const { restoredIndex } = world.checkers;
-  if (restoredIndex !== undefined) return hasConverged(world, workload, restoredIndex + 1);
-  workload.restore();
-  return false;
+/** Restores a snapshot in the idle cluster. A new leader refuses, so it retries until one takes effect. */
+function restoreWhileIdle(world: World, workload: Workload, timeoutMs: number): void {
+  const { history, appliedIndex } = world.checkers;
+  waitUntil({ world, timeoutMs, what: "restored" }, () => {
+    if (history.forcedIndex > appliedIndex) return true;
+    const status = workload.leader()?.running.status();
+    if (status?.commitIndex === status?.lastIndex) workload.restore();
+    return false;
+  });
 }
 
-function lastIndexOf(world: World): number {
-  return Math.max(...world.servers.map((server) => server.running.status().commitIndex));
+function lengthOf({ firstIndex, lastIndex }: RaftStatus): number {
+  return lastIndex - firstIndex + 1;
 }
 
 function matchLogs(world: World): void {
   world.checkers.matchLogs(world.servers.flatMap((server) => server.core ?? []));
 }
 
-/** Reports whether there is a leader and every member has applied through `goal`. */
+/** Reports whether there is a leader and every member has applied the history through `goal`. */
 function hasConverged(world: World, workload: Workload, goal: number): boolean {
   const leader = workload.leader();
   if (leader === undefined || world.checkers.appliedIndex < goal) return false;
   const { configuration } = leader.running.status();
   return configuration.servers.every(({ id }) => {
     const server = world.servers.find((candidate) => candidate.id === id);
-    return server !== undefined && server.machineIndex >= goal;
+    const { machineIndex = 0, machineDigest = 0 } = server ?? {};
+    return machineIndex >= goal && world.checkers.history.has(machineIndex, machineDigest);
   });
 }

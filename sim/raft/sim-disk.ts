@@ -8,6 +8,7 @@ import { assert, must } from "../../src/lib/assert.ts";
 import { logIndex, term, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import type { LogWrite } from "../../src/raft/core/effects.ts";
 import type { Entry, HardState, LogEnd, LogView, SnapshotMetadata } from "../../src/raft/core/entry.ts";
+import type { Rules } from "../../src/raft/core/rules.ts";
 
 /** A snapshot with the state machine's content, which is one number here. */
 export interface StoredSnapshot {
@@ -25,7 +26,7 @@ export class SimDisk implements LogView {
   #entries: Entry[] = [];
   #queue: Operation[] = [];
   hardState: HardState = { term: term(0), votedFor: undefined };
-  /** Newest last; two are kept. */
+  /** Newest last, by term and index. */
   #snapshots: StoredSnapshot[] = [];
 
   get firstIndex(): LogIndex {
@@ -90,7 +91,10 @@ export class SimDisk implements LogView {
 
   /** Reports whether the log or the snapshot has this entry. */
   holds({ index, term: entryTerm }: LogEnd): boolean {
-    return (this.snapshot?.metadata.index ?? 0) >= index || this.termAt(index) === entryTerm;
+    const end = this.snapshot?.metadata;
+    return (
+      (end !== undefined && end.index >= index && end.term >= entryTerm) || this.termAt(index) === entryTerm
+    );
   }
 
   /** Empties the disk. `repair` is the end of a damaged log that was set aside. */
@@ -107,15 +111,36 @@ export class SimDisk implements LogView {
 
   /** Stores a snapshot, which is durable immediately. */
   storeSnapshot(snapshot: StoredSnapshot): void {
-    const newest = this.#snapshots.at(-1);
-    if (newest !== undefined && newest.metadata.index >= snapshot.metadata.index) return;
     this.#snapshots.push(snapshot);
-    if (this.#snapshots.length > 2) this.#snapshots.shift();
+    this.#snapshots.sort(({ metadata: a }, { metadata: b }) => a.term - b.term || a.index - b.index);
   }
 
-  /** The stored snapshot that ends at `index`, if it is still kept. */
-  findSnapshot(index: LogIndex): StoredSnapshot | undefined {
-    return this.#snapshots.find((snapshot) => snapshot.metadata.index === index);
+  findSnapshot(end: LogEnd): StoredSnapshot | undefined {
+    return this.#snapshots.findLast((snapshot) => endsAt(snapshot, end));
+  }
+
+  removeSnapshot(end: LogEnd): void {
+    this.#snapshots = this.#snapshots.filter((snapshot) => !endsAt(snapshot, end));
+  }
+
+  removeSnapshotsBefore(index: LogIndex): void {
+    this.#snapshots = this.#snapshots.filter(({ metadata }) => metadata.index >= index);
+  }
+
+  /** Does what `prepareToStart` does. Returns true if it has removed a snapshot. */
+  removeAbandoned(rules: Rules): boolean {
+    const at = this.#snapshots.findLastIndex(({ metadata }) => !rules.isAbandoned(metadata, this));
+    const continuesLog = this.#first <= (this.#snapshots[at]?.metadata.index ?? 0) + 1;
+    return continuesLog && this.#snapshots.splice(at + 1).length > 0;
+  }
+
+  /** Does what `recoverCluster` does. */
+  recover(snapshot: StoredSnapshot): void {
+    const { term: current, votedFor } = this.hardState;
+    this.storeSnapshot(snapshot);
+    this.#entries = [];
+    this.#first = snapshot.metadata.index + 1;
+    this.hardState = { term: current, votedFor };
   }
 
   #carryOut(operation: Operation): void {
@@ -142,4 +167,8 @@ export class SimDisk implements LogView {
     );
     this.#entries.push(...write.entries);
   }
+}
+
+function endsAt({ metadata }: StoredSnapshot, end: LogEnd): boolean {
+  return metadata.index === end.index && metadata.term === end.term;
 }

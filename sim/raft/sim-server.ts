@@ -4,7 +4,7 @@ import { monotonicMs, type MonotonicMs } from "../../src/lib/clock.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { RaftCore } from "../../src/raft/core/core.ts";
 import type { Input, Lane, Outgoing, Role } from "../../src/raft/core/effects.ts";
-import type { Configuration, ConfigurationCodec, ServerId } from "../../src/raft/core/entry.ts";
+import type { Configuration, ConfigurationCodec, LogEnd, ServerId } from "../../src/raft/core/entry.ts";
 import type { RaftRequest } from "../../src/raft/core/messages.ts";
 import type { RaftOptions } from "../../src/raft/core/options.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
@@ -77,6 +77,12 @@ export class SimServer {
   /** Highest index that this server has lost with its storage. */
   lostThrough = 0;
   wasWiped = false;
+  /** The last entry of a leader's own term that this server has acknowledged. */
+  acknowledged: LogEnd | undefined;
+  /** Term of the leader that this process rejects. */
+  rejectedTerm: number | undefined;
+  /** True while a stored snapshot awaits its installation or removal. */
+  isStoreBusy = false;
   machineIndex = 0;
   machineDigest = 0;
 
@@ -132,6 +138,8 @@ export class SimServer {
     this.wakeAtMs = Infinity;
     this.pausedUntilMs = 0;
     this.knowsDiskFull = false;
+    this.rejectedTerm = undefined;
+    this.isStoreBusy = false;
     this.held = [];
     this.lastToken = 0;
     this.syncedToken = 0;
@@ -140,6 +148,15 @@ export class SimServer {
     this.waiting.clear();
     this.unacknowledged.clear();
     this.respondedMs.clear();
+  }
+
+  /** Empties the disk of a stopped server. `damagedEnd` is the end of a damaged log that was set aside. */
+  loseStorage(damagedEnd: LogEnd | undefined): void {
+    const { disk } = this;
+    this.lostThrough = Math.max(this.lostThrough, disk.lastIndex, disk.snapshot?.metadata.index ?? 0);
+    this.wasWiped = true;
+    this.acknowledged = undefined;
+    disk.lose(damagedEnd);
   }
 
   /** The core; asserts that the server is up. */

@@ -4,7 +4,7 @@
  * The rule under test: with an intact copy on any server that returns, nothing acknowledged is lost or changed. So a
  * loss is injected only while another voter keeps such a copy.
  */
-import { logIndex, term } from "../../src/domain/log-index.ts";
+import { term } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { Plan } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";
@@ -27,11 +27,7 @@ export function rollStorageLoss(world: World, plan: Plan, rng: Rng): void {
   };
   const isDamage = plan.knowsLostEnd && end.index > 0 && others.some((one) => one.disk.holds(end));
   world.record(victim, () => (isDamage ? `storage damaged, log ended at ${end.index}` : "storage wiped"));
-  victim.lostThrough = logIndex(
-    Math.max(victim.lostThrough, disk.lastIndex, disk.snapshot?.metadata.index ?? 0),
-  );
-  victim.wasWiped = true;
-  disk.lose(isDamage ? end : undefined);
+  victim.loseStorage(isDamage ? end : undefined);
   world.restartLater(victim, rng.below(plan.restartMs));
 }
 
@@ -44,7 +40,7 @@ function keepsCopy({ checkers, servers }: World, { id, disk }: SimServer): boole
       one.servers.length === 0 ||
       one.servers.some((member) => member.id === id && member.suffrage === "voter"),
   );
-  const end = checkers.appliedEnd;
+  const end = checkers.history.end;
   // A term that every intact server has missed can get a second leader; see docs/internals/raft.md.
   const knowsTerm = disk.hardState.term >= checkers.lastLeaderTerm;
   // A server under repair denies its vote to a log that is shorter than its last leader's.

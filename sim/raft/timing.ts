@@ -3,7 +3,7 @@ import type { RaftCore } from "../../src/raft/core/core.ts";
 import type { Effects, Input } from "../../src/raft/core/effects.ts";
 import type { RaftOptions } from "../../src/raft/core/options.ts";
 import type { RaftStatus } from "../../src/raft/core/status.ts";
-import { Violation } from "./checkers.ts";
+import { Violation } from "./violation.ts";
 
 export class TimingChecker {
   readonly #core: RaftCore;
@@ -13,6 +13,8 @@ export class TimingChecker {
   #leaseEndMs = 0;
   /** Token of the write that holds a vote, until it is durable or a leader is heard. */
   #voteToken: number | undefined;
+  /** Earliest campaign of a leader that has lost its quorum, until it campaigns or an input may have reset its timer. */
+  #campaignFromMs: number | undefined;
 
   constructor(core: RaftCore, options: RaftOptions) {
     this.#core = core;
@@ -23,8 +25,15 @@ export class TimingChecker {
   /** Call after each step. Throws `Violation`. */
   check(inputs: readonly Input[], effects: Effects): void {
     const status = this.#core.status();
-    for (const input of inputs) this.#observe(input, status);
-    const problem = this.#campaignProblem(effects) ?? this.#leaderProblem(status, effects);
+    const accepted = inputs.filter(
+      (one) => one.kind !== "request" || !effects.refused.some(({ message }) => message === one.message),
+    );
+    for (const input of accepted) this.#observe(input, status);
+
+    const problem =
+      this.#campaignProblem(effects) ??
+      this.#leaderProblem(status, effects) ??
+      this.#formerLeaderProblem(status, inputs);
     if (problem !== undefined) throw new Violation(`timing: ${status.id} ${problem}`);
     const hasVoted = status.term > this.#before.term && status.votedFor !== undefined;
     if (hasVoted && !inputs.some(isFromLeader)) this.#voteToken = effects.write?.token;
@@ -54,6 +63,35 @@ export class TimingChecker {
     if (!startsRound) return undefined;
     if (this.#nowMs < this.#leaseEndMs) return "campaigns within its leader's lease";
     return this.#voteToken === undefined ? undefined : "campaigns before its vote is durable";
+  }
+
+  #formerLeaderProblem(status: RaftStatus, inputs: readonly Input[]): string | undefined {
+    const { electionTimeoutMs } = this.#options;
+    const { quorumContactMs, configurationIndex, committedConfigurationIndex, term } = this.#before;
+    const isDisturbed = inputs.some(
+      ({ kind }) => kind !== "clock" && kind !== "failed" && kind !== "propose",
+    );
+    if (isDisturbed || status.diskProblem !== undefined) {
+      this.#campaignFromMs = undefined;
+      return undefined;
+    }
+
+    const hasSteppedDown = status.role !== "leader" && status.term === term;
+    if (
+      quorumContactMs !== undefined &&
+      hasSteppedDown &&
+      configurationIndex === committedConfigurationIndex
+    ) {
+      this.#campaignFromMs = Math.max(quorumContactMs + 2 * electionTimeoutMs, this.#nowMs + 1);
+    }
+    if (this.#campaignFromMs === undefined) return undefined;
+
+    const waitedMs = this.#nowMs - this.#campaignFromMs;
+    if (status.role === "follower") {
+      return waitedMs > electionTimeoutMs / 2 ? "campaigns late after the loss of its quorum" : undefined;
+    }
+    this.#campaignFromMs = undefined;
+    return waitedMs < 0 ? "campaigns before its followers after the loss of its quorum" : undefined;
   }
 
   #leaderProblem(status: RaftStatus, { outcomes }: Effects): string | undefined {

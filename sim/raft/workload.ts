@@ -1,14 +1,16 @@
 /** Generates client requests, operator actions and faults. */
-import { logIndex } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { ConfigurationChange } from "../../src/raft/core/effects.ts";
 import { entryType, type Server } from "../../src/raft/core/entry.ts";
 import { commandData } from "./checkers.ts";
+import { isBlockedByDiverged, recoverByPlan, restore, wipeDiverged } from "./operator.ts";
 import type { Plan } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";
 import { rollStorageLoss } from "./storage-loss.ts";
 import type { World } from "./world.ts";
 import { injectRefusals } from "./refusals.ts";
+
+const diagnoseMs = 250;
 
 /** Drives one world by one plan until `stopFaults`. */
 export class Workload {
@@ -34,12 +36,15 @@ export class Workload {
     world.later(plan.proposeMs, () => this.#proposeForEver());
     world.later(plan.readMs, () => this.#readForEver());
     world.later(plan.rollMs, () => this.#rollForEver());
+    this.#diagnoseForEver();
   }
 
   /** Undoes all active faults and stops injecting new ones. */
   stopFaults(): void {
     const { servers, network } = this.#world;
     this.#faults = false;
+    this.#world.interruptions.stop();
+    this.#world.snapshots.heal();
     this.#world.network.healLinks();
     Object.assign(network.rates, { lossRate: 0, duplicateRate: 0, longDelayRate: 0, crashAfterVoteRate: 0 });
     for (const server of servers) {
@@ -54,20 +59,10 @@ export class Workload {
     this.#clients = false;
   }
 
-  /** Requests a user snapshot restore from the leader, unless one is in progress. */
+  /** Requests a user snapshot restore from the leader, if there is one. */
   restore(): void {
     const leader = this.leader();
-    if (leader === undefined || this.#world.isStoringRestored) return;
-    if ([...leader.waiting.values()].some(({ kind }) => kind === "restore")) return;
-    // A restore would abort uncommitted entries, and the checkers cannot handle gaps.
-    const { commitIndex, lastIndex } = leader.running.status();
-    if (commitIndex < lastIndex) return;
-    this.#world.record(leader, () => "restore a user's snapshot");
-    this.#world.send(leader, { kind: "restore", digest: this.#rng.below(2 ** 31) }, (proposalId) => ({
-      kind: "planRestore",
-      proposalId,
-      index: logIndex(0),
-    }));
+    if (leader !== undefined) restore(this.#world, leader, this.#rng);
   }
 
   /** Returns the self-declared leader with the highest term, if any. */
@@ -142,11 +137,31 @@ export class Workload {
     if (this.#rng.chance(1, 6)) this.#world.network.healLinks();
     if (roll(this.#plan.crashRate)) this.#crash(server);
     if (roll(this.#plan.pauseRate)) this.#world.pause(server, this.#rng.below(150));
-    if (roll(this.#plan.snapshotRate)) this.#world.takeSnapshot(server);
+    if (roll(this.#plan.snapshotRate)) this.#world.snapshots.take(server);
     if (roll(this.#plan.membershipRate)) this.#changeMembership();
     if (roll(this.#plan.transferRate)) this.#transfer();
     if (roll(this.#plan.diskFullRate)) this.#world.fillDisk(server, this.#rng.below(this.#plan.diskFullMs));
+    if (roll(this.#plan.restoreRate)) this.restore();
+    if (roll(this.#plan.peersFileRate)) recoverByPlan(this.#world, this.#rng);
     rollStorageLoss(this.#world, this.#plan, this.#lossRng);
+  }
+
+  /** Applies the remedies for diverged servers that `diagnose` gives. */
+  #diagnoseForEver(): void {
+    const world = this.#world;
+    world.later(1 + this.#rng.below(diagnoseMs), () => this.#diagnoseForEver());
+
+    // The remaining voters must keep their logs and their votes during the repair.
+    const mustWait = this.#faults && (this.#plan.storageLossRate > 0 || this.#plan.membershipRate > 0);
+    const leader = this.leader();
+    if (leader === undefined || mustWait) return;
+
+    if (isBlockedByDiverged(world, leader)) {
+      world.count(leader, "diverged quorum recovered");
+      recoverByPlan(world, this.#rng);
+    } else {
+      wipeDiverged(world, leader);
+    }
   }
 
   #partition(): void {

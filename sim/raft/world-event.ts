@@ -1,5 +1,4 @@
 import type { OutgoingReply } from "../../src/raft/core/effects.ts";
-import type { StoredSnapshot } from "./sim-disk.ts";
 import type { Rpc, SimServer } from "./sim-server.ts";
 
 /** Events of the Raft simulation. */
@@ -20,9 +19,4 @@ export type WorldEvent =
 export type OwnEvent =
   | { readonly kind: "process" }
   | { readonly kind: "synced"; readonly token: number }
-  | {
-      readonly kind: "snapshotStored";
-      readonly snapshot: StoredSnapshot;
-      readonly inboundId: number | undefined;
-    }
-  | { readonly kind: "snapshotBroken"; readonly inboundId: number };
+  | { readonly kind: "act"; readonly act: () => void };

@@ -14,16 +14,19 @@ import type {
   OutgoingReply,
   SendSnapshot,
 } from "../../src/raft/core/effects.ts";
-import type { Entry, ServerId, SnapshotMetadata } from "../../src/raft/core/entry.ts";
+import type { Entry, ServerId } from "../../src/raft/core/entry.ts";
 import { checkInvariants } from "../../src/raft/core/testing/invariants.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import { EventQueue } from "../event-queue.ts";
-import { Checkers, Violation } from "./checkers.ts";
+import { checkAcknowledgement, checkRejections, checkRetention } from "./acknowledgements.ts";
+import { Checkers } from "./checkers.ts";
+import { Interruptions, repairStepOf } from "./interruptions.ts";
 import { renderMessage, renderWrite } from "./render.ts";
 import { Network } from "./network.ts";
 import { optionsOf, type Plan } from "./plan.ts";
-import type { StoredSnapshot } from "./sim-disk.ts";
 import { SimServer, type Rpc, type Waiting } from "./sim-server.ts";
+import { Snapshots } from "./snapshots.ts";
+import { Violation } from "./violation.ts";
 import type { OwnEvent, WorldEvent } from "./world-event.ts";
 
 /** Maximum retry delay for a write to a full disk. */
@@ -36,6 +39,10 @@ export class World {
   readonly servers: readonly SimServer[];
   readonly checkers = new Checkers();
   readonly network: Network;
+  readonly snapshots: Snapshots;
+  readonly interruptions: Interruptions;
+  /** The notable events of recoveries, for tests that check what the seeds cover. */
+  readonly events: string[] = [];
   readonly #plan: Plan;
   readonly #rules: Rules;
   readonly #rng: Rng;
@@ -43,6 +50,8 @@ export class World {
   readonly #log: ((line: string) => void) | undefined;
   #proposalId = 0;
   #inboundId = 0;
+  /** Time at which all servers were last stopped for longer than any message travels. */
+  #stoppedMs = -1;
   nowMs = 0;
   stepCount = 0;
 
@@ -53,6 +62,8 @@ export class World {
     this.#rng = rng.fork("world");
     this.#log = o.log;
     this.network = new Network(plan, this.#rng);
+    this.snapshots = new Snapshots(this, plan, rng.fork("snapshots"));
+    this.interruptions = new Interruptions(this, plan, rng.fork("interruptions"));
     this.servers = Array.from({ length: plan.serverCount + plan.spareCount }, (_, index) => {
       const serverRng = rng.fork(`server ${index}`);
       const rate = 1000 + (plan.skew === 0 ? 0 : serverRng.below(2 * plan.skew + 1) - plan.skew);
@@ -64,6 +75,16 @@ export class World {
   /** Appends to the event log. `text` is evaluated only if logging is on. */
   record(server: SimServer | undefined, text: () => string): void {
     this.#log?.(`${String(this.nowMs).padStart(5)} ${(server?.id ?? "").padEnd(3)} ${text()}`);
+  }
+
+  count(server: SimServer, event: string): void {
+    this.events.push(event);
+    this.record(server, () => event);
+  }
+
+  /** Like `later`, unless the server is down or crashes first. */
+  whileUp(server: SimServer, delayMs: number, act: () => void): void {
+    if (server.core !== undefined) this.#schedule(server, delayMs, { kind: "act", act });
   }
 
   later(delayMs: number, act: () => void): void {
@@ -88,6 +109,12 @@ export class World {
     this.#processSoon(server);
   }
 
+  /** Queues an input ahead of the others, and without a delay. */
+  stepFirst(server: SimServer, input: Input): void {
+    server.inbox.unshift(input);
+    this.#processAt(server, this.nowMs);
+  }
+
   /** Submits a client request. The server reports an outcome unless it crashes first. */
   send(server: SimServer, waiting: Waiting, toInput: (proposalId: number) => Input): void {
     this.#proposalId += 1;
@@ -103,6 +130,12 @@ export class World {
       if (rpc !== undefined) this.#queue.add(this.nowMs + this.network.delayMs(), { kind: "fail", rpc });
     }
     server.crash(survivingWrites);
+  }
+
+  /** Crashes all servers, and discards the messages in flight. */
+  stopAll(): void {
+    for (const server of this.servers) this.crash(server);
+    this.#stoppedMs = this.nowMs;
   }
 
   restart(server: SimServer): void {
@@ -124,21 +157,13 @@ export class World {
     server.diskFullUntilMs = this.nowMs + forMs;
   }
 
-  /** Starts a snapshot of a server's state machine. */
-  takeSnapshot(server: SimServer): void {
-    const metadata = server.core?.snapshotMetadata();
-    if (metadata === undefined || metadata.index === server.disk.snapshot?.metadata.index) return;
-    this.record(server, () => `snapshot at ${metadata.index}`);
-    const snapshot = { metadata, digest: server.machineDigest };
-    this.#schedule(server, this.#rng.below(20), { kind: "snapshotStored", snapshot, inboundId: undefined });
-  }
-
   #start(server: SimServer): void {
     this.record(
       server,
       () =>
         `start with log ${server.disk.firstIndex}…${server.disk.lastIndex}, term ${server.disk.hardState.term}`,
     );
+    if (server.disk.removeAbandoned(this.#rules)) this.count(server, "abandoned snapshot removed");
     server.start(this.nowMs, optionsOf(this.#plan, server.index), this.#rules);
     this.#processSoon(server);
   }
@@ -170,18 +195,8 @@ export class World {
         return this.#process(server);
       case "synced":
         return this.#synced(server, what.token);
-      case "snapshotStored":
-        if (this.nowMs < server.diskFullUntilMs) {
-          const { inboundId } = what;
-          if (inboundId !== undefined) this.input(server, { kind: "snapshotReceived", inboundId, ok: false });
-          return;
-        }
-        server.disk.storeSnapshot(what.snapshot);
-        if (what.inboundId === undefined)
-          return this.input(server, { kind: "snapshotTaken", snapshot: what.snapshot.metadata });
-        return this.input(server, { kind: "snapshotReceived", inboundId: what.inboundId, ok: true });
-      case "snapshotBroken":
-        return this.input(server, { kind: "snapshotReceived", inboundId: what.inboundId, ok: false });
+      case "act":
+        return what.act();
       default:
         return unreachable(what);
     }
@@ -218,15 +233,16 @@ export class World {
     const [problem] = checkInvariants(server.core);
     if (problem !== undefined) throw new Violation(`${server.id}: ${problem}`);
     server.timing?.check(inputs, effects);
+    checkRetention(server, this.checkers);
+    checkRejections(server, { inputs, effects }, this.checkers);
+
+    this.snapshots.execute(server, inputs, effects);
     this.#applyEffects(server, effects);
     if (effects.hasMore) this.#processAt(server, this.nowMs);
     if (effects.wakeAtMs !== undefined) this.#processAt(server, server.worldMs(this.nowMs, effects.wakeAtMs));
   }
 
   #applyEffects(server: SimServer, effects: Effects): void {
-    const [refused] = effects.refused;
-    if (refused !== undefined)
-      throw new Violation(`${server.id} refuses what a correct server sent: ${refused.problem}`);
     for (const outgoing of effects.send) this.#send(server, outgoing);
     if (effects.write !== undefined) this.#write(server, effects.write.token, effects);
     if (effects.sendAfterWrite.length > 0) {
@@ -235,7 +251,6 @@ export class World {
       server.held.push({ token: server.lastToken, outgoing: effects.sendAfterWrite });
     }
     if (effects.compactThrough !== undefined) server.disk.beginCompact(effects.compactThrough);
-    for (const { inboundId } of effects.receiveSnapshot) this.#receiveSnapshot(server, inboundId);
     for (const snapshot of effects.sendSnapshot) this.#sendSnapshot(server, snapshot);
     if (effects.lostFrom !== undefined) {
       for (const index of server.unacknowledged.keys())
@@ -254,6 +269,7 @@ export class World {
     const write = must(effects.write, "there is a write");
     this.record(server, () => renderWrite(write));
     server.disk.begin(write);
+    if (server.wasWiped && !server.disk.isIntact) this.interruptions.roll(repairStepOf(write), server);
     const votedFor = write.hardState?.votedFor;
     if (
       votedFor !== undefined &&
@@ -295,17 +311,6 @@ export class World {
   }
 
   #apply(server: SimServer, effects: Effects): void {
-    const { installSnapshot } = effects;
-    if (installSnapshot !== undefined) {
-      const stored = must(
-        server.disk.findSnapshot(installSnapshot.index),
-        "an installed snapshot is on disk",
-      );
-      this.record(server, () => `install snapshot ${installSnapshot.index}`);
-      this.checkers.installed(server.id, installSnapshot.index, stored.digest);
-      server.machineIndex = installSnapshot.index;
-      server.machineDigest = stored.digest;
-    }
     for (const entry of effects.apply) {
       server.machineDigest = this.checkers.applied({
         id: server.id,
@@ -343,46 +348,16 @@ export class World {
       const responded = (id: ServerId): boolean => (server.respondedMs.get(id) ?? -1) >= startMs;
       this.checkers.provedByMajority(server.running, responded);
     } else if (outcome.kind === "restorePlanned" && waiting.kind === "restore") {
-      this.#storeRestored(server, { ...outcome, digest: waiting.digest });
+      this.snapshots.restore(server, outcome.proposalId, {
+        metadata: outcome.metadata,
+        digest: waiting.digest,
+      });
     } else if (outcome.kind === "proposed" && waiting.kind === "propose") {
       for (let at = 0; at < outcome.count; at += 1)
         server.unacknowledged.set(outcome.firstIndex + at, outcome.term);
     } else if (outcome.kind === "refused" && waiting.kind === "propose") {
       for (const proposal of waiting.proposals) this.checkers.refused(proposal);
     }
-  }
-
-  #isStoringRestored = false;
-
-  /** True while a user snapshot is being stored on any server. */
-  get isStoringRestored(): boolean {
-    return this.#isStoringRestored;
-  }
-
-  /**
-   * Performs the driver's part of a restore: stores the snapshot, then atomically updates the state machine and
-   * notifies the core.
-   */
-  #storeRestored(
-    server: SimServer,
-    plan: Readonly<{ proposalId: number; metadata: SnapshotMetadata; digest: number }>,
-  ): void {
-    const { incarnation } = server;
-    const { proposalId, metadata, digest } = plan;
-    this.#isStoringRestored = true;
-    this.later(1 + this.#rng.below(20), () => {
-      this.#isStoringRestored = false;
-      if (server.incarnation !== incarnation) return;
-      if (this.nowMs < server.diskFullUntilMs || !server.running.isRestoring(proposalId))
-        return this.input(server, { kind: "restoreFailed", proposalId });
-      server.disk.storeSnapshot({ metadata, digest });
-      this.checkers.restored({ index: metadata.index, term: metadata.term, digest });
-      server.machineIndex = metadata.index;
-      server.machineDigest = digest;
-      server.waiting.set(proposalId, { kind: "other" });
-      server.inbox.unshift({ kind: "restored", proposalId });
-      this.#processAt(server, this.nowMs);
-    });
   }
 
   #send(server: SimServer, outgoing: Outgoing): void {
@@ -395,6 +370,7 @@ export class World {
         () => `-> ${rpc.from.id} ${"error" in outgoing ? outgoing.error : renderMessage(outgoing.message)}`,
       );
       this.#watchVote(server, rpc, outgoing);
+      checkAcknowledgement(server, rpc.message, outgoing);
       if (this.network.loses(server, rpc.from)) return this.#lose(rpc);
       this.#queue.add(this.network.arrivalMs({ sender: server, rpc, nowMs: this.nowMs }), {
         kind: "answer",
@@ -423,7 +399,10 @@ export class World {
   }
 
   #sendSnapshot(server: SimServer, send: SendSnapshot): void {
-    const snapshot = server.disk.findSnapshot(send.message.lastLogIndex);
+    const snapshot = server.disk.findSnapshot({
+      index: send.message.lastLogIndex,
+      term: send.message.lastLogTerm,
+    });
     const { snapshotTimeoutMs } = this.#plan.options;
     const { requestId, to, message } = send;
     this.#sendRpc({
@@ -454,22 +433,12 @@ export class World {
   /** A duplicate is processed normally, but its response is dropped: each request gets one response. */
   #deliver(rpc: Rpc, isCopy: boolean): void {
     const { to } = rpc;
-    if (to.core === undefined || this.network.isCut(rpc.from, to))
+    if (to.core === undefined || rpc.sentMs <= this.#stoppedMs || this.network.isCut(rpc.from, to))
       return isCopy ? undefined : this.#lose(rpc);
     this.#inboundId += 1;
     to.inbound.set(this.#inboundId, isCopy ? undefined : rpc);
-    if (rpc.snapshot !== undefined) this.#arriving.set(this.#inboundId, rpc.snapshot);
+    if (rpc.snapshot !== undefined) this.snapshots.arriving.set(this.#inboundId, rpc);
     this.input(to, { kind: "request", inboundId: this.#inboundId, message: rpc.message });
-  }
-
-  readonly #arriving = new Map<number, StoredSnapshot>();
-
-  #receiveSnapshot(server: SimServer, inboundId: number): void {
-    const snapshot = must(this.#arriving.get(inboundId), "snapshots come with their bytes");
-    const delayMs = 1 + this.#rng.below(30);
-    if (this.#rng.chance(1, 10))
-      return this.#schedule(server, delayMs, { kind: "snapshotBroken", inboundId });
-    this.#schedule(server, delayMs, { kind: "snapshotStored", snapshot, inboundId });
   }
 
   #respond(rpc: Rpc, reply: OutgoingReply): void {

@@ -1,0 +1,142 @@
+import { describe, expect, test } from "bun:test";
+import { logIndex, term } from "../../../domain/log-index.ts";
+import type { AppendEntriesRequest, RaftRequest } from "../messages.ts";
+import { appendFrom, configurationOf, preVoteFrom, TestServer, voteFrom } from "../testing/cluster.ts";
+
+const configuration = configurationOf("n1", "n2", "n3");
+const configurationIndex = logIndex(1);
+const options = { heartbeatTimeoutMs: 1_000, electionTimeoutMs: 1_000 };
+const heartbeat = appendFrom({ term: 5 });
+const firstEntry = appendFrom({ term: 5, previous: [31, 3], terms: [5] });
+
+function snapshotFrom(leaderTerm: number, [index, lastTerm]: readonly [number, number]): RaftRequest {
+  const { header, leader } = heartbeat as AppendEntriesRequest;
+  const end = { lastLogIndex: logIndex(index), lastLogTerm: term(lastTerm) };
+  return {
+    kind: "installSnapshot",
+    header,
+    leader,
+    term: term(leaderTerm),
+    ...end,
+    configuration,
+    configurationIndex,
+    sizeBytes: 0,
+  };
+}
+
+/** Returns a server with a restored snapshot at 900 of term 3. */
+function restored(): TestServer {
+  const snapshot = { index: logIndex(900), term: term(3), configuration, configurationIndex };
+  return new TestServer({ snapshot, terms: [3], options });
+}
+
+function diverged(): TestServer {
+  const server = restored();
+  server.send(heartbeat);
+  server.send(firstEntry);
+  return server;
+}
+
+test.each([
+  { what: "a later term's entry below it", message: firstEntry },
+  { what: "a later term's previous entry", message: appendFrom({ term: 5, previous: [40, 4] }) },
+  { what: "an earlier term at its index", message: appendFrom({ term: 5, previous: [900, 2] }) },
+  { what: "a later term's snapshot below it", message: snapshotFrom(5, [40, 5]) },
+  { what: "another restore at its index", message: snapshotFrom(5, [900, 5]) },
+])("a snapshot contradicts $what, and all requests of that leader are rejected", ({ message }) => {
+  const server = restored();
+  for (const one of [
+    message,
+    heartbeat,
+    snapshotFrom(5, [2_000, 5]),
+    appendFrom({ term: 5, previous: [7, 2] }),
+  ]) {
+    expect(server.send(one)).toMatch(/^refused: .* has another term$/u);
+  }
+  expect(server.core.status()).toMatchObject({
+    isDiverged: true,
+    leader: undefined,
+    snapshotIndex: 900,
+    lastIndex: 901,
+  });
+});
+
+test.each([
+  { what: "delayed entries", message: appendFrom({ term: 5, previous: [30, 2], terms: [2, 3] }) },
+  { what: "entries across its end", message: appendFrom({ term: 5, previous: [899, 3], terms: [3, 5] }) },
+  { what: "an older snapshot", message: snapshotFrom(5, [40, 3]) },
+])("a snapshot agrees with $what", ({ message }) => {
+  expect(restored().send(message)).toMatchObject({ success: true });
+});
+
+test("a deposed leader only learns the term", () => {
+  const server = restored();
+  server.send(appendFrom({ term: 6, from: "n3" }));
+  for (const one of [firstEntry, snapshotFrom(5, [40, 5])]) {
+    expect(server.send(one)).toMatchObject({ term: 6, success: false });
+  }
+  expect(server.core.status().isDiverged).toBe(false);
+});
+
+describe("a diverged server", () => {
+  test("honors the lease that it has extended, and then votes by its log", () => {
+    const server = diverged();
+    const candidacy = { term: 6, from: "n3", last: [32, 5] } as const;
+    expect(server.send(preVoteFrom(candidacy))).toMatchObject({ granted: false });
+
+    server.pass(1_000);
+    expect(server.send(preVoteFrom({ ...candidacy, last: [31, 3] }))).toMatchObject({ granted: false });
+    expect(server.send(voteFrom(candidacy))).toMatchObject({ granted: true });
+  });
+
+  test("campaigns only once the leader is silent, and can win", () => {
+    const server = diverged();
+    for (let count = 0; count < 10; count += 1) {
+      server.pass(500);
+      server.send(heartbeat);
+    }
+    expect(server.takeRequests()).toEqual([]);
+
+    server.elect();
+    server.pass(1_001);
+    expect(server.core.status()).toMatchObject({ role: "follower", lastTerm: 6, isDiverged: false });
+  });
+
+  test("follows a later leader once that continues its snapshot", () => {
+    const server = diverged();
+    server.send(appendFrom({ term: 6 }));
+    expect(server.core.status()).toMatchObject({ isDiverged: true, leader: undefined });
+
+    server.receive(appendFrom({ term: 6, previous: [900, 3], terms: [6] }));
+    expect(server.effects.leadership).toMatchObject({ leader: { id: "n2" } });
+    expect(server.core.status()).toMatchObject({ isDiverged: false, lastTerm: 6 });
+  });
+
+  test("installs the snapshot of a recovery, which lies beyond its own", () => {
+    const server = diverged();
+    const inboundId = server.receive(snapshotFrom(1_006, [10_000, 1_005]));
+    server.step({ kind: "snapshotReceived", inboundId, ok: true });
+    expect(server.core.status()).toMatchObject({ isDiverged: false, snapshotIndex: 10_000 });
+  });
+});
+
+describe("a snapshot whose sender's term has ended", () => {
+  test("is dropped, and the successor's uncommitted entries stay", () => {
+    const server = new TestServer({ terms: [3] });
+    const inboundId = server.receive(snapshotFrom(3, [900, 3]));
+    server.send(appendFrom({ term: 4, from: "n3", previous: [2, 3], terms: [4] }));
+
+    const effects = server.step({ kind: "snapshotReceived", inboundId, ok: true });
+    expect(effects).toMatchObject({ installSnapshot: undefined, dropSnapshots: [{ index: 900, term: 3 }] });
+    expect(server.replyTo(inboundId)).toMatchObject({ term: 4, success: false });
+    expect(server.termsOfLog()).toEqual([1, 3, 4]);
+  });
+
+  test("is not deleted if the current snapshot has the same end", () => {
+    const server = new TestServer({ terms: [3] });
+    const inboundId = server.receive(snapshotFrom(3, [2, 3]));
+    server.send(appendFrom({ term: 4, from: "n3", previous: [2, 3], commit: 2 }));
+    server.step({ kind: "snapshotTaken", snapshot: server.core.snapshotMetadata()! });
+    expect(server.step({ kind: "snapshotReceived", inboundId, ok: true }).dropSnapshots).toEqual([]);
+  });
+});
