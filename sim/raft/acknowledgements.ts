@@ -1,4 +1,4 @@
-/** Checks that a follower acknowledges only what it has stored, keeps it, and rejects only with reason (R3, R16, R25). */
+/** Checks that a follower acknowledges only what it has stored, keeps it, and rejects only with reason. */
 import { logIndex } from "../../src/domain/log-index.ts";
 import type { Effects, Input, OutgoingReply } from "../../src/raft/core/effects.ts";
 import type { LogEnd } from "../../src/raft/core/entry.ts";

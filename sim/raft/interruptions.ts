@@ -3,7 +3,7 @@ import type { Rng } from "../../src/lib/rng.ts";
 import type { LogWrite } from "../../src/raft/core/effects.ts";
 import type { Plan, RecoveryStep } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";
-import type { World } from "./world.ts";
+import type { Environment } from "./environment.ts";
 
 /** Names the step of a repair that a write makes. */
 export function repairStepOf({ hardState, entries }: LogWrite): RecoveryStep {
@@ -12,12 +12,12 @@ export function repairStepOf({ hardState, entries }: LogWrite): RecoveryStep {
 }
 
 export class Interruptions {
-  readonly #world: World;
+  readonly #world: Environment;
   readonly #plan: Plan;
   readonly #rng: Rng;
   #steps: readonly RecoveryStep[];
 
-  constructor(world: World, plan: Plan, rng: Rng) {
+  constructor(world: Environment, plan: Plan, rng: Rng) {
     this.#world = world;
     this.#plan = plan;
     this.#rng = rng;

@@ -1,8 +1,8 @@
 /**
  * Runs one seed of the Raft simulation.
  *
- * Phase one injects faults, runs and interrupts recoveries, and checks safety. Phase two heals the faults and requires an
- * election, a commit and catch-up within a deadline. Then a server restarts in the idle cluster, and finally a user
+ * Phase one injects faults, runs and interrupts recoveries, and checks safety. Phase two heals the faults and requires
+ * an election, a commit and catch-up within a deadline. Then a server restarts in the idle cluster, and finally a user
  * snapshot is restored.
  */
 import { seededRng, type Rng } from "../../src/lib/rng.ts";

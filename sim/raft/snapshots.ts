@@ -10,19 +10,19 @@ import type { LogEnd, SnapshotMetadata } from "../../src/raft/core/entry.ts";
 import type { Plan } from "./plan.ts";
 import type { StoredSnapshot } from "./sim-disk.ts";
 import type { Rpc, SimServer } from "./sim-server.ts";
-import type { World } from "./world.ts";
+import type { Environment } from "./environment.ts";
 
 const fastMs = 20;
 
 export class Snapshots {
-  readonly #world: World;
+  readonly #world: Environment;
   readonly #rng: Rng;
   /** InstallSnapshot requests by inbound ID. */
   readonly arriving = new Map<number, Rpc>();
   /** Longest time to decode or store a snapshot. */
   #slowMs: number;
 
-  constructor(world: World, plan: Plan, rng: Rng) {
+  constructor(world: Environment, plan: Plan, rng: Rng) {
     this.#world = world;
     this.#rng = rng;
     this.#slowMs = plan.snapshotMs;

@@ -13,7 +13,7 @@ export class TimingChecker {
   #leaseEndMs = 0;
   /** Token of the write that holds a vote, until it is durable or a leader is heard. */
   #voteToken: number | undefined;
-  /** Earliest campaign of a leader that has lost its quorum, until it campaigns or an input may have reset its timer. */
+  /** Earliest campaign of a leader that has lost its quorum, until an input may have reset its timer. */
   #campaignFromMs: number | undefined;
 
   constructor(core: RaftCore, options: RaftOptions) {

@@ -15,8 +15,8 @@ export const logStart: LogEnd = { index: logIndex(0), term: term(0) };
 export interface Stores {
   readonly store: LogStore;
   readonly snapshots: SnapshotStore;
-  /** Overrides the safety rule, for the simulator. */
-  readonly rules?: Pick<Rules, "isAbandoned">;
+  /** Overrides the safety rules, for the simulator. */
+  readonly rules?: Rules;
 }
 
 /** The position and membership that a stopped server would start with. */
@@ -54,7 +54,7 @@ export async function chooseSnapshot(stores: Stores): Promise<SnapshotChoice> {
 
   // Only the installation of a snapshot deletes the one before it. So the crash has preceded the reset of the log.
   if (abandoned.length > 0 && skipped.length === 0) {
-    return chooseSnapshot({ store, snapshots, rules: { isAbandoned: () => false } });
+    return chooseSnapshot({ store, snapshots, rules: { ...rules, isAbandoned: () => false } });
   }
 
   throw new StorageError(

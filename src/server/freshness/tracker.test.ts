@@ -43,6 +43,9 @@ test.each<[Changes, string]>([
   [leaderless, "isolated 20000"],
   [{ leaderCommitIndex: 10 }, "lagging 20000"],
   [{ commitIndex: 10 }, "lagging 20000"],
+  [{ lastSnapshotIndex: 9, lastTerm: 2, term: 3 }, "lagging 20000"],
+  [{ lastSnapshotIndex: 9, lastTerm: 3, term: 3 }, "current 0"],
+  [{ lastSnapshotIndex: 8, lastTerm: 2, term: 3 }, "current 0"],
   [{ diskProblem: "stalled" }, "lagging 0"],
   [{ diskProblem: "full" }, "lagging 0"],
   [{ role: "leader", leaseMs: 300, quorumContactMs: 200, commitIndex: 10 }, "current 0"],
@@ -51,6 +54,12 @@ test.each<[Changes, string]>([
   [{ role: "leader", leaseMs: 300, diskProblem: "stalled" }, "lagging 0"],
 ])("after 20 s of %o, a server is %s ms old", (changes, expected) => {
   expect(sampler()(20_000, changes)).toBe(expected);
+});
+
+test("a snapshot is not current until an entry of the new leader continues it", () => {
+  const run = sampler();
+  expect(run(100, { lastSnapshotIndex: 9, lastTerm: 2, term: 3 })).toBe("lagging 100");
+  expect(run(100, { lastSnapshotIndex: 9, lastTerm: 3, term: 3 })).toBe("current 0");
 });
 
 test("lag counts in time, and ends only well below the limit", () => {

@@ -81,7 +81,7 @@ export class SnapshotReceiver {
     state.divergence = undefined;
   }
 
-  /** Deletes a snapshot, so that no restart loads it. The store cannot tell it from the current one with the same end. */
+  /** Deletes a snapshot, so that no restart loads it. That would also delete a current one with the same end. */
   #drop({ lastLogIndex: index, lastLogTerm: term }: InstallSnapshotRequest): void {
     const { snapshot, outbox } = this.#state;
     if (snapshot?.index !== index || snapshot.term !== term) outbox.dropSnapshot({ index, term });

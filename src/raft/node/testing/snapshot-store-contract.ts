@@ -57,6 +57,7 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
       await store.write(metadata(20, 2), pieces("y"));
       await store.write(metadata(15, 3), pieces("z"));
       expect((await store.newest())?.index as number).toBe(15);
+      expect(await store.newest(undefined, (meta) => meta.term < 3)).toMatchObject({ index: 20 });
       expect(await store.open({ index: logIndex(10), term: term(2) })).toBeUndefined();
       await using retained = await store.open({ index: logIndex(20), term: term(2) });
       expect(retained?.meta.sizeBytes).toBe(1);
