@@ -17,6 +17,8 @@ import { DirEntry, IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/kv/
 import { encodeFrame, frameType } from "../wire/yamux/frame.ts";
 import { defaultYamuxOptions } from "../wire/yamux/options.ts";
 import { YamuxSession } from "../wire/yamux/session.ts";
+import { encodeMsgpack } from "../wire/schema/codec.ts";
+import { SnapshotResponse } from "../wire/structs/snapshot.ts";
 import { SnapshotClient } from "./snapshot/snapshot-client.ts";
 import type { SnapshotTarget } from "./service.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
@@ -544,6 +546,22 @@ describe("snapshots", () => {
     expect(received).toEqual(["data", "data"]);
     clock.advance(60_000);
     await saving;
+  });
+
+  test("are not saved in part if the server stops while it sends them", async () => {
+    const { network, pool, clock } = await startTestRpcServer({ methods: [] });
+    const rpc = { host: "10.0.0.3", port: 8300 };
+    await network.host(rpc.host).listen(rpc, (connection) => {
+      connection.handle({ data: () => undefined, ended: () => undefined, closed: () => undefined });
+      connection.write(encodeMsgpack(SnapshotResponse, SnapshotResponse.make({ ArchiveBytes: 10 })));
+      connection.write(new Uint8Array(9));
+      connection.end();
+    });
+
+    const client = new SnapshotClient({ pool, clock, archiveBytesMax: 4_000_000, silenceMs: 60_000 });
+    const error = await failure(client.save({ name: "s3", rpc }, target));
+    expect(error).toBeInstanceOf(RpcConnectionError);
+    expect(String(error)).toContain("failed to read the archive");
   });
 
   test("fail with the server's error message", async () => {

@@ -37,6 +37,10 @@ export class ArchiveBuffer {
     this.#bytesMax = bytesMax;
   }
 
+  get byteCount(): number {
+    return this.#byteCount;
+  }
+
   /** Throws `DecodeError` when the archive grows too large. */
   push(bytes: Uint8Array): void {
     this.#byteCount += bytes.length;

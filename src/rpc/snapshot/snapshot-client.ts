@@ -208,6 +208,10 @@ class SnapshotResponseReader {
     if (this.#response === undefined) {
       return this.#fail(new RpcConnectionError("failed to decode response: EOF", arrived));
     }
+    if (this.#archive.byteCount < this.#response.ArchiveBytes) {
+      return this.#fail(new RpcConnectionError("failed to read the archive: unexpected EOF", arrived));
+    }
+
     this.#resolve({ response: this.#response, archive: this.#archive.take(this.#deps.clock) });
     this.#close();
   }

@@ -163,6 +163,7 @@ function responseOf({ saved, raise, absent = "", warning = "" }: Outcome, failur
     ...(saved === undefined
       ? {}
       : {
+          ArchiveBytes: saved.archive.length,
           Index: saved.index,
           KnownLeader: saved.knownLeader,
           LastContact: Math.round(saved.lastContactMs * millisecondNs),

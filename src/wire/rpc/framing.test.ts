@@ -273,8 +273,16 @@ describe("traffic captured from Consul", () => {
     });
     const response = decodeMsgpack(SnapshotResponse, Buffer.from(vector?.response_header_hex ?? "", "hex"));
     // Added in a later release than the capture.
-    const { ResultsFilteredByACLs: _, RaisedFrom, RaisedTo, AbsentMachines, Warning, ...recorded } = response;
-    expect([RaisedFrom, RaisedTo, AbsentMachines, Warning]).toEqual([0, 0, "", ""]);
+    const {
+      ResultsFilteredByACLs: _,
+      ArchiveBytes,
+      RaisedFrom,
+      RaisedTo,
+      AbsentMachines,
+      Warning,
+      ...recorded
+    } = response;
+    expect([ArchiveBytes, RaisedFrom, RaisedTo, AbsentMachines, Warning]).toEqual([0, 0, 0, "", ""]);
     expect(vector?.response).toMatchObject(recorded);
   });
 });
