@@ -62,6 +62,18 @@ test("an agent without a stored ID chooses before its first requests", async () 
   expect(await Promise.all(outcomes)).toEqual([undefined, expect.stringContaining("another cluster")]);
 });
 
+test("reports a move to another cluster, but not the first choice", async () => {
+  const { guard } = open();
+  let moveCount = 0;
+  guard.onMove(() => (moveCount += 1));
+
+  await guard.admit({ name: "a1", rpc });
+  expect(moveCount).toBe(0);
+
+  await guard.reset("b1");
+  expect(moveCount).toBe(1);
+});
+
 test("only the first requests wait if no choice is possible", async () => {
   const { guard, state } = open();
   state.LastContact = "never";

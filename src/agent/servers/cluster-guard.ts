@@ -75,6 +75,7 @@ export class ClusterGuard implements Disposable {
   readonly #tracked = new Map<string, Tracked>();
   /** Servers that refused the agent beside its own leader. They hide their ID, and may be another cluster. */
   readonly #suspects = new Set<string>();
+  readonly #moveListeners = new Set<() => void>();
   #watching: Disposable | undefined;
   #choice: ClusterChoice;
   #timer: Disposable | undefined;
@@ -96,6 +97,15 @@ export class ClusterGuard implements Disposable {
     this.#watching?.[Symbol.dispose]();
     this.#watching = undefined;
     this.#timer?.[Symbol.dispose]();
+  }
+
+  /**
+   * Calls `listener` when the agent moves to another cluster, whose catalog lacks its services. Gossip may not show a
+   * rebuild: an emptied server restarts its Lamport clock, so its new-leader event looks like a duplicate.
+   */
+  onMove(listener: () => void): Disposable {
+    this.#moveListeners.add(listener);
+    return { [Symbol.dispose]: () => void this.#moveListeners.delete(listener) };
   }
 
   /** Names the agent's cluster and the servers of others. Returns `undefined` if there are none. */
@@ -295,6 +305,7 @@ export class ClusterGuard implements Disposable {
     if (areOtherClusters(before.id, next.id)) {
       this.#leaderlessSinceMs = undefined;
       log.warn("moving to another cluster", { from: before.id, to: next.id });
+      for (const listener of this.#moveListeners) listener();
     }
     if (renderChoice(next) === renderChoice(before)) return;
     file

@@ -34,7 +34,6 @@ import type { GatherLoad } from "../../wire/load/methods.ts";
 import { gatherLoad } from "../../server/load/gather.ts";
 import type { PrivateFile } from "../../agent/files.ts";
 import type { ClusterGuard } from "../../agent/servers/cluster-guard.ts";
-import { ClusterMoves } from "../../agent/servers/cluster-moves.ts";
 import { nameAt, openClusterGuard, withChoice } from "./cluster-guard.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
@@ -62,8 +61,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const following = trackServerFailures({ pool, grpc }, lan);
   const routing = { members: lan, datacenter: config.datacenter, random, clock, log: log.named("manager") };
   const router = new Router({ ...routing, ping: (server) => pool.ping(server) });
-  const moves = new ClusterMoves(deps.clusterIdFile);
-  const guard = await openClusterGuard({ ...routing, pool, router, file: moves });
+  const guard = await openClusterGuard({ ...routing, pool, router, file: deps.clusterIdFile });
   const replicas = trackReplicas(deps, { router, pool, lan });
   const timeouts = new ConfiguredTimeouts(config);
   const limit = new TokenBucket(callLimit(config));
@@ -102,7 +100,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     knownServers: () => router.servers.length,
     expectServers: () => router.expectServers(),
     onJoined: (address) => guard.reset(nameAt(lan, address)),
-    onClusterMove: (listener) => moves.onMove(listener),
+    onClusterMove: (listener) => guard.onMove(listener),
     reload: (next) => {
       limit.configure(callLimit(next));
       timeouts.reload(next);
