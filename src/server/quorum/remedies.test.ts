@@ -80,3 +80,8 @@ test("two empty servers beside a silent one advise its start before a rebuild", 
   const [first] = findingsOf([fresh("a", 3), fresh("b", 3), down("c")]);
   expect(first?.Remedy).toMatch(/^Start c,.*Do not bootstrap.*All servers are lost/u);
 });
+
+test("no log is called the newest if all are empty", () => {
+  const [first] = findingsOf([idle("a", { LastIndex: 0 }), down("b"), down("c")]);
+  expect(first?.Remedy).toEndWith("on each that has a log.");
+});
