@@ -8,7 +8,7 @@ import { assert, must } from "../../src/lib/assert.ts";
 import { logIndex, term, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import type { LogWrite } from "../../src/raft/core/effects.ts";
 import type { Entry, HardState, LogEnd, LogView, SnapshotMetadata } from "../../src/raft/core/entry.ts";
-import type { Rules } from "../../src/raft/core/rules.ts";
+import { defaultRules, type Rules } from "../../src/raft/core/rules.ts";
 
 /** A snapshot with the state machine's content, which is one number here. */
 export interface StoredSnapshot {
@@ -123,15 +123,16 @@ export class SimDisk implements LogView {
     this.#snapshots = this.#snapshots.filter((snapshot) => !endsAt(snapshot, end));
   }
 
-  removeSnapshotsBefore(index: LogIndex): void {
-    this.#snapshots = this.#snapshots.filter(({ metadata }) => metadata.index >= index);
+  /** Has the condition of `mayRemoveBefore`. */
+  removeSnapshotsBefore(end: LogEnd): void {
+    if (defaultRules.isAbandoned(end, this)) return;
+    this.#snapshots = this.#snapshots.filter(({ metadata }) => metadata.index >= end.index);
   }
 
   /** Does what `prepareToStart` does. Returns true if it has removed a snapshot. */
   removeAbandoned(rules: Rules): boolean {
     const at = this.#snapshots.findLastIndex(({ metadata }) => !rules.isAbandoned(metadata, this));
-    const continuesLog = this.#first <= (this.#snapshots[at]?.metadata.index ?? 0) + 1;
-    return continuesLog && this.#snapshots.splice(at + 1).length > 0;
+    return this.#snapshots.splice(at + 1).length > 0;
   }
 
   /** Does what `recoverCluster` does. */

@@ -109,7 +109,7 @@ export class Snapshots {
     server.machineDigest = digest;
 
     // A server that is short of space does this at once, perhaps before the reset of its log is durable.
-    if (this.#rng.chance(1, 2)) server.disk.removeSnapshotsBefore(metadata.index);
+    if (this.#rng.chance(1, 2)) server.disk.removeSnapshotsBefore(metadata);
     world.interruptions.roll("snapshot installed", server);
   }
 

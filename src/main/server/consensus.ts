@@ -9,7 +9,7 @@ import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
 import { MemorySnapshotStore } from "../../raft/node/memory-snapshot-store.ts";
 import { MemoryNetwork } from "../../raft/node/transport/memory-transport.ts";
 import { openRaftNode, type RaftNode } from "../../raft/node/raft-node.ts";
-import type { Stores } from "../../raft/node/stored-log.ts";
+import { mayRemoveBefore, type Stores } from "../../raft/node/stored-log.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { refuseForeignLog } from "../../runtime/raft-store/foreign-log.ts";
 import { ballastIn } from "../../runtime/raft-store/ballast.ts";
@@ -66,12 +66,16 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   const log = deps.log.named("server.raft");
   const reserve = new Reserve(ballastIn(raft), log, () => opened.node?.appliedBytes ?? 0);
   await reserve.makeRoom();
-  const currentSnapshot = (): LogEnd | undefined => {
+  const currentSnapshot = ({ store }: Stores): LogEnd | undefined => {
     const status = opened.node?.raftStatus();
-    return status && { index: status.snapshotIndex, term: status.snapshotTerm };
+    const end = status && { index: status.snapshotIndex, term: status.snapshotTerm };
+    return end !== undefined && mayRemoveBefore(end, store) ? end : undefined;
   };
   const node = await withRepairedStores(dataDir, { clock, log }, (stores, damage) =>
-    start(withReserve(stores, reserve, currentSnapshot), { damage, space: reserve }),
+    start(
+      withReserve(stores, reserve, () => currentSnapshot(stores)),
+      { damage, space: reserve },
+    ),
   );
   // The node learns of a shortage from a measurement, and must know it before it leads.
   await reserve.makeRoom();

@@ -12,7 +12,7 @@ import { DataDirError } from "../../runtime/data/data-dir.ts";
 import { readEndMarker } from "../../runtime/raft-store/end-marker.ts";
 import { logFolderOf } from "../../runtime/raft-store/log-folder.ts";
 import { openLogStore } from "../../runtime/raft-store/log-store.ts";
-import { salvageLog, type SalvagedLog } from "../../runtime/raft-store/salvage.ts";
+import { logContradicts, salvageLog, type SalvagedLog } from "../../runtime/raft-store/salvage.ts";
 import { lastSetAside } from "../../runtime/raft-store/set-aside.ts";
 import { lockStoppedServer, replaceLog, restoreSetAside } from "../../runtime/raft-store/stopped-server.ts";
 import { awaitsRepair, firstEntry, openSnapshots, setAsideText } from "./raft-stores.ts";
@@ -29,8 +29,9 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
     const { damage, archiveFolder } = await withFileErrors(() => findDamage(dataDir));
     const { snapshot, salvaged, lostIndex } = await withFileErrors(() =>
       withRaftCopy(archiveFolder ?? raft, async (copy) => {
-        const newest = await (await openSnapshots(copy, { clock: systemClock, log: silentLog })).newest();
         const path = logFolderOf(copy);
+        const snapshots = await openSnapshots(copy, { clock: systemClock, log: silentLog });
+        const newest = await snapshots.newest(undefined, (meta) => !logContradicts(path, meta, entryCodec));
         return {
           snapshot: newest,
           salvaged: salvageLog(path, newest, entryCodec),

@@ -161,10 +161,11 @@ export class Snapshotter {
 
   /**
    * Streams a leader's snapshot to the store, validates it and reports the result to the core. Holds the store until a
-   * dropped snapshot is gone: the next may have the same end, or would displace the one that the log continues.
+   * dropped snapshot is gone: the next may have the same end, or would displace the one that the log continues. The
+   * node stops if the removal fails.
    */
   receive(request: ReceiveSnapshot, transfer: SnapshotTransfer | undefined): void {
-    const { store, log, input, step } = this.#deps;
+    const { store, input, step, failed } = this.#deps;
     const { message, inboundId } = request;
     this.#receivedCount += 1;
     const number = this.#receivedCount;
@@ -181,9 +182,7 @@ export class Snapshotter {
 
       if (received.isDropped) await store.remove(received.meta);
       else this.#record(received.meta);
-    }).catch((error: unknown) => {
-      log.error("failed to remove a snapshot", { index: message.lastLogIndex, error: String(error) });
-    });
+    }).catch(failed);
   }
 
   async #storeTransfer(transfer: SnapshotTransfer | undefined, number: number): Promise<Received> {

@@ -52,16 +52,16 @@ export async function chooseSnapshot(stores: Stores): Promise<SnapshotChoice> {
   const index = snapshot?.index ?? 0;
   if (store.firstIndex <= index + 1) return { snapshot, abandoned };
 
-  // Only the installation of a snapshot deletes the one before it. So the crash has preceded the reset of the log.
-  if (abandoned.length > 0 && skipped.length === 0) {
-    return chooseSnapshot({ store, snapshots, rules: { ...rules, isAbandoned: () => false } });
-  }
-
   throw new StorageError(
     "corrupt",
     `${skipped[0]?.message ?? "a snapshot in raft/snapshots is missing"}: ` +
       `the log begins at ${store.firstIndex}, but the newest intact snapshot ends at ${index}`,
   );
+}
+
+/** Tests whether a start would use an installed snapshot. It may need the older one until the log is reset. */
+export function mayRemoveBefore(end: LogEnd, store: LogStore): boolean {
+  return !defaultRules.isAbandoned(end, store);
 }
 
 /** Reads all that a start would. Rejects with `StorageError` "corrupt". */

@@ -26,7 +26,7 @@ import type { LogStore } from "../../raft/node/log-store.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import { readSnapshot, type SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { openLogStore } from "./log-store.ts";
-import { salvageLog } from "./salvage.ts";
+import { logContradicts, salvageLog } from "./salvage.ts";
 import { manifestCopyName } from "./segments/manifest.ts";
 import { openSnapshotStore } from "./snapshots.ts";
 import { damageFile, damageKinds, type DamageKind } from "./testing/file-damage.ts";
@@ -165,6 +165,21 @@ describe("a stopped server's log", () => {
       if (file !== sealed) expect(entries.length).toBeGreaterThanOrEqual(300);
     }
   });
+
+  test.each([
+    { index: 300, earlierBy: 0, expected: false },
+    { index: 900, earlierBy: 0, expected: false },
+    { index: 100, earlierBy: 1, expected: false },
+    { index: 300, earlierBy: 1, expected: true },
+    { index: 900, earlierBy: 1, expected: true },
+  ])(
+    "contradicts a snapshot at $index whose term is lower by $earlierBy: $expected",
+    ({ index, earlierBy, expected }) => {
+      const [entry] = entriesOf(Math.min(index, 640), 640);
+      const end = { index: logIndex(index), term: term(entry!.term - earlierBy) };
+      expect(logContradicts(join(original, "log"), end, entryCodec)).toBe(expected);
+    },
+  );
 
   test("damage of the very last record is not taken for a torn write", async () => {
     using folder = copy();

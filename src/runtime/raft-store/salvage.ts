@@ -28,13 +28,11 @@ interface ReadableLog extends Disposable {
 /** Returns the intact entries after `snapshot` of the log in `path`. Changes no file. */
 export function salvageLog(path: string, snapshot: SnapshotEnd | undefined, codec: EntryCodec): SalvagedLog {
   const after = snapshot ?? { index: logIndex(0), term: term(0) };
-  const folder = diskFolder(path);
   const entries: Entry[] = [];
   let highestTerm: number = after.term;
   let clusterId: string | undefined;
   try {
-    const isOld = folder.sizeOf(manifestName) === 0 && folder.sizeOf(tableName) > 0 && !hasStub(folder);
-    using log: ReadableLog = isOld ? new LmdbLog(folder, codec, 0) : openSegments(folder, codec);
+    using log = openReadable(path, codec);
     highestTerm = Math.max(highestTerm, log.state.hardState.term);
     ({ clusterId } = log.state.hardState);
     if (log.state.firstIndex <= after.index + 1)
@@ -43,6 +41,33 @@ export function salvageLog(path: string, snapshot: SnapshotEnd | undefined, code
     if (!isDamage(error)) throw error;
   }
   return { term: highestTerm, clusterId, entries };
+}
+
+/**
+ * Tests whether a readable entry up to the snapshot's index has a later term. Such a snapshot was never installed, and
+ * the entries after its index belong to another history.
+ */
+export function logContradicts(path: string, snapshot: SnapshotEnd, codec: EntryCodec): boolean {
+  // Damage ends a scan, so the second one skips all before the snapshot's end.
+  return [0, snapshot.index].some((from) => {
+    try {
+      using log = openReadable(path, codec);
+      const { firstIndex, lastIndex } = log.state;
+      for (const entry of log.entriesFrom(Math.max(firstIndex, Math.min(from, lastIndex)))) {
+        if (entry.index > snapshot.index) break;
+        if (entry.term > snapshot.term) return true;
+      }
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+    }
+    return false;
+  });
+}
+
+function openReadable(path: string, codec: EntryCodec): ReadableLog {
+  const folder = diskFolder(path);
+  const isOld = folder.sizeOf(manifestName) === 0 && folder.sizeOf(tableName) > 0 && !hasStub(folder);
+  return isOld ? new LmdbLog(folder, codec, 0) : openSegments(folder, codec);
 }
 
 function openSegments(folder: LogFolder, codec: EntryCodec): ReadableLog {

@@ -1,9 +1,8 @@
 /** A snapshot that was stored but not installed never replaces acknowledged entries (R25). */
 import { expect, test } from "bun:test";
 import { logIndex, term } from "../../../domain/log-index.ts";
-import { StorageError } from "../../../lib/errors/storage-error.ts";
 import { fromServers } from "../status/servers.ts";
-import { chooseSnapshot, storedLogOf } from "../stored-log.ts";
+import { chooseSnapshot, mayRemoveBefore, storedLogOf } from "../stored-log.ts";
 import { TestCluster, text, until, type Member } from "../testing/kit.ts";
 
 const outcomeOf = (work: Promise<unknown>): Promise<string> => work.then(() => "done", String);
@@ -40,18 +39,17 @@ test("a report ignores it, and a start removes it", async () => {
   expect(await member.snapshots.newest()).toMatchObject({ index: 3 });
 });
 
-test("it counts as installed if the snapshot before it was deleted, but not if that is damaged", async () => {
+test("it does not stand in for a missing snapshot, and so allows no removal of that", async () => {
   await using cluster = new TestCluster(1);
   const member = await withStraySnapshot(cluster);
-  await member.snapshots.removeBefore({ index: 900, term: 2 });
-  expect(await chooseSnapshot(member)).toMatchObject({ snapshot: { index: 900 }, abandoned: [] });
+  const [base, stray] = [3, 900].map((index) => ({ index: logIndex(index), term: term(2) }));
+  expect([mayRemoveBefore(base!, member.store), mayRemoveBefore(stray!, member.store)]).toEqual([
+    true,
+    false,
+  ]);
 
-  const newest = member.snapshots.newest.bind(member.snapshots);
-  member.snapshots.newest = (skipped, accepts) => {
-    (skipped as (damage: StorageError) => void)(new StorageError("corrupt", "wrong checksum"));
-    return newest(skipped, accepts);
-  };
-  expect(await outcomeOf(chooseSnapshot(member))).toContain("wrong checksum: the log begins at 4");
+  await member.snapshots.remove(base!);
+  expect(await outcomeOf(chooseSnapshot(member))).toContain("is missing: the log begins at 4");
 });
 
 test("a follower that decodes a restore through an election keeps the successor's writes", async () => {

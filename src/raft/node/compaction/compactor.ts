@@ -8,7 +8,7 @@ import type { Input } from "../../core/effects.ts";
 import type { Applier } from "../applier.ts";
 import type { DiskSpace } from "../space/disk-space.ts";
 import type { Snapshotter } from "../snapshotter.ts";
-import type { Stores } from "../stored-log.ts";
+import { mayRemoveBefore, type Stores } from "../stored-log.ts";
 import { discardThrough, triggerBytes, type Budget, type SnapshotSettings } from "./policy.ts";
 
 /** A follower counts as live for this long after its last response. */
@@ -169,9 +169,11 @@ export class Compactor {
 
   /** Goes by the core's snapshot: a newer one in the store may still be rejected. */
   #prune(): void {
-    const { core, snapshots, log } = this.#deps;
+    const { core, store, snapshots, log } = this.#deps;
     const { snapshotIndex: index, snapshotTerm: term } = core.status();
     if (index === this.#prunedIndex || this.#pruning !== undefined) return;
+    if (!mayRemoveBefore({ index, term }, store)) return;
+
     this.#prunedIndex = index;
     this.#pruning = snapshots
       .removeBefore({ index, term })
