@@ -268,6 +268,20 @@ describe("driver", () => {
     },
   );
 
+  test.each([{ ...member("n4"), address: "10.0.0.3" }, member("n4", { id: "id-n3" })])(
+    "a replaced member is left out once it has failed: $address",
+    async (replaced) => {
+      const members = [...three, replaced];
+      const local = setUp({ members, peersOf: () => [] });
+      await local.clock.pass(100_000);
+      expect(local.bootstrapped).toEqual([]);
+
+      members[3] = { ...replaced, status: "failed" };
+      await local.clock.pass(10_000);
+      expect(local.bootstrapped).toEqual([bootstrapConfiguration(three.map((one) => parseServer(one)!))]);
+    },
+  );
+
   test("a server that cannot dial its own address counts itself", async () => {
     const local = setUp({ members: [...three], peersOf: silent("n1") });
     await local.clock.pass(0);

@@ -45,6 +45,8 @@ export type BootstrapDecision =
 export function decideBootstrap(view: BootstrapView): BootstrapDecision {
   if (view.lastIndex !== 0) return { kind: "stop", reason: "dataFound" };
   if (view.isReadReplica) return { kind: "wait", reason: "readReplica", strangers: [] };
+
+  const alive = view.members.flatMap((one) => (one.status === "alive" ? (parseServer(one) ?? []) : []));
   const servers: ServerInfo[] = [];
   const strangers: string[] = [];
   for (const member of view.members) {
@@ -54,6 +56,7 @@ export function decideBootstrap(view: BootstrapView): BootstrapDecision {
       strangers.push(member.name);
       continue;
     }
+    if (member.status !== "alive" && alive.some((one) => areSamePeer(one, server))) continue;
     if (server.expect !== 0 && server.expect !== view.expect)
       return { kind: "wait", reason: "conflictingExpect", member: member.name, strangers };
     if (server.bootstrap) return { kind: "wait", reason: "bootstrapMode", member: member.name, strangers };
@@ -64,8 +67,14 @@ export function decideBootstrap(view: BootstrapView): BootstrapDecision {
   return { kind: "ask", servers, strangers };
 }
 
+/** Tests whether one member has taken the address or the ID of another. A configuration can hold only one of them. */
+function areSamePeer(a: ServerInfo, b: ServerInfo): boolean {
+  return hostPort(a.rpc) === hostPort(b.rpc) || (a.id !== "" && a.id === b.id);
+}
+
 /** A round in which no server has reported peers. */
 interface Round {
+  readonly servers: readonly ServerInfo[];
   readonly empty: readonly ServerInfo[];
   /** The duration of each other server's silence. */
   readonly silencesMs: readonly number[];
@@ -73,16 +82,22 @@ interface Round {
 
 /** Returns the reason to ask again, or `undefined` if the round allows the bootstrap. */
 function findObstacle(
-  { empty, silencesMs }: Round,
+  { servers, empty, silencesMs }: Round,
   { expect, wasMember }: Pick<BootstrapDeps, "expect" | "wasMember">,
 ): string | undefined {
   if (wasMember === true && silencesMs.length > 0)
     return 'a silent server may have the data: start it, or run "force-leave -prune" on it';
 
-  // A server also responds for a dead member whose address it has taken.
-  const voters = new Set(empty.filter(({ nonVoter }) => !nonVoter).map(({ rpc }) => hostPort(rpc)));
-  if (voters.size < expect)
-    return `only ${voters.size} of ${expect} voters have responded, and another may have the data: start it`;
+  // A server also responds for a dead member whose address it has taken, until gossip shows that as failed.
+  const duplicate = servers.find((a) => servers.some((b) => a !== b && areSamePeer(a, b)));
+  if (duplicate !== undefined) {
+    return `${duplicate.name} shares its address or ID with another member: run "force-leave -prune" on the dead one`;
+  }
+
+  const voterCount = empty.filter(({ nonVoter }) => !nonVoter).length;
+  if (voterCount < expect) {
+    return `only ${voterCount} of ${expect} voters have responded, and another may have the data: start it`;
+  }
 
   return silencesMs.some((ms) => ms < silenceMsMax) ? "a silent server may still respond" : undefined;
 }
@@ -254,7 +269,7 @@ export class BootstrapExpect implements Disposable {
     }
 
     this.#silentSinceMs = silentSinceMs;
-    return { empty, silencesMs: Array.from(silentSinceMs.values(), (sinceMs) => startMs - sinceMs) };
+    return { servers, empty, silencesMs: Array.from(silentSinceMs.values(), (sinceMs) => startMs - sinceMs) };
   }
 
   /** Resolves with `undefined` if another server does not respond. */
