@@ -229,7 +229,10 @@ export class ClientRpc implements Rpc {
     await servers.joining;
     const endMs = clock.monotonicMs() + timeouts.rpcHoldTimeoutMs;
     const isRetryable = (error: unknown): boolean => mayRetrySave(error) && clock.monotonicMs() < endMs;
-    return retry({ clock, isRetryable, retryMs: (count) => this.#backoffMs(count) }, tryServers);
+    return retry(
+      { clock, signal: transfer.signal, isRetryable, retryMs: (count) => this.#backoffMs(count) },
+      tryServers,
+    );
   }
 
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */

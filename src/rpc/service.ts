@@ -34,6 +34,8 @@ export interface SnapshotTarget extends RestoreOptions {
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
+  /** Ends the retries of a save. Never forwarded. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface SavedSnapshot {

@@ -120,7 +120,7 @@ async function waitAndRead<T>(
       earlyWatch?.[Symbol.dispose]();
     }
     const index = Math.max(1, result.index);
-    if (index < awaitedIndex && caller.scope.changes.predatesRestore(awaitedIndex))
+    if (index < awaitedIndex && mayBeLowered({ server, scope: caller.scope }, awaitedIndex))
       deadlineMs = Math.min(deadlineMs, server.clock.monotonicMs() + loweredWaitMs);
     const leftMs = deadlineMs - server.clock.monotonicMs();
     const isRestored = caller.scope.changes.epoch !== epoch;
@@ -220,6 +220,15 @@ export function deadlineOf({ server, scope }: ScopedContext, options: ReadOption
   if (scope.changes.isUndone(index) || isSkippedIndex(scope, index)) return nowMs + undoneWaitMs;
   const settledMs = server.restores.lastMs(scope, server.clock) + afterRestoreMs;
   return Math.min(nowMs + waitMs(server, options), settledMs > nowMs ? settledMs : Infinity);
+}
+
+/** Tests whether an index may be from before a snapshot, for as long as a query of that time can still be waiting. */
+function mayBeLowered({ server, scope }: ScopedContext, index: number): boolean {
+  const { clock, restores, settings } = server;
+  return (
+    scope.changes.predatesRestore(index) &&
+    clock.monotonicMs() < restores.lastMs(scope, clock) + settings.maxQueryTimeMs
+  );
 }
 
 function waitMs(server: ServerContext, options: ReadOptions): number {

@@ -361,8 +361,8 @@ export class Server implements RpcService {
   }
 
   /** Lets a snapshot save wait for a leader, as a read does. */
-  holdSave<T>(save: () => Promise<T>): Promise<T> {
-    return this.#held.retrySave(save);
+  holdSave<T>(save: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    return this.#held.retrySave(save, signal);
   }
 
   /** Stops forwarding and holding requests, because the server is shutting down. */
@@ -391,7 +391,9 @@ export class Server implements RpcService {
   }
 
   #hasCompleteState(): boolean {
-    const { lastContactMs, repairFromIndex } = this.#context.consensus.status();
+    const { lastContactMs, repairFromIndex, isDiverged } = this.#context.consensus.status();
+    // Its data and its tokens are not the cluster's, however stale a read may be.
+    if (isDiverged === true) return false;
     return lastContactMs !== undefined && repairFromIndex === undefined && this.#hasCaughtUp();
   }
 

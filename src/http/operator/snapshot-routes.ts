@@ -65,7 +65,7 @@ function parseAmount({ query }: RoutedRequest): number | undefined {
 
 async function save(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { snapshots, target } = targetOf(request, context);
-  const saved = await snapshots.save(target);
+  const saved = await snapshots.save({ ...target, signal: request.signal });
   return {
     status: 200,
     headers: {

@@ -258,7 +258,7 @@ function usersSnapshots(
     access: context.access,
     remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
     forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
-    holdSave: (save) => server.holdSave(save),
+    holdSave: (save, signal) => server.holdSave(save, signal),
     requireAmountSupport: () => context.consensus.gate.require(features.indexRaise),
     stateCheck: () => {
       if (context.consensus.gate.serversBelow(ownFeatureLevel).length === 0) return undefined;

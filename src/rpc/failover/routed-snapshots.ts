@@ -10,7 +10,7 @@ export function routedSnapshots(
   return {
     save: (target) =>
       route(
-        { kind: "save", send: (to, handle) => client.save(to, { ...target, handle }) },
+        { kind: "save", signal: target.signal, send: (to, handle) => client.save(to, { ...target, handle }) },
         target.datacenter,
       ),
     authorize: (target) =>

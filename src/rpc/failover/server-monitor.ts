@@ -77,6 +77,8 @@ export interface ServerMonitorDeps extends ServerCaller {
 /** A request on a connection of its own. */
 export interface Transfer<T> {
   readonly kind: Extract<CallKind, "read" | "save" | "restore">;
+  /** Ends the retries. */
+  readonly signal?: AbortSignal | undefined;
   send(server: RpcServer, handle: CallHandle): Promise<T>;
 }
 

@@ -68,7 +68,7 @@ export interface SnapshotOptions {
   /** Without it, followers reject requests that need the leader. */
   readonly forwarder?: SnapshotForwarder;
   /** Repeats a save while the leader changes. Without it, the save fails at once. */
-  readonly holdSave?: (save: () => Promise<SavedSnapshot>) => Promise<SavedSnapshot>;
+  readonly holdSave?: (save: () => Promise<SavedSnapshot>, signal?: AbortSignal) => Promise<SavedSnapshot>;
   /** Returns a check while a server of this datacenter cannot hold every state. The check throws `RpcError`. */
   readonly stateCheck?: () => ((restored: Scope) => SlicedWork<void>) | undefined;
   /** Throws `RpcError` if a server of this datacenter would ignore `raiseIndexBy`. */
@@ -81,6 +81,7 @@ export type SnapshotForwarder = (leader: LeaderAddress) => SnapshotService;
 /** Saves and restores snapshots, forwarding to the leader when required. */
 export class Snapshots {
   readonly #options: SnapshotOptions;
+  #verifiedTerm: number | undefined;
 
   constructor(options: SnapshotOptions) {
     this.#options = options;
@@ -90,7 +91,9 @@ export class Snapshots {
   save(target: SnapshotTarget): Promise<SavedSnapshot> {
     const { holdSave, datacenter } = this.#options;
     const needsOwnLeader = !target.allowStale && target.datacenter === datacenter;
-    return needsOwnLeader && holdSave !== undefined ? holdSave(() => this.#save(target)) : this.#save(target);
+    return needsOwnLeader && holdSave !== undefined
+      ? holdSave(() => this.#save(target), target.signal)
+      : this.#save(target);
   }
 
   async #save(target: SnapshotTarget): Promise<SavedSnapshot> {
@@ -104,10 +107,17 @@ export class Snapshots {
       });
     }
 
-    // Applies all acknowledged writes, which a new leader needs both for the token and for the snapshot.
-    if (!target.allowStale) await consensus.verifyLeader();
+    // A new leader may not have applied the token yet. Later, a denied caller causes no request to the quorum.
+    const { term } = consensus.status();
+    if (!target.allowStale && term !== this.#verifiedTerm) {
+      await consensus.verifyLeader();
+      this.#verifiedTerm = term;
+    }
     await this.#authorize(target);
+
+    // As in a consistent read, the snapshot includes all acknowledged writes.
     if (target.allowStale) requireAppliedLog(consensus.status());
+    else await consensus.verifyLeader();
 
     const modifiedSeconds = Math.floor(clock.wallMs() / 1000);
     const { index, state: archive } = await consensus.snapshot((metadata, state) =>

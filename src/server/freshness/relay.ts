@@ -132,6 +132,7 @@ export class ReadRelay implements Disposable {
     const freshness = tracker.assess(status, nowMs);
     metrics.gauge("server.current", freshness === "current" ? 1 : 0);
     if (freshness !== "current") this.#context.waitingQueries.move("follower");
+    if (status.isDiverged === true) this.#context.waitingQueries.move("stale");
     const hasReachedFloor = status.appliedIndex >= this.#floorIndex;
     // During an election, the destination still has the newer data.
     if (freshness === "current" || (leader === undefined && hasReachedFloor)) this.#use(undefined);

@@ -43,8 +43,8 @@ export class HeldRequests {
       throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
   }
 
-  /** Repeats a snapshot save until a leader serves it, or the hold timeout has passed. */
-  async retrySave<T>(save: () => Promise<T>): Promise<T> {
+  /** Repeats a snapshot save until a leader serves it, the caller cancels it, or the hold timeout has passed. */
+  async retrySave<T>(save: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const { clock, settings } = this.#context;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
 
@@ -59,7 +59,8 @@ export class HeldRequests {
         this.throwIfOver(hold, error);
       }
 
-      await this.pause({}, true);
+      await this.pause({ ...(signal && { signal }) }, true);
+      if (signal?.aborted === true) throw new NoLeaderError();
     }
   }
 

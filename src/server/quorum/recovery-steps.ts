@@ -27,7 +27,7 @@ export function recoverySteps({ responding }: ClusterFacts): string {
   if (diverged.length === 0) return choice;
 
   const flags = diverged.map(({ ID }) => `-lost=${shellWord(ID)}`).join(" ");
-  return `${choice} Leave ${namesOf(diverged)} out of ${isByHand ? "that file" : `the plan, with ${flags}`}.`;
+  return `${choice} Leave ${namesOf(diverged)} out of ${isByHand ? "that file" : `the plan, with ${flags}`}. If no restore has failed, include that data instead: it may have writes that the others lack.`;
 }
 
 /** Covers two servers of which one is down, as when a sole server has stopped after its replacement has joined. */
