@@ -33,7 +33,7 @@ interface Trial {
   readonly site: Site;
   readonly rng: Rng;
   readonly archive: ArrayBuffer;
-  /** Time that a leader last took to store the backup. Its followers take about as long again. */
+  /** Time that a leader last took to store the backup. It scales the delays of the kills. */
   storeMs: number;
 }
 
@@ -144,7 +144,8 @@ async function interruptRestore(
   else {
     await awaitStored(leader, restored);
     trial.storeMs = performance.now() - startMs;
-    await Bun.sleep(2 * share ** 2 * trial.storeMs);
+    // Favours the short window in which no follower has the backup.
+    await Bun.sleep((share ** 3 * trial.storeMs) / 3);
   }
 
   const killed = Promise.all(victims.map((one) => one.kill()));
