@@ -3,7 +3,7 @@ import { renameSync } from "node:fs";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
 import { advisedCommand } from "../../tools/operator/command-tally.ts";
-import { LocalMachine } from "./local-machine.ts";
+import { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 export const init: readonly string[] = ["init", "-bind=127.0.0.1"];
 

@@ -10,7 +10,7 @@ import {
   recover,
   untilPassing,
 } from "./advised-cluster.ts";
-import { LocalMachine } from "./local-machine.ts";
+import { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 setDefaultTimeout(240_000);
 
