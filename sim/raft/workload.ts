@@ -52,6 +52,9 @@ export class Workload {
       server.diskFullUntilMs = 0;
       this.#world.restart(server);
     }
+
+    // A crash has preceded the first sync. Real servers then bootstrap again too.
+    if (servers.every(({ running }) => running.status().lastIndex === 0)) this.#bootstrap();
   }
 
   /** Stops client traffic, so that servers must catch up without it. */
