@@ -8,7 +8,7 @@ import { SimHost, type HostWorld } from "../cluster/host.ts";
 import { SimNetwork } from "../cluster/network.ts";
 import { drawClusterPlan, type ClusterPlan } from "../cluster/plan.ts";
 import { Scheduler } from "../cluster/scheduler.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 
 /** Gossip retries a failed member every 30 s, and a full sync may be two minutes away. */
 const waitMsMax = 300_000;

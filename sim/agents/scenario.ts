@@ -1,7 +1,7 @@
 /** The parts that all scenarios with whole agents share. */
 import { messageOf } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 
 export interface RunOptions {
   /** Receives the event log. Does not affect the run. */

@@ -3,7 +3,7 @@ import { must } from "../../src/lib/assert.ts";
 import { messageOf } from "../../src/lib/errors.ts";
 import type { Verification } from "../../src/wire/checksums/structs.ts";
 import { operatorVerify } from "../../src/wire/rpc/operator-methods.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 

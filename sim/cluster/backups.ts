@@ -6,7 +6,7 @@ import { type ConsensusSnapshot, completeCommand } from "../../src/ports/consens
 import { ProconsulError } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { StateStore } from "../../src/state/store/store.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { digestOf } from "./checkers.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -6,7 +6,7 @@
  */
 import { createHash } from "node:crypto";
 import { type StateMachine, onCommandEnd } from "../../src/ports/consensus.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import type { SimHost } from "./host.ts";
 import { ClusterIdChecker } from "./identity/checker.ts";
 

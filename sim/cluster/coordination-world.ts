@@ -6,7 +6,7 @@ import { noMetrics } from "../../src/lib/metrics.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { CoordinationClients, type CoordinationTransport } from "../histories/coordination-clients.ts";
 import { judgeCoordination } from "../histories/coordination.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import type { SimHost } from "./host.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 

@@ -21,7 +21,7 @@ import { catalogRegister } from "../../src/wire/rpc/methods.ts";
 import { fromJsonValue } from "../../src/wire/schema/struct.ts";
 import { RegisterRequest } from "../../src/wire/structs/catalog.ts";
 import { LeaseRegistration, LeaseRequest } from "../../src/wire/leases/structs.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { simConfig } from "./host-config.ts";
 import type { SimHost } from "./host.ts";
 import type { ClusterPlan } from "./plan.ts";

@@ -13,7 +13,7 @@ import {
   minHealthyPercent,
   type HealthWorld,
 } from "../histories/health-clients.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { anyServer, type AclWorldDeps } from "./acl-world.ts";
 
 const thinkMs = 300;

@@ -27,7 +27,7 @@ import { simCheckIo } from "./process/checks.ts";
 import { SimFiles } from "./process/files.ts";
 import { SimProcess } from "./process/process.ts";
 import { chargeWork, type WaitCounts } from "./process/work.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { SimDisk } from "./disk.ts";
 import { simConfig } from "./host-config.ts";
 import type { SimNetwork } from "./network.ts";

@@ -12,7 +12,7 @@ import type { StateStore } from "../../src/state/store/store.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import { checkHistory } from "../histories/check-history.ts";
 import { AclClients } from "../histories/acl-clients.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { BackupScenario } from "./backups.ts";
 import { digestOf } from "./checkers.ts";
 import { leaderOf, convergenceProblem, failureDetectionProblem } from "./convergence.ts";

@@ -6,7 +6,7 @@
  */
 import { drainMicrotasks } from "bun:jsc";
 import { monotonicMs, wallMs, type BaseClock, type Clock } from "../../src/lib/clock.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { EventQueue } from "../event-queue.ts";
 import { withSlicer } from "../../src/lib/scheduling/scheduler.ts";
 

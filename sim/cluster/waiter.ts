@@ -1,6 +1,6 @@
 /** Advances a simulation until a condition holds or a request ends. */
 import { messageOf } from "../../src/lib/errors.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 const waitMsMax = 300_000;

@@ -8,7 +8,7 @@ import { millisecondNs } from "../../src/lib/duration.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { kvsList } from "../../src/wire/rpc/methods.ts";
 import { KeyRequest, type IndexedDirEntries } from "../../src/wire/kv/structs.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 

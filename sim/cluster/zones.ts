@@ -5,7 +5,7 @@ import { secondNs } from "../../src/lib/duration.ts";
 import { quorumOf } from "../../src/server/leader/autopilot/autopilot-core.ts";
 import { kvsList } from "../../src/wire/rpc/methods.ts";
 import { KeyRequest } from "../../src/wire/kv/structs.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { replicaIndex, zoneCount } from "./zone-layout.ts";

@@ -13,7 +13,7 @@ import { StateStore } from "../../src/state/store/store.ts";
 import { digestOf } from "../cluster/checkers.ts";
 import { leaderOf } from "../cluster/convergence.ts";
 import type { SimHost } from "../cluster/host.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { healMsMax, type QuorumWorld } from "./world.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import { kvs } from "../../src/state/kv/tables.ts";

@@ -6,7 +6,7 @@ import { must } from "../../src/lib/assert.ts";
 import type { StopVerdict } from "../../src/wire/structs/quorum.ts";
 import { leaderOf } from "../cluster/convergence.ts";
 import type { SimHost } from "../cluster/host.ts";
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { healMsMax, type QuorumWorld } from "./world.ts";
 
 const batchCount = 3;

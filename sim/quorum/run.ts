@@ -1,5 +1,5 @@
 /** Runs one seed of a quorum scenario. */
-import { Violation } from "../raft/checkers.ts";
+import { Violation } from "../raft/violation.ts";
 import { playRecovery } from "./recovery.ts";
 import { playRestarts } from "./restarts.ts";
 import { QuorumWorld } from "./world.ts";

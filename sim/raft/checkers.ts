@@ -9,8 +9,6 @@ import type { RaftCore } from "../../src/raft/core/core.ts";
 import { digestOf, History } from "./history.ts";
 import { Violation } from "./violation.ts";
 
-export { Violation };
-
 /** A leader's status before a step. */
 export interface LeaderBefore {
   readonly term: Term;

@@ -1,7 +1,7 @@
 /** The state that the applications of one run share. */
 import type { Rng } from "../../../src/lib/rng.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimCluster } from "../cluster.ts";
 import { http, type Reply, type Sending } from "../http.ts";
 

@@ -5,7 +5,7 @@
  * of docs/reference/guarantees.md is a deposed leader that has not noticed, and `leaders.ts` bounds that time.
  */
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { http, type Reply } from "../http.ts";
 import { pick } from "../scenario.ts";
 import type { Context } from "./context.ts";

@@ -2,7 +2,7 @@
 import { leaderOf } from "../../cluster/convergence.ts";
 import type { Faults } from "../../cluster/faults.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { Context } from "./context.ts";
 import type { Keys } from "./keys.ts";
 import type { Operator } from "./operators.ts";

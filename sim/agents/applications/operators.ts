@@ -1,6 +1,6 @@
 /** Drains and weights. Each has the last acknowledged value, or that of a call with an unknown outcome. */
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { Context } from "./context.ts";
 import { serviceName, type Owner } from "./owners.ts";
 

@@ -1,7 +1,7 @@
 /** Instances of one service, whose owners register them, report their health and remove them at their agents. */
 import type { Rng } from "../../../src/lib/rng.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { pick } from "../scenario.ts";
 import type { Context } from "./context.ts";
 

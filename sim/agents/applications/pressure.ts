@@ -1,7 +1,7 @@
 /** Requests that exceed a caller's share of the memory budget, and the small writes beside them. */
 import type { Rng } from "../../../src/lib/rng.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { pick } from "../scenario.ts";
 import type { Context } from "./context.ts";
 import { serviceName } from "./owners.ts";

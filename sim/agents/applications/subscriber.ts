@@ -1,5 +1,5 @@
 /** Keeps a copy of a key and a service from the change stream, and resumes it at any agent. */
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { http, textOf } from "../http.ts";
 import { pick } from "../scenario.ts";
 import type { Context } from "./context.ts";

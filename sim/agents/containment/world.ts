@@ -7,7 +7,7 @@ import { getCheck } from "../../../src/state/catalog/tables.ts";
 import { leaderOf } from "../../cluster/convergence.ts";
 import { managementSecret } from "../../cluster/host-config.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
 import { patched, pick, type RunOptions } from "../scenario.ts";

@@ -8,7 +8,7 @@ import { kvEndpoints } from "../../../src/server/kv/kv.ts";
 import { KeyRequest } from "../../../src/wire/kv/structs.ts";
 import { kvsGet, kvsList } from "../../../src/wire/rpc/methods.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { Context } from "../applications/context.ts";
 import { creations } from "../applications/pressure.ts";
 import { SimCluster } from "../cluster.ts";

@@ -10,7 +10,7 @@ import { pause } from "../../../src/lib/async/pause.ts";
 import type { Rng } from "../../../src/lib/rng.ts";
 import type { Rpc } from "../../../src/wire/rpc/method.ts";
 import type { DeregisterRequest, RegisterRequest } from "../../../src/wire/structs/catalog.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
 import { prepareClient, startClient } from "../registry/client.ts";

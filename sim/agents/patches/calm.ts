@@ -1,6 +1,6 @@
 /** Without faults and with enough memory, changes must go as patches. */
 import { leaderOf } from "../../cluster/convergence.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { Context } from "../applications/context.ts";
 import { dig } from "../dns.ts";
 import { pick } from "../scenario.ts";

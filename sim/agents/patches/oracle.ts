@@ -11,7 +11,7 @@ import { AclFilter } from "../../../src/server/acl-filter.ts";
 import { CheckedLists } from "../../../src/server/checked-lists.ts";
 import { encodeMsgpack } from "../../../src/wire/schema/codec.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { Context } from "../applications/context.ts";
 import { patched } from "../scenario.ts";
 

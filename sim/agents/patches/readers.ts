@@ -1,6 +1,6 @@
 /** Applications that follow the lists. */
 import { managementSecret } from "../../cluster/host-config.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { Context } from "../applications/context.ts";
 import { dig } from "../dns.ts";
 import { pick } from "../scenario.ts";

@@ -9,7 +9,7 @@ import { Peering, PeeringWriteRequest } from "../../../src/wire/peering/structs.
 import { RegisterRequest } from "../../../src/wire/structs/catalog.ts";
 import { leaderOf } from "../../cluster/convergence.ts";
 import type { SimHost } from "../../cluster/host.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { Context } from "../applications/context.ts";
 import { dig } from "../dns.ts";
 import { patched } from "../scenario.ts";

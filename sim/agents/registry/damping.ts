@@ -8,7 +8,7 @@ import { splitHoldNotice } from "../../../src/domain/hold-notice.ts";
 import { seededRng } from "../../../src/lib/rng.ts";
 import { checkStatuses } from "../../../src/wire/definitions/check-rules.ts";
 import { drawWallClockPlan } from "../../cluster/wall-clock.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { must } from "../../../src/lib/assert.ts";
 import { getCheck } from "../../../src/state/catalog/tables.ts";
 import { SimCluster } from "../cluster.ts";

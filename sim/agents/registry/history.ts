@@ -4,7 +4,7 @@
  * An entity (service, check, TTL status or node metadata) may have the value of the last acknowledged write, or of a
  * later write with an unknown outcome: in flight, failed, disconnected or interrupted by a crash.
  */
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 
 export const absent = "absent";
 

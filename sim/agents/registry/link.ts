@@ -14,7 +14,7 @@ import {
   catalogRegister,
   healthNodeChecks,
 } from "../../../src/wire/rpc/methods.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimCluster } from "../cluster.ts";
 import { lateMsMax, type Plan } from "./plan.ts";
 

@@ -9,7 +9,7 @@ import { gossipCheckId } from "../../../src/domain/well-known-names.ts";
 import { must } from "../../../src/lib/assert.ts";
 import type { Rng } from "../../../src/lib/rng.ts";
 import { checks, getNode, servicesOfNode } from "../../../src/state/catalog/tables.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
 import { pick, verdictOf, type Counts, type RunOptions, type Verdict } from "../scenario.ts";

@@ -7,7 +7,7 @@ import { kvs } from "../../../src/state/kv/tables.ts";
 import type { StateStore } from "../../../src/state/store/store.ts";
 import { kvsApply } from "../../../src/wire/rpc/methods.ts";
 import { DirEntry, KVSRequest } from "../../../src/wire/kv/structs.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { leaderOf } from "../convergence.ts";
 import type { SimHost } from "../host.ts";
 import type { Scheduler } from "../scheduler.ts";

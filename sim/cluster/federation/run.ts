@@ -14,7 +14,7 @@ import {
   type Outage,
   type TimedRead,
 } from "../../histories/availability.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimHost } from "../host.ts";
 import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
 import { readKinds, writeData } from "./reads.ts";

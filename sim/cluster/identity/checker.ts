@@ -1,5 +1,5 @@
 /** Checks that the servers of one cluster never have two IDs, and end with one (C12). */
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimHost } from "../host.ts";
 import type { StoredData } from "../stored-data.ts";
 

@@ -3,7 +3,7 @@ import { must } from "../../../src/lib/assert.ts";
 import { utf8ByteString } from "../../../src/lib/bytes/byte-string.ts";
 import { DirEntry, KVSRequest } from "../../../src/wire/kv/structs.ts";
 import { kvsApply } from "../../../src/wire/rpc/methods.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimHost } from "../host.ts";
 import { consensusOf, type IdentityWorld } from "./world.ts";
 

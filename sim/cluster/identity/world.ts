@@ -7,7 +7,7 @@ import { proconsulFeatureTag } from "../../../src/wire/gossip/agent-tags.ts";
 import { features } from "../../../src/wire/gossip/features.ts";
 import { keysOf } from "../../quorum/recovery.ts";
 import { healMsMax, QuorumWorld } from "../../quorum/world.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { leaderOf } from "../convergence.ts";
 import type { SimHost } from "../host.ts";
 import { withMembers } from "../mutations.ts";

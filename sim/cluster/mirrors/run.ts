@@ -20,7 +20,7 @@ import {
   type Keys,
   type WriteMode,
 } from "../../histories/mirror.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimHost, HostWorld } from "../host.ts";
 import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
 import { HttpLink } from "./http-link.ts";

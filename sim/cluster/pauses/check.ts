@@ -1,7 +1,7 @@
 /** Compares the state that readers see in each pause with that before the command. */
 import { stateMachine } from "../../../src/fsm/state-machine.ts";
 import { PausedCommand, type StateMachine } from "../../../src/ports/consensus.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { StateStore } from "../../../src/state/store/store.ts";
 
 /** Simulated length of a pause. */

@@ -20,7 +20,7 @@ import { DeregisterRequest, RegisterRequest } from "../../../src/wire/structs/ca
 import { TxnKVOp, TxnOp, TxnRequest } from "../../../src/wire/txn/structs.ts";
 import type { Rpc } from "../../../src/wire/rpc/method.ts";
 import { pauseMs } from "./check.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { anyServer, type AclWorldDeps } from "../acl-world.ts";
 import { utf8ByteString } from "../../../src/lib/bytes/byte-string.ts";
 

@@ -2,7 +2,7 @@
 import { must } from "../../../src/lib/assert.ts";
 import type { Entry, LogEnd } from "../../../src/raft/core/entry.ts";
 import type { RaftRequest } from "../../../src/raft/core/messages.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimHost } from "../host.ts";
 import type { StoredData } from "../stored-data.ts";
 

@@ -5,7 +5,7 @@ import { messageOf } from "../../../src/lib/errors.ts";
 import type { SavedSnapshot, SnapshotService } from "../../../src/rpc/service.ts";
 import { SimCluster } from "../../agents/cluster.ts";
 import { healMsMax } from "../../quorum/world.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import type { SimHost } from "../host.ts";
 import { consensusOf } from "../identity/world.ts";
 import { pick } from "../../agents/scenario.ts";

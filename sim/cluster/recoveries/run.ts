@@ -1,6 +1,6 @@
 /** Runs one recovery, and interrupts it at one of its steps. */
 import { must } from "../../../src/lib/assert.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { pick } from "../../agents/scenario.ts";
 import { catchUp, recoverByHand, recoverByPlan, repairDamaged, repairWiped, rewriteLog } from "./repairs.ts";
 import { raiseIndex, restoreForeignBackup, restoreOwnBackup } from "./restores.ts";

@@ -7,7 +7,7 @@ import type { QuorumFinding } from "../../../src/wire/structs/quorum.ts";
 import { pick } from "../../agents/scenario.ts";
 import { keysOf } from "../../quorum/recovery.ts";
 import { healMsMax, QuorumWorld } from "../../quorum/world.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { digestOf } from "../checkers.ts";
 import { convergenceProblem } from "../convergence.ts";
 import { Faults } from "../faults.ts";

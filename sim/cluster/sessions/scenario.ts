@@ -5,7 +5,7 @@ import type { StateStore } from "../../../src/state/store/store.ts";
 import { catalogRegister, sessionApply, sessionRenew } from "../../../src/wire/rpc/methods.ts";
 import { Session, SessionRequest, SessionSpecificRequest } from "../../../src/wire/sessions/structs.ts";
 import { RegisterRequest } from "../../../src/wire/structs/catalog.ts";
-import { Violation } from "../../raft/checkers.ts";
+import { Violation } from "../../raft/violation.ts";
 import { leaderOf } from "../convergence.ts";
 import type { Faults } from "../faults.ts";
 import type { SimHost } from "../host.ts";
