@@ -33,7 +33,8 @@ const compareIntervalMs = 10_000;
 const logTimeoutMs = 5_000;
 /** With `logTimeoutMs`, this stays below the minute that a client agent waits for an RPC. */
 const stateTimeoutMs = 50_000;
-const otherTokenText = "it has another server token, which the next election replaces";
+const otherTokenText =
+  "it has another server token, which the next election replaces unless it rejects the leader";
 
 export interface DataVerifierDeps extends Pick<
   RootContext,

@@ -28,6 +28,11 @@ export function clusterFacts(servers: readonly SurveyedServer[]): ClusterFacts {
   return { servers, responding, leader, configuration, voters };
 }
 
+/** Omits diverged servers, whose indexes belong to another history. */
+export function highestCommitIndex(servers: readonly SurveyedServer[]): number {
+  return Math.max(0, ...servers.map(({ Report }) => (Report?.Diverged === false ? Report.CommitIndex : 0)));
+}
+
 /** Orders logs as an election does: by last term, then by last index. Diverged servers come last. */
 export function newestLogFirst({ Report: a }: RespondingServer, { Report: b }: RespondingServer): number {
   return Number(a.Diverged) - Number(b.Diverged) || b.LastTerm - a.LastTerm || b.LastIndex - a.LastIndex;

@@ -10,6 +10,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { Log } from "../../lib/log.ts";
 import type { ServerReport, StopVerdict, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { highestCommitIndex } from "./cluster-facts.ts";
 import { judgeStop, type StopQuery, type StopState } from "./stop-rules.ts";
 
 const pollMs = 200;
@@ -99,7 +100,7 @@ export class Interlock {
     for (let round = 0; ; round += 1) {
       const servers = await this.#deps.survey();
       // Under load a healthy follower trails a little, so later rounds compare with the round before.
-      const latest = Math.max(0, ...servers.map(({ Report }) => Report?.CommitIndex ?? 0));
+      const latest = highestCommitIndex(servers);
       const verdict = judgeStop(servers, {
         ownId,
         leaves,

@@ -140,7 +140,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
       fact: `The log of ${namesOf(emptied)} is lost, and the other responding voters are no quorum.`,
       remedy:
         missing.length > 0
-          ? `Start ${namesOf(missing)}, which may have the last copy of some writes. If that is impossible, ${recoverySteps(facts)}`
+          ? `Start ${namesOf(missing)}, which may have the last copy of some writes. If that is impossible, or its log is lost too, ${recoverySteps(facts)}`
           : `An election needs all servers, and a log as new as the lost ones. If none succeeds within a minute, ${recoverySteps(facts)}`,
     });
   }

@@ -37,8 +37,8 @@ export function pairRemedy({ servers, responding: [survivor] }: ClusterFacts): s
   if (survivor === undefined || survivor.Partial || survivor.Report.Diverged) return undefined;
 
   return (
-    `Start ${missing.Name} with its data directory: that loses nothing. If it runs at a new address, run "proconsul join ADDRESS" here. ` +
-    `If ${survivor.Name} is to replace it, wait until both vote, and run "proconsul leave" on ${missing.Name}. ` +
+    `Start ${missing.Name} with its data directory: that loses nothing. If it runs at a new address, run "proconsul join ADDRESS" on ${survivor.Name}. ` +
+    `If ${survivor.Name} is to replace it, wait until both vote, and run "proconsul leave" on ${missing.Name}, with a management token if ACLs are on. ` +
     `If it is lost for good, stop ${survivor.Name}, and keep the data that it has received: run "proconsul operator recover plan -format=json -lost=${shellWord(missing.ID)} DATA-DIR > plan.json" and "proconsul operator recover apply -plan=plan.json DATA-DIR", and start it. ` +
     'To start empty instead, follow "Replace a single server" in docs/operate/upgrades.md.'
   );

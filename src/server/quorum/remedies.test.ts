@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { highestCommitIndex } from "./cluster-facts.ts";
 import { diagnose, leaderlessCause } from "./diagnosis.ts";
 import { judgeStop } from "./stop-rules.ts";
 import { down, fresh, idle, up, voters } from "./testing/surveyed.ts";
@@ -14,9 +15,18 @@ describe("a diverged server", () => {
   const move = "raft directory aside";
 
   test.each([5, 900, 100_000_094])("at index %d is named, and is no healthy voter", (LastIndex) => {
-    const servers = [up("a"), up("b"), up("c", { Diverged: true, LastIndex, ...two })];
+    const servers = [
+      up("a"),
+      up("b"),
+      up("c", { Diverged: true, LastIndex, CommitIndex: LastIndex, ...two }),
+    ];
     const stop = (ownId: string) =>
-      judgeStop(servers, { ownId, leaves: false, shutsDown: true, committedIndex: 900 });
+      judgeStop(servers, {
+        ownId,
+        leaves: false,
+        shutsDown: true,
+        committedIndex: highestCommitIndex(servers),
+      });
 
     expect(diagnose(servers)).toMatchObject({
       Status: "critical",

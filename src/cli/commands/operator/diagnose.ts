@@ -67,8 +67,15 @@ function print(
         `${Leader} is the leader. Voters: ${Voters.length}, quorum: ${Quorum}, failure tolerance: ${FailureTolerance}.`,
       ),
     );
-  if (Critical.length > 0)
-    out(inline(`Losing any one of these servers stops the cluster: ${Critical.join(", ")}.`));
+
+  if (Critical.length > 0) {
+    const warning =
+      Critical.length < Quorum
+        ? "Writes may fail, because only these voters are healthy"
+        : "Losing any one of these servers stops the cluster";
+    out(inline(`${warning}: ${Critical.join(", ")}.`));
+  }
+
   for (const { Severity, Fact, Remedy } of Findings) {
     out(`\n[${Severity}] ${inline(Fact)}`);
     if (Remedy !== "") out(`  ${inline(Remedy)}`);
