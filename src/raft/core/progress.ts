@@ -47,6 +47,8 @@ export class Progress {
    * gets only heartbeats, and counts toward no quorum.
    */
   unconfirmedAfter: number | undefined;
+  /** Earliest time to repeat a snapshot that the follower has acknowledged. */
+  resendDueMs = -Infinity;
   heartbeatDueMs: MonotonicMs;
   /** Earliest time to send a new commit index without entries. The delay lets it ride on the next append instead. */
   commitDueMs: MonotonicMs;

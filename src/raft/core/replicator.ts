@@ -316,6 +316,7 @@ export class Replicator {
   #handleSnapshotResponse(sent: Sent, success: boolean): void {
     if (sent.kind !== "snapshot" || !success) return this.#failed(sent);
     sent.progress.lastContactMs = this.#state.nowMs;
+    sent.progress.resendDueMs = this.#state.nowMs + this.#state.options.electionTimeoutMs;
     sent.progress.snapshotInstalled(sent.index, sent.epoch);
   }
 
@@ -396,6 +397,9 @@ export class Replicator {
   #sendSnapshot(id: ServerId, progress: Progress): undefined {
     const { header, address, term: current } = this.#state;
     const snapshot = must(this.#state.snapshot, "entries are compacted under a snapshot only");
+    // A Consul follower can keep a conflicting log beside the snapshot, and would ask for it in a tight loop.
+    if (snapshot.index <= progress.matchIndex && this.#state.nowMs < progress.resendDueMs) return undefined;
+
     const server = this.#server(id);
     progress.snapshotSent();
     const requestId = this.#state.outbox.sendSnapshot({

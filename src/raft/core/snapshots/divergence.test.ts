@@ -78,6 +78,31 @@ test("a deposed leader only learns the term", () => {
   expect(server.core.status().isDiverged).toBe(false);
 });
 
+test("a follower that rejects the entries after an installed snapshot gets it again only after a pause", () => {
+  const server = restored();
+  const rejectAll = (): void => {
+    for (const { requestId, to } of server.takeRequests()) {
+      server.respond(requestId, { to, success: to === "n3", lastLog: 31 });
+    }
+  };
+  server.elect();
+  rejectAll();
+
+  const message = {
+    kind: "installSnapshotResponse",
+    header: heartbeat.header,
+    term: term(4),
+    success: true,
+  } as const;
+  server.step({ kind: "response", requestId: server.sentSnapshots[0]!.requestId, message });
+  for (let count = 0; count < 10; count += 1) {
+    rejectAll();
+    expect(server.sentSnapshots).toHaveLength(1);
+    server.pass(100);
+  }
+  expect(server.sentSnapshots).toHaveLength(2);
+});
+
 describe("a diverged server", () => {
   test("honors the lease that it has extended, and then votes by its log", () => {
     const server = diverged();
