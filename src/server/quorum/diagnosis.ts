@@ -16,7 +16,7 @@ import {
   voterProblem,
   type ClusterFacts,
 } from "./cluster-facts.ts";
-import { divergedFindings } from "./diverged-findings.ts";
+import { divergedFindings, divergenceHint } from "./diverged-findings.ts";
 import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
 import { serverFindings } from "./server-findings.ts";
@@ -63,10 +63,10 @@ export function diagnose(
     ...[...problems]
       .filter(([{ Report }]) => Report?.Disk === "" && !Report.Diverged && !hasOtherLog(Report, leader))
       .filter(([, problem]) => problem !== otherVotersProblem)
-      .map(([{ Name }, problem]) =>
+      .map(([server, problem]) =>
         finding("warning", "unhealthy-voter", {
-          fact: `${Name} ${problem}.`,
-          remedy: "Wait for it before you stop another server.",
+          fact: `${server.Name} ${problem}.`,
+          remedy: `Wait for it before you stop another server.${divergenceHint(server, facts)}`,
         }),
       ),
   ].toSorted((a, b) => severities.indexOf(a.Severity) - severities.indexOf(b.Severity));

@@ -24,6 +24,14 @@ export function divergedFindings(
     );
 }
 
+/** Returns a further sentence for a voter that may have diverged, which Consul and earlier releases do not report. */
+export function divergenceHint({ Report, Partial }: SurveyedServer, { leader }: ClusterFacts): string {
+  if (Report === null || leader === undefined || Report.LastTerm >= leader.Report.LastTerm) return "";
+  if (!Partial && Report.LastIndex <= leader.Report.LastIndex) return "";
+
+  return ' If this lasts after a failed restore, it cannot catch up: follow "A restore that fails" in docs/operate/backups.md.';
+}
+
 function replacementRemedy({ Name }: RespondingServer): string {
   return (
     `The other voters commit without it. Stop ${Name}, move its raft directory aside, and start it again. ` +

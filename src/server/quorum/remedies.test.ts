@@ -38,6 +38,17 @@ describe("a diverged server", () => {
     expect(stop("c").MayStop).toBe(true);
   });
 
+  test.each([
+    { LastTerm: 1, LastIndex: 5_000, Partial: false, expected: true },
+    { LastTerm: 1, LastIndex: 50, Partial: true, expected: true },
+    { LastTerm: 1, LastIndex: 50, Partial: false, expected: false },
+    { LastTerm: 2, LastIndex: 50, Partial: true, expected: false },
+  ])("that cannot report it is suspected: %o", ({ Partial, expected, ...report }) => {
+    const found = findingsOf([up("a"), up("b"), up("c", report, { Partial })]);
+    const remedy = found.find(({ Kind }) => Kind === "unhealthy-voter")?.Remedy;
+    expect(remedy?.includes("A restore that fails")).toBe(expected);
+  });
+
   test("may be replaced beside a second one, if three of five commit", () => {
     const servers = [up("a", five), up("b", five), up("c", five), diverged("d", five), diverged("e", five)];
     expect(findingsOf(servers).map(({ Remedy }) => Remedy.includes(move))).toEqual([true, true]);
