@@ -145,7 +145,7 @@ async function interruptRestore(
     await awaitStored(leader, restored);
     trial.storeMs = performance.now() - startMs;
     // Favours the short window in which no follower has the backup.
-    await Bun.sleep((share ** 3 * trial.storeMs) / 3);
+    await Bun.sleep(2 * share ** 3 * trial.storeMs);
   }
 
   const killed = Promise.all(victims.map((one) => one.kill()));
