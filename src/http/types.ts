@@ -138,6 +138,7 @@ export interface SnapshotTarget extends RestoreOptions {
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Repeated parameters, such as `tag`, multiply the work on each row. */

@@ -98,7 +98,7 @@ test(
     const { leader: old, network } = cluster;
     const consensus = consensusOf(old);
     const { state } = cluster.run(() => consensus.snapshot());
-    using _ = old.store.watches.onReplaced(() => {
+    using _ = old.store?.watches.onReplaced(() => {
       for (const { address } of cluster.servers) {
         network.cut(old.address, address);
         network.cut(address, old.address);

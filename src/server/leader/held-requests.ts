@@ -44,7 +44,7 @@ export class HeldRequests {
   }
 
   /** Repeats a snapshot save until a leader serves it, the caller cancels it, or the hold timeout has passed. */
-  async retrySave<T>(save: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  async retrySave<T>(save: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const { clock, settings } = this.#context;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
 
