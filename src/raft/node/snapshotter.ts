@@ -166,7 +166,7 @@ export class Snapshotter {
    */
   receive(request: ReceiveSnapshot, transfer: SnapshotTransfer | undefined): void {
     const { store, input, step, failed } = this.#deps;
-    const { message, inboundId } = request;
+    const { inboundId } = request;
     this.#receivedCount += 1;
     const number = this.#receivedCount;
 
