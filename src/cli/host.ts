@@ -104,6 +104,8 @@ export interface CliBuild {
   readonly revision: string;
   /** RFC 3339; "" if unknown. */
   readonly buildDate: string;
+  /** True if the program was compiled ahead of time. */
+  readonly isNative?: boolean;
 }
 
 /** The agent, provided by the composition root. */

@@ -10,6 +10,8 @@ export interface BuildInfo {
   readonly revision: string;
   /** Commit time in RFC 3339, or empty. Not the build time, so that builds are reproducible. */
   readonly buildDate: string;
+  /** True if the program was compiled ahead of time, and has no JIT. */
+  readonly isNative?: boolean;
   /** JavaScript runtime, for example `bun 1.4.5` or `node 20.20.2`. */
   readonly runtime: string;
 }
@@ -17,6 +19,7 @@ export interface BuildInfo {
 // Injected by tools/build/main.ts. Undefined when running from source.
 declare const PROCONSUL_REVISION: string | undefined;
 declare const PROCONSUL_BUILD_DATE: string | undefined;
+declare const PROCONSUL_IS_NATIVE: true | undefined;
 
 export function buildInfo(): BuildInfo {
   return {
@@ -24,6 +27,7 @@ export function buildInfo(): BuildInfo {
     compatibleVersion: "1.16.4",
     revision: typeof PROCONSUL_REVISION === "string" ? PROCONSUL_REVISION : "",
     buildDate: typeof PROCONSUL_BUILD_DATE === "string" ? PROCONSUL_BUILD_DATE : "",
+    isNative: typeof PROCONSUL_IS_NATIVE === "boolean",
     runtime:
       process.versions.bun === undefined ? `node ${process.versions.node}` : `bun ${process.versions.bun}`,
   };

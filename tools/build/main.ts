@@ -1,6 +1,7 @@
 /**
  * Builds the two self-contained distributions: `dist/proconsul.mjs`, a bundle for Node 20 or Bun, and the executable
- * `dist/proconsul`. Also builds the launcher's bundle, see `app.ts`.
+ * `dist/proconsul`. Also builds the launcher's bundle, see `app.ts`. With `--native`, the executable is compiled
+ * ahead of time.
  */
 import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
@@ -11,6 +12,7 @@ import { buildApp } from "./app.ts";
 import { writeLicenses } from "../packages/licenses.ts";
 import type { Platform } from "../packages/platforms.ts";
 import { executableOptions } from "./compiler-options.mjs";
+import { nativeOptions, shippedHardening } from "./native/options.ts";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
@@ -67,6 +69,17 @@ export async function buildExecutable(options: BuildOptions, platform?: Platform
   });
 }
 
+/** Writes the native executable `proconsul` for this host, and returns its path. A type error stops it. */
+export async function buildNative(options: BuildOptions, hardening = shippedHardening): Promise<string> {
+  const { entry, outFolder, ui = await uiPlugin() } = options;
+  return replaceFile(join(outFolder, "proconsul"), async (outfile) => {
+    await Bun.build({
+      ...(await nativeOptions({ entry, outfile, hardening, ui })),
+      define: { ...definitions(options), PROCONSUL_IS_NATIVE: "true" },
+    });
+  });
+}
+
 /** The last commit of `root` and its date; empty without git, or unless `root` is the top of a clone. */
 export function commitOf(root: string): Pick<BuildOptions, "revision" | "buildDate"> {
   // git would report the commit of an enclosing repository, such as one with packaging recipes.
@@ -111,7 +124,7 @@ async function replaceFile(path: string, write: (aside: string) => Promise<void>
 
 async function main(): Promise<void> {
   const root = join(import.meta.dirname, "../..");
-  const { values } = parseArgs({ options: { entry: { type: "string" }, out: { type: "string" } } });
+  const { values } = parseArgs({ options: { entry: { type: "string" }, out: { type: "string" }, native: { type: "boolean" } } });
   const ui = await uiPlugin();
   const options: BuildOptions = {
     entry: values.entry ?? join(root, "src/main.ts"),
@@ -123,7 +136,9 @@ async function main(): Promise<void> {
     await buildApp({ root, entry: options.entry, folder: join(root, "dist/app"), ui });
   }
   writeLicenses(root, options.outFolder);
-  for (const path of [await buildBundle(options), await buildExecutable(options)]) {
+
+  const build = values.native === true ? buildNative : buildExecutable;
+  for (const path of [await buildBundle(options), await build(options)]) {
     console.log(`${path} ${(statSync(path).size / 1e6).toFixed(1)} MB`);
   }
 }

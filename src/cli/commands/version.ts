@@ -15,6 +15,7 @@ function renderPretty(build: CliBuild): string {
   const lines = [
     `Consul v${build.compatibleVersion}`,
     `Proconsul v${build.version}, compatible with Consul ${build.compatibleVersion.replace(/\.\d+$/u, "")}`,
+    ...(build.isNative === true ? ["Native build (experimental)"] : []),
     ...(build.revision === "" ? [] : [`Revision ${build.revision}`]),
     ...(build.buildDate === "" ? [] : [`Build Date ${build.buildDate}`]),
     `Protocol ${protocol.Default} spoken by default, understands ${protocol.Min} to ${protocol.Max} ` +
@@ -32,7 +33,7 @@ function renderJson(build: CliBuild): string {
       Prerelease: "",
       BuildDate: build.buildDate === "" ? goZeroTime : build.buildDate,
       RPC: protocol,
-      Product: { Name: "Proconsul", Version: build.version },
+      Product: { Name: "Proconsul", Version: build.version, ...(build.isNative === true && { Build: "native" }) },
     },
     null,
     3,

@@ -227,6 +227,9 @@ function canRedraw({ isTTY }: NodeJS.WriteStream): boolean {
 
 /** Returns the path that re-executes this program: the binary, or the launcher script when an interpreter runs it. */
 function programPath(): string {
+  // A native executable shows its entry module as a file that exists.
+  if (typeof Bun !== "undefined" && Bun.isStandaloneExecutable) return process.execPath;
+
   const script = process.argv[1] ?? "";
   if (!/\.(?:ts|mjs|js)$/u.test(script) || !existsSync(script)) return process.execPath;
   // The root relative to src/main.ts or dist/proconsul.mjs, and to dist/app/build-1/main.js.

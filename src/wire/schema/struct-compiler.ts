@@ -10,6 +10,7 @@
 import { MsgpackReader, type Origin } from "../msgpack/reader.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec, JsonObject } from "./codec.ts";
+import { findFactory, type Factory } from "./compiled-factories.ts";
 import { exactKey, exactMember, keepExact } from "./exact-integers.ts";
 import { jsonLiteral, type JsonLiteral, type WriteJson } from "./json-writer.ts";
 import { unusedFields } from "./unused-fields.ts";
@@ -41,12 +42,10 @@ const literal = JSON.stringify;
 
 /** Evaluates the function expression `source`, in which the keys of `scope` are variables. */
 function compile<F>(source: string, scope: Readonly<Record<string, unknown>>): F {
+  const body = `const {${Object.keys(scope).join()}} = scope; return ${source}`;
   // oxlint-disable-next-line no-implied-eval -- see the head of the file
-  const make = new Function(
-    "scope",
-    `"use strict"; const {${Object.keys(scope).join()}} = scope; return ${source}`,
-  );
-  return (make as (given: typeof scope) => F)(scope);
+  const factory = findFactory(body) ?? (new Function("scope", `"use strict"; ${body}`) as Factory);
+  return factory(scope) as F;
 }
 
 /** Names the items of a list for a scope: `c0`, `c1` … */

@@ -189,6 +189,12 @@ export function struct<const D extends Declared>(
   return codec as unknown as StructCodec<StructValue<D>>;
 }
 
+/** Generates all code of a declaration at once, so that the native build can collect it. */
+export function compileStruct(name: string, fields: Declared, options: StructOptions = {}): void {
+  const { encoder, decoder, renderer, fromJson } = derive(name, fields, options);
+  for (const compile of [encoder, decoder, renderer, fromJson]) compile();
+}
+
 /** The parts of a struct's codec. Each function builds its part on first use. */
 interface Derived {
   readonly entries: readonly Entry[];
