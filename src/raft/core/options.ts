@@ -63,7 +63,7 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     value: 50,
     min: 1,
     max: hourMs,
-    help: "Followers receive a new commit index 1 to 2 times this after the last entries, unless new entries carry it sooner; also bounds the heartbeat interval.",
+    help: "Bounds the heartbeat interval. Below 20 ms, it is also the least time between two requests that carry only a new commit index.",
   },
   appendEntriesMax: {
     value: 256,

@@ -50,7 +50,7 @@ export class Progress {
   /** Earliest time to repeat a snapshot that the follower has acknowledged. */
   resendDueMs = -Infinity;
   heartbeatDueMs: MonotonicMs;
-  /** Earliest time to send a new commit index without entries. The delay lets it ride on the next append instead. */
+  /** Earliest time to send a new commit index without entries. Until then, only an append carries it. */
   commitDueMs: MonotonicMs;
   /**
    * Time to resend an unchanged commit index. A follower loses its commit index on restart, and a quick restart fails

@@ -15,3 +15,34 @@ test("the chunks of a large command leave in several steps, and still fill the p
   for (let round = 0; round < 3; round += 1) server.acknowledge();
   expect(server.sent.length).toBe(16);
 });
+
+test.each([
+  { commitTimeoutMs: 50, spacingMs: 20 },
+  { commitTimeoutMs: 7, spacingMs: 7 },
+])("a commit is announced at once, and the next after $spacingMs ms", ({ commitTimeoutMs, spacingMs }) => {
+  const server = new TestServer({ members: ["n1", "n2"], options: { commitTimeoutMs } });
+  const commit = (): void => {
+    server.sync();
+    server.acknowledge();
+  };
+  const announced = (): number[] =>
+    server
+      .takeRequests()
+      .flatMap(({ message, lane }) =>
+        lane === "replicate" && "entries" in message ? message.leaderCommit : [],
+      );
+
+  server.elect();
+  commit();
+  expect(announced()).toEqual([2]);
+
+  server.pass(1);
+  server.propose();
+  commit();
+  server.pass(spacingMs - 2);
+  expect(announced()).toEqual([]);
+  expect(Number(server.effects.wakeAtMs)).toBe(server.nowMs + 1);
+
+  server.pass(1);
+  expect(announced()).toEqual([3]);
+});

@@ -23,6 +23,9 @@ import type { RaftState } from "./state.ts";
  */
 const stepBytesMax = 2 * 1024 * 1024;
 
+/** Least time between two requests to a follower that carry only a new commit index. Bounds their cost under load. */
+const commitSpacingMs = 20;
+
 /** Record of an in-flight request. */
 type Sent = {
   readonly to: ServerId;
@@ -364,7 +367,9 @@ export class Replicator {
       count: entries.length,
     });
     progress.sent(logIndex(previous + entries.length), commitIndex);
-    progress.commitDueMs = (nowMs + this.#state.jitteredMs(options.commitTimeoutMs)) as MonotonicMs;
+    if (isEmpty && hasNewCommit) {
+      progress.commitDueMs = (nowMs + Math.min(commitSpacingMs, options.commitTimeoutMs)) as MonotonicMs;
+    }
     progress.reminderDueMs = (nowMs + options.heartbeatTimeoutMs) as MonotonicMs;
     return entries;
   }
