@@ -4,14 +4,15 @@
 #     docker build -f deploy/docker/Dockerfile -t proconsul:VERSION-full --target full .
 #
 # The first has no shell or other program. The second adds Debian's shell and curl, and has the layout of Consul's
-# image. Helm charts and script checks need it.
+# image. Helm charts and script checks need it. `--build-arg NATIVE=1` takes the experimental native build.
 ARG BASE=gcr.io/distroless/cc-debian13
 
 FROM node:24-trixie-slim AS build
 WORKDIR /source
 COPY . .
+ARG NATIVE=0
 RUN npm ci --no-audit --no-fund \
-  && npx bun tools/build/main.ts --out /built \
+  && npx bun tools/build/main.ts --out /built $([ "$NATIVE" != 1 ] || echo --native) \
   && install -d -o 65532 -g 65532 /empty
 
 FROM debian:13-slim AS tools

@@ -19,6 +19,8 @@ export interface Build {
   readonly root: string;
   readonly version: string;
   readonly platforms: readonly PlatformName[];
+  /** Builds the native executable: only its archive, or also the packages, whose names are those of the default. */
+  readonly native?: "archive" | "packages" | undefined;
   /** Output directory. */
   readonly out: string;
 }
@@ -34,8 +36,15 @@ export function clearOutput(out: string): void {
 }
 
 /** Writes an archive per platform, .deb and .rpm packages for Linux, and their SBOM. */
-export async function writePlatformFiles({ root, version, platforms, out }: Build): Promise<void> {
-  const sources = { root, version, cacheFolder: join(root, "dist/build-tools"), ui: await uiPlugin() };
+export async function writePlatformFiles({ root, version, platforms, native, out }: Build): Promise<void> {
+  const isNative = native !== undefined;
+  const sources = {
+    root,
+    version,
+    cacheFolder: join(root, "dist/build-tools"),
+    ui: await uiPlugin(),
+    isNative,
+  };
   const timeS = commitTimeS(root);
   // Inside the repository, so that the build resolves its packages.
   mkdirSync(join(root, "dist"), { recursive: true });
@@ -47,11 +56,11 @@ export async function writePlatformFiles({ root, version, platforms, out }: Buil
       const executable = await writeExecutable(sources, content, name);
       const paths = ["LICENSE", "NOTICE", licensesName, basename(executable)];
       writeFileSync(
-        join(out, `proconsul-${version}-${name}.tar.gz`),
+        join(out, `proconsul-${version}-${name}${isNative ? "-native" : ""}.tar.gz`),
         packFiles({ folder: content, paths, timeS }),
       );
       const arch = packageArchOf(name);
-      if (arch === undefined) continue;
+      if (arch === undefined || native === "archive") continue;
       for (const packager of ["deb", "rpm"] as const)
         makePackage(packager, { root, content, version, arch, timeS, target: out });
     }

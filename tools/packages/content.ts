@@ -2,7 +2,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
-import { buildExecutable, commitOf } from "../build/main.ts";
+import { buildExecutable, buildNative, commitOf } from "../build/main.ts";
 import { withoutCrashUpload } from "./crash-upload.ts";
 import { withoutInvalidSignature } from "./formats/mach-o.ts";
 import { helpPages } from "./help-pages.ts";
@@ -19,6 +19,8 @@ export interface Sources {
   readonly version: string;
   /** The web UI, which is the same for all platforms. */
   readonly ui: BunPlugin;
+  /** Compiles ahead of time, which works only for `nativePlatform`. */
+  readonly isNative?: boolean | undefined;
 }
 
 /** Time of all files without a commit. tar warns about each file with the time 0. */
@@ -40,11 +42,13 @@ export async function writeTexts({ root, version }: Omit<Sources, "ui">, folder:
 
 /** Writes the executable for one platform, replacing the previous one, and returns its path. */
 export async function writeExecutable(
-  { root, cacheFolder: cached, ui }: Sources,
+  { root, cacheFolder: cached, ui, isNative }: Sources,
   folder: string,
   name: PlatformName,
 ): Promise<string> {
   const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
+  if (isNative === true) return buildNative(options);
+
   const path = await buildExecutable(options, await fetchPlatform(name, { root, folder: cached }));
   if (name.startsWith("macos-")) writeFileSync(path, withoutInvalidSignature(readFileSync(path)));
   if (name.startsWith("windows-")) writeFileSync(path, withoutCrashUpload(readFileSync(path)));

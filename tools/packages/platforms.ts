@@ -73,6 +73,16 @@ export function parsePlatforms(list: string | undefined): readonly PlatformName[
   });
 }
 
+/** Returns the only platform for which this host can build natively. Throws on another system than Linux. */
+export function nativePlatform(): PlatformName {
+  const { header } = process.report.getReport() as {
+    readonly header: { readonly glibcVersionRuntime?: string };
+  };
+  const name = `${process.platform}-${process.arch}${header.glibcVersionRuntime === undefined ? "-musl" : ""}`;
+  if (!isPlatform(name)) throw new Error("the native build needs Linux, and cannot be cross-compiled");
+  return name;
+}
+
 /** Returns the architecture name for .deb and .rpm, or `undefined` for platforms without them. */
 export function packageArchOf(name: PlatformName): Source["packageArch"] {
   const source: Source = platforms[name];

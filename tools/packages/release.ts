@@ -1,9 +1,10 @@
 /**
  * Builds all files of a release into `dist/release`, and publishes nothing:
  *
- *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3]
+ *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3] [--native]
  *
- * `--tag` fails the build unless it names the version, and all sources are committed.
+ * `--tag` fails the build unless it names the version, and all sources are committed. `--native` adds an archive of the
+ * native build, for this host's platform.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -12,11 +13,11 @@ import description from "../../package.json" with { type: "json" };
 import { buildClient } from "../build/client.ts";
 import { clearOutput, notesName, writeChecksums, writePlatformFiles, type Build } from "./artifacts.ts";
 import { commitTimeS } from "./content.ts";
-import { parsePlatforms } from "./platforms.ts";
+import { nativePlatform, parsePlatforms } from "./platforms.ts";
 import { checkVersion, differenceFromCommit, releaseNotes } from "./release-notes.ts";
 import { packChart, packNpmPackage } from "./tarballs.ts";
 
-async function buildRelease(build: Build): Promise<void> {
+async function buildRelease(build: Build, hasNative: boolean): Promise<void> {
   const { root, version, out } = build;
   const notes = releaseNotes(readFileSync(join(root, "CHANGELOG.md"), "utf8"), version);
   const timeS = commitTimeS(root);
@@ -32,13 +33,19 @@ async function buildRelease(build: Build): Promise<void> {
   writeFileSync(join(out, `proconsul-client-${version}.tgz`), packNpmPackage(client, timeS));
 
   await writePlatformFiles(build);
+  if (hasNative) await writePlatformFiles({ ...build, platforms: [nativePlatform()], native: "archive" });
   console.log(`${writeChecksums(out)}in ${out}`);
 }
 
 const root = join(import.meta.dirname, "../..");
 const { version } = description;
 const { values } = parseArgs({
-  options: { platforms: { type: "string" }, out: { type: "string" }, tag: { type: "string" } },
+  options: {
+    platforms: { type: "string" },
+    out: { type: "string" },
+    tag: { type: "string" },
+    native: { type: "boolean" },
+  },
 });
 try {
   checkVersion(root, version, values.tag);
@@ -49,7 +56,10 @@ try {
     console.error(`warning: ${message}`);
   }
   const out = resolve(values.out ?? join(root, "dist/release"));
-  await buildRelease({ root, version, platforms: parsePlatforms(values.platforms), out });
+  await buildRelease(
+    { root, version, platforms: parsePlatforms(values.platforms), out },
+    values.native === true,
+  );
 } catch (error) {
   // Only the runtime's own report shows the bundler's errors.
   if (!(error instanceof Error) || error instanceof AggregateError) throw error;
