@@ -4,7 +4,8 @@
  *     npm test                         the quick tests, and a few of whole clusters
  *     npm run test:slow                all others
  *     npm test -- src/wire cluster/join tests whose path contains one of the words
- *     npm test -- --all                both, and the Linux packages and containers, with one build
+ *     npm test -- --all                both, the Linux packages and containers, and a sample on the native build
+ *     npm test -- --program            the end-to-end tests, on the executable in PROCONSUL_TEST_PROGRAM
  *     npm run test:quick               tests that start no process, without the simulators
  *     npm run test:changed             tests that uncommitted changes affect; `-- --changed=main`: a whole branch
  *     npm test -- -t "a lock" src      any option, or a single file, runs plain `bun test`
@@ -19,7 +20,17 @@ import { once } from "../../src/lib/once.ts";
 import { changedFiles, isChangedOption } from "./changed-files.ts";
 import { buildProgram, buildSharedSdk, settingsFor } from "./environment.ts";
 import { ImportGraph } from "./import-graph.ts";
-import { affectedBy, groupsOf, isQuick, isSlow, packageFiles, processStarters, testFiles } from "./plan.ts";
+import {
+  affectedBy,
+  groupsOf,
+  isQuick,
+  isSlow,
+  nativeSample,
+  packageFiles,
+  processStarters,
+  programTests,
+  testFiles,
+} from "./plan.ts";
 import { endTests, runTestGroup, testTimeoutMs, type GroupOutcome, type TestGroup } from "./process.ts";
 import { conclude, printOutcome } from "./report.ts";
 import { longestFirst, saveTimings } from "./timings.ts";
@@ -112,8 +123,8 @@ function idleMeter(): () => number {
 }
 
 function packageTests(): readonly string[] {
-  if (process.getuid?.() === 0 && Bun.which("dpkg") !== null) return packageFiles;
-  console.log("skipped: the Linux packages and containers, which need root and dpkg");
+  if (process.getuid?.() === 0 && Bun.which("dpkg") !== null) return [...packageFiles, nativeSample];
+  console.log("skipped: the Linux packages, the containers and the native build, which need root and dpkg");
   return [];
 }
 
@@ -126,6 +137,7 @@ function selectFiles(
   const files = testFiles(root, words);
   const changed = changedFiles(root, args);
   if (changed !== undefined) return files.filter(affectedBy(changed, graph));
+  if (args.includes("--program")) return programTests(files, graph);
   if (args.includes("--all")) return [...(words.length === 0 ? packageTests() : []), ...files];
   const starters = processStarters(graph);
   if (args.includes("--slow")) return files.filter((path) => isSlow(path, starters));
@@ -134,7 +146,9 @@ function selectFiles(
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const rest = args.filter((arg) => !["--quick", "--slow", "--all"].includes(arg) && !isChangedOption(arg));
+  const rest = args.filter(
+    (arg) => !["--quick", "--slow", "--all", "--program"].includes(arg) && !isChangedOption(arg),
+  );
   if (rest.some((arg) => arg.startsWith("-"))) return runPlainly(rest);
   const graph = new ImportGraph(root);
   const files = selectFiles(args, rest, graph);
@@ -144,7 +158,7 @@ async function main(args: readonly string[]): Promise<number> {
     return isChanged ? 0 : 1;
   }
   if (files.length === 1) return runPlainly(files.map((path) => `./${path}`));
-  const isComplete = rest.length === 0 && !isChanged;
+  const isComplete = rest.length === 0 && !isChanged && !args.includes("--program");
   const outcomes = await runAll(files, { graph, isComplete });
   const isCommitted = args.includes("--all") && process.env["UPDATE_TIMINGS"] === "1";
   if (isComplete) saveTimings(root, outcomes, { isCommitted });

@@ -36,6 +36,16 @@ export const packageFiles: readonly string[] = [
   "test/packages/old-host.ts",
 ];
 
+/** Builds the native executable, which takes minutes. Its name hides it from `bun test`. */
+export const nativeSample = "test/native/sample.ts";
+
+/** Returns the end-to-end tests that can start another executable. The other package tests build their own. */
+export function programTests(files: readonly string[], graph: ImportGraph): readonly string[] {
+  const users = graph.dependentsOf(["tools/harness/program.ts"]);
+  const endToEnd = files.filter((path) => users.has(path) && /^test\/(?!packages\/|windows\/)/u.test(path));
+  return [...endToEnd, "test/packages/old-host.ts", nativeSample];
+}
+
 /**
  * Returns the files that start a process, or import a helper that does. Product code counts only for its own tests:
  * an agent in the test's process can run scripts, but rarely does.

@@ -21,6 +21,7 @@
  * `--restores on` instead kills servers at `--rounds N` (30) random moments of a restore, under writes.
  * `--porcupine on` instead has Porcupine judge `--histories N` (200) of transactions and trees, each with one fault,
  * and checks their change streams. It needs Go. `--stale-reads on` plants a bug that must fail it.
+ * `--other-build PATH` runs each server on that build of Proconsul at every other start.
  * `--rounds N` ends the run early, after N faults.
  *
  * Exits 0 if the history is valid, 1 if it is not or a server crashed or did not recover, and 2 on a usage error. The
@@ -65,6 +66,7 @@ interface Options {
   readonly hasBackups: boolean;
   readonly faults: readonly FaultName[];
   readonly program: string | undefined;
+  readonly otherBuild: string | undefined;
   readonly folder: string | undefined;
   readonly judge: string | undefined;
 }
@@ -94,6 +96,7 @@ const flags = [
   "storage",
   "faults",
   "program",
+  "other-build",
   "folder",
   "judge",
 ];
@@ -189,6 +192,7 @@ function parseOptions(argv: readonly string[]): Options {
     hasBackups: isOn("backups"),
     faults: isOn("porcupine") ? parsePorcupineFaults(given.get("faults")) : faults,
     program: given.get("program"),
+    otherBuild: given.get("other-build"),
     folder: given.get("folder"),
     judge: given.get("judge"),
   };

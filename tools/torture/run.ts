@@ -49,6 +49,8 @@ export interface RunOptions {
   readonly faults: readonly FaultName[];
   /** Another executable that accepts Consul's command line. */
   readonly program: string | undefined;
+  /** See `ServersOptions`. */
+  readonly otherBuild?: string | undefined;
   /** Directory for the history; created if missing. */
   readonly folder: string;
   readonly say: (line: string) => void;
@@ -175,6 +177,7 @@ function createServers(options: RunOptions, { names, network, etcd }: Runtime): 
     count: options.servers,
     network,
     program: options.program,
+    otherBuild: options.otherBuild,
     hasAcls: options.hasAcls,
     hasZones: options.hasZones === true,
     settings: [

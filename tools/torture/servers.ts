@@ -28,6 +28,8 @@ export interface ServersOptions {
   readonly network: TestNetwork;
   /** Executable that accepts Consul's command line; defaults to Proconsul. */
   readonly program: string | undefined;
+  /** Another build of Proconsul. Even servers begin with it, and each server changes builds at each start. */
+  readonly otherBuild?: string | undefined;
   /** Enables ACLs. Requests without a token use the management token. */
   readonly hasAcls: boolean;
   /** Spreads the servers over three redundancy zones, and makes the last one a read replica. */
@@ -94,6 +96,9 @@ export class Servers implements AsyncDisposable {
     slot.isKilled = false;
     slot.incarnation += 1;
     slot.earlier += slot.agent?.output() ?? "";
+
+    const { otherBuild = this.#options.program } = this.#options;
+    const program = (number + slot.incarnation) % 2 === 0 ? this.#options.program : otherBuild;
     slot.agent = this.#cluster.start({
       name: `s${number}`,
       host: number,
@@ -112,7 +117,7 @@ export class Servers implements AsyncDisposable {
           : []),
         ...(this.#options.hasAcls ? [`-hcl=${accessSettings}`] : []),
       ],
-      ...(this.#options.program === undefined ? {} : { program: this.#options.program }),
+      ...(program === undefined ? {} : { program }),
       ...(this.#clocks === undefined ? {} : { env: this.#clocks.environment(number) }),
     });
   }
