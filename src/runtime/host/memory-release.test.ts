@@ -88,3 +88,67 @@ test.each([
   }
   expect(due).toEqual([...steps]);
 });
+
+function repeat(count: number, value: number): number[] {
+  return Array<number>(count).fill(value);
+}
+
+describe.each(["shrink", "collect"])("the CPU time that a %s causes starts no cycle", (cause) => {
+  test.each([
+    { name: "as measured", steady: 0.06, effect: [0.06, 0.12, 0.08] },
+    { name: "just below the limit", steady: 0.099, effect: repeat(8, 0.01) },
+    { name: "for ten minutes", steady: 0.06, effect: repeat(120, 0.2) },
+    { name: "on two whole cores", steady: 0.06, effect: repeat(6, 2) },
+    { name: "on a slow, idle machine", steady: 0, effect: repeat(3, 1) },
+  ])("$name", ({ steady, effect }) => {
+    expect(countSteps(cause, steady, effect)).toBeLessThanOrEqual(2);
+  });
+});
+
+test("recompiling in late waves starts no cycle", () => {
+  const waves = (share: number): number[] => [0, 0, share, ...repeat(20, 0), share];
+  expect(countSteps("shrink", 0.06, waves(0.3))).toBe(1);
+  expect(countSteps("shrink", 0.06, waves(1))).toBe(2);
+});
+
+/** Counts a step in the two hours after a burst. Each run adds the shares of `effect` to the following samples. */
+function countSteps(step: string, steady: number, effect: readonly number[]): number {
+  const times = new MemoryReleaseSchedule(0, { cpuMs: 0, heapBytes: smallHeap });
+  let pending = [1, 1];
+  let cpuMs = 0;
+  let count = 0;
+  for (let nowMs = sweepMs; nowMs <= 7_200_000; nowMs += sweepMs) {
+    cpuMs += (steady + (pending.shift() ?? 0)) * sweepMs;
+    if (times.sample(nowMs, { cpuMs, heapBytes: smallHeap }) !== step) continue;
+    pending = [...effect];
+    count += 1;
+  }
+  return count;
+}
+
+test.each([
+  { name: "heavy bursts a minute apart", burst: 5_000, pause: 12, steps: ["collect", "shrink", "release"] },
+  {
+    name: "light bursts after a long pause",
+    burst: busy,
+    pause: 70,
+    steps: ["collect", "shrink", "release"],
+  },
+  { name: "light bursts soon after a shrink", burst: busy, pause: 12, steps: ["collect", "release"] },
+])("releases memory after $name", ({ burst, pause, steps }) => {
+  const round = [burst, ...repeat(pause, quiet)];
+  const due = samples([...round, ...round, ...round, ...round]).filter((step) => step !== "-");
+  expect(due).toEqual(["shrink", "release", ...steps, ...steps, ...steps]);
+});
+
+test("shrinks after every burst of entries", () => {
+  const times = new MemoryReleaseSchedule(0, { cpuMs: 0, heapBytes: smallHeap });
+  const due = Array.from({ length: 120 }, (_, index) =>
+    times.sample((index + 1) * sweepMs, {
+      cpuMs: 0,
+      heapBytes: smallHeap,
+      appliedIndex: 1_000 * Math.floor(index / 12),
+    }),
+  );
+  expect(due.filter((step) => step === "shrink")).toHaveLength(10);
+});

@@ -11,6 +11,9 @@
  *
  * An agent that has been idle since its start shrinks instead of collecting: it will not run its startup code again.
  *
+ * The steps cost CPU time themselves, and so does recompiling after a shrink. Neither may start the steps over forever:
+ * see `ShrinkGate` and `#restart`. No step applies entries, so a burst of those is always real.
+ *
  * A large heap is not shrunk: that pauses for about 1.5 ms per MiB, and leader leases are short.
  */
 import { unreachable } from "../../lib/assert.ts";
@@ -40,6 +43,45 @@ const releaseAgainMs = 600_000;
 const shrunkHeapBytesMax = 160 * 1024 * 1024;
 const checkIntervalMs = 5_000;
 
+/** Uninterrupted idle time after which the code in use counts as compiled again. */
+const settledAfterMs = 300_000;
+/** Recompiling took up to a quarter of a core, and three times the share of a steady load. */
+const recompileShareMin = 0.4;
+const recompileFactorMin = 10;
+const idleShare = 0.005;
+
+/**
+ * Allows another shrink only after a burst that recompiling does not explain.
+ *
+ * Recompiling scales with the load before the shrink, by a factor that depends on the machine. The assumed factor
+ * doubles with each shrink until the agent settles, so a cycle of shrinks ends on any machine.
+ */
+class ShrinkGate {
+  #isOpen = true;
+  #factor = recompileFactorMin;
+  /** Highest share of a core that is attributed to the last shrink. */
+  #recompileShare = 0;
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  recordBurst(share: number, isApplying: boolean): void {
+    this.#isOpen ||= isApplying || share > this.#recompileShare;
+  }
+
+  recordShrink(steadyShare: number): void {
+    this.#isOpen = false;
+    this.#recompileShare = Math.max(recompileShareMin, this.#factor * Math.max(steadyShare, idleShare));
+    this.#factor *= 2;
+  }
+
+  settle(): void {
+    this.#factor = recompileFactorMin;
+    this.#recompileShare = 0;
+  }
+}
+
 /** Decides which step is due. Has no access to the clock or the collector. */
 export class MemoryReleaseSchedule {
   #last: { readonly nowMs: number; readonly cpuMs: number; readonly appliedIndex: number };
@@ -51,6 +93,11 @@ export class MemoryReleaseSchedule {
   /** The rest of the startup counts as a step. */
   #isAfterStep = true;
   #hasBeenBusy = false;
+  /** True while CPU time alone has kept the agent busy since the last step. */
+  #isBusySinceStep = false;
+  /** The value of `#isBusySinceStep` at the last burst. */
+  #wasRestartedByStep = false;
+  readonly #shrinks = new ShrinkGate();
 
   constructor(nowMs: number, { cpuMs, appliedIndex = 0 }: Usage) {
     this.#last = { nowMs, cpuMs, appliedIndex };
@@ -59,29 +106,49 @@ export class MemoryReleaseSchedule {
   /** Records the usage and returns the step that is due. Call every few seconds. */
   sample(nowMs: number, { cpuMs, heapBytes, appliedIndex = 0 }: Usage): MemoryReleaseStep | undefined {
     const sinceMs = nowMs - this.#last.nowMs;
-    const isBusy =
-      cpuMs - this.#last.cpuMs > quietShareMax * sinceMs ||
-      appliedIndex - this.#last.appliedIndex > (quietEntriesPerSecondMax * sinceMs) / 1_000;
+    const share = (cpuMs - this.#last.cpuMs) / sinceMs;
+    const isApplying = appliedIndex - this.#last.appliedIndex > (quietEntriesPerSecondMax * sinceMs) / 1_000;
+    const isBusy = share > quietShareMax || isApplying;
     // CPU used by the previous step does not count as a burst.
     const isBurst = isBusy && !this.#isAfterStep;
     this.#last = { nowMs, cpuMs, appliedIndex };
     this.#isAfterStep = false;
-    this.#hasBeenBusy ||= isBurst;
-    if (isBurst) this.#done = [];
-    this.#quietMs = isBurst ? 0 : this.#quietMs + sinceMs;
+    this.#isBusySinceStep &&= isBusy && !isApplying;
+
+    if (isBurst) {
+      this.#shrinks.recordBurst(share, isApplying);
+      this.#restart();
+      return undefined;
+    }
+
+    this.#quietMs += sinceMs;
+    if (this.#quietMs >= settledAfterMs) this.#shrinks.settle();
+
     const step = this.#due(heapBytes);
     if (step === undefined) return undefined;
+
     this.#done = [...this.#done, step];
+    if (step === "shrink") this.#shrinks.recordShrink(share);
     if (step === "release") this.#releasedMs = this.#quietMs;
     this.#isAfterStep = true;
+    this.#isBusySinceStep = true;
     return step;
   }
 
+  /** A burst that begins with a step may be that step on a slow machine. The second in a row only delays the rest. */
+  #restart(): void {
+    this.#hasBeenBusy = true;
+    this.#releasedMs -= this.#quietMs;
+    this.#quietMs = 0;
+    if (!this.#isBusySinceStep || !this.#wasRestartedByStep) this.#done = [];
+    this.#wasRestartedByStep = this.#isBusySinceStep;
+  }
+
   #due(heapBytes: number): MemoryReleaseStep | undefined {
-    const isSmall = heapBytes <= shrunkHeapBytesMax;
+    const canShrink = this.#shrinks.isOpen && heapBytes <= shrunkHeapBytesMax;
     if (this.#quietMs >= collectAfterMs && this.#done.length === 0)
-      return isSmall && !this.#hasBeenBusy ? "shrink" : "collect";
-    if (this.#quietMs >= shrinkAfterMs && isSmall && !this.#done.includes("shrink")) return "shrink";
+      return canShrink && !this.#hasBeenBusy ? "shrink" : "collect";
+    if (this.#quietMs >= shrinkAfterMs && canShrink && !this.#done.includes("shrink")) return "shrink";
     if (this.#quietMs < releaseAfterMs) return undefined;
     const isDue = !this.#done.includes("release") || this.#quietMs >= this.#releasedMs + releaseAgainMs;
     return isDue ? "release" : undefined;
