@@ -88,3 +88,7 @@ test.skipIf(process.platform !== "linux").each([
   main.kill("SIGINT");
   expect(await ended).toEqual([null, signal]);
 });
+
+test("the unit gives the agent its own scheduler group", () => {
+  expect(unit).toMatch(/^CPUWeight=\d+$/mu);
+});
