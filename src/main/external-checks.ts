@@ -6,7 +6,7 @@ import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Rng } from "../lib/rng.ts";
 import { readTlsMaterial, type TlsMaterial, type TlsReader } from "../runtime/checks/tls.ts";
-import { hostAddresses } from "../runtime/net/addresses.ts";
+import { createHostResolver } from "../runtime/net/addresses.ts";
 import type { AgentCore } from "./agent-core.ts";
 import type { ProcessHost } from "./process-host.ts";
 
@@ -86,7 +86,7 @@ export class ExternalChecks implements Disposable {
       token: () => agent.tokens.externalChecks,
       io,
       icmp: icmpWithFallback(icmpEcho, io, log),
-      resolve: hostAddresses,
+      resolve: createHostResolver(),
       outputBytesMax: checksConfig.outputMaxSize,
       outputIntervalMs: checksConfig.updateIntervalMs,
     };

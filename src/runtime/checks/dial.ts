@@ -17,7 +17,7 @@ import { refusedAddressText } from "../../wire/external/networks.ts";
 import { peerNames } from "./peer-names.ts";
 import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
-import { hostAddresses } from "../net/addresses.ts";
+import { createHostResolver, type ResolveHost } from "../net/addresses.ts";
 import { listedAuthorities } from "../tls/system-authorities.ts";
 
 /** Happy Eyeballs delay before the next address is tried in parallel. Source: RFC 8305, section 5. */
@@ -27,7 +27,12 @@ const negotiationFailure = /HANDSHAKE_FAILURE|PROTOCOL_VERSION|UNSUPPORTED_PROTO
 const limitsHint =
   " (enable_agent_tls_for_checks applies the agent's tls_min_version, tls_cipher_suites and tls_ecdh_curves: check that the service supports them)";
 
-export type DialTarget = NetAddress & Restricted;
+export interface Resolving {
+  /** Default: a new resolver, which parses the system's files again. */
+  readonly resolveHost?: ResolveHost | undefined;
+}
+
+export type DialTarget = NetAddress & Restricted & Resolving;
 
 /** Parses `host:port`. An empty host means localhost. Throws Go's message for an invalid address. */
 export function dialTarget(network: "tcp" | "udp", address: string): NetAddress {
@@ -57,11 +62,11 @@ function portOf(network: "tcp" | "udp", text: string): number {
 /** Resolves the target's host. Rejects with a Go-style dial error. */
 export async function dialAddresses(
   network: "tcp" | "udp",
-  { host, isAllowed }: DialTarget,
+  { host, isAllowed, resolveHost = createHostResolver() }: DialTarget,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   try {
-    const addresses = await hostAddresses(host, signal);
+    const addresses = await resolveHost(host, signal);
     if (isAllowed === undefined) return addresses;
     if (!addresses.some(isAllowed)) throw new Error(`${host}: ${refusedAddressText}`);
     return addresses.filter(isAllowed);
@@ -164,7 +169,7 @@ export function startTls(
       allowPartialTrustChain: true,
       checkServerIdentity: (_name, certificate) => nameProblem(names, certificate),
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
-      secureContext: material.context?.() ?? contextOf(material),
+      secureContext: selectContext(material, choice),
     });
     const giveUp = (): void => void secured.destroy(new Error("context deadline exceeded"));
     signal.addEventListener("abort", giveUp);
@@ -191,6 +196,13 @@ function nameProblem(names: readonly string[], certificate: PeerCertificate): Er
 }
 
 const systemContext = once(() => createContext({}));
+const unverifiedContext = once(() => createSecureContext());
+
+/** Skips loading the CAs for a check that verifies nothing and has no other TLS settings. */
+function selectContext(material: TlsMaterial, { skipVerify }: CheckTls): SecureContext {
+  if (skipVerify && (material.cert ?? material.limits) === undefined) return unverifiedContext();
+  return material.context?.() ?? contextOf(material);
+}
 
 /** Parses the certificates. Without configured CAs, the context trusts the host's. */
 export function contextOf(material: TlsMaterial): SecureContext {

@@ -6,7 +6,7 @@ import { parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { TailBuffer } from "../../lib/collections/tail-buffer.ts";
 import { CommandOutput } from "../../wire/docker/command-output.ts";
 import { Deadline } from "./deadline.ts";
-import { dial, dialUnix } from "./dial.ts";
+import { dial, dialUnix, type Resolving } from "./dial.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 
 const defaultHost = "unix:///var/run/docker.sock";
@@ -35,7 +35,7 @@ function dockerAddress(host: string): DockerAddress {
 
 /** Sends one request and captures the tail of the response. */
 export async function requestDocker(
-  requested: DockerRequest,
+  requested: DockerRequest & Resolving,
   host: string,
   signal: AbortSignal,
 ): Promise<DockerReply> {
@@ -45,7 +45,7 @@ export async function requestDocker(
     const socket =
       typeof target === "string"
         ? await dialUnix(target, deadline.signal)
-        : await dial(target, deadline.signal);
+        : await dial({ ...target, resolveHost: requested.resolveHost }, deadline.signal);
     const name = typeof target === "string" ? "docker" : shown;
     return await overSocket(
       { request: requested, path: basePath + requested.path, host: name },

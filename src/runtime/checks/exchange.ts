@@ -5,13 +5,17 @@
  */
 import type { HttpProbe } from "../../agent/checks/io.ts";
 import type { NetAddress } from "../../lib/net.ts";
+import { once } from "../../lib/once.ts";
 import { parseProxyUrl, proxyOf } from "../../lib/proxy-environment.ts";
 import { authorityOf, parseClientUrl, type ClientUrl } from "../../wire/http/client-url.ts";
-import { dialTarget, dialUnix, startTls } from "./dial.ts";
+import { dialTarget, dialUnix, startTls, type Resolving } from "./dial.ts";
 import { buildRequest, type HttpProbeResponse } from "./http-request.ts";
 import { sendHttp1 } from "./http1-transport.ts";
 import { dialProxy, proxyAuthorization, dialThroughProxy } from "./proxy.ts";
 import type { TlsMaterial } from "./tls.ts";
+
+/** Loaded on demand: most agents never need it, and save its memory. */
+const loadHttp2 = once(() => import("./http2-transport.ts"));
 
 /** Settings that all checks share. */
 export interface HttpEnvironment {
@@ -30,7 +34,7 @@ export type ExchangeRequest = Omit<HttpProbe, "timeoutMs" | "followRedirects" | 
 
 /** Resolves with the head of the response. `signal` closes the connection at any stage. */
 export async function exchange(
-  requested: ExchangeRequest,
+  requested: ExchangeRequest & Resolving,
   { tls, env, proxy: fixedProxy = "", socketPath = "" }: HttpEnvironment,
   signal: AbortSignal,
 ): Promise<HttpProbeResponse> {
@@ -38,7 +42,12 @@ export async function exchange(
   const request = buildRequest(requested, url);
   if (socketPath !== "") return sendHttp1(request, await dialUnix(socketPath, signal));
   const choice = { serverName: requested.tlsServerName, skipVerify: requested.tlsSkipVerify };
-  const target = { ...targetOf(url), isAllowed: requested.isAllowed, tls: { material: tls, choice } };
+  const target = {
+    ...targetOf(url),
+    isAllowed: requested.isAllowed,
+    resolveHost: requested.resolveHost,
+    tls: { material: tls, choice },
+  };
   const proxy =
     fixedProxy === ""
       ? proxyOf({ protocol: `${url.scheme}:`, hostname: target.host, port: url.port }, env)
@@ -47,7 +56,7 @@ export async function exchange(
   const forwarder = url.scheme === "http" && proxy?.protocol !== "socks5:" ? proxy : undefined;
   let socket = await (forwarder === undefined
     ? dialThroughProxy(target, proxy, signal)
-    : dialProxy(forwarder, signal, target.tls));
+    : dialProxy(forwarder, signal, target));
   const close = (): void => void socket.destroy();
   signal.addEventListener("abort", close);
   try {
@@ -61,8 +70,7 @@ export async function exchange(
     const secured = await startTls(socket, { ...target.tls, host: target.host, protocols }, signal);
     socket = secured.socket;
     if (secured.protocol !== "h2") return await sendHttp1(request, socket);
-    // Loaded on demand: most agents never need it, and save its memory.
-    return await (await import("./http2-transport.ts")).sendHttp2(request, socket);
+    return await (await loadHttp2()).sendHttp2(request, socket);
   } catch (error) {
     close();
     throw error;

@@ -3,6 +3,7 @@ import type { HttpProbe, HttpProbeResult } from "../../agent/checks/io.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import { once } from "../../lib/once.ts";
 import { TailBuffer, type CapturedOutput } from "../../lib/collections/tail-buffer.ts";
 import {
   parseClientUrl,
@@ -13,9 +14,13 @@ import {
 } from "../../wire/http/client-url.ts";
 import { codingsOf } from "../../wire/http/response-parser.ts";
 import { Deadline } from "./deadline.ts";
+import type { Resolving } from "./dial.ts";
 import { addressOf, exchange, type HttpEnvironment } from "./exchange.ts";
 import type { HttpProbeResponse } from "./http-request.ts";
 import { networkErrorMessage, notTlsMessage } from "./error-messages.ts";
+
+/** Loaded on demand, to save its memory. */
+const loadDecompress = once(() => import("./decompress.ts"));
 
 const redirectsMax = 10;
 const codingsMax = 4;
@@ -37,7 +42,7 @@ interface Hop extends Pick<HttpProbe, "method" | "headers" | "body"> {
 
 /** Follows redirects and captures the tail of the body. The timeout covers all hops and the body. */
 export async function probeHttp(
-  probe: HttpProbe,
+  probe: HttpProbe & Resolving,
   environment: HttpEnvironment,
   signal: AbortSignal,
 ): Promise<HttpProbeResult> {
@@ -138,8 +143,7 @@ async function readTail(
   const codings = codingsOf(`${content},${transfer}`).filter((coding) => coding !== "chunked");
   let body = untilFailure(response.body);
   for (const coding of codings.toReversed().slice(0, codingsMax)) {
-    // Loaded on demand, to save its memory.
-    const { decompress } = await import("./decompress.ts");
+    const { decompress } = await loadDecompress();
     body = untilFailure(decompress(coding, body));
   }
   const tail = new TailBuffer(bytesMax);

@@ -10,7 +10,7 @@ import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { HealthRequest, HealthResponse } from "../../wire/grpc/health.ts";
 import { GrpcExchange, grpcHeaders, openSession } from "../net/http2-client.ts";
 import { Deadline } from "./deadline.ts";
-import { dialTarget, startTls } from "./dial.ts";
+import { dialTarget, startTls, type Resolving } from "./dial.ts";
 import type { HttpEnvironment } from "./exchange.ts";
 import { grpcAuthority } from "./peer-names.ts";
 import { dialThroughProxy } from "./proxy.ts";
@@ -28,7 +28,11 @@ const statusNames: readonly string[] =
 const { unavailable, deadlineExceeded, internal, unknown: unknownCode } = grpcStatus;
 
 /** Resolves when the peer acknowledges a PING. */
-export function probeH2Ping(probe: Http2Probe, tls: TlsMaterial, signal: AbortSignal): Promise<void> {
+export function probeH2Ping(
+  probe: Http2Probe & Resolving,
+  tls: TlsMaterial,
+  signal: AbortSignal,
+): Promise<void> {
   const failed = (stage: Stage, reason: string): Error => {
     const where =
       stage === "dial" || stage === "handshake" ? `Failed to dial to ${probe.address}` : "HTTP2 ping failed";
@@ -41,7 +45,7 @@ export function probeH2Ping(probe: Http2Probe, tls: TlsMaterial, signal: AbortSi
 
 /** Returns the serving status. Uses the HTTPS proxy even if the service has no TLS. */
 export function probeGrpc(
-  probe: GrpcProbe,
+  probe: GrpcProbe & Resolving,
   { tls, env }: HttpEnvironment,
   signal: AbortSignal,
 ): Promise<number> {
@@ -142,7 +146,7 @@ const timeoutText = "context deadline exceeded";
 type Stage = "dial" | "handshake" | "preface" | "session";
 
 interface SessionRequest {
-  readonly probe: Http2Probe;
+  readonly probe: Http2Probe & Resolving;
   readonly tls: TlsMaterial;
   readonly signal: AbortSignal;
   /** Selects the proxy. Default: none. */
@@ -160,7 +164,11 @@ async function withSession<T>(
   let stage: Stage = "dial";
   let socket: Socket | undefined;
   try {
-    const target = { ...dialTarget("tcp", probe.address), isAllowed: probe.isAllowed };
+    const target = {
+      ...dialTarget("tcp", probe.address),
+      isAllowed: probe.isAllowed,
+      resolveHost: probe.resolveHost,
+    };
     socket = await dialThroughProxy(target, proxy?.(target), deadline.signal);
     if (probe.tls !== undefined) {
       stage = "handshake";

@@ -9,6 +9,7 @@ import { runCommand } from "./command.ts";
 import { probeTcp, probeUdp } from "./sockets.ts";
 import { contextOf } from "./dial.ts";
 import type { TlsMaterial } from "./tls.ts";
+import { createHostResolver } from "../net/addresses.ts";
 import { serviceState } from "../windows/services.ts";
 import { isWindows } from "../windows/system.ts";
 
@@ -36,14 +37,24 @@ export function systemCheckIo(options: CheckIoOptions = {}): CheckIo {
   };
   const env = options.env ?? process.env;
   const dockerHost = options.dockerHost ?? "";
+  const resolveHost = createHostResolver();
+
+  // An `import()` resolves its path again at each call.
+  const loadHttp = once(() => import("./http.ts"));
+  const loadHttp2 = once(() => import("./http2.ts"));
+  const loadDocker = once(() => import("./docker.ts"));
+
   return {
-    http: async (probe, signal) => (await import("./http.ts")).probeHttp(probe, { tls: tls(), env }, signal),
-    tcp: (probe, signal) => probeTcp(probe, tls(), signal),
-    udp: probeUdp,
-    h2ping: async (probe, signal) => (await import("./http2.ts")).probeH2Ping(probe, tls(), signal),
-    grpc: async (probe, signal) => (await import("./http2.ts")).probeGrpc(probe, { tls: tls(), env }, signal),
+    http: async (probe, signal) =>
+      (await loadHttp()).probeHttp({ ...probe, resolveHost }, { tls: tls(), env }, signal),
+    tcp: (probe, signal) => probeTcp({ ...probe, resolveHost }, tls(), signal),
+    udp: (probe, signal) => probeUdp({ ...probe, resolveHost }, signal),
+    h2ping: async (probe, signal) =>
+      (await loadHttp2()).probeH2Ping({ ...probe, resolveHost }, tls(), signal),
+    grpc: async (probe, signal) =>
+      (await loadHttp2()).probeGrpc({ ...probe, resolveHost }, { tls: tls(), env }, signal),
     docker: async (request, signal) =>
-      (await import("./docker.ts")).requestDocker(request, dockerHost, signal),
+      (await loadDocker()).requestDocker({ ...request, resolveHost }, dockerHost, signal),
     run: runCommand,
     ...(isWindows ? { serviceState } : {}),
   };

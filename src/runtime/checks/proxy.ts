@@ -1,7 +1,7 @@
 /** Tunnels check connections through a proxy, with HTTP CONNECT or SOCKS5. */
 import type { Socket } from "node:net";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
-import { dial, startTls, type DialTarget, type SecureOptions } from "./dial.ts";
+import { dial, startTls, type DialTarget, type Resolving, type SecureOptions } from "./dial.ts";
 
 const responseBytesMax = 16_384;
 const defaultPorts: Readonly<Record<string, number>> = { "https:": 443, "http:": 80, "socks5:": 1080 };
@@ -30,8 +30,12 @@ function credentials(url: URL): { readonly user: string; readonly password: stri
 type RequestTls = Pick<SecureOptions, "material" | "choice">;
 
 /** Connects to the proxy itself. An HTTPS proxy must pass the request's TLS settings, as in Go, or the system's. */
-export function dialProxy(proxy: URL, signal: AbortSignal, tls?: RequestTls): Promise<Socket> {
-  const target = targetOf(proxy);
+export function dialProxy(
+  proxy: URL,
+  signal: AbortSignal,
+  { tls, resolveHost }: Resolving & { readonly tls?: RequestTls } = {},
+): Promise<Socket> {
+  const target = { ...targetOf(proxy), resolveHost };
   if (proxy.protocol !== "https:") return dial(target, signal);
   const system = { material: {}, choice: { serverName: "", skipVerify: false } };
   if (tls === undefined) return dialTls(target, system, signal);
@@ -39,7 +43,7 @@ export function dialProxy(proxy: URL, signal: AbortSignal, tls?: RequestTls): Pr
   return dialTls(target, { ...tls, choice }, signal).catch(() => dialTls(target, system, signal));
 }
 
-async function dialTls(target: NetAddress, tls: RequestTls, signal: AbortSignal): Promise<Socket> {
+async function dialTls(target: DialTarget, tls: RequestTls, signal: AbortSignal): Promise<Socket> {
   const socket = await dial(target, signal);
   try {
     return (await startTls(socket, { ...tls, host: target.host }, signal)).socket;
@@ -56,7 +60,7 @@ export async function dialThroughProxy(
   signal: AbortSignal,
 ): Promise<Socket> {
   if (proxy === undefined) return dial(target, signal);
-  const socket = await dialProxy(proxy, signal, target.tls);
+  const socket = await dialProxy(proxy, signal, target);
   const close = (): void => void socket.destroy();
   signal.addEventListener("abort", close);
   try {

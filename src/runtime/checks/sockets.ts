@@ -4,13 +4,21 @@ import { isIP } from "node:net";
 import type { TcpProbe, UdpProbe } from "../../agent/checks/io.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { Deadline } from "./deadline.ts";
-import { dial, dialAddresses, dialTarget, startTls } from "./dial.ts";
+import { dial, dialAddresses, dialTarget, startTls, type Resolving } from "./dial.ts";
 import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 
 /** Resolves once connected, after the TLS handshake if requested. */
-export async function probeTcp(probe: TcpProbe, tls: TlsMaterial, signal: AbortSignal): Promise<void> {
-  const target = { ...dialTarget("tcp", probe.address), isAllowed: probe.isAllowed };
+export async function probeTcp(
+  probe: TcpProbe & Resolving,
+  tls: TlsMaterial,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = {
+    ...dialTarget("tcp", probe.address),
+    isAllowed: probe.isAllowed,
+    resolveHost: probe.resolveHost,
+  };
   using deadline = new Deadline(probe.timeoutMs, signal);
   const socket = await dial(target, deadline.signal);
   try {
@@ -25,8 +33,12 @@ export async function probeTcp(probe: TcpProbe, tls: TlsMaterial, signal: AbortS
 }
 
 /** Sends one empty datagram. A response or a timeout passes; a refusal fails. */
-export async function probeUdp(probe: UdpProbe, signal: AbortSignal): Promise<void> {
-  const target = { ...dialTarget("udp", probe.address), isAllowed: probe.isAllowed };
+export async function probeUdp(probe: UdpProbe & Resolving, signal: AbortSignal): Promise<void> {
+  const target = {
+    ...dialTarget("udp", probe.address),
+    isAllowed: probe.isAllowed,
+    resolveHost: probe.resolveHost,
+  };
   using deadline = new Deadline(probe.timeoutMs, signal);
   const [host = ""] = await dialAddresses("udp", target, deadline.signal);
   const remote: NetAddress = { host, port: target.port };

@@ -5,14 +5,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decode, encode, type Answer } from "dns-packet";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { hostAddresses, type NameSources } from "./addresses.ts";
+import { until } from "../testing/until.ts";
+import { createHostResolver, type NameSources, type ResolveHost } from "./addresses.ts";
 import { haveLinux } from "../../../tools/harness/host-needs.ts";
 
 const never = new AbortController().signal;
 const folder = mkdtempSync(join(tmpdir(), "host-addresses-"));
 let server: Socket;
 let sources: NameSources;
+let hostAddresses: ResolveHost;
 const requests: string[] = [];
+/** The server replies once this resolves. */
+let mayReply = Promise.resolve();
 
 /**
  * `moving` returns a new address each time, with a long TTL. `old` ignores AAAA queries, `mute` ignores all, and
@@ -29,10 +33,12 @@ beforeAll(async () => {
       has && type === "A" ? [{ name, type: "A", ttl: 600, data: `127.0.0.${requests.length}` }] : [];
     const code = name.startsWith("broken") ? 2 : has ? 0 : 3;
     const reply = { id: packet.id, type: "response" as const, flags: 0x180 | code };
-    server.send(
-      encode({ ...reply, questions: packet.questions ?? [], answers: responses }),
-      from.port,
-      from.address,
+    void mayReply.then(() =>
+      server.send(
+        encode({ ...reply, questions: packet.questions ?? [], answers: responses }),
+        from.port,
+        from.address,
+      ),
     );
   });
   await new Promise<void>((resolve) => server.bind(0, "127.0.0.1", resolve));
@@ -40,6 +46,7 @@ beforeAll(async () => {
   writeFileSync(hostsFile, "::1 both.test\n127.0.0.9 both.test\n");
   writeFileSync(resolvConf, "search domain.test\n");
   sources = { hostsFile, resolvConf, servers: [`127.0.0.1:${server.address().port}`] };
+  hostAddresses = createHostResolver(sources);
 });
 afterAll(() => {
   server.close();
@@ -51,31 +58,30 @@ const it = test.if(haveLinux());
 
 it("resolves a name on every call, whatever its TTL", async () => {
   const found = new Set<string>();
-  for (let turn = 0; turn < 3; turn += 1)
-    found.add((await hostAddresses("moving.test", never, sources)).join());
+  for (let turn = 0; turn < 3; turn += 1) found.add((await hostAddresses("moving.test", never)).join());
   expect(found.size).toBe(3);
 });
 
 it("returns IP addresses as is, and prefers the hosts file to DNS", async () => {
   requests.length = 0;
-  expect(await hostAddresses("::1", never, sources)).toEqual(["::1"]);
-  expect(await hostAddresses("both.test", never, sources)).toEqual(["127.0.0.9", "::1"]);
+  expect(await hostAddresses("::1", never)).toEqual(["::1"]);
+  expect(await hostAddresses("both.test", never)).toEqual(["127.0.0.9", "::1"]);
   expect(requests).toEqual([]);
 });
 
 it("resolves short names with the search domains", async () => {
-  expect(await hostAddresses("near", never, sources)).toHaveLength(1);
+  expect(await hostAddresses("near", never)).toHaveLength(1);
 });
 
 it("does not wait for a server that ignores AAAA queries", async () => {
-  expect(await hostAddresses("old.test", AbortSignal.timeout(20_000), sources)).toHaveLength(1);
+  expect(await hostAddresses("old.test", AbortSignal.timeout(20_000))).toHaveLength(1);
 });
 
 it("distinguishes a server failure and a timeout from NXDOMAIN", async () => {
-  expect(await rejection(hostAddresses("broken.test", never, sources))).toThrow(
+  expect(await rejection(hostAddresses("broken.test", never))).toThrow(
     "lookup broken.test: server misbehaving",
   );
-  expect(await rejection(hostAddresses("mute.test", AbortSignal.timeout(50), sources))).toThrow(
+  expect(await rejection(hostAddresses("mute.test", AbortSignal.timeout(50)))).toThrow(
     "lookup mute.test: i/o timeout",
   );
 });
@@ -85,9 +91,42 @@ it("asks the next server beside a silent one, for many lookups at once", async (
   await new Promise<void>((resolve) => silent.bind(0, "127.0.0.1", resolve));
   requests.length = 0;
   const servers = [`127.0.0.1:${silent.address().port}`, ...(sources.servers ?? [])];
-  const lookups = Array.from({ length: 50 }, () =>
-    hostAddresses("near", AbortSignal.timeout(20_000), { ...sources, servers }),
-  );
+  const resolveHost = createHostResolver({ ...sources, servers });
+  const lookups = Array.from({ length: 50 }, () => resolveHost("near", AbortSignal.timeout(20_000)));
   expect((await Promise.all(lookups)).flat()).toHaveLength(50);
   silent.close();
+});
+
+it("cancels one lookup, and neither a concurrent nor a later one", async () => {
+  const [finished, pending] = [new AbortController(), new AbortController()];
+  await hostAddresses("moving.test.", finished.signal);
+
+  const gate = Promise.withResolvers<void>();
+  mayReply = gate.promise;
+  requests.length = 0;
+  const other = hostAddresses("moving.test.", never);
+  const cancelled = rejection(hostAddresses("mute.test.", pending.signal));
+  await until("both queries", () => requests.includes("A moving.test") && requests.includes("A mute.test"));
+
+  finished.abort();
+  pending.abort();
+  gate.resolve();
+  expect(await cancelled).toThrow("i/o timeout");
+  expect(await other).toHaveLength(1);
+
+  const later = await Promise.all([hostAddresses("near", never), hostAddresses("near", never)]);
+  expect(later.flat()).toHaveLength(2);
+});
+
+it("applies edits of both files to the next lookup", async () => {
+  const [hostsFile, resolvConf] = [join(folder, "edited-hosts"), join(folder, "edited.conf")];
+  const resolveHost = createHostResolver({ ...sources, hostsFile, resolvConf });
+  writeFileSync(resolvConf, "search domain.test\n");
+  expect(await resolveHost("near", never)).toHaveLength(1);
+
+  writeFileSync(resolvConf, "search test\n");
+  expect(await resolveHost("moving", never)).toHaveLength(1);
+
+  writeFileSync(hostsFile, "127.0.1.1 moving\n");
+  expect(await resolveHost("moving", never)).toEqual(["127.0.1.1"]);
 });

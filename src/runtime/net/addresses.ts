@@ -1,15 +1,15 @@
 /**
- * Resolves hostnames with the hosts file and DNS, without caching.
+ * Resolves hostnames with the hosts file and DNS. DNS answers are not cached.
  *
  * `getaddrinfo` is the last resort: while a name server is silent it blocks a thread of the small pool that also writes
  * files. Measured with 12 such names on two cores: a small file write waited 12 s.
  */
 import { lookup } from "node:dns/promises";
-import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { errnoOf } from "../../lib/errors.ts";
-import { addressesInHosts, nameServersIn, searchNames } from "./host-files.ts";
-import { NameServers } from "./name-servers.ts";
+import { parsedFile } from "../host/parsed-file.ts";
+import { addressesInHosts, parseHosts, parseResolvConf, searchNames } from "./host-files.ts";
+import { NameServers, ResolverPool } from "./name-servers.ts";
 
 /** Resolver configuration. */
 export interface NameSources {
@@ -22,31 +22,40 @@ export interface NameSources {
 const systemSources: NameSources = { hostsFile: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
 
 /** Returns at least one address, IPv4 first. Rejects with a Go-style error, also when `signal` aborts. */
-export async function hostAddresses(
-  host: string,
-  signal: AbortSignal,
-  sources = systemSources,
-): Promise<readonly string[]> {
-  if (isIP(host) !== 0) return [host];
-  // On other platforms these files are not authoritative, and the system resolver does not block.
-  if (process.platform !== "linux") return systemLookup(host, signal);
-  const listed = addressesInHosts(await textOf(sources.hostsFile), host).filter((one) => isIP(one) !== 0);
-  if (listed.length > 0) return [...listed].sort((a, b) => isIP(a) - isIP(b));
-  const resolvConf = await textOf(sources.resolvConf);
-  const servers = new NameServers(
-    sources.servers ?? nameServersIn(resolvConf).filter((one) => isIP(one) !== 0),
-  );
-  let failure: unknown;
-  for (const name of searchNames(host, resolvConf)) {
-    if (signal.aborted) break;
-    const result = await servers.query(name, signal);
-    if (result.addresses.length > 0) return result.addresses;
-    failure ??= result.failure;
-  }
-  // Another system source, such as mDNS or LDAP, may still know the host.
-  if (failure === undefined && !signal.aborted) return systemLookup(host, signal);
-  const reason = errnoOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";
-  throw new Error(`lookup ${host}: ${reason}`, { cause: failure });
+export type ResolveHost = (host: string, signal: AbortSignal) => Promise<readonly string[]>;
+
+/** Creates a resolver that parses the files at first use, and again when they change. */
+export function createHostResolver(sources = systemSources): ResolveHost {
+  const loadHosts = parsedFile(sources.hostsFile, parseHosts);
+  // The runtime's resolvers read options from this file when they are created, so a change replaces them too.
+  const loadDns = parsedFile(sources.resolvConf, (text) => ({
+    conf: parseResolvConf(text),
+    pool: new ResolverPool(),
+  }));
+
+  return async (host, signal) => {
+    if (isIP(host) !== 0) return [host];
+    // On other platforms these files are not authoritative, and the system resolver does not block.
+    if (process.platform !== "linux") return systemLookup(host, signal);
+
+    const listed = addressesInHosts(await loadHosts(), host).filter((one) => isIP(one) !== 0);
+    if (listed.length > 0) return listed.sort((a, b) => isIP(a) - isIP(b));
+
+    const { conf, pool } = await loadDns();
+    const servers = new NameServers(sources.servers ?? conf.servers.filter((one) => isIP(one) !== 0), pool);
+    let failure: unknown;
+    for (const name of searchNames(host, conf)) {
+      if (signal.aborted) break;
+      const result = await servers.query(name, signal);
+      if (result.addresses.length > 0) return result.addresses;
+      failure ??= result.failure;
+    }
+
+    // Another system source, such as mDNS or LDAP, may still know the host.
+    if (failure === undefined && !signal.aborted) return systemLookup(host, signal);
+    const reason = errnoOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";
+    throw new Error(`lookup ${host}: ${reason}`, { cause: failure });
+  };
 }
 
 async function systemLookup(host: string, signal: AbortSignal): Promise<readonly string[]> {
@@ -59,14 +68,5 @@ async function systemLookup(host: string, signal: AbortSignal): Promise<readonly
   } catch (error) {
     const reason = signal.aborted ? "i/o timeout" : "no such host";
     throw new Error(`lookup ${host}: ${reason}`, { cause: error });
-  }
-}
-
-/** Returns "" if the file cannot be read. */
-async function textOf(path: string): Promise<string> {
-  try {
-    return await readFile(path, "utf8");
-  } catch {
-    return "";
   }
 }

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
-import { addressesInHosts, searchNames, portInServices } from "./host-files.ts";
+import { addressesInHosts, parseHosts, parseResolvConf, searchNames, portInServices } from "./host-files.ts";
 
 test("hosts file lookup returns all addresses, ignoring case and comments", () => {
   const text =
-    "127.0.0.1 localhost\n# 10.0.0.9 web\n10.0.0.1\tweb.test web # web2\r\n\n::1 Web\n10.0.0.2 other\n";
-  expect(addressesInHosts(text, "WEB.")).toEqual(["10.0.0.1", "::1"]);
-  expect(addressesInHosts(text, "web2")).toEqual([]);
-  expect(addressesInHosts("", "web")).toEqual([]);
+    "127.0.0.1 localhost\n# 10.0.0.9 web\n10.0.0.1\tweb.test web # web2\r\n\n::1 Web.\n10.0.0.2 other\n";
+  expect(addressesInHosts(parseHosts(text), "WEB.")).toEqual(["10.0.0.1", "::1"]);
+  expect(addressesInHosts(parseHosts(text), "web2")).toEqual([]);
+  expect(addressesInHosts(parseHosts(""), "web")).toEqual([]);
 });
 
 test.each([
@@ -20,7 +20,7 @@ test.each([
     names: ["web.x.a.test", "web.x"],
   },
 ])("$host is queried as $names", ({ conf, host, names }) => {
-  expect(searchNames(host, conf)).toEqual(names);
+  expect(searchNames(host, parseResolvConf(conf))).toEqual(names);
 });
 
 test("service ports are looked up by protocol and name", () => {

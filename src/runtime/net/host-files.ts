@@ -4,33 +4,56 @@
  * Sources: hosts(5), resolv.conf(5), services(5).
  */
 
-/** Addresses of a host in the text of a `hosts` file, in its order. */
-export function addressesInHosts(text: string, host: string): readonly string[] {
-  const wanted = withoutDot(host.toLowerCase());
-  return fieldLines(text).flatMap(([address, ...names]) =>
-    address !== undefined && names.some((name) => name.toLowerCase() === wanted) ? [address] : [],
-  );
+/** Addresses by lowercase name, without a final dot. */
+export type Hosts = ReadonlyMap<string, readonly string[]>;
+
+export function parseHosts(text: string): Hosts {
+  const hosts = new Map<string, string[]>();
+  for (const [address = "", ...names] of fieldLines(text)) {
+    for (const name of new Set(names.map(hostKey))) {
+      const addresses = hosts.get(name);
+      if (addresses === undefined) hosts.set(name, [address]);
+      else addresses.push(address);
+    }
+  }
+  return hosts;
+}
+
+/** Returns the addresses of a host in the order of the file. */
+export function addressesInHosts(hosts: Hosts, host: string): readonly string[] {
+  return hosts.get(hostKey(host)) ?? [];
+}
+
+function hostKey(name: string): string {
+  return withoutDot(name.toLowerCase());
+}
+
+export interface ResolvConf {
+  readonly servers: readonly string[];
+  readonly search: readonly string[];
+  readonly ndots: number;
+}
+
+export function parseResolvConf(text: string): ResolvConf {
+  const lines = fieldLines(text);
+  const options = lines.flatMap(([key, ...words]) => (key === "options" ? words : []));
+  return {
+    servers: lines.flatMap(([key, address]) => (key === "nameserver" ? (address ?? []) : [])),
+    // The last line wins. `domain` is the legacy form of `search`.
+    search: lines.findLast(([key]) => key === "search" || key === "domain")?.slice(1) ?? [],
+    ndots: Number(options.findLast((word) => /^ndots:\d+$/u.test(word))?.slice("ndots:".length) ?? 1),
+  };
 }
 
 /**
  * Returns the names to query, in order. A name with fewer than `ndots` dots tries the search domains first. Others are
  * first tried as given.
  */
-export function searchNames(host: string, resolvConf: string): readonly string[] {
+export function searchNames(host: string, { search, ndots }: ResolvConf): readonly string[] {
   if (host.endsWith(".")) return [withoutDot(host)];
-  const lines = fieldLines(resolvConf);
-  // The last line wins. `domain` is the legacy form of `search`.
-  const search = lines.findLast(([key]) => key === "search" || key === "domain")?.slice(1) ?? [];
-  const options = lines.flatMap(([key, ...words]) => (key === "options" ? words : []));
-  const ndots = Number(options.findLast((word) => /^ndots:\d+$/u.test(word))?.slice("ndots:".length) ?? 1);
   const inDomains = search.map((domain) => withoutDot(`${host}.${domain}`));
   const dots = host.split(".").length - 1;
   return dots >= ndots ? [host, ...inDomains] : [...inDomains, host];
-}
-
-/** Returns the name servers in the text of a `resolv.conf`, in its order. */
-export function nameServersIn(resolvConf: string): readonly string[] {
-  return fieldLines(resolvConf).flatMap(([key, address]) => (key === "nameserver" ? (address ?? []) : []));
 }
 
 /** The port of a service such as "tcp/https" in the text of a `services` file. */

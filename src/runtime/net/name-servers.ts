@@ -11,6 +11,7 @@ const headStartMs = 300;
 const notFoundDelayMs = 500;
 /** Time to wait for AAAA records once A records have arrived. Longer than in RFC 8305, since no user is waiting. */
 const resolutionDelayMs = 300;
+const idleResolversMax = 8;
 
 const notFoundCodes: ReadonlySet<unknown> = new Set(["ENOTFOUND", "ENODATA"]);
 
@@ -24,8 +25,10 @@ export interface NameResult {
 export class NameServers {
   /** `undefined` stands for the runtime's own reading of the system's configuration. */
   #servers: readonly (string | undefined)[];
+  readonly #pool: ResolverPool;
 
-  constructor(servers: readonly string[]) {
+  constructor(servers: readonly string[], pool: ResolverPool) {
+    this.#pool = pool;
     // The runtimes drop the zone of a link-local address that is set explicitly.
     this.#servers =
       servers.length === 0 ? [undefined] : servers.map((one) => (one.includes("%") ? undefined : one));
@@ -43,7 +46,7 @@ export class NameServers {
       run: async () => {
         if (signal.aborted) return undefined;
         pending.add(rank);
-        const result = await queryServer(name, server, over.signal);
+        const result = await this.#pool.query(name, server, over.signal);
         pending.delete(rank);
         if (result.failure !== undefined) {
           if (errnoOf(result.failure) !== "ECONNREFUSED") failure ??= result.failure;
@@ -66,15 +69,27 @@ export class NameServers {
   }
 }
 
-/** Queries the A and AAAA records of a name. */
-async function queryServer(
-  name: string,
-  server: string | undefined,
-  signal: AbortSignal,
-): Promise<NameResult> {
-  // A new resolver per query: it caches for the TTL, which may outlast a container's address.
-  const resolver = new Resolver();
-  if (server !== undefined) resolver.setServers([server]);
+/** Reuses the runtime's resolvers. Each serves one name at a time, because `cancel` ends all of its queries. */
+export class ResolverPool {
+  readonly #idle: Resolver[] = [];
+
+  async query(name: string, server: string | undefined, signal: AbortSignal): Promise<NameResult> {
+    // Without an explicit server, the cache of a used resolver cannot be cleared.
+    if (server === undefined) return queryAddresses(name, new Resolver(), signal);
+
+    const resolver = this.#idle.pop() ?? new Resolver();
+    // A change of servers clears the cached answers, whose TTL may outlast a container's address.
+    resolver.setServers([]);
+    resolver.setServers([server]);
+
+    const result = await queryAddresses(name, resolver, signal);
+    if (this.#idle.length < idleResolversMax) this.#idle.push(resolver);
+    return result;
+  }
+}
+
+/** Queries the A and AAAA records of a name. Leaves no query pending. */
+async function queryAddresses(name: string, resolver: Resolver, signal: AbortSignal): Promise<NameResult> {
   const cancel = (): void => resolver.cancel();
   signal.addEventListener("abort", cancel);
   const v4 = resolver.resolve4(name);

@@ -10,7 +10,7 @@ import {
   type NetAddress,
   type NetListener,
 } from "../../lib/net.ts";
-import { hostAddresses } from "./addresses.ts";
+import { createHostResolver } from "./addresses.ts";
 import { SocketConnection, toNetworkError } from "./socket-connection.ts";
 import { bindDatagrams } from "./udp.ts";
 import { serveDatagrams } from "./udp-server.ts";
@@ -23,14 +23,19 @@ export const systemNet: Net = {
   listen: listenTcp,
   bindUdp: (at, receive) => bindDatagrams(at, receive).catch(throwNetworkError),
   serveUdp: (at, serve) => serveDatagrams(at, serve).catch(throwNetworkError),
-  resolve: async (host) => {
+  resolve: createResolve(),
+};
+
+function createResolve(): Net["resolve"] {
+  const resolveHost = createHostResolver();
+  return async (host) => {
     try {
-      return await hostAddresses(host, AbortSignal.timeout(resolveTimeoutMs));
+      return await resolveHost(host, AbortSignal.timeout(resolveTimeoutMs));
     } catch (error) {
       throw toLookupError(host, error);
     }
-  },
-};
+  };
+}
 
 function throwNetworkError(error: unknown): never {
   throw toNetworkError(error);
