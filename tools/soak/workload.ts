@@ -8,14 +8,16 @@ export interface WorkloadTarget {
   readonly dnsPort: number;
   /** File in the agent's config directory, rewritten before each reload. */
   readonly configFile: string;
+  /** Names the objects of an iteration. A name may repeat once they have been removed. */
+  readonly nameOf: (turn: number) => string;
 }
 
 /** Number of iterations whose objects exist at the same time. */
 const aliveTurns = 20;
 const turnsToReload = 50;
 const hangUpMs = 50;
-/** Slightly above the minimum depth limit of the gossip queue. */
-const waitingEvents = 4_200;
+/** Slightly above the size of the buffers of recent events. */
+const retainedEvents = 600;
 
 export class Workload {
   readonly #target: WorkloadTarget;
@@ -31,15 +33,15 @@ export class Workload {
     this.#resolver.setServers([`127.0.0.1:${target.dnsPort}`]);
   }
 
-  /** Fills the event queue, which retains events for future members, so that it does not count as growth. */
+  /** Fills the buffers of recent events, so that they do not count as growth. */
   async fill(): Promise<void> {
-    for (let event = 0; event < waitingEvents; event += 1)
+    for (let event = 0; event < retainedEvents; event += 1)
       await this.#put("/v1/event/fire/fill", String(event));
   }
 
   /** Runs one iteration; `turn` counts from 0. */
   async turn(turn: number): Promise<void> {
-    const name = nameOf(turn);
+    const name = this.#target.nameOf(turn);
     await this.#make(turn, name);
     await Promise.all([this.#read(name), this.#sendRequest(name), this.#hangUp(name)]);
     if (turn >= aliveTurns) await this.#remove(turn - aliveTurns);
@@ -121,7 +123,7 @@ export class Workload {
   }
 
   async #remove(turn: number): Promise<void> {
-    const name = nameOf(turn);
+    const name = this.#target.nameOf(turn);
     await this.#put(`/v1/agent/service/deregister/${name}`, undefined);
     // Also destroys the node's session, which in every other iteration deletes its key.
     await this.#put("/v1/catalog/deregister", { Node: `node-${name}` });
@@ -172,10 +174,6 @@ export class Workload {
     this.failed = [...this.failed.slice(-9), what];
     this.failures += 1;
   }
-}
-
-function nameOf(turn: number): string {
-  return `soak-${turn}`;
 }
 
 function parsed(text: string): object {
