@@ -31,6 +31,8 @@ export interface Layout {
   readonly token?: string;
   /** Runs `cluster init` and `cluster join`. A program without them gets equivalent settings. */
   readonly isSecured?: boolean;
+  /** Gives the equivalent settings also to a program that has `cluster init`. */
+  readonly skipsInit?: boolean;
   /** Replaces the agent with another program, whose readiness the caller awaits. */
   readonly command?: (at: number, configFile: string) => readonly string[];
 }
@@ -128,7 +130,8 @@ export class Cluster implements AsyncDisposable {
     const { program, serverCount = 3, clientCount = 0, isSecured = false, command } = layout;
     this.#program = program.includes("/") ? resolve(program) : program;
     this.#token = layout.token ?? (isSecured ? randomUUID() : "");
-    this.#hasInit = isSecured && command === undefined && /^\s+cluster\s/mu.test(await this.#run("-help"));
+    const mayInit = isSecured && command === undefined && layout.skipsInit !== true;
+    this.#hasInit = mayInit && /^\s+cluster\s/mu.test(await this.#run("-help"));
     if (isSecured && !this.#hasInit) await this.#createCertificates();
     const register = async (member: Member): Promise<void> => {
       if (command === undefined) await member.untilLists("/v1/catalog/nodes", `"${member.address}"`);

@@ -67,7 +67,7 @@ function render(value: number, maximumSignificantDigits = 3): string {
   return value.toLocaleString("en", { maximumSignificantDigits });
 }
 
-function renderCell(values: readonly number[]): string {
+export function renderCell(values: readonly number[]): string {
   if (values.some(Number.isNaN)) return "failed";
   if (values.length < 2) return values.map((value) => render(value)).join();
   return `${render(median(values))} (${render(Math.min(...values))}–${render(Math.max(...values))})`;

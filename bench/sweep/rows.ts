@@ -4,7 +4,7 @@ import { AdsProxy } from "../../tools/harness/ads-proxy.ts";
 import type { HttpClient, Reply } from "../support/http-client.ts";
 import { jsonOf, ports } from "../support/cluster.ts";
 import { appToken, hostOf, type Datacenter } from "./datacenter.ts";
-import { queryTcp, queryUdp } from "./dns.ts";
+import { queryTcp, queryUdp } from "../support/dns-queries.ts";
 
 export const clientCount = 4;
 

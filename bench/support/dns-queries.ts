@@ -2,7 +2,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { ports, type Member } from "../support/cluster.ts";
+import { ports, type Member } from "./cluster.ts";
 
 const typeCodes = { A: 1, PTR: 12, SRV: 33 };
 type RecordType = keyof typeof typeCodes;
