@@ -124,7 +124,9 @@ async function replaceFile(path: string, write: (aside: string) => Promise<void>
 
 async function main(): Promise<void> {
   const root = join(import.meta.dirname, "../..");
-  const { values } = parseArgs({ options: { entry: { type: "string" }, out: { type: "string" }, native: { type: "boolean" } } });
+  const { values } = parseArgs({
+    options: { entry: { type: "string" }, out: { type: "string" }, native: { type: "boolean" } },
+  });
   const ui = await uiPlugin();
   const options: BuildOptions = {
     entry: values.entry ?? join(root, "src/main.ts"),

@@ -33,7 +33,11 @@ function renderJson(build: CliBuild): string {
       Prerelease: "",
       BuildDate: build.buildDate === "" ? goZeroTime : build.buildDate,
       RPC: protocol,
-      Product: { Name: "Proconsul", Version: build.version, ...(build.isNative === true && { Build: "native" }) },
+      Product: {
+        Name: "Proconsul",
+        Version: build.version,
+        ...(build.isNative === true && { Build: "native" }),
+      },
     },
     null,
     3,

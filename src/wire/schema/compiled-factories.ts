@@ -1,4 +1,4 @@
-/** Finds code that the build has compiled. The native build replaces this module: see `tools/build/native/codecs.ts`. */
+/** Finds code that the build has compiled. The native build replaces this module (`tools/build/native/codecs.ts`). */
 
 /** Binds generated code to the values that it names. */
 export type Factory = (scope: Readonly<Record<string, unknown>>) => unknown;

@@ -34,7 +34,8 @@ Bun.plugin({
 
 for (const path of filesBelow(root, "src")) {
   if (!path.endsWith(".ts") || isTestFile(path) || path.startsWith("src/ui/")) continue;
-  const mayDeclare = path.startsWith("src/wire/") || /\/wire\/schema\//u.test(readFileSync(join(root, path), "utf8"));
+  const mayDeclare =
+    path.startsWith("src/wire/") || /\/wire\/schema\//u.test(readFileSync(join(root, path), "utf8"));
   if (mayDeclare) await import(join(root, path));
 }
 

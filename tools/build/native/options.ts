@@ -19,7 +19,8 @@ interface NativeBuild {
 
 /** Omits `readerPlugin`, whose output loses the types of the readers. Throws on another system than Linux. */
 export async function nativeOptions({ entry, outfile, hardening, ui }: NativeBuild): Promise<BuildConfig> {
-  if (process.platform !== "linux") throw new Error("the native build needs Linux, and cannot be cross-compiled");
+  if (process.platform !== "linux")
+    throw new Error("the native build needs Linux, and cannot be cross-compiled");
 
   const output = { outfile, aot: true, aotHarden: hardening };
   return {
