@@ -11,7 +11,7 @@ const mutation: ClusterMutation = {
 };
 
 /** Reads a damaged snapshot, which only about one seed in fifty does. It runs first. */
-const rareSeed = 58;
+const rareSeed = 67;
 
 test("seeds lose nothing to storage faults, and repair them", () => {
   runSeedsUntil([...faults, ...repairs], (next) => {

@@ -204,6 +204,7 @@ export class Driver {
     return new Scrubber({
       ...this.#deps,
       currentSnapshot: () => ({ index: core.status().snapshotIndex, term: core.status().snapshotTerm }),
+      appliedIndex: () => this.applier.appliedIndex,
       takeSnapshot: () => (this.applier.appliedIndex === 0 ? Promise.resolve() : this.snapshotter.take()),
       compact: () => {
         this.input({ kind: "compact" });

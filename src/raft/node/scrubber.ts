@@ -34,6 +34,7 @@ export interface ScrubberDeps {
   readonly metrics: Metrics;
   /** Returns the end of the snapshot that the log relies on; index 0 if there is none. */
   currentSnapshot(): SnapshotEnd;
+  appliedIndex(): LogIndex;
   /** Resolves once an intact snapshot of the applied state is stored. */
   takeSnapshot(): Promise<unknown>;
   /** Makes the core forget all entries that its snapshot covers, and returns the last of them. */
@@ -139,7 +140,7 @@ export class Scrubber {
       const parts = [...this.#unrepaired];
       this.#unrepaired.clear();
       try {
-        await this.#repair(parts.includes("log"));
+        await this.#repairWithRetry(parts.includes("log"));
         log.info("repaired the damaged data");
       } catch (error) {
         if (isDamage(error)) return this.#deps.failed(error);
@@ -150,6 +151,16 @@ export class Scrubber {
       }
     }
     this.#repairing = undefined;
+  }
+
+  /** A damaged entry may be applied from memory during the first attempt. A second snapshot then covers it. */
+  async #repairWithRetry(includesLog: boolean): Promise<void> {
+    try {
+      await this.#repair(includesLog);
+    } catch (error) {
+      if (!isDamage(error) || this.#deps.appliedIndex() <= this.#deps.currentSnapshot().index) throw error;
+      await this.#repair(includesLog);
+    }
   }
 
   async #repair(includesLog: boolean): Promise<void> {
