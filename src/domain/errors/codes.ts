@@ -8,6 +8,7 @@ import type { ErrorCode, StatusCode } from "./code.ts";
 
 // Availability
 export const noLeader: ErrorCode = { text: "No cluster leader" };
+export const certificateRejected: ErrorCode = { text: "tls: failed to verify certificate", at: "anywhere" };
 export const notLeader: ErrorCode = { text: "node is not the leader" };
 export const raftShutdown: ErrorCode = { text: "raft is already shutdown" };
 export const transferInProgress: ErrorCode = { text: "leadership transfer in progress" };

@@ -109,6 +109,7 @@ const leaderChangeCodes = [
 
 /** Tests whether a snapshot save may succeed at the next leader. Consul and earlier releases pass Raft's errors on. */
 export function mayRetrySave(error: unknown): boolean {
+  if (hasCode(error, codes.certificateRejected)) return false;
   return mayRetry(error, true) || hasCode(error, ...leaderChangeCodes);
 }
 
