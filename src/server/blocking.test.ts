@@ -132,14 +132,20 @@ test("a late query whose index any restore has lowered returns after a second, a
 
   const returned: number[] = [];
   const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
-  for (const MinQueryIndex of [5, 6, 9, 10]) {
+  const query = (MinQueryIndex: number): void => {
     const options = { MinQueryIndex, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
     const read: Read<number> = (scope) => ({ index: kvGet(scope, key).index, value: MinQueryIndex });
     void blockingRead({ server, caller }, options, read).then(({ value }) => returned.push(value));
-  }
+  };
 
+  for (const index of [5, 6, 9, 10]) query(index);
   await clock.pass(999);
   expect(returned).toEqual([]);
   await clock.pass(1);
   expect(returned).toEqual([6, 9]);
+
+  await clock.pass(server.settings.maxQueryTimeMs);
+  query(8);
+  await clock.pass(2_000);
+  expect(returned).not.toContain(8);
 });

@@ -227,7 +227,7 @@ function mayBeLowered({ server, scope }: ScopedContext, index: number): boolean 
   const { clock, restores, settings } = server;
   return (
     scope.changes.predatesRestore(index) &&
-    clock.monotonicMs() < restores.lastMs(scope, clock) + settings.maxQueryTimeMs
+    clock.monotonicMs() < restores.latestPossibleMs(scope, clock) + settings.maxQueryTimeMs
   );
 }
 

@@ -55,12 +55,17 @@ export function newRequestState(retention: Retention): RequestState {
 
 class RestoreTracker {
   #lastMs = -Infinity;
-  #isWatching = false;
+  #firstCallMs: number | undefined;
 
   /** Returns the monotonic time of the last restore since the first call; `-Infinity` without one. */
   lastMs(scope: Scope, clock: Clock): number {
-    if (!this.#isWatching) scope.watches.onReplaced(() => (this.#lastMs = clock.monotonicMs()));
-    this.#isWatching = true;
+    if (this.#firstCallMs === undefined) scope.watches.onReplaced(() => (this.#lastMs = clock.monotonicMs()));
+    this.#firstCallMs ??= clock.monotonicMs();
     return this.#lastMs;
+  }
+
+  /** Like `lastMs`, but allows for a restore before the first call. */
+  latestPossibleMs(scope: Scope, clock: Clock): number {
+    return Math.max(this.lastMs(scope, clock), this.#firstCallMs ?? 0);
   }
 }
