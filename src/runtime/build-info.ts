@@ -27,7 +27,7 @@ export function buildInfo(): BuildInfo {
     compatibleVersion: "1.16.4",
     revision: typeof PROCONSUL_REVISION === "string" ? PROCONSUL_REVISION : "",
     buildDate: typeof PROCONSUL_BUILD_DATE === "string" ? PROCONSUL_BUILD_DATE : "",
-    isNative: typeof PROCONSUL_IS_NATIVE === "boolean",
+    ...(typeof PROCONSUL_IS_NATIVE === "boolean" && { isNative: true }),
     runtime:
       process.versions.bun === undefined ? `node ${process.versions.node}` : `bun ${process.versions.bun}`,
   };

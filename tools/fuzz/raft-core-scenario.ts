@@ -108,10 +108,14 @@ export class RaftCoreScenario {
   #send(message: RaftRequest): void {
     this.#inboundId += 1;
     this.#requests.add(this.#inboundId);
-    const before = storedState(this.#server.core.status());
+    const before = this.#server.core.status();
     const effects = this.#step({ kind: "request", inboundId: this.#inboundId, message });
+
+    // A server that finds its snapshot contradicted stops reporting a leader (R16).
+    const after = this.#server.core.status();
+    const expected = after.isDiverged ? { ...before, leader: undefined } : before;
     this.#expect(
-      effects.refused.length === 0 || before === storedState(this.#server.core.status()),
+      effects.refused.length === 0 || storedState(expected) === storedState(after),
       "a refused request changes nothing",
     );
   }
