@@ -63,11 +63,13 @@ export class ByzantinePeer {
     const { lastIndex, lastTerm, term: currentTerm } = this.#listener.status();
     const newTerm = term(currentTerm + 1);
     const index = logIndex(lastIndex + 1);
+    // The server may have rejected another sender for this term, whose log contradicted its snapshot.
+    const address = "correct:8300";
     return {
       kind: "appendEntries",
-      header: { protocolVersion, id: serverId("n2"), address: "n2:8300" },
+      header: { protocolVersion, id: serverId("n2"), address },
       term: newTerm,
-      leader: "n2:8300",
+      leader: address,
       prevLogIndex: lastIndex,
       prevLogTerm: lastTerm,
       entries: [{ index, term: newTerm, type: entryType.noop, data: new Uint8Array(0) }],
