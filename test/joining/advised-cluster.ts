@@ -12,16 +12,17 @@ export class AdvisedCluster extends AsyncDisposableStack {
   /** The management token. */
   token = "";
 
-  /** The first server creates the cluster. With `promotionTime`, does not wait for the server's vote. */
-  async add(promotionTime?: string): Promise<LocalMachine> {
+  /** The first server creates the cluster. With `version`, autopilot gives no vote to one with an older version. */
+  async add(version?: string): Promise<LocalMachine> {
     const settings = `performance { raft_multiplier = 2 }
-      autopilot { server_stabilization_time = "${promotionTime ?? "100ms"}", cleanup_dead_servers = false }`;
+      autopilot { server_stabilization_time = "100ms", cleanup_dead_servers = false, upgrade_version_tag = "${version === undefined ? "" : "v"}" }
+      node_meta { v = "${version ?? "none"}" }`;
     const machine = this.use(await LocalMachine.create(`s${this.servers.length + 1}`, { settings }));
     const [first] = this.servers;
     this.servers.push(machine);
 
     await machine.setUp(first === undefined ? init : await first.invite("-server"));
-    await machine.start(first === undefined || promotionTime === undefined ? "agent/ready" : "status/peers");
+    await machine.start(first === undefined || version === undefined ? "agent/ready" : "status/peers");
     this.token ||= machine.read("config/management.token").trim();
     return machine;
   }

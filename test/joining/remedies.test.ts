@@ -91,8 +91,8 @@ describe("a server with a restore that no other has received", () => {
 });
 
 describe("the replacement of a sole server that has stopped", () => {
-  async function replace(cluster: AdvisedCluster, promotionTime?: string) {
-    const [old, next] = [await cluster.add(promotionTime), await cluster.add(promotionTime)];
+  async function replace(cluster: AdvisedCluster, versions: readonly string[] = []) {
+    const [old, next] = [await cluster.add(versions[0]), await cluster.add(versions[1])];
     await cluster.write(old, "kept");
     await cluster.untilKeys(next, ["kept"]);
     await old.stop();
@@ -113,7 +113,7 @@ describe("the replacement of a sole server that has stopped", () => {
 
   test("keeps the data through a recovery, although it had no vote", async () => {
     await using cluster = new AdvisedCluster();
-    const { next, remedy } = await replace(cluster, "1h");
+    const { next, remedy } = await replace(cluster, ["2.0.0", "1.0.0"]);
     expect((await diagnosisOf(next)).Voters).toEqual(["s1"]);
 
     await recover(next, remedy);
