@@ -58,7 +58,7 @@ interface CallerDeps {
 }
 
 /** Reads `Token`, which some request types lack, such as those for a server's own status. */
-function secretOfRequest(request: unknown): string {
+export function secretOfRequest(request: unknown): string {
   return (request as { readonly Token?: string }).Token ?? "";
 }
 

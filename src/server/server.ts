@@ -49,6 +49,7 @@ import { restOfCall, untilRestore } from "./freshness/moved-query.ts";
 import { ReadIndex } from "./freshness/read-index.ts";
 import { ReadRelay } from "./freshness/relay.ts";
 import { QueryMovedError } from "./waiting-queries.ts";
+import { toRemoteCall } from "./federation/local-tokens.ts";
 
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
@@ -190,7 +191,8 @@ export class Server implements RpcService {
     if (datacenter !== undefined && datacenter !== "" && datacenter !== settings.datacenter) {
       if (remoteDatacenter === undefined) throw new RpcError(codes.noPathToDatacenter.text);
       // The remote servers enforce ACLs and forward to their leader.
-      const reply = remoteDatacenter(datacenter).call(method, request, signal);
+      const remote = toRemoteCall({ server: this.#context, scope: this.#context.store }, { method, request });
+      const reply = remoteDatacenter(datacenter).call(remote.method, remote.request, signal);
       return traceRemote(method.job?.trace, { method, request }, reply);
     }
     const call = {

@@ -4,6 +4,7 @@ import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { ServerCaller } from "../../rpc/call-server.ts";
 import {
+  failedPingIntervalMs,
   RemoteDatacenters,
   remoteWaitMs,
   type RemoteDatacentersDeps,
@@ -34,8 +35,9 @@ export function remoteDatacenters(
   wan: Pick<GossipNode, "members" | "roundTripMs"> | undefined,
 ): RemoteDatacenters {
   const picks = rng.fork("datacenters");
+  const members = (): readonly ServerMember[] => (wan === undefined ? [] : serverMembers(wan));
   const membersOf = (datacenter: string): readonly ServerMember[] =>
-    (wan === undefined ? [] : serverMembers(wan)).filter(({ info }) => info.datacenter === datacenter);
+    members().filter(({ info }) => info.datacenter === datacenter);
   return new RemoteDatacenters({
     ...caller,
     clock,
@@ -44,9 +46,45 @@ export function remoteDatacenters(
       membersOf(datacenter)
         .filter(({ member }) => member.status === "alive")
         .map(({ info }) => info),
+    failedServersOf: (datacenter) => failedServers(members(), datacenter),
     gossipRoundTripMs: ({ name }) => wan?.roundTripMs(name),
     isKnown: (datacenter) => membersOf(datacenter).some(({ member }) => member.status !== "left"),
   });
+}
+
+/** Omits a server whose address a live one has taken, since that one would forward the request to itself. */
+function failedServers(members: readonly ServerMember[], datacenter: string): readonly ServerInfo[] {
+  const taken = new Set(
+    members.filter(({ member }) => member.status === "alive").map(({ address }) => address),
+  );
+  return members
+    .filter(({ member, address }) => member.status === "failed" && !taken.has(address))
+    .map(({ info }) => info)
+    .filter((info) => info.datacenter === datacenter);
+}
+
+/** Pings the servers of each datacenter from the failure of its last one, until one is alive or all are removed. */
+export function pingFailedDatacenters(
+  clock: Clock,
+  wan: Pick<GossipNode, "onMember">,
+  datacenters: RemoteDatacenters,
+): Disposable {
+  const timers = new Map<string, Disposable>();
+  const ping = (datacenter: string): void => {
+    timers.get(datacenter)?.[Symbol.dispose]();
+    timers.delete(datacenter);
+    if (!datacenters.pingFailed(datacenter)) return;
+
+    const timer = clock.after(failedPingIntervalMs, () => ping(datacenter));
+    timers.set(datacenter, timer);
+  };
+
+  const following = wan.onMember(({ member }) => ping(member.tags["dc"] ?? ""));
+  return {
+    [Symbol.dispose]: () => {
+      for (const task of [following, ...timers.values()]) task[Symbol.dispose]();
+    },
+  };
 }
 
 /** Builds a secondary CA's client for the primary datacenter. `token` returns the replication token. */

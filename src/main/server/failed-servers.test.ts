@@ -23,7 +23,8 @@ import { internalEventFire } from "../../wire/rpc/gossip-methods.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import { kvsApply, kvsGet, sessionRenew, statusLeader } from "../../wire/rpc/methods.ts";
 import { internalManualVirtualIps } from "../../wire/rpc/virtual-ip-methods.ts";
-import { remoteDatacenters } from "./datacenter-rpc.ts";
+import { pingFailedDatacenters, remoteDatacenters } from "./datacenter-rpc.ts";
+import type { MemberEvent, MemberStatus } from "../../ports/members.ts";
 
 type Method = RpcMethod<unknown, unknown>;
 const writes = [kvsApply, aclBootstrap, internalManualVirtualIps, internalEventFire] as Method[];
@@ -53,7 +54,13 @@ async function cluster(route: "client" | "remote") {
     defer: (run) =>
       link.roundTripMs === 0 ? queueMicrotask(run) : void clock.after(link.roundTripMs / 2, run),
   });
-  const state = { leader: second as string, slow: first as string, delayMs: 0, hangingDial: "" };
+  const state = {
+    leader: second as string,
+    slow: first as string,
+    delayMs: 0,
+    hangingDial: "",
+    pingCount: 0,
+  };
   const received: string[] = [];
   const listeners: RpcListener[] = [];
   for (const host of hosts) {
@@ -64,7 +71,11 @@ async function cluster(route: "client" | "remote") {
         return method.reply.zero;
       }),
     );
-    const service = testService([...stubs, testMethod(statusLeader, async () => `${state.leader}:8300`)]);
+    const leader = async (): Promise<string> => {
+      state.pingCount += 1;
+      return state.leader && `${state.leader}:8300`;
+    };
+    const service = testService([...stubs, testMethod(statusLeader, leader)]);
     const restore = async (): Promise<undefined> => {
       received.push(host);
       if (host === state.slow) await pause(clock, state.delayMs);
@@ -79,7 +90,7 @@ async function cluster(route: "client" | "remote") {
     to.host === state.hangingDial ? new Promise(() => undefined) : plain.connect(to, options);
   const pool = new RpcPool({ net: { ...plain, connect }, clock }, serverPoolOptions);
   const template = must(testPool.members()[0], "the pool has a server");
-  const members = hosts.map((address) => ({ ...template, name: address, address }));
+  const members = hosts.map((address: string) => ({ ...template, name: address, address }));
   const gossip = { ...testPool, members: () => members, roundTripMs: () => link.gossipMs };
   const rng: Rng = { ...seededRng(1), below: () => 0, fork: () => rng };
   const datacenters = remoteDatacenters({ clock, rng }, { pool }, gossip);
@@ -110,6 +121,7 @@ async function cluster(route: "client" | "remote") {
     for (const host of frozen) network.cut(host);
   };
   return {
+    clock,
     network,
     link,
     state,
@@ -242,6 +254,101 @@ test("a frozen datacenter is failing, and its calls end when gossip declares it 
   expect(await send(kvsGet)(0)).toBe("Remote DC has no server currently reachable");
   for (const member of members) member.status = "left";
   expect(await send(kvsGet)(0)).toBe("No path to datacenter");
+});
+
+describe("a datacenter whose servers have all failed in gossip", () => {
+  const down = "Remote DC has no server currently reachable";
+
+  async function failed(...unreachable: readonly string[]) {
+    const world = await cluster("remote");
+    const listeners = new Set<(event: MemberEvent) => void>();
+    const onMember = (listener: (event: MemberEvent) => void): Disposable => {
+      listeners.add(listener);
+      return { [Symbol.dispose]: () => void listeners.delete(listener) };
+    };
+    const pinging = pingFailedDatacenters(world.clock, { onMember }, world.datacenters);
+    const declare = (status: MemberStatus, members = world.members): void => {
+      for (const member of members) {
+        member.status = status;
+        for (const listener of listeners) listener({ kind: "update", member });
+      }
+    };
+
+    for (const host of unreachable) world.network.cut(host);
+    declare("failed");
+    await world.clock.pass(1);
+    return { ...world, declare, pinging };
+  }
+
+  test("is reached through a server that responds, also after a long time without calls", async () => {
+    const { send, save, clock, datacenters } = await failed(first);
+    expect([await send(kvsGet)(0), await send(kvsApply)(0), await save()(1)]).toEqual([
+      second,
+      second,
+      second,
+    ]);
+
+    await clock.pass(serverPoolOptions.idleTimeoutMs + 1_000);
+    expect([await send(kvsGet)(0), datacenters.timeoutMs("dc1")]).toEqual([second, 1_500]);
+  });
+
+  test("serves stale reads without a leader", async () => {
+    const { send, clock, state } = await failed();
+    state.leader = "";
+    await clock.pass(10_000);
+    expect(await send(kvsGet, { AllowStale: true })(0)).toBe(first);
+  });
+
+  test("fails 100 calls at once while it is dead, and returns with the next ping", async () => {
+    const { send, clock, network, state } = await failed(...hosts);
+    network.heal(second);
+    for (const after of Array.from({ length: 100 }, () => send(kvsGet))) expect(await after(0)).toBe(down);
+
+    await clock.pass(2_000);
+    expect([await send(kvsGet)(0), state.pingCount]).toEqual([second, 1]);
+  });
+
+  test("moves 100 reads from a server that freezes", async () => {
+    const { send, freeze, clock, received } = await failed();
+    await freeze(first);
+    for (let call = 0; call < 100; call += 1) send(kvsGet);
+    await clock.pass(800);
+    expect(received).toEqual(Array.from({ length: 100 }, () => second));
+  });
+
+  test("fails at once after its servers have missed a ping", async () => {
+    const { send, freeze, clock } = await failed();
+    await freeze(...hosts);
+    await clock.pass(4_000);
+    expect(await send(kvsApply)(0)).toBe(down);
+  });
+
+  test("prefers a server that is alive again, and ends the pings", async () => {
+    const { send, declare, members, clock, state } = await failed();
+    declare("alive", members.slice(1, 2));
+    await clock.pass(10_000);
+    expect([await send(kvsGet)(0), state.pingCount]).toEqual([second, 3]);
+  });
+
+  test("uses no server that has left, or whose address a live one has taken", async () => {
+    const { send, declare, members } = await failed();
+    const former = must(members[1], "there are three servers");
+    declare("left", members.slice(0, 1));
+    members.push({ ...former, name: "new", status: "alive", tags: { ...former.tags, dc: "dc2" } });
+    expect(await send(kvsGet)(0)).toBe(hosts[2]);
+  });
+
+  test("gets no ping after the shutdown", async () => {
+    const { pinging, declare, clock, state } = await failed();
+    declare("failed");
+    await clock.pass(1);
+    state.pingCount = 0;
+
+    pinging[Symbol.dispose]();
+    declare("failed");
+    await clock.pass(10_000);
+    expect(state.pingCount).toBe(0);
+  });
 });
 
 test("a datacenter's round trip outlasts its idle connections", async () => {

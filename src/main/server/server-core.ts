@@ -10,7 +10,7 @@ import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
 import { LeaderForwarder, type LeaderForwarderDeps } from "../../rpc/leader-forwarder.ts";
 import type { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
-import { remoteDatacenters } from "./datacenter-rpc.ts";
+import { pingFailedDatacenters, remoteDatacenters } from "./datacenter-rpc.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
@@ -62,6 +62,7 @@ import { joiningHost } from "../joining/admission.ts";
 import { pruneMember } from "../gossip/force-leave.ts";
 import { findMissingTokens } from "../../server/joining/findings.ts";
 import { hasSetupRecord } from "../../runtime/joining/setup-record.ts";
+import { findLocalToken } from "../../server/federation/local-tokens.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -123,7 +124,7 @@ async function assemble(
   opened.adopt(trackServerFailures({ pool, grpc }, members));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
-  const datacenters = remoteDatacenters(deps, { pool, grpc, timeouts }, wan);
+  const datacenters = openDatacenters(deps, { pool, grpc, timeouts }, { wan, opened });
   const forwarder = leaderForwarder(deps, { pool, grpc, timeouts, status: () => running.consensus.status() });
   const joining = joiningHost(deps);
   const running: RunningServer = await startServer({
@@ -180,6 +181,16 @@ async function assemble(
       await opened.closeAll();
     },
   };
+}
+
+function openDatacenters(
+  deps: ServerCoreDeps,
+  caller: Parameters<typeof remoteDatacenters>[1],
+  { wan, opened }: Pick<Transports, "wan" | "opened">,
+): RemoteDatacenters {
+  const datacenters = remoteDatacenters(deps, caller, wan);
+  if (wan !== undefined) opened.adopt(pingFailedDatacenters(deps.clock, wan, datacenters));
+  return datacenters;
 }
 
 function leaderForwarder(
@@ -256,7 +267,14 @@ function usersSnapshots(
     clock,
     datacenter: config.datacenter,
     access: context.access,
-    remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
+    remote: routedSnapshots(
+      client,
+      (transfer, datacenter) => datacenters.transfer(transfer, datacenter),
+      (target) =>
+        findLocalToken({ server: context, scope: context.store }, target.token) === undefined
+          ? target
+          : { ...target, token: "" },
+    ),
     forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
     holdSave: (save, signal) => server.holdSave(save, signal),
     requireAmountSupport: () => context.consensus.gate.require(features.indexRaise),

@@ -21,6 +21,8 @@ const initialRoundTripMs = 1_000;
 /** Least wait for a datacenter: less than the 2 s of an impatient DNS client. */
 const datacenterTimeoutMsMin = 1_500;
 const failingTimeoutMsMin = 200;
+/** Interval at which `pingFailed` must be called. */
+export const failedPingIntervalMs = 2_000;
 
 export interface RemoteDatacentersDeps extends ServerCaller {
   readonly clock: Clock;
@@ -28,6 +30,8 @@ export interface RemoteDatacentersDeps extends ServerCaller {
   readonly timeouts?: CallTimeouts;
   /** Returns the servers that are alive in the WAN pool. */
   serversOf(datacenter: string): readonly RpcServer[];
+  /** Returns the servers that have failed in the WAN pool. Their RPC port may still be reachable. */
+  failedServersOf?(datacenter: string): readonly RpcServer[];
   /** Reports whether the WAN pool has a server of the datacenter that has not left, even a failed one. */
   isKnown(datacenter: string): boolean;
   /** Returns the round trip of the WAN pool's recent probes of the server, if there were any. */
@@ -46,11 +50,15 @@ export class RemoteDatacenters {
   constructor(deps: RemoteDatacentersDeps) {
     this.#deps = deps;
     this.#lists = new ListServers({ ...deps, retention: deps.pool.retention });
-    const alternatives = ({ datacenter = "" }: RpcServer): readonly RpcServer[] => deps.serversOf(datacenter);
+    const alternatives = ({ datacenter = "" }: RpcServer): readonly RpcServer[] =>
+      this.#serversOf(datacenter);
     const isGone = (server: RpcServer): boolean =>
       !alternatives(server).some(({ name }) => name === server.name);
+    // Not `alternatives`, which depends on this estimate.
     const expectedRoundTripMs = (server: RpcServer): number =>
-      deps.gossipRoundTripMs(server) ?? this.#roundTripMs(alternatives(server)) ?? initialRoundTripMs;
+      deps.gossipRoundTripMs(server) ??
+      this.#roundTripMs(deps.serversOf(server.datacenter ?? "")) ??
+      initialRoundTripMs;
     this.#monitor = new ServerMonitor({ ...deps, alternatives, isGone, expectedRoundTripMs });
   }
 
@@ -59,7 +67,7 @@ export class RemoteDatacenters {
    * silent server. If all servers have failed, it covers only the response of one that has just recovered.
    */
   timeoutMs(datacenter: string): number {
-    const servers = this.#deps.serversOf(datacenter);
+    const servers = this.#serversOf(datacenter);
     if (servers.length === 0) return failingTimeoutMsMin;
     const roundTripMs = this.#roundTripMs(servers);
     const readMs = (roundTripMs ?? initialRoundTripMs) + tickMs;
@@ -73,7 +81,7 @@ export class RemoteDatacenters {
     return Math.max(datacenterTimeoutMsMin, untilPingMs + 2 * responseMs + readMs);
   }
 
-  /** Calls reject as `tryEach` does, or with `RpcError` if no server is alive. */
+  /** Calls reject as `tryEach` does, or with `RpcError` if no server is alive or responds. */
   rpc(datacenter: string): Rpc {
     return {
       call: async (method, original, signal) => {
@@ -101,6 +109,24 @@ export class RemoteDatacenters {
     });
   }
 
+  /** Pings the failed servers of a datacenter that has no live one. Returns false if there is nothing to ping. */
+  pingFailed(datacenter: string): boolean {
+    if (this.#deps.serversOf(datacenter).length > 0) return false;
+
+    const failed = this.#deps.failedServersOf?.(datacenter) ?? [];
+    for (const server of failed) this.#monitor.ping(server);
+    return failed.length > 0;
+  }
+
+  /** Returns the live servers, or else the failed ones that respond. No call waits for a ping. */
+  #serversOf(datacenter: string): readonly RpcServer[] {
+    const alive = this.#deps.serversOf(datacenter);
+    if (alive.length > 0) return alive;
+
+    const failed = this.#deps.failedServersOf?.(datacenter) ?? [];
+    return failed.filter((server) => this.#monitor.isResponding(server, failedPingIntervalMs));
+  }
+
   /** Returns the longest round trip that has been measured to the servers of one datacenter. */
   #roundTripMs(servers: readonly RpcServer[]): number | undefined {
     const { pool, gossipRoundTripMs } = this.#deps;
@@ -113,11 +139,10 @@ export class RemoteDatacenters {
   }
 
   #choiceIn(datacenter: string, list?: ListRoute): ServerChoice {
-    const { clock, serversOf } = this.#deps;
     return {
-      clock,
+      clock: this.#deps.clock,
       monitor: this.#monitor,
-      servers: () => serversOf(datacenter),
+      servers: () => this.#serversOf(datacenter),
       choose: (servers) =>
         list?.choose(() => this.#monitor.healthy(servers)) ?? this.#choose(datacenter, servers),
     };

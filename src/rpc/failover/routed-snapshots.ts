@@ -1,28 +1,33 @@
-import type { SnapshotService } from "../service.ts";
+import type { SnapshotService, SnapshotTarget } from "../service.ts";
 import type { SnapshotClient } from "../snapshot/snapshot-client.ts";
 import type { Transfer } from "./server-monitor.ts";
 
-/** Sends snapshot requests to the server that `route` chooses and monitors. */
+/** Sends snapshot requests to the server that `route` chooses and monitors. `prepare` returns what is sent. */
 export function routedSnapshots(
   client: SnapshotClient,
   route: <T>(transfer: Transfer<T>, datacenter: string) => Promise<T>,
+  prepare = (target: SnapshotTarget): SnapshotTarget => target,
 ): SnapshotService {
   return {
     save: (target) =>
       route(
-        { kind: "save", signal: target.signal, send: (to, handle) => client.save(to, { ...target, handle }) },
+        {
+          kind: "save",
+          signal: target.signal,
+          send: (to, handle) => client.save(to, { ...prepare(target), handle }),
+        },
         target.datacenter,
       ),
     authorize: (target) =>
       route(
-        { kind: "read", send: (to, handle) => client.authorize(to, { ...target, handle }) },
+        { kind: "read", send: (to, handle) => client.authorize(to, { ...prepare(target), handle }) },
         target.datacenter,
       ),
     restore: (archive, target, onReport) =>
       route(
         {
           kind: "restore",
-          send: (to, handle) => client.restore(to, archive, { ...target, handle, onReport }),
+          send: (to, handle) => client.restore(to, archive, { ...prepare(target), handle, onReport }),
         },
         target.datacenter,
       ),

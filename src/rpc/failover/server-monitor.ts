@@ -228,6 +228,23 @@ export class ServerMonitor {
     });
   }
 
+  /** Asks a server for its leader in the background. A response counts for `isResponding` and `healthy`. */
+  ping(server: RpcServer): void {
+    void this.#check(server);
+  }
+
+  /** Tests whether a server that is pinged every `intervalMs` responds in time, on a connection that is still open. */
+  isResponding(server: RpcServer, intervalMs: number): boolean {
+    if (this.#watches.get(server.name)?.isSilent === true) return false;
+
+    const { clock, pool } = this.#deps;
+    return clock.monotonicMs() - pool.lastReceivedMs(server) <= intervalMs + this.#checkTimeoutMs(server);
+  }
+
+  #checkTimeoutMs(server: RpcServer): number {
+    return Math.max(checkTimeoutMsMin, this.responseTimeoutMs(server));
+  }
+
   /** Returns the time in which a running server responds to a request that it need not wait for, including the dial. */
   responseTimeoutMs(server: RpcServer): number {
     const measured = this.#deps.pool.roundTrip(server);
@@ -244,7 +261,7 @@ export class ServerMonitor {
 
   /** Returns the leader's host:port according to the server, "" for none, or `undefined` if the call fails. */
   async #check(server: RpcServer): Promise<string | undefined> {
-    const timeoutMs = Math.max(checkTimeoutMsMin, this.responseTimeoutMs(server));
+    const timeoutMs = this.#checkTimeoutMs(server);
     const call = { method: statusLeader, request: statusLeader.request.zero, timeoutMs };
     try {
       const leader = await this.#deps.pool.call(server, call);

@@ -6,6 +6,7 @@ import { aclTokens } from "../../state/acl/tables.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { type Caller, type ServerContext, type ScopedContext, unusedId } from "../context.ts";
 import { features } from "../../wire/gossip/features.ts";
+import { withoutLocalToken } from "../federation/local-tokens.ts";
 
 /** Placeholder for redacted secrets. */
 export const hiddenSecret = "<hidden>";
@@ -31,15 +32,17 @@ export function resolvesTokens({ server, scope }: ScopedContext): boolean {
   return isPrimary(server) || (hasLocalTokens(server) && aclTokens.index(scope.cluster) > 0);
 }
 
-/** Sends an RPC to the primary datacenter, which owns global ACL data. */
+/** Forwards a caller's request to the primary datacenter, which owns the global data. */
 export function callPrimary<Q extends { readonly Datacenter: string }, R>(
-  { server, caller }: { readonly server: ServerContext; readonly caller: Pick<Caller, "signal"> },
+  { server, caller }: { readonly server: ServerContext; readonly caller: Pick<Caller, "signal" | "scope"> },
   method: RpcMethod<Q, R>,
   request: Q,
 ): Promise<R> {
   if (server.primary === undefined) throw new RpcError("No path to datacenter");
-  const { primaryDatacenter } = requireAcls(server).settings;
-  return server.primary.call(method, { ...request, Datacenter: primaryDatacenter }, caller.signal);
+
+  const remote = withoutLocalToken({ server, scope: caller.scope }, request);
+  const { primaryDatacenter } = server.access?.settings ?? server.settings;
+  return server.primary.call(method, { ...remote, Datacenter: primaryDatacenter }, caller.signal);
 }
 
 /** Clients match the message suffix. The HTTP API maps it to 403. */

@@ -36,6 +36,7 @@ import { isForeign } from "../federation/guard/provenance.ts";
 import { revokeForeignToken } from "../federation/guard/revocation.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { aclRead } from "../../wire/acl/row-checks.ts";
+import { findLocalToken } from "../federation/local-tokens.ts";
 
 /** Redacts the secret unless the caller has `acl:write`. */
 export function redacted<T extends { readonly SecretID: string }>(token: T, authorizer: Authorizer): T {
@@ -208,7 +209,9 @@ const remove = endpoint({
     if (token !== undefined && token.SecretID === request.Token)
       throw new RpcError("Deletion of the request's authorization token is not permitted");
     if (token !== undefined && isHeld({ server, scope: caller.scope }, token)) {
-      await revokeForeignToken(server, token.AccessorID, forward);
+      // A local token can delete only this datacenter's copy.
+      const isLocalCaller = findLocalToken({ server, scope: caller.scope }, request.Token) !== undefined;
+      await revokeForeignToken(server, token.AccessorID, isLocalCaller ? undefined : forward);
       return token.AccessorID;
     }
     if (!isPrimary(server) && token?.Local !== true) return forward();

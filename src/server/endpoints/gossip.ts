@@ -19,6 +19,7 @@ import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { enforce } from "../../acl/declared-checks.ts";
 import { eventWrite } from "../../wire/acl/row-checks.ts";
+import { withoutLocalToken } from "../federation/local-tokens.ts";
 
 /** The gossip pools that keyring operations reach. */
 export interface KeyringPools {
@@ -64,7 +65,8 @@ export function gossipEndpoints({ events, keyrings }: GossipDependencies): reado
   const keyringOperation = endpoint({
     method: internalKeyringOperation,
     validate: (_server, request) => void parseOperation(request),
-    handle: (server, request) => operate(keyrings, server, request),
+    handle: (server, request, { scope }) =>
+      operate(keyrings, server, withoutLocalToken({ server, scope }, request)),
   });
   return [eventFire, keyringOperation];
 }

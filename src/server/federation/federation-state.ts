@@ -7,16 +7,12 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance } from "../catalog/visible-rows.ts";
 import { proposeFederationState } from "../../fsm/federation/federation-commands.ts";
+import { toPrimaryUnless } from "../acl/common.ts";
 
 /** Each datacenter's leader writes its own state, which is forwarded to the primary. */
 const apply = endpoint({
   method: methods.federationStateApply,
-  forward: ({ primary, settings }, request, { signal }) =>
-    primary?.call(
-      methods.federationStateApply,
-      { ...request, Datacenter: settings.primaryDatacenter },
-      signal,
-    ),
+  forward: toPrimaryUnless(methods.federationStateApply, ({ primary }) => primary === undefined),
   handle: async ({ consensus, clock }, request) => {
     const { Op, State } = request;
     if (State === null || State.Datacenter === "")

@@ -31,6 +31,11 @@ function rows(
   return methods.map(({ name }) => [name, kinds]);
 }
 
+/** Tests for a write of data that the primary datacenter owns. */
+export function isGlobalWrite({ name }: { readonly name: string }): boolean {
+  return replicatedBy.has(name);
+}
+
 interface WriteThroughDeps {
   readonly primary: Rpc;
   readonly clock: Clock;

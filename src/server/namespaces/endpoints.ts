@@ -49,6 +49,7 @@ import { servicesIndex } from "../../state/catalog/tables.ts";
 import { requireDiskSpace } from "../space/admission.ts";
 import { namespaceFeature } from "../../wire/gossip/features.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
+import { callPrimary } from "../acl/common.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -59,13 +60,7 @@ async function write(
   request: NamespaceWriteRequest,
   caller: Caller,
 ): Promise<Namespace> {
-  const { primary, settings } = server;
-  if (primary !== undefined)
-    return primary.call(
-      namespaceWrite,
-      { ...request, Datacenter: settings.primaryDatacenter },
-      caller.signal,
-    );
+  if (server.primary !== undefined) return callPrimary({ server, caller }, namespaceWrite, request);
   const { authorizer, scope } = caller;
   const row = { ...request.Namespace, Name: validName(request.Namespace.Name) };
   if (!authorizer.in(foldNamespace(row.Name)).mayNamespace("write"))
@@ -119,13 +114,15 @@ function creationProblem(scope: Scope, { Name }: Namespace): string | undefined 
 /** Only marks the namespace. `namespaceRemoval` does the rest. */
 const remove = endpoint({
   method: namespaceDelete,
-  handle: async ({ consensus, clock, primary, settings }, request, { scope, signal }) => {
+  handle: async (server, request, caller) => {
+    const { consensus, clock, primary } = server;
+    const { scope } = caller;
     const Name = validName(request.Name);
     if (Name === defaultNamespace)
       throw new RpcError(`${codes.invalidNamespace.text}: the default namespace cannot be deleted`);
     // A namespace from before this datacenter became a secondary one is its own.
     if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0)
-      return primary.call(namespaceDelete, { ...request, Datacenter: settings.primaryDatacenter }, signal);
+      return callPrimary({ server, caller }, namespaceDelete, request);
     const route = findRouteInto(scope.in(Name));
     if (route !== undefined)
       throw new RpcError(

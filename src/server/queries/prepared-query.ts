@@ -36,6 +36,7 @@ import { failOver } from "./query-failover.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { collectSliced, mapSliced } from "../../lib/async/sliced-work.ts";
 import { requireDiskSpace } from "../space/admission.ts";
+import { toRemoteQuery } from "../federation/local-tokens.ts";
 
 /** The index of replies that do not support blocking. */
 const noIndex = 1;
@@ -172,7 +173,7 @@ function failoverDeps(server: ServerContext, caller: Caller): Parameters<typeof 
     execute: (request, signal) => {
       if (request.Datacenter === localDatacenter) return executeRemote(server, request, caller);
       if (others === undefined) throw new RpcError("no path to other datacenters");
-      return others.execute(request, signal);
+      return others.execute(toRemoteQuery({ server, scope: caller.scope }, request), signal);
     },
   };
 }

@@ -194,6 +194,18 @@ test("every token can be revoked during a pause", async () => {
   expect([await validCount(), guard.status().Count]).toEqual([0, 3]);
 });
 
+test("a local token can revoke a held token", async () => {
+  const [main, site] = [await cluster(1), await cluster(2)];
+  const held = await populate(site);
+  const policy = await site.policy({ Name: "admin", Rules: 'acl = "write"' });
+  const { SecretID: Token } = await site.token({ Local: true, Policies: [policy] });
+  const { server } = await follow(site, main);
+  await site.clock.pass(2000);
+
+  await server.call(aclTokenDelete, { ...asRoot, Token, TokenID: held.AccessorID });
+  expect(findTokenBySecret(site.store, held.SecretID)).toBeUndefined();
+});
+
 test.each([
   { name: "a new secondary", first: {}, second: {} },
   { name: "a secondary of Consul", first: { isConsul: true }, second: { isConsul: true } },

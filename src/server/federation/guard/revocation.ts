@@ -9,13 +9,13 @@ import { unlessRefused } from "../../refused.ts";
 export async function revokeForeignToken(
   { consensus, roundRequests }: ServerContext,
   accessor: string,
-  forward: () => Promise<unknown>,
+  forward?: () => Promise<unknown>,
 ): Promise<void> {
   const refusal = await proposeAcl(consensus, aclWrites.deleteTokens, { TokenIDs: [accessor] });
   unlessRefused(refusal, "Failed to apply token delete request: ");
   // Updates the list of held objects.
   void roundRequests?.tokens.request();
-  await forward().catch((error: unknown) => {
+  await forward?.().catch((error: unknown) => {
     if (!hasCode(error, codes.aclNotFound)) throw error;
   });
 }

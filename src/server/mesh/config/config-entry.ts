@@ -51,6 +51,7 @@ import { requireMigratedIntentions } from "./legacy-intentions.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 import { requireDiskSpace } from "../../space/admission.ts";
 import { withStableIndex } from "../../steady-read.ts";
+import { callPrimary } from "../../acl/common.ts";
 
 function knownKind(kind: string): ConfigKind {
   if (!isConfigKind(kind)) throw new RpcError(`${codes.unknownEntryKind.text}: ${kind}`);
@@ -71,11 +72,6 @@ function normal({ authority }: ServerContext, given: ConfigEntry, { scope }: Cal
   return entry;
 }
 
-/** Readdresses a request to the primary datacenter. */
-function addressedToPrimary({ settings }: ServerContext, request: ConfigEntryRequest): ConfigEntryRequest {
-  return { ...request, Datacenter: settings.primaryDatacenter };
-}
-
 /** Rejects `exported-services` in a secondary datacenter, where users may expect it to apply only locally. */
 function refuseExports({ Entry, Datacenter }: ConfigEntryRequest): void {
   if (Entry.Kind !== "exported-services") return;
@@ -93,7 +89,7 @@ const apply = endpoint({
     const { primary } = server;
     if (primary !== undefined) {
       refuseExports(request);
-      return primary.call(methods.configEntryApply, addressedToPrimary(server, request), caller.signal);
+      return callPrimary({ server, caller }, methods.configEntryApply, request);
     }
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry, caller);
@@ -129,8 +125,7 @@ const remove = endpoint({
   method: methods.configEntryDelete,
   handle: async (server, request, caller) => {
     const { primary } = server;
-    if (primary !== undefined)
-      return primary.call(methods.configEntryDelete, addressedToPrimary(server, request), caller.signal);
+    if (primary !== undefined) return callPrimary({ server, caller }, methods.configEntryDelete, request);
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry, caller);
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));

@@ -28,6 +28,7 @@ import { Refusal } from "../../../state/store/refusal.ts";
 import { intentionWrite } from "../../../wire/acl/row-checks.ts";
 import { requireDiskSpace } from "../../space/admission.ts";
 import type { MaybeSliced, SlicedWork } from "../../../lib/async/sliced-work.ts";
+import { callPrimary } from "../../acl/common.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -49,18 +50,14 @@ function demandWrite(authorizer: Authorizer, intention: Intention): void {
 export const intentionApply = endpoint({
   method: methods.intentionApply,
   handle: async (server, request, { authorizer, scope, signal, job }) => {
-    const { authority, primary, settings } = server;
+    const { authority, primary } = server;
     if (authority === undefined) throw new RpcError(codes.connectOff.text);
     const given = withNamespaces(request.Intention ?? Intention.zero, scope);
     if (given.SourcePeer !== "")
       throw new RpcError("SourcePeer field is not supported on this endpoint. Use config entries instead");
     // Intentions are global and written in the primary datacenter.
     if (primary !== undefined)
-      return primary.call(
-        methods.intentionApply,
-        { ...request, Datacenter: settings.primaryDatacenter },
-        signal,
-      );
+      return callPrimary({ server, caller: { scope, signal } }, methods.intentionApply, request);
     if (request.Mutation !== null)
       throw new RpcError("Mutation field is internal only and must not be set via RPC");
     const startMs = server.clock.monotonicMs();
