@@ -125,6 +125,8 @@ export type ConfigVerdict =
       readonly refusals?: readonly string[];
       /** Client listeners at 0.0.0.0, where only Consul also accepts IPv6. */
       readonly ipv4Wildcards?: readonly string[];
+      /** State of `default_intention_policy`. It is `needed` if only Consul would deny by default without it. */
+      readonly intentionPolicy?: "set" | "needed";
     }
   | { readonly kind: "invalid"; readonly problem: string };
 

@@ -72,3 +72,8 @@ test("secrets are redacted everywhere", () => {
   expect(text).not.toContain(file.encrypt);
   expect(text).toContain("provider=aws secret_access_key=hidden region=x");
 });
+
+test("default_intention_policy is shown if it is set, for migrate check", () => {
+  const { config } = testLoad("-config-file f.json", { "f.json": { default_intention_policy: "deny" } });
+  expect(debugConfig(config, { nodeId: "" })["DefaultIntentionPolicy"]).toBe("deny");
+});

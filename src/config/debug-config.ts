@@ -192,6 +192,7 @@ function debugMesh(config: Config): SettingTree {
   return {
     ConnectCAConfig: Object.fromEntries(caPairs),
     ConnectEnabled: config.connectEnabled,
+    ...(config.intentionPolicy !== undefined && { DefaultIntentionPolicy: config.intentionPolicy }),
     Locality: isPlaced ? { Region: region ?? null, Zone: zone ?? null } : null,
     RPCConfig: { EnableStreaming: config.settings.bool("rpc.enable_streaming") ?? config.server },
     Cloud: {

@@ -75,3 +75,20 @@ test.each([
   const { config, warnings } = testLoad("-config-file f.json", { "f.json": file });
   expect([...warnings, ...scriptCheckWarnings(config)]).toHaveLength(count);
 });
+
+const deny = { acl: { default_policy: "deny" } };
+
+test.each([
+  [deny, "-server", true],
+  [{ acl_default_policy: "deny" }, "-server", true],
+  [{ ...deny, connect: { enabled: false } }, "", true],
+  [{ ...deny, connect: { enabled: false } }, "-server", false],
+  [{ ...deny, default_intention_policy: "deny" }, "", false],
+  [{ ...deny, default_intention_policy: "allow" }, "", false],
+  [{ acl: sealed.acl }, "", false],
+  [{}, "", false],
+])("%j with the flags %p warns of an open mesh: %p", (file, flags, isOpen) => {
+  const { warnings } = testLoad(`${flags} -config-file f.json`, { "f.json": file });
+  expect(warnings.some((text) => text.includes("default_intention_policy"))).toBe(isOpen);
+  expect(open(file, {}, flags).includes("default intention policy")).toBe(isOpen);
+});

@@ -409,3 +409,25 @@ test("warns about services with 500 or more instances", async () => {
   const { Findings } = await assess({ records });
   expect(Findings.find(({ Code }) => Code === "large-services")?.Items).toEqual(["web: 500 instances"]);
 });
+
+const denying = { ACLResolverSettings: { ACLDefaultPolicy: "deny" } };
+
+test.each<[Cluster, boolean]>([
+  [{ settings: denying }, true],
+  [{ settings: { ACLDefaultPolicy: "deny" } }, true],
+  [{ settings: denying, config: {} }, true],
+  [{ config: { acl: { default_policy: "deny" } } }, true],
+  [{ settings: denying, config: { default_intention_policy: "deny" } }, false],
+  [{ settings: denying, config: { default_intention_policy: "allow" } }, false],
+  [{ settings: { ...denying, DefaultIntentionPolicy: "deny" } }, false],
+  [{ settings: { ...denying, ACLsEnabled: true } }, false],
+  [{ settings: denying, records: [] }, false],
+  [{ config: {} }, false],
+])("the mesh of %j would lose its default deny: %p", async (cluster, isBlocked) => {
+  const flags = cluster.config === undefined ? [] : ["-config-dir=d"];
+  const { Findings, exit } = await assess({ records: proxy(), ...cluster }, ...flags);
+  expect([Findings.some(({ Code }) => Code === "mesh-default-deny"), exit === 3]).toEqual([
+    isBlocked,
+    isBlocked,
+  ]);
+});

@@ -11,11 +11,17 @@ import type { Config } from "../config/config.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
 import { conflictWarnings } from "./joining/file-findings.ts";
+import { ignoresDefaultDeny } from "../config/exposure.ts";
 
 function ipv4WildcardsOf({ addresses: { http, https, dns, grpc, grpcTls } }: Config): readonly string[] {
   return [...http, ...https, ...dns, ...grpc, ...grpcTls].flatMap((one) =>
     "host" in one && one.host === "0.0.0.0" ? [`${one.host}:${one.port}`] : [],
   );
+}
+
+function intentionPolicyOf(config: Config): "set" | "needed" | undefined {
+  if (config.intentionPolicy !== undefined) return "set";
+  return ignoresDefaultDeny(config) ? "needed" : undefined;
 }
 
 /** Names the files that the stanzas read their certificates from. */
@@ -39,8 +45,10 @@ export function validate(
   const host = configHost();
   const refusals: string[] = [];
   let ipv4Wildcards: readonly string[] = [];
+  let intentionPolicy: ReturnType<typeof intentionPolicyOf>;
   const inspect = (config: Config): readonly string[] => {
     ipv4Wildcards = ipv4WildcardsOf(config);
+    intentionPolicy = intentionPolicyOf(config);
     return new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
       // The runtime may pick the right one of several CAs with the same name.
@@ -83,6 +91,7 @@ export function validate(
         warnings,
         ...(refusals.length > 0 ? { refusals } : {}),
         ...(ipv4Wildcards.length > 0 && { ipv4Wildcards }),
+        ...(intentionPolicy !== undefined && { intentionPolicy }),
       };
     });
   } catch (error) {

@@ -30,6 +30,8 @@ export interface AgentFacts {
   readonly primaryDatacenter: string;
   readonly isServer: boolean;
   readonly hasAcls: boolean;
+  /** The default ACL policy is deny, ACLs are disabled, and `default_intention_policy` is unset. */
+  readonly needsIntentionPolicy: boolean;
   readonly isMeshDisabled: boolean;
   readonly skipsVersion8Acls: boolean;
   readonly hasGrpcPort: boolean;
@@ -136,6 +138,14 @@ function ipv4WildcardsOf(config: unknown): readonly string[] {
     .flatMap((address) => /^tcp:\/\/(0\.0\.0\.0:\d+)$/u.exec(String(address))?.[1] ?? []);
 }
 
+function needsIntentionPolicy(config: unknown): boolean {
+  // Older versions report the policy at the top level.
+  const policy = textAt(at(config, "ACLResolverSettings") ?? config, "ACLDefaultPolicy");
+  return (
+    policy === "deny" && at(config, "ACLsEnabled") !== true && textAt(config, "DefaultIntentionPolicy") === ""
+  );
+}
+
 /** Reads the response of `/v1/agent/self`. */
 export function agentFactsOf(self: unknown): AgentFacts {
   const config = at(self, "DebugConfig");
@@ -147,6 +157,7 @@ export function agentFactsOf(self: unknown): AgentFacts {
     primaryDatacenter: textAt(config, "PrimaryDatacenter"),
     isServer: at(self, "Config", "Server") === true,
     hasAcls: at(config, "ACLsEnabled") === true,
+    needsIntentionPolicy: needsIntentionPolicy(config),
     isMeshDisabled: at(config, "ConnectEnabled") === false,
     skipsVersion8Acls: at(config, "ACLEnforceVersion8") === false,
     hasGrpcPort: Number(at(config, "GRPCPort")) > 0,

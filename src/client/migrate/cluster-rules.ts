@@ -65,6 +65,16 @@ const blockers: readonly Omit<Rule, "Severity">[] = [
     find: ({ data }) => data.enterpriseEntries,
   },
   {
+    Code: "mesh-default-deny",
+    Fact: 'ACLs are disabled, and acl.default_policy is "deny". Proxies would allow connections that match no intention, which Consul denies.',
+    Remedy:
+      'Set default_intention_policy = "deny" for every Proconsul agent, and pass its configuration to this check. Use a file that Consul does not read: 1.16 rejects that key.',
+    find: ({ agent, config, data }) => {
+      if (data.proxies.length === 0 || config?.intentionPolicy === "set") return false;
+      return agent.needsIntentionPolicy || config?.intentionPolicy === "needed";
+    },
+  },
+  {
     Code: "vault-login",
     Fact: "The CA logs in to Vault with alicloud, or gcp of type iam. Proconsul cannot sign that proof.",
     Remedy: "Use another auth method, or put the signed proof in Params.",

@@ -25,6 +25,7 @@ export interface MigrationFacts {
         /** Certificates that TLS peers would refuse. */
         readonly refusals: readonly string[];
         readonly ipv4Wildcards?: readonly string[];
+        readonly intentionPolicy?: "set" | "needed" | undefined;
         /** Agent flags without which the files are invalid. */
         readonly flags: readonly string[];
       }

@@ -26,6 +26,7 @@ export async function validateConfig(
     warnings: warnings.filter((line) => !refusals.includes(line)),
     refusals,
     ipv4Wildcards,
+    intentionPolicy: verdict.intentionPolicy,
     flags,
   };
 }
