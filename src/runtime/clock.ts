@@ -2,6 +2,7 @@ import { monotonicMs, wallMs, type Clock, type BaseClock } from "../lib/clock.ts
 import { memoryLimitBytes } from "./host/memory-limit.ts";
 import { utcOffsetMinutes } from "./host/time-zone.ts";
 import { withSlicer } from "../lib/scheduling/scheduler.ts";
+import { startTimer } from "./timer.ts";
 
 const timers = { pending: 0 };
 
@@ -16,28 +17,19 @@ const time: BaseClock = {
   },
   utcOffsetMinutes,
   after: (delayMs, fn) => {
-    // `setTimeout` fires immediately for delays above 2^31 - 1 ms, so long timers wait in steps.
-    // It also drops a fraction, and a caller that wakes before its deadline must wake again.
-    let leftMs = Math.ceil(delayMs);
-    let timer = setTimeout(step, Math.min(leftMs, longestTimerMs));
     let isPending = true;
     timers.pending += 1;
     const end = (): void => {
       if (isPending) timers.pending -= 1;
       isPending = false;
     };
-    function step(): void {
-      leftMs -= longestTimerMs;
-      if (leftMs > 0) {
-        timer = setTimeout(step, Math.min(leftMs, longestTimerMs));
-        return;
-      }
+    const timer = startTimer(delayMs, () => {
       end();
       fn();
-    }
+    });
     return {
       [Symbol.dispose]: () => {
-        clearTimeout(timer);
+        timer[Symbol.dispose]();
         end();
       },
     };
@@ -45,8 +37,6 @@ const time: BaseClock = {
 };
 
 export const systemClock: Clock = withSlicer(time, { memoryLimitBytes: memoryLimitBytes() });
-
-const longestTimerMs = 2 ** 31 - 1;
 
 /** Returns the number of `systemClock` timers that have neither fired nor been disposed. */
 export function pendingTimers(): number {

@@ -31,11 +31,12 @@ import { closedError, Lifetime, type Scope } from "./lifetime.ts";
 import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchOptions } from "./options.ts";
 import type { PlainRequest } from "./put-sync.ts";
 import { toRequest, type RouteCall } from "./route-call.ts";
-import { backgroundClock, callerSignal, clock, timerMsMax, variable } from "./runtime.ts";
+import { backgroundClock, callerSignal, clock, variable } from "./runtime.ts";
 import { SharedQueries, type Query } from "./watches/shared-queries.ts";
 import type { StreamTopic } from "./watches/shared-streams.ts";
 import { classify, traitsOf, type ClassifiedRequest } from "../client/http/request-traits.ts";
 import { retry } from "../lib/async/retry.ts";
+import { timerMsMax } from "../lib/async/timer.ts";
 
 /** A decoded response and its source text. */
 interface Read extends Reply<unknown> {

@@ -2,30 +2,18 @@
 import { ClientUseError } from "../client/http/errors.ts";
 import { monotonicMs, wallMs, type BaseClock } from "../lib/clock.ts";
 import { environmentValue, type Environment } from "../lib/environment.ts";
-
-/** Timers fire at once for a longer delay, such as `Infinity`. */
-export const timerMsMax: number = 2 ** 31 - 1;
+import { Timer } from "../lib/async/timer.ts";
 
 export const clock: BaseClock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
-  after: (delayMs, fn) => {
-    const timer = setTimeout(fn, Math.max(0, Math.min(delayMs, timerMsMax)));
-    return { [Symbol.dispose]: () => clearTimeout(timer) };
-  },
+  after: (delayMs, fn) => new Timer(globalThis, delayMs, fn),
 };
 
 /** Like `clock`, but its timers do not keep the process alive. */
 export const backgroundClock: BaseClock = {
   ...clock,
-  after: (delayMs, fn) => {
-    const timer = setTimeout(fn, Math.max(0, Math.min(delayMs, timerMsMax)));
-    // Browsers return a number, and so do older versions of Deno.
-    (timer as { unref?(): void }).unref?.();
-    if (typeof timer === "number")
-      (globalThis as { Deno?: { unrefTimer(id: number): void } }).Deno?.unrefTimer(timer);
-    return { [Symbol.dispose]: () => clearTimeout(timer) };
-  },
+  after: (delayMs, fn) => new Timer(globalThis, delayMs, fn).setDetached(true),
 };
 
 /** The parts of `process` in use. Bundlers for browsers provide some of them, or none. */

@@ -43,7 +43,7 @@ export function waitForWake(watch: Watch, signal: AbortSignal | undefined): Prom
 }
 
 /** Calls `fn` after each interval until disposed. */
-export function every(clock: BaseClock, intervalMs: number, fn: () => void): Disposable {
+export function every(clock: Pick<BaseClock, "after">, intervalMs: number, fn: () => void): Disposable {
   const tick = (): void => {
     timer = clock.after(intervalMs, tick);
     fn();

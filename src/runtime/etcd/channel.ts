@@ -14,6 +14,7 @@ import { GrpcExchange, grpcHeaders } from "../net/http2-client.ts";
 import { preloadTls, type TlsMaterial } from "../checks/tls.ts";
 import { readTlsFiles, TlsSetupError } from "../tls/options.ts";
 import { rotatingNet } from "./rotating-net.ts";
+import { startTimer } from "../timer.ts";
 
 const connectTimeoutMs = 10_000;
 /** Above a page of full records. */
@@ -52,7 +53,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
 
   call(call: ChannelCall, timeoutMs: number): Promise<Uint8Array> {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
-    const late = setTimeout(() => reject(this.#unavailable(`no response within ${timeoutMs} ms`)), timeoutMs);
+    const late = startTimer(timeoutMs, () => reject(this.#unavailable(`no response within ${timeoutMs} ms`)));
     this.#calls.add(reject);
     const exchange = (started: GrpcExchange): void => {
       const { stream } = started;
@@ -73,7 +74,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
     };
     this.#request(call).then(exchange).catch(reject);
     return promise.finally(() => {
-      clearTimeout(late);
+      late[Symbol.dispose]();
       this.#calls.delete(reject);
     });
   }

@@ -28,6 +28,7 @@ import { refusalOf, type HttpRefusal } from "./refusals.ts";
 import { RepeatedResponse } from "./repeated-response.ts";
 import type { LastResponse } from "./last-response.ts";
 import { peerHost } from "../../lib/net.ts";
+import { startBackgroundTimer } from "../timer.ts";
 
 /** Pipelined bytes buffered behind a request or an unread response before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
@@ -81,7 +82,7 @@ export class HttpConnection {
   #abort: AbortController | undefined;
   #lingerTimer: ReturnType<typeof setTimeout> | undefined;
   /** Runs while the socket's write buffer is full. */
-  #unreadTimer: ReturnType<typeof setTimeout> | undefined;
+  #unreadTimer: Disposable | undefined;
   /** Reports the response whose end is still in the write buffer. */
   #onFlushed: (() => void) | undefined;
 
@@ -344,11 +345,10 @@ export class HttpConnection {
 
   #startWriteTimeout(): void {
     if (this.#unreadTimer !== undefined) return;
-    this.#unreadTimer = setTimeout(() => {
+    this.#unreadTimer = startBackgroundTimer(this.#options.unreadMs, () => {
       this.#options.refused("unread");
       this.#socket.destroy();
-    }, this.#options.unreadMs);
-    this.#unreadTimer.unref();
+    });
   }
 
   #flushed(): void {
@@ -358,7 +358,7 @@ export class HttpConnection {
   }
 
   #clearWriteTimeout(): void {
-    clearTimeout(this.#unreadTimer);
+    this.#unreadTimer?.[Symbol.dispose]();
     this.#unreadTimer = undefined;
   }
 

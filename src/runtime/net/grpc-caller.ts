@@ -15,6 +15,7 @@ import { relayedGrpcError } from "../../wire/grpc/grpc-error.ts";
 import { dialError, RpcConnectionError, RpcTimeoutError } from "../../wire/rpc/error-text.ts";
 import { toDuplex } from "./connection-duplex.ts";
 import { GrpcExchange, grpcHeaders, openSession } from "./http2-client.ts";
+import { startTimer } from "../timer.ts";
 
 const connectTimeoutMs = 10_000;
 /** Far above the size of a full list of peerings. */
@@ -92,7 +93,7 @@ class PooledConnection {
   readonly #options: GrpcCallerOptions;
   #callCount = 0;
   /** Idle timeout, or keepalive timer while calls are in flight. */
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Disposable | undefined;
 
   constructor(
     {
@@ -128,7 +129,7 @@ class PooledConnection {
   }
 
   close(): void {
-    clearTimeout(this.#timer);
+    this.#timer?.[Symbol.dispose]();
     this.#forget();
     this.#session.destroy();
     // A session does not close a stream that it did not open.
@@ -136,19 +137,19 @@ class PooledConnection {
   }
 
   #startIdleTimer(): void {
-    clearTimeout(this.#timer);
-    if (this.isOpen) this.#timer = setTimeout(() => this.close(), this.#options.idleMs);
+    this.#timer?.[Symbol.dispose]();
+    if (this.isOpen) this.#timer = startTimer(this.#options.idleMs, () => this.close());
   }
 
   #schedulePing(): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
+    this.#timer?.[Symbol.dispose]();
+    this.#timer = startTimer(this.#options.keepaliveMs, () => {
       if (!this.isOpen) return;
-      this.#timer = setTimeout(() => this.close(), this.#options.keepaliveTimeoutMs);
+      this.#timer = startTimer(this.#options.keepaliveTimeoutMs, () => this.close());
       this.#session.ping(() => {
         if (this.#callCount > 0 && this.isOpen) this.#schedulePing();
       });
-    }, this.#options.keepaliveMs);
+    });
   }
 }
 
@@ -159,17 +160,17 @@ async function callOn(session: ClientHttp2Session, request: GrpcRequest): Promis
   const exchange = new GrpcExchange(session, { ...metadata, ...grpcHeaders(path) });
   const cancel = (): void => exchange.cancel();
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
-  const late = setTimeout(() => {
+  const late = startTimer(timeoutMs, () => {
     reject(new RpcTimeoutError(`${makingCallPrefix}no response within ${timeoutMs} ms`));
     cancel();
-  }, timeoutMs);
+  });
   signal?.addEventListener("abort", cancel);
   if (signal?.aborted === true) cancel();
   exchange
     .unary(message, responseBytesMax)
     .then(resolve, (error: unknown) => reject(broken(messageOf(error))));
   const body = await promise.finally(() => {
-    clearTimeout(late);
+    late[Symbol.dispose]();
     signal?.removeEventListener("abort", cancel);
   });
   const { outcome, headers } = exchange;

@@ -1,4 +1,6 @@
 import type { Http2Session } from "node:http2";
+import { startTimer } from "../timer.ts";
+import { every } from "../../lib/async/pause.ts";
 
 export interface GrpcKeepalive {
   readonly intervalMs: number;
@@ -7,17 +9,17 @@ export interface GrpcKeepalive {
 
 /** Pings the peer periodically, and destroys the session if a ping times out. */
 export function keepAlive(session: Http2Session, { intervalMs, timeoutMs }: GrpcKeepalive): void {
-  let late: NodeJS.Timeout | undefined;
-  const pingTimer = setInterval(() => {
+  let late: Disposable | undefined;
+  const pingTimer = every({ after: startTimer }, intervalMs, () => {
     if (late !== undefined || session.destroyed) return;
-    late = setTimeout(() => session.destroy(), timeoutMs);
+    late = startTimer(timeoutMs, () => session.destroy());
     session.ping(() => {
-      clearTimeout(late);
+      late?.[Symbol.dispose]();
       late = undefined;
     });
-  }, intervalMs);
+  });
   session.on("close", () => {
-    clearInterval(pingTimer);
-    clearTimeout(late);
+    pingTimer[Symbol.dispose]();
+    late?.[Symbol.dispose]();
   });
 }

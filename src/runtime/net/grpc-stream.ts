@@ -9,9 +9,7 @@ import type { Metadata } from "../../wire/grpc/query-metadata.ts";
 import { parseGrpcTimeout } from "../../wire/grpc/timeout.ts";
 import { costOf, messagesOf, writerOf } from "./grpc-messages.ts";
 import { peerHost } from "../../lib/net.ts";
-
-/** Maximum delay of `setTimeout`. */
-const timeoutMsMax = 2 ** 31 - 1;
+import { startTimer } from "../timer.ts";
 
 /** The call ends automatically at the deadline in `grpc-timeout`, or if its messages exceed the connection's budget. */
 export function toGrpcCall(
@@ -39,17 +37,14 @@ export function toGrpcCall(
   const late =
     timeoutMs === undefined
       ? undefined
-      : setTimeout(
-          () => {
-            response.end(grpcStatus.deadlineExceeded, "context deadline exceeded");
-            gone.abort();
-          },
-          Math.min(timeoutMs, timeoutMsMax),
-        );
+      : startTimer(timeoutMs, () => {
+          response.end(grpcStatus.deadlineExceeded, "context deadline exceeded");
+          gone.abort();
+        });
   // Stream errors surface as `close`.
   stream.on("error", () => undefined);
   stream.on("close", () => {
-    clearTimeout(late);
+    late?.[Symbol.dispose]();
     budget.release(stream);
     gone.abort();
   });

@@ -14,6 +14,7 @@ import { createHostResolver } from "./addresses.ts";
 import { SocketConnection, toNetworkError } from "./socket-connection.ts";
 import { bindDatagrams } from "./udp.ts";
 import { serveDatagrams } from "./udp-server.ts";
+import { startTimer } from "../timer.ts";
 
 /** Total timeout for a lookup, across all configured name servers. */
 const resolveTimeoutMs = 30_000;
@@ -51,17 +52,17 @@ function connectTcp(to: NetAddress, options: ConnectOptions): Promise<Connection
       allowHalfOpen: true,
       ...(options.localHost === undefined ? {} : { localAddress: options.localHost }),
     });
-    const timer = setTimeout(() => {
+    const timer = startTimer(options.timeoutMs, () => {
       fail(Object.assign(new Error(`dial tcp ${to.host}:${to.port}: i/o timeout`), { code: "ETIMEDOUT" }));
-    }, options.timeoutMs);
+    });
     const fail = (error: unknown): void => {
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
       socket.destroy();
       reject(toNetworkError(error));
     };
     socket.once("error", fail);
     socket.once("connect", () => {
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
       socket.off("error", fail);
       resolve(new SocketConnection(socket));
     });

@@ -19,6 +19,7 @@ import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
 import { PushedAuthorities } from "./pushed-authorities.ts";
 import { RpcAcceptor } from "./rpc-acceptor.ts";
 import { findSigningAuthority, type SigningAuthority } from "./signing-authority.ts";
+import { startTimer } from "../timer.ts";
 
 /** TLS material from auto-encrypt or auto-config, in PEM. */
 export interface IssuedTls {
@@ -214,13 +215,13 @@ export class AgentTls implements RpcTls {
   #awaitCertificate(timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const issued = (): void => {
-        clearTimeout(timer);
+        timer[Symbol.dispose]();
         resolve();
       };
-      const timer = setTimeout(() => {
+      const timer = startTimer(timeoutMs, () => {
         this.#waiting.delete(issued);
         reject(new TlsHandshakeError("the servers have not issued a certificate yet (auto_encrypt)", {}));
-      }, timeoutMs);
+      });
       this.#waiting.add(issued);
     });
   }

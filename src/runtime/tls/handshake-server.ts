@@ -9,6 +9,7 @@ import { createServer, type Server, type TLSSocket, type TlsOptions as ServerOpt
 import type { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { certificateName, verificationProblem } from "./peer-certificate.ts";
 import { handshakeErrorMessage } from "./error-messages.ts";
+import { timerMsMax } from "../../lib/async/timer.ts";
 
 /** Callbacks for the outcome of a handshake. */
 export interface HandshakeEvents {
@@ -30,6 +31,8 @@ export function createHandshakeServer(
 ): Server {
   const server = createServer({
     ...options,
+    // The runtime owns this timer, and cannot wait longer.
+    handshakeTimeout: options.handshakeTimeout && Math.min(options.handshakeTimeout, timerMsMax),
     requestCert: verifies,
     rejectUnauthorized: verifies && runtimeRefuses,
   });

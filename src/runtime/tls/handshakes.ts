@@ -14,6 +14,7 @@ import { SocketConnection } from "../net/socket-connection.ts";
 import { createHandshakeServer } from "./handshake-server.ts";
 import { matchesHost } from "./peer-certificate.ts";
 import { peerClosedMessage, handshakeErrorMessage, handshakeTimeoutMessage } from "./error-messages.ts";
+import { startTimer } from "../timer.ts";
 
 /** An established TLS connection. */
 export interface Secured {
@@ -110,17 +111,17 @@ export function secureClient(
     };
     const secure = connect(options);
     const fail = (reason: string, cause?: unknown): void => {
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
       secure.destroy();
       reject(cause instanceof TlsHandshakeError ? cause : new TlsHandshakeError(reason, { cause }));
     };
-    const timer = setTimeout(() => fail(handshakeTimeoutMessage), timeoutMs);
+    const timer = startTimer(timeoutMs, () => fail(handshakeTimeoutMessage));
     const failed = (error: Error): void => fail(handshakeErrorMessage(error), error);
     const closed = (): void => fail(peerClosedMessage);
     secure.on("error", failed);
     secure.on("close", closed);
     secure.once("secureConnect", () => {
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
       secure.off("error", failed);
       secure.off("close", closed);
       resolve(secured(secure));

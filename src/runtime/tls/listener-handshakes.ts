@@ -7,6 +7,7 @@ import { TurnLimiter } from "../net/turn-limiter.ts";
 import { peerClosedMessage, handshakeTimeoutMessage, notHandshakeMessage } from "./error-messages.ts";
 import { createHandshakeServer } from "./handshake-server.ts";
 import type { ListenerTls } from "./listener-tls.ts";
+import { startTimer } from "../timer.ts";
 
 export interface ListenerHandshakeOptions {
   /**
@@ -94,14 +95,14 @@ type SniffedProtocol = "handshake" | "request" | "late" | "gone";
 export function sniffProtocol(socket: Socket, timeoutMs: number): Promise<SniffedProtocol> {
   return new Promise((resolve) => {
     const settle = (protocol: SniffedProtocol): void => {
-      clearTimeout(late);
+      late[Symbol.dispose]();
       socket.off("data", read);
       socket.off("close", gone);
       socket.off("end", gone);
       resolve(protocol);
     };
     const gone = (): void => settle("gone");
-    const late = setTimeout(() => settle("late"), timeoutMs);
+    const late = startTimer(timeoutMs, () => settle("late"));
     const read = (chunk: Uint8Array): void => {
       socket.pause();
       const [first = 0] = chunk;

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { readClientHello } from "../../wire/tls/client-hello.ts";
+import { startTimer } from "../timer.ts";
 
 /**
  * Peeks at the ClientHello and returns its SNI name, or "" if there is none. Returns `undefined` on disconnect or
@@ -10,14 +11,14 @@ export function peekServerName(socket: Socket, timeoutMs: number): Promise<strin
   return new Promise((resolve) => {
     const pieces: Uint8Array[] = [];
     const settle = (name: string | undefined): void => {
-      clearTimeout(late);
+      late[Symbol.dispose]();
       socket.off("data", read);
       socket.off("close", gone);
       socket.off("end", gone);
       resolve(name);
     };
     const gone = (): void => settle(undefined);
-    const late = setTimeout(gone, timeoutMs);
+    const late = startTimer(timeoutMs, gone);
     const read = (chunk: Uint8Array): void => {
       pieces.push(chunk);
       const joined = joinBytes(pieces);

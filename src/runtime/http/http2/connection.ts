@@ -11,6 +11,8 @@ import { ChannelPool } from "./channel-pool.ts";
 import { Exchange, type ExchangeHost } from "./exchange.ts";
 import type { Http2Options } from "./response.ts";
 import { peerHost } from "../../../lib/net.ts";
+import { startBackgroundTimer } from "../../timer.ts";
+import { every } from "../../../lib/async/pause.ts";
 
 /** Streams that may end without a complete response. The burst lets a client cancel all of its queries twice. */
 export const resetLimit = { rate: 1_000, burst: 5_000 };
@@ -23,7 +25,6 @@ const bufferLimits = {
 const startsPerTurnMax = 32;
 /** Time for the client to read GOAWAY. */
 const lingerMs = 500;
-const timerMsMax = 2 ** 31 - 1;
 
 interface Transport {
   readonly socket: Socket;
@@ -54,17 +55,14 @@ export class Http2Connection implements ExchangeHost {
     this.channels = new ChannelPool(() => openChannel(socket));
     this.#socket = socket;
     this.#session = session;
-    const unreadTimer = setInterval(
-      () => this.#resetUnread(),
-      Math.min(options.unreadMs, timerMsMax),
-    ).unref();
+    const unreadTimer = every({ after: startBackgroundTimer }, options.unreadMs, () => this.#resetUnread());
     session.on("stream", (...[stream, , , fields]) => this.#accept(stream, fields));
     // The session only half-closes, and the client may never close its side.
     session.on("error", () => this.#linger());
     session.on("close", () => this.#linger());
     socket.on("end", () => socket.destroy());
     socket.on("close", () => {
-      clearInterval(unreadTimer);
+      unreadTimer[Symbol.dispose]();
       clearTimeout(this.#lingerTimer);
       for (const exchange of this.#exchanges) exchange.close();
       this.channels.closeIdle();
