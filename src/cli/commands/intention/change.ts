@@ -76,6 +76,9 @@ async function intentionInFile(host: CliHost, file: string): Promise<Wanted> {
       const instead = `use '${host.programName} config write' instead`;
       throw new CommandFailure(`cannot create L7 intention from file "${file}" using this CLI; ${instead}`);
     }
+    if (memberText(body, "SourceName") === "" || memberText(body, "DestinationName") === "")
+      throw new CommandFailure('an intention needs the fields "SourceName" and "DestinationName"');
+
     return wantedOf(body);
   } catch (error) {
     throw new CommandFailure(`Error: ${file}: ${messageOf(error)}`);
@@ -128,7 +131,8 @@ export const intentionCreateCommand = defineCommand({
 
 "*" stands for all services.
 
-With "-file", the arguments are files with intentions in JSON; "-" is standard input.
+With "-file", the arguments are files with intentions in JSON; "-" is standard input. Each has the fields
+"SourceName", "DestinationName" and "Action".
 
     $ {program} intention create -file one.json two.json`,
   flags: {

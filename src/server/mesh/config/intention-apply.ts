@@ -8,7 +8,7 @@ import { exactOfMs } from "../../../wire/schema/time.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
 import { SourceIntention, ServiceIntentions } from "../../../wire/structs/config/intentions.ts";
-import { changedIntentions } from "../../../wire/structs/config/rules/intention-change.ts";
+import { changedIntentions, withLegacyId } from "../../../wire/structs/config/rules/intention-change.ts";
 import { legacyProblems } from "../../../wire/structs/config/rules/legacy-intention-rules.ts";
 import { Intention, type IntentionMutation } from "../../../wire/structs/intention.ts";
 import { demandReplace } from "./entry-authorization.ts";
@@ -191,7 +191,11 @@ async function write(
   for (let left = triesMax; left > 0; left -= 1) {
     const before = readWrittenEntry(scope, { kind: "service-intentions", name });
     demandReplace(authorizer, before);
-    const changed = changedIntentions(before, op, mutation);
+    const changed = changedIntentions(
+      before,
+      op,
+      op === "delete" ? withLegacyId(before, mutation) : mutation,
+    );
     if (changed.kind === "refused") throw new RpcError(changed.why);
     const { entry } = changed;
     if (entry === before) return;

@@ -50,15 +50,31 @@ export function changedIntentions(
   return { kind: "entry", entry };
 }
 
+/**
+ * Turns the deletion of a legacy intention by name into one by ID, after which the other sources keep their IDs.
+ * Only for new requests: a logged mutation must have the same result as on Consul's servers.
+ */
+export function withLegacyId(
+  before: ServiceIntentions | undefined,
+  deletion: IntentionMutation,
+): IntentionMutation {
+  const source = before?.Sources?.find((one) => isNamedBy(deletion, one));
+  return { ...deletion, ID: deletion.ID || (source?.LegacyID ?? "") };
+}
+
+function isNamedBy({ Source, Destination }: IntentionMutation, source: SourceIntention): boolean {
+  return (
+    qualify(source.Namespace || Destination.Namespace, source.Name) === joinName(Source) && source.Peer === ""
+  );
+}
+
 const refused = (reason: string): ChangedEntry => ({ kind: "refused", why: reason });
 
 /** Returns the same list for a no-op, or an error message. */
 function changedSources(sources: Sources, op: string, change: IntentionMutation): Sources | string {
-  const { ID, Source, Destination, Value } = change;
+  const { ID, Value } = change;
   const at = sources.findIndex((one) =>
-    isByLegacyId(op, change)
-      ? one.LegacyID === ID
-      : qualify(one.Namespace || Destination.Namespace, one.Name) === joinName(Source) && one.Peer === "",
+    isByLegacyId(op, change) ? one.LegacyID === ID : isNamedBy(change, one),
   );
   const old = sources[at];
   if (op === "delete") {
