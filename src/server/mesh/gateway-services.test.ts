@@ -62,9 +62,11 @@ test("a gateway maps to its named services, and with * to all reachable ones", a
   ]);
   service("in", { Kind: "ingress-gateway" });
   service("out", { Kind: "terminating-gateway" });
+  service("in-without-kind", { Service: "in" });
+  service("out-without-kind", { Service: "out" });
   const before = (name: string, kind: string): readonly unknown[] =>
     gatewaysOfService(store, { service: name, kind }).value.map(({ Service }) => Service?.ID);
-  expect(before("meshed", "ingress-gateway")).toEqual(["in"]);
+  expect(before("meshed", "ingress-gateway")).toEqual(["in", "in-without-kind"]);
   expect(before("db", "ingress-gateway")).toEqual([]);
   expect(before("db", "terminating-gateway")).toEqual(["out"]);
   expect(before("maps", "terminating-gateway")).toEqual(["out"]);

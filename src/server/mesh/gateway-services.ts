@@ -270,9 +270,10 @@ export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<read
     const gateways = [...new Set(gatewayNamesOf(recording, wanted))].sort((a, b) =>
       keyOf(a) < keyOf(b) ? -1 : 1,
     );
+    // Only discovery reads ingress gateways. Proxies send mesh traffic to the others, so their kind must match.
     const value = gateways
       .flatMap((service) => instancesNamed(recording, service))
-      .filter(({ Service }) => Service?.Kind === wanted.kind);
+      .filter(({ Service }) => wanted.kind === "ingress-gateway" || Service?.Kind === wanted.kind);
     return {
       index: Math.max(configEntriesIndex(scope), indexOfNames(scope, [wanted.service, ...gateways])),
       value,
