@@ -25,6 +25,8 @@ export function lanTags({ config, nodeId, version, logTag }: TagFacts): Readonly
     dc: config.datacenter,
     [proconsulFeatureTag]: String(ownFeatureLevel),
     id: nodeId,
+    // The `build` tag has the compatible Consul version, on which other agents gate features.
+    proconsul: buildInfo().version,
     segment: "",
     vsn: String(config.rpcProtocol),
     ...protocolTags,
@@ -58,8 +60,6 @@ function serverTags({ config }: TagFacts): Readonly<Record<string, string>> {
   const { caFile, caPath } = config.tls.internalRpc;
   return {
     role: "consul",
-    // The `build` tag has the compatible Consul version, on which other agents gate features.
-    proconsul: buildInfo().version,
     acls: config.acl.enabled ? "1" : "0",
     ft_fs: "1",
     ft_si: "1",
