@@ -216,7 +216,7 @@ defaults
   timeout server 5s
 resolvers proconsul
   nameserver one 127.0.0.1:${agent.dnsPort}
-  accepted_payload_size 8192
+  accepted_payload_size 16384
   timeout resolve 200ms
   timeout retry 200ms
   hold valid 200ms
