@@ -29,3 +29,30 @@ test.each([
 ])("%j reports the missing argument", async (argv, stderr) => {
   expect(await runFake(argv)).toMatchObject({ exit: 1, stderr });
 });
+
+test("config delete refuses an index that it would not check", async () => {
+  const argv = ["config", "delete", "-kind=mesh", "-name=mesh"];
+  const world = { respond: () => ({ body: "true" }) };
+
+  expect(await runFake([...argv, "-modify-index=7"], world)).toMatchObject({
+    exit: 1,
+    stderr: "Cannot specify -modify-index without -cas\n",
+    sent: [],
+  });
+  expect((await runFake([...argv, "-modify-index=7", "-cas"], world)).exit).toBe(0);
+  expect((await runFake(argv, world)).exit).toBe(0);
+});
+
+test.each([
+  ["service-defaults", 'MutualTLSMode = "permissive"', /^Warning: .* this service accepts/u],
+  ["proxy-defaults", 'mutual_tls_mode = "permissive"', /^Warning: .* every service/u],
+  ["mesh", "allow_enabling_permissive_mutual_tls = true", /^Warning: AllowEnabling/u],
+  ["service-defaults", 'MutualTLSMode = "strict"', /^$/u],
+  ["mesh", "AllowEnablingPermissiveMutualTLS = false", /^$/u],
+])("config write warns only of permissive mutual TLS: %s with %s", async (kind, setting, warning) => {
+  const stdin = `Kind = "${kind}"\nName = "mesh"\n${setting}`;
+  const outcome = await runFake(["config", "write", "-"], { stdin, respond: () => ({ body: "true" }) });
+
+  expect(outcome).toMatchObject({ exit: 0, stdout: `Config entry written: ${kind}/mesh\n` });
+  expect(outcome.stderr).toMatch(warning);
+});

@@ -63,6 +63,30 @@ function warnUnlessStrictJson(text: string, warn: (message: string) => void): vo
   }
 }
 
+/** Describes the risk of an entry that admits connections without mutual TLS, or lets other entries do so. */
+function permissiveTlsWarning(entry: JsonRecord): string | undefined {
+  const fields = new Map(
+    Object.entries(entry).map(([key, value]) => [key.replaceAll("_", "").toLowerCase(), value]),
+  );
+
+  if (fields.get("mutualtlsmode") === "permissive") {
+    const services =
+      fields.get("kind") === "proxy-defaults" ? "every service without a mode of its own" : "this service";
+    return (
+      `MutualTLSMode=permissive is insecure: ${services} accepts connections without mutual TLS, ` +
+      'which bypass intentions. Set it to "strict" once all callers are in the mesh.'
+    );
+  }
+
+  if (fields.get("allowenablingpermissivemutualtls") === true) {
+    return (
+      "AllowEnablingPermissiveMutualTLS=true lets service-defaults and proxy-defaults entries admit " +
+      "connections without mutual TLS. Set it to false once no further service needs that."
+    );
+  }
+  return undefined;
+}
+
 export const configReadCommand = defineCommand({
   usage: "config read [options] -kind <config kind> -name <config name>",
   about: `Shows a config entry.
@@ -116,6 +140,9 @@ JSON may have trailing commas.`,
     );
     if (!isWritten) throw new CommandFailure(`Config entry not updated: ${shown(entryKey)}`);
     context.out(`Config entry written: ${shown(entryKey)}`);
+
+    const warning = permissiveTlsWarning(entry);
+    if (warning !== undefined) context.err(`Warning: ${warning}`);
     return 0;
   },
 });
@@ -173,6 +200,8 @@ export const configDeleteCommand = defineCommand({
     if (!isFile) requireEntryKey(flags);
     if (flags.cas && flags["modify-index"] === 0)
       throw new CommandFailure("Must specify a -modify-index greater than 0 with -cas");
+    if (!flags.cas && flags["modify-index"] !== 0)
+      throw new CommandFailure("Cannot specify -modify-index without -cas");
     const entry = isFile ? await entryInFile(context, flags.filename) : {};
     const entryKey = isFile ? entryKeyOf(entry) : flags;
     const named = memberText(entry, "Namespace");
