@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { splitCommandLine } from "./command-line.ts";
+import { countChildArguments, splitCommandLine } from "./command-line.ts";
+import { boolFlag, stringFlag } from "../lib/go/flag-table.ts";
 
 const known = new Set(["kv", "kv get", "operator", "operator raft", "operator raft list-peers", "lock"]);
 
@@ -33,4 +34,17 @@ test.each([
     version,
     stray: [...stray],
   });
+});
+
+test.each([
+  ["p job -h db", 1, 2],
+  ["-verbose --name x p job -h", 1, 1],
+  ["-name=x -unknown p -- job -h", 1, 1],
+  ["-name x p -h", 1, 0],
+  ["job -h db", 0, 2],
+  ["key value -h", undefined, 0],
+])("counts the child's arguments in %j", (line, childAt, count) => {
+  const flags = { name: stringFlag("Name."), verbose: boolFlag("Log more.") };
+  const syntax = childAt === undefined ? { flags } : { flags, childAt };
+  expect(countChildArguments(syntax, line.split(" "))).toBe(count);
 });

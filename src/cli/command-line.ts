@@ -1,10 +1,11 @@
 /**
  * Splits a command line into the command name and its arguments.
  *
- * `-h`, `-help` or `--help` anywhere before `--` requests help, even among a child command's arguments. `-v`,
+ * `-h`, `-help` or `--help` anywhere before `--` requests help, so callers first remove a child's arguments. `-v`,
  * `-version` and `--version` count only before the first word. The longest matching sequence of words names the
  * command. Source: observed behaviour of Consul's CLI library.
  */
+import type { FlagTable } from "../lib/go/flag-table.ts";
 
 export interface CommandLine {
   /** Longest known sequence of words, or the first word if none is known; "" without any. */
@@ -50,4 +51,31 @@ export function splitCommandLine(argv: readonly string[], isKnown: (name: string
       (word) => word.startsWith("-") && !helpWords.has(word) && !versionWords.has(word),
     ),
   };
+}
+
+export interface CommandSyntax {
+  readonly flags: FlagTable;
+  /** Position of the child's name among the positional arguments, if the command line names a child. */
+  readonly childAt?: number;
+}
+
+/**
+ * Counts the words after the child's name in a command's arguments. Skips invalid and misplaced flags, so that a
+ * child's `-h` cannot turn their error into a successful request for help.
+ */
+export function countChildArguments({ flags, childAt }: CommandSyntax, argv: readonly string[]): number {
+  if (childAt === undefined) return 0;
+
+  let position = 0;
+  for (let at = 0; at < argv.length; at += 1) {
+    const word = argv[at] ?? "";
+    if (word.startsWith("-")) {
+      if (flags[word.replace(/^--?/u, "")]?.isBoolean === false) at += 1;
+      continue;
+    }
+
+    if (position === childAt) return argv.length - at - 1;
+    position += 1;
+  }
+  return 0;
 }

@@ -15,6 +15,7 @@ import { inlineFor } from "./output/terminal.ts";
 import { renderHelp, type HelpPage } from "../lib/go/help-page.ts";
 import { noAgentHint } from "./help/no-agent.ts";
 import { flagAdvice } from "./help/guessed-flags.ts";
+import { countChildArguments, type CommandSyntax } from "./command-line.ts";
 
 /** Fails a command: prints `message` to stderr and exits with `exitCode`. */
 export class CommandFailure extends ProconsulError {
@@ -59,7 +60,7 @@ export interface CommandContext<Table extends FlagTable = FlagTable> {
 }
 
 /** Input of `defineCommand`. */
-export interface CommandDefinition<Table extends FlagTable> extends HelpPage {
+export interface CommandDefinition<Table extends FlagTable> extends HelpPage, CommandSyntax {
   readonly flags: Table;
   /** Also accepts options after the first argument. */
   readonly hasTrailingFlags?: boolean;
@@ -74,7 +75,7 @@ export interface Command {
   /** True for a group that only has subcommands. */
   readonly helpOnly: boolean;
   /** Source of the help; absent for the agent, whose help the composition root provides. */
-  readonly page?: HelpPage;
+  readonly page?: HelpPage & CommandSyntax;
   /** Returns the help page without a trailing newline. */
   help(programName: string): string;
   /** Runs with the arguments after the command name. Returns the exit code. */
@@ -88,10 +89,13 @@ function ignoredWarning(count: number, hint: string | undefined): string {
 }
 
 function readCommandLine<Table extends FlagTable>(
-  { flags, hasTrailingFlags }: CommandDefinition<Table>,
+  { flags, hasTrailingFlags, childAt }: CommandDefinition<Table>,
   argv: readonly string[],
 ): ReadFlags<Table> {
   const read = readFlags(flags, argv);
+  if (childAt !== undefined && read.rest[childAt] === "--")
+    return { ...read, rest: read.rest.toSpliced(childAt, 1) };
+
   if (hasTrailingFlags !== true || read.rest.length < 2) return read;
   const again = readFlags(flags, argv.toSpliced(-read.rest.length, 1));
   return { ...again, rest: [...read.rest.slice(0, 1), ...again.rest] };
@@ -121,7 +125,12 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
       const deferred: (() => void)[] = [];
       const out = (line: string): void => host.stdout.write(`${line}\n`);
       const inline = (text: string): string => inlineFor(host.stdout, text);
-      const hint = argumentHint({ table: definition.flags, argv, rest: read.rest });
+      const hint = (skipped: number): string | undefined =>
+        argumentHint({
+          table: definition.flags,
+          argv: argv.slice(0, argv.length - skipped),
+          rest: read.rest.slice(0, read.rest.length - skipped),
+        });
       let areArgsRead = false;
       try {
         const exitCode = await definition.run({
@@ -138,12 +147,14 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
           defer: (fn) => void deferred.push(fn),
         });
         // Only a warning: Consul ignores these words too, and scripts may rely on that.
-        if (!areArgsRead && read.rest.length > 0) err(ignoredWarning(read.rest.length, hint));
+        if (!areArgsRead && read.rest.length > 0) err(ignoredWarning(read.rest.length, hint(0)));
         return exitCode;
       } catch (error) {
         if (!(error instanceof CommandFailure)) throw error;
         err(withoutUrlSecrets(error.message));
-        const advice = hint ?? noAgentHint(error.message, host, read.values);
+        // Only a usage error suggests that an option after the child's name was meant for this command.
+        const skipped = error.helpTo === undefined ? countChildArguments(definition, argv) : 0;
+        const advice = hint(skipped) ?? noAgentHint(error.message, host, read.values);
         if (advice !== undefined) err(advice);
         if (error.helpTo === "stderr") err(`\n${help(host.programName)}`);
         if (error.helpTo === "stdout") host.stdout.write(`${help(host.programName)}\n`);

@@ -7,7 +7,7 @@
 import { trimEnvironment } from "../lib/environment.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { withoutUrlSecrets } from "../lib/text/secret-text.ts";
-import { splitCommandLine } from "./command-line.ts";
+import { countChildArguments, splitCommandLine, type CommandLine } from "./command-line.ts";
 import { installFlag, uninstallFlag } from "./completion/flags.ts";
 import type { CliHost } from "./host.ts";
 import { loadCommand } from "./load-command.ts";
@@ -91,8 +91,12 @@ export async function runCli(argv: readonly string[], given: CliHost): Promise<n
   return 1;
 }
 
+function splitLine(argv: readonly string[]): CommandLine {
+  return splitCommandLine(withHelpFlag(argv), (name) => findEntry(name) !== undefined);
+}
+
 async function runLine(argv: readonly string[], host: CliHost): Promise<number> {
-  const line = splitCommandLine(withHelpFlag(argv), (name) => findEntry(name) !== undefined);
+  const line = splitLine(argv);
   if (line.versionWanted) return (await import("./commands/version.ts")).versionCommand.run([], host);
   if (line.name === "" && line.helpWanted) {
     host.stdout.write(renderOverview(host.programName, ""));
@@ -117,7 +121,8 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
   }
   const command = await loadCommand(entry, host);
   const page = (): string => renderPage(command.help(host.programName), entry.name);
-  if (line.helpWanted) {
+  const childCount = command.page === undefined ? 0 : countChildArguments(command.page, line.argv);
+  if (splitLine(argv.slice(0, argv.length - childCount)).helpWanted) {
     host.stdout.write(page());
     return 0;
   }

@@ -23,6 +23,8 @@ what this page says about a [command](#commands).
 - A command that takes no arguments ignores stray ones, and all flags after them. It warns on standard error and names
   the likely cause: \`-local false\`, a pasted \`–\` or curly quotes.
 - The help marks repeatable flags.
+- In \`lock\`, \`queue run\`, \`watch\` and \`exec\`, all words after the child's name belong to the child, including \`-h\`
+  and \`--\`. One \`--\` may precede that name. \`connect envoy\` passes the words after \`--\` to Envoy.
 
 ## Connection flags
 

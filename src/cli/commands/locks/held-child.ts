@@ -1,10 +1,11 @@
 /** Runs a child process for as long as a lock or a claim is held. */
 import { graceMs } from "../../../lib/async/terminate.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
-import { boolFlag } from "../../../lib/go/flag-table.ts";
+import { boolFlag, type FlagTable } from "../../../lib/go/flag-table.ts";
 import { childArgv, exitError, unlessAborted, type Interrupts } from "../../child.ts";
-import type { CommandContext } from "../../command.ts";
+import { CommandFailure, type CommandContext } from "../../command.ts";
 import type { ChildSpec, RunningChild } from "../../host.ts";
+import { optionHint } from "../../../lib/go/flag-hints.ts";
 
 export const childFlags = {
   shell: boolFlag("Run the child through a shell, the one in SHELL or /bin/sh.", true),
@@ -78,4 +79,13 @@ export async function holdAndRun(
   });
   if (isGraceful) logVerbose(context, "Child terminated");
   return { kind: "stopped" };
+}
+
+/** Fails unless `words` start with a child's name. Running an option would skip the job, or cost an item an attempt. */
+export function requireChild([name]: readonly string[], table: FlagTable, usesShell: boolean): void {
+  if (name === undefined) throw new CommandFailure("Key prefix and child command must be specified");
+
+  const isShellOption = usesShell && name.startsWith("-");
+  if (isShellOption || optionHint(table, name) !== undefined)
+    throw new CommandFailure("Expected a child command after PREFIX, but got an option");
 }

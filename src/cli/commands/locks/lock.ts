@@ -15,7 +15,7 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { boolFlag, durationFlag, intFlag, optionalIntFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { withProgress } from "../../output/progress.ts";
-import { childFlags, holdAndRun, logVerbose } from "./held-child.ts";
+import { childFlags, holdAndRun, logVerbose, requireChild } from "./held-child.ts";
 import { outagePolicy } from "./options.ts";
 
 const flags = {
@@ -54,10 +54,8 @@ interface Request {
 function readRequest({ flags: given, args }: Context): Request {
   if (given.n <= 0) throw new CommandFailure("Lock holder limit must be positive");
   if (given.shared && given.n > 1) throw new CommandFailure("Cannot combine -shared and -n");
-  const [first, ...words] = args;
-  if (first === undefined || words.length === 0) {
-    throw new CommandFailure("Key prefix and child command must be specified");
-  }
+  const [first = "", ...words] = args;
+  requireChild(words, flags, given.shell);
   const timeoutNs = given.try === 0n ? given.timeout : given.try;
   if (timeoutNs < 0n) throw new CommandFailure("Timeout must be positive");
   if ((given["monitor-retry"] ?? 0) < 0) throw new CommandFailure("Number for 'monitor-retry' must be >= 0");
@@ -106,6 +104,7 @@ async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
 
 export const lockCommand = defineCommand({
   usage: "lock [options] prefix child...",
+  childAt: 1,
   about: `Acquires the lock at a KV prefix, runs a child process while it is held, and releases it.
 
     $ {program} lock jobs/nightly ./nightly.sh

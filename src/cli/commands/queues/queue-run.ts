@@ -4,11 +4,10 @@ import { queuePrefix } from "../../../client/queues/queue-claim.ts";
 import { runWorker, type WorkerOptions } from "../../../client/queues/queue-worker.ts";
 import { configureQueue } from "../../../client/queues/queues.ts";
 import { backoffMs } from "../../../lib/async/backoff.ts";
-import { optionHint } from "../../../lib/go/flag-hints.ts";
 import { Interrupts } from "../../child.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { Progress } from "../../output/progress.ts";
-import { holdAndRun, type HeldEnd } from "../locks/held-child.ts";
+import { holdAndRun, requireChild, type HeldEnd } from "../locks/held-child.ts";
 import { optionalMs, outagePolicy, waitOptions } from "../locks/options.ts";
 import { findMissingProgram } from "./missing-program.ts";
 import { Children, endOf, itemInput, reportOverdue } from "./children.ts";
@@ -22,6 +21,7 @@ type Shared = Pick<WorkerOptions, "prefix" | "concurrency" | "lock" | "jobMs">;
 
 export const queueRunCommand = defineCommand({
   usage: "queue run [options] PREFIX child...",
+  childAt: 1,
   about: `Waits for the oldest ready item of a work queue, and runs a child process with the item on its standard input.
 
     $ {program} queue run images ./resize.sh
@@ -63,10 +63,7 @@ while standard output is a closed pipe. Its sessions have a TTL of 30s.`,
 });
 
 function checkArguments({ flags }: RunContext, words: readonly string[]): void {
-  if (words.length === 0) throw new CommandFailure("Key prefix and child command must be specified");
-  // Running an option as the child would cost an item an attempt.
-  if (optionHint(runFlags, words[0] ?? "") !== undefined)
-    throw new CommandFailure("Expected a child command after PREFIX, but got an option");
+  requireChild(words, runFlags, flags.shell);
   if (flags.concurrency < 1 || flags.concurrency > concurrencyMax)
     throw new CommandFailure(`-concurrency must be between 1 and ${concurrencyMax}`);
   for (const name of ["job-timeout", "stop-timeout", "max-attempts", "max-stalls"] as const)
