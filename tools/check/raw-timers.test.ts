@@ -11,6 +11,7 @@ test.each([
 ])("rejects %s", (text) => {
   expect(checkText("src/runtime/new.ts", text).join()).toContain("raw timer");
   expect(checkText("src/runtime/new.test.ts", text)).toEqual([]);
+  expect(checkText("src/lib/async/timer.ts", text)).toEqual([]);
   expect(checkText("tools/new.ts", text)).toEqual([]);
 });
 

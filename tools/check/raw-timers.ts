@@ -15,6 +15,8 @@ const boundedDelays: Readonly<Record<string, readonly string[]>> = {
   "src/runtime/windows/job-tree.ts": ["pollMs.gone", "pollMs.release"],
   // Nothing disposes of this signal, and only the runtime's own timer is collected with it.
   "src/sdk/exchange.ts": ["Math.min(timerMsMax, this.timeoutMs(options))"],
+  // No duration of a user reaches this clock, and `Timer` would add to every page's first load.
+  "src/ui/data/web-clock.ts": ["delayMs"],
   "src/ui/pages/overview/changes.tsx": ["absenceMinMs / 4"],
   "src/ui/parts/notices.ts": ["notice.act === undefined ? shownMs : undoMs"],
 };

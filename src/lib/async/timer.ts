@@ -8,7 +8,7 @@ export interface TimerHost {
   readonly Deno?: { refTimer(handle: number): void; unrefTimer(handle: number): void };
 }
 
-/** Runs a function once after any delay, including `Infinity`. Every real clock uses it. Disposing cancels. */
+/** Runs a function once after any delay, including `Infinity`. Disposing cancels. */
 export class Timer implements Disposable {
   readonly #host: TimerHost;
   #handle: unknown;
