@@ -1,9 +1,12 @@
 import { expect, test } from "bun:test";
 import { must } from "../../../src/lib/assert.ts";
+import type { NetAddress } from "../../../src/lib/net.ts";
 import type { SimHost } from "../../cluster/host.ts";
 import { SimCluster } from "../cluster.ts";
 import { dig } from "../dns.ts";
 import { http, textOf } from "../http.ts";
+import { patched } from "../scenario.ts";
+import { SimNetwork } from "../../cluster/network.ts";
 
 /** Starts one server in each of dc1 and dc2, and joins them. Requests go to dc1 by default. */
 function federate(first: object, second: object = {}) {
@@ -146,4 +149,35 @@ test.each(["retry_interval_wan", "primary_gateways_interval"])("%s paces a join 
   cluster.hosts[0]?.start();
   cluster.pass(5_000);
   expect(lines.filter((line) => line.includes("(WAN) joining")).length).toBeGreaterThan(2);
+});
+
+test("a datacenter stays reachable while only its gossip port is blocked", () => {
+  let isBlocked = false;
+  const filter = (to: NetAddress): NetAddress => (isBlocked && to.port === 8302 ? { ...to, port: 1 } : to);
+  using _ = patched(
+    SimNetwork.prototype,
+    "netOf",
+    (original) =>
+      function filtered(this: SimNetwork, endpoint) {
+        const net = original.call(this, endpoint);
+        return {
+          ...net,
+          connect: (to, options) => net.connect(filter(to), options),
+          bindUdp: async (at, receive) => {
+            const socket = await net.bindUdp(at, receive);
+            return { ...socket, send: (to, bytes) => socket.send(filter(to), bytes) };
+          },
+        };
+      },
+  );
+  const { cluster, there, send, get } = federate({});
+
+  isBlocked = true;
+  cluster.pass(300_000);
+  expect(get("agent/members?wan=1")).toContainEqual(expect.objectContaining({ Status: 4 }));
+  expect(send("PUT /v1/kv/a?dc=dc2").text).toBe("true");
+
+  there.crash(false);
+  cluster.pass(5_000);
+  expect(send("GET /v1/kv/a?dc=dc2").text).toBe("Remote DC has no server currently reachable");
 });

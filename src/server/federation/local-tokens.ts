@@ -24,11 +24,8 @@ interface Call<Q, R> {
 
 /** Finds only valid tokens. An unknown or expired one is forwarded, so that the other datacenter refuses it. */
 export function findLocalToken({ server, scope }: ScopedContext, secret = ""): AclToken | undefined {
-  const { access, clock } = server;
-  if (access === undefined) return undefined;
-
   const token = findTokenBySecret(scope.unwatched("the other datacenter serves the request"), secret);
-  return token?.Local === true && !isExpired(token, clock.wallMs()) ? token : undefined;
+  return token?.Local === true && !isExpired(token, server.clock.wallMs()) ? token : undefined;
 }
 
 export function withoutLocalToken<Q>(context: ScopedContext, request: Q): Q {
