@@ -23,14 +23,16 @@ export const hostOf = (at: number): { readonly Node: string; readonly Address: s
 
 export class Datacenter implements AsyncDisposable {
   readonly #program: string;
+  readonly #hasUnauditedClient: boolean;
   readonly #cluster = new Cluster();
   /** The last reading of each thread, since one that has ended can no longer be read. */
   readonly #threadSeconds = new Map<string, number>();
   #idleCores = 0;
   #largeCatalog: Promise<void> | undefined;
 
-  constructor(program: string) {
+  constructor(program: string, hasUnauditedClient: boolean) {
     this.#program = program;
+    this.#hasUnauditedClient = hasUnauditedClient;
   }
 
   get server(): Member {
@@ -53,6 +55,7 @@ export class Datacenter implements AsyncDisposable {
       serverCount: 1,
       clientCount: 1,
       isSecured: true,
+      hasUnauditedClient: this.#hasUnauditedClient,
       config: { log_level: "info", connect: { enabled: true, ca_config: { csr_max_per_second: 0 } } },
       // Consul with TLS opens the plaintext port only beside the other.
       clientConfig: { ports: { grpc: ports.grpc, grpc_tls: ports.grpc + 1 } },

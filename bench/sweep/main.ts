@@ -1,8 +1,9 @@
 /**
  * Measures the CPU time of ordinary operations in new processes: a secured server and its client agent.
  *
- *     bun bench/sweep/main.ts [--program PROGRAM] [--peer PROGRAM] [--rounds N] [--only PATTERN]
+ *     bun bench/sweep/main.ts [--program PROGRAM] [--peer PROGRAM] [--rounds N] [--only PATTERN] [--no-audit]
  *
+ * `--no-audit` turns off the client agent's audit log, which Consul lacks.
  * Earlier rows warm up the code of later ones, so compare only runs with the same `--only`.
  */
 import { resolve } from "node:path";
@@ -11,6 +12,7 @@ import { messageOf } from "../../src/lib/errors.ts";
 import { program } from "../../tools/harness/program.ts";
 import { forEachConcurrently } from "../support/http-client.ts";
 import { columnNames, renderTablesAbreast, roundOptions, takeTurns, type Figure } from "../support/rounds.ts";
+import { median } from "../support/table.ts";
 import { Datacenter } from "./datacenter.ts";
 import { clientCount, rows, type Row } from "./rows.ts";
 
@@ -19,6 +21,7 @@ const { values: options } = parseArgs({
     program: { type: "string", default: program },
     peer: { type: "string" },
     only: { type: "string", default: "" },
+    "no-audit": { type: "boolean", default: false },
     rounds: roundOptions.rounds,
   },
 });
@@ -52,7 +55,8 @@ const waiting = new Map<number, Datacenter>();
 
 async function measure(_: string, column: number): Promise<readonly Figure[]> {
   if (waiting.size === 0) {
-    for (const [at, one] of programs.entries()) waiting.set(at, stack.use(new Datacenter(resolve(one))));
+    for (const [at, one] of programs.entries())
+      waiting.set(at, stack.use(new Datacenter(resolve(one), at === 0 && options["no-audit"])));
     await Promise.all([...waiting.values()].map((one) => one.start()));
   }
   await using datacenter = waiting.get(column) as Datacenter;
@@ -72,3 +76,15 @@ async function measure(_: string, column: number): Promise<readonly Figure[]> {
 
 const samples = await takeTurns(programs, options, measure);
 console.log(renderTablesAbreast("CPU µs per operation", columnNames(options), samples));
+
+function summarize(table: string): string {
+  const ratios = selected.map(({ name }) => {
+    const row = samples.filter((one) => one.table === table && one.name === name);
+    const costOf = (at: number): number =>
+      median(row.filter(({ column }) => column === at).map(({ value }) => value));
+    return costOf(0) / costOf(1);
+  });
+  return `CPU time to the peer's, ${table}: median ${median(ratios).toFixed(2)}, highest ${Math.max(...ratios).toFixed(2)}`;
+}
+
+if (options.peer !== undefined) console.log(["warm", "cold"].map(summarize).join("\n"));
