@@ -16,7 +16,7 @@ export class SocketConnection implements Connection {
   #error: Error | undefined;
   #isEnded = false;
   #isClosed = false;
-  readonly #onData = (bytes: Uint8Array): void => this.#handler?.data(plain(bytes));
+  readonly #onData = (bytes: Buffer): void => this.#handler?.data(plain(bytes));
   readonly #onDrain = (): void => this.#handler?.drained?.();
   readonly #onEnd = (): void => {
     this.#isEnded = true;
@@ -91,7 +91,7 @@ export class SocketConnection implements Connection {
 }
 
 /** Returns a plain view, because `Buffer.slice` shares memory where `Uint8Array.slice` copies. */
-function plain(bytes: Uint8Array): Uint8Array {
+function plain(bytes: Buffer): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 

@@ -7,7 +7,7 @@
  */
 import { byteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { isAscii, shortBytesMax, shortCopy, shortString } from "./short-values.ts";
+import { shortAscii, shortBytesMax, shortCopy } from "./short-values.ts";
 import { kindOfTag, sizeOfTag, type MsgpackKind } from "./tags.ts";
 
 /** Deepest nesting of structs, which are read by recursion. Free-form and skipped values do not count. */
@@ -227,17 +227,16 @@ export class MsgpackReader {
   #anyText(): string {
     const length = this.#textLength();
     const start = this.#need(length);
-    if (length <= shortTextMax && isAscii(this.#bytes, start, length))
-      return shortString(this.#bytes, start, length);
-    return utf8.decode(this.#bytes.subarray(start, start + length));
+    const short = length <= shortTextMax ? shortAscii(this.#bytes, start, length) : undefined;
+    return short ?? utf8.decode(this.#bytes.subarray(start, start + length));
   }
 
   /** Reads a string as a byte string; nil is "". */
   byteText(): ByteString {
     const length = this.#textLength();
     const start = this.#need(length);
-    if (length <= shortBytesMax) return shortString(this.#bytes, start, length);
-    return byteString(this.#bytes.subarray(start, start + length));
+    const short = length <= shortBytesMax ? shortAscii(this.#bytes, start, length) : undefined;
+    return short ?? byteString(this.#bytes.subarray(start, start + length));
   }
 
   /** Bytes in any raw or bin form, as a view of the input unless they are few; nil is `null`. */
