@@ -30,17 +30,17 @@ test.each([
   expect(await runFake(argv)).toMatchObject({ exit: 1, stderr });
 });
 
-test("config delete refuses an index that it would not check", async () => {
-  const argv = ["config", "delete", "-kind=mesh", "-name=mesh"];
-  const world = { respond: () => ({ body: "true" }) };
+test.each([
+  ["true", 0],
+  ["false", 1],
+])("config delete checks an index also without -cas: %s", async (body, exit) => {
+  const argv = ["config", "delete", "-kind=mesh", "-name=mesh", "-modify-index=7"];
+  const implied = await runFake(argv, { respond: () => ({ body }) });
+  const explicit = await runFake([...argv, "-cas"], { respond: () => ({ body }) });
 
-  expect(await runFake([...argv, "-modify-index=7"], world)).toMatchObject({
-    exit: 1,
-    stderr: "Cannot specify -modify-index without -cas\n",
-    sent: [],
-  });
-  expect((await runFake([...argv, "-modify-index=7", "-cas"], world)).exit).toBe(0);
-  expect((await runFake(argv, world)).exit).toBe(0);
+  expect(implied).toMatchObject({ exit, stderr: expect.stringContaining("without -cas") });
+  expect(explicit).toMatchObject({ exit, stderr: expect.not.stringContaining("without -cas") });
+  expect(JSON.stringify(implied.sent)).toContain("cas=7");
 });
 
 test.each([

@@ -200,15 +200,17 @@ export const configDeleteCommand = defineCommand({
     if (!isFile) requireEntryKey(flags);
     if (flags.cas && flags["modify-index"] === 0)
       throw new CommandFailure("Must specify a -modify-index greater than 0 with -cas");
-    if (!flags.cas && flags["modify-index"] !== 0)
-      throw new CommandFailure("Cannot specify -modify-index without -cas");
+    const index = flags["modify-index"] === 0 ? undefined : flags["modify-index"];
+    if (!flags.cas && index !== undefined)
+      context.err("Warning: Cannot specify -modify-index without -cas. Continuing as with -cas.");
+
     const entry = isFile ? await entryInFile(context, flags.filename) : {};
     const entryKey = isFile ? entryKeyOf(entry) : flags;
     const named = memberText(entry, "Namespace");
     requireSameNamespace(context, [named]);
     const client = await connect({ ...context, flags: { ...flags, namespace: named || flags.namespace } });
     const isGone = await orFail(
-      deleteEntry(client, entryKey, flags.cas ? flags["modify-index"] : undefined),
+      deleteEntry(client, entryKey, index),
       (reason) => `Error deleting config entry ${shown(entryKey)}: ${reason}`,
     );
     if (!isGone) throw new CommandFailure(`Config entry not deleted: ${shown(entryKey)}`);
