@@ -20,8 +20,9 @@ function decide(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthor
   const resource = resources.find((one) => one === Resource);
   if (resource === undefined) throw new RpcError(`Invalid ACL resource requested: ${quoteGo(Resource)}`);
   const level = Access.toLowerCase();
-  if (level === "read" || level === "write")
+  if (level === "read" || level === "write") {
     return authorizer.may(`${resource}:${level}` as Permission, Segment);
+  }
   if (level === "read-any") return authorizer.maySome(`${resource}:read`);
   if (resource === "key" && level === "list") return authorizer.mayAll("key:list", Segment);
   if (resource === "key" && level === "write-prefix") return authorizer.mayAll("key:write", Segment);

@@ -32,8 +32,9 @@ export function authorizeLocalService(
 ): void {
   const authorizer = caller.in(service.Namespace ?? "");
   requireServiceWrite(authorizer, service);
-  for (const { Service } of state.servicesLike(localServiceId(service)))
+  for (const { Service } of state.servicesLike(localServiceId(service))) {
     requirePermission(authorizer, "service:write", Service);
+  }
   // Servers have this row in the catalog only.
   if (lowerName(service.ID) === consulService) requirePermission(authorizer, "service:write", consulService);
 }

@@ -35,12 +35,13 @@ test("a change of any input gives the result of an empty cache", () => {
     { isDefault: true },
     { name: "b" },
   ];
-  for (const change of changes)
+  for (const change of changes) {
     for (const namespace of ["", "team"]) {
       const sources = [{ ...base, ...change }];
       const fresh = completeWork(new PolicyCache(new Retention()).compile(sources, namespace));
       expect(completeWork(cache.compile(sources, namespace))).toEqual(fresh);
     }
+  }
 });
 
 test("tokens keep their own accessor, and see rules that a restore has changed at the same index", () => {

@@ -27,8 +27,9 @@ export function* parsePolicies(
   parse = ({ text, hasBlocks }: PolicySource): SlicedWork<RuleSet> => parseStoredRulesSliced(text, hasBlocks),
 ): SlicedWork<readonly PolicyRules[]> {
   const policies: PolicyRules[] = [];
-  for (const { text, hasBlocks, ...policy } of sources)
+  for (const { text, hasBlocks, ...policy } of sources) {
     policies.push({ ...policy, rules: yield* parse({ ...policy, text, hasBlocks }) });
+  }
   return policies;
 }
 

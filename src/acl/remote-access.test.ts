@@ -46,8 +46,9 @@ class Servers {
         if (this.isElecting && !AllowStale) await orAborted(Promise.withResolvers().promise, signal);
         if (!this.hasLeader && !AllowStale) throw new RpcError("No cluster leader");
         if (this.failure !== undefined) throw this.failure;
-        if (this.known === undefined || (this.isLate && AllowStale))
+        if (this.known === undefined || (this.isLate && AllowStale)) {
           throw PermissionDeniedError.relayed("ACL not found");
+        }
         return AclTokenResponse.make({
           Token: this.known,
           ExpandedPolicies: [reader],

@@ -120,9 +120,11 @@ export class RemoteAccess implements Access {
   }
 
   expire(namespace: string, validSecret: string): void {
-    for (const [secret, known] of this.#cache)
-      if (known.authorizer.tokenNamespace === namespace && secret !== validSecret)
+    for (const [secret, known] of this.#cache) {
+      if (known.authorizer.tokenNamespace === namespace && secret !== validSecret) {
         this.#cache.set(secret, { ...known, generation: this.#generation - 1 });
+      }
+    }
   }
 
   /** Concurrent callers share one lookup, and its fallback once it has timed out or the servers have stalled. */
@@ -144,8 +146,13 @@ export class RemoteAccess implements Access {
       // A stall grants nothing new, and the lookup goes on: its result applies as soon as a server responds.
       if (outage === "stalled") {
         if (known !== undefined) resolve(known.authorizer);
-      } else if (known !== undefined || settings.downPolicy === "allow" || settings.defaultPolicy === "allow")
+      } else if (
+        known !== undefined ||
+        settings.downPolicy === "allow" ||
+        settings.defaultPolicy === "allow"
+      ) {
         abandoning.abort();
+      }
     });
     void this.#fetch(secret, abandoning.signal)
       .finally(() => {
@@ -250,8 +257,9 @@ function* resolved(
   deps: TokenAuthorizerDeps,
 ): SlicedWork<Pick<CacheEntry, "authorizer" | "expiresMs" | "hasRoles">> {
   if (token === null) throw unknownToken();
-  if (token.Local && SourceDatacenter !== deps.settings.datacenter)
+  if (token.Local && SourceDatacenter !== deps.settings.datacenter) {
     throw new ForeignTokenError(`This is a local token in datacenter ${quoteGo(SourceDatacenter)}`);
+  }
   return {
     authorizer: yield* tokenAuthorizer(token, expandedLookup(info), deps),
     expiresMs: tokenExpirationMs(token),

@@ -38,8 +38,9 @@ export function checkHolderSize(namespace: string, holder: Holder, rows: LinkedR
 
 /** Throws `PermissionDeniedError` for a token above the limit. Dropping some of its rules could drop a denial. */
 export function requireBoundedRules(token: AclToken, rows: LinkedRows): void {
-  if (namespaceOf(token) !== "" && isOversized(token, rows))
+  if (namespaceOf(token) !== "" && isOversized(token, rows)) {
     throw new PermissionDeniedError(`${rulesLimitText}: shorten the policies of ${token.AccessorID}`);
+  }
 }
 
 /** Reports whether a token's rules are compiled in slices. */
@@ -60,8 +61,9 @@ function isOversized(holder: Holder, rows: LinkedRows, bytesMax = rulesBytesMax)
 }
 
 function* grantSizes(holder: Holder, rows: LinkedRows): Iterable<number> {
-  for (const grants of [holder.ServiceIdentities, holder.TemplatedPolicies])
+  for (const grants of [holder.ServiceIdentities, holder.TemplatedPolicies]) {
     for (const grant of grants ?? []) yield listBytes(grant?.Datacenters ?? null);
+  }
   for (const identity of holder.NodeIdentities ?? []) yield identity?.Datacenter.length ?? 0;
   for (const { ID } of holder.Policies ?? []) {
     const policy = rows.policy(ID);

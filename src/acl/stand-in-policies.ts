@@ -42,8 +42,9 @@ export function defaultNamespacePolicy(
 ): AclPolicy | undefined {
   const sources = (info.ExpandedPolicies ?? []).filter((one) => one !== null);
   const hasDefaults = info.NamespaceDefaultPolicyIDs !== null || info.NamespaceDefaultRoleIDs !== null;
-  if (namespaceOf(token) === "" && !hasDefaults && !sources.some(({ HasBlocks }) => HasBlocks))
+  if (namespaceOf(token) === "" && !hasDefaults && !sources.some(({ HasBlocks }) => HasBlocks)) {
     return undefined;
+  }
   const merged = mergeRules(
     policiesIn(completeWork(policiesOf(token, expandedLookup(info), datacenter)), ""),
   );

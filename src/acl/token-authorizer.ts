@@ -141,9 +141,11 @@ function policiesOfHolder(
     hasBlocks: policy.HasBlocks,
     isGlobal: builtInPolicies.some((one) => one.id === policy.ID),
   }));
-  for (const { id, name, description, rules, datacenters, isGlobal = false } of syntheticPoliciesOf(holder))
-    if (isHere(datacenters))
+  for (const { id, name, description, rules, datacenters, isGlobal = false } of syntheticPoliciesOf(holder)) {
+    if (isHere(datacenters)) {
       found.push({ id, name, description, namespace, isGlobal, text: rules, hasBlocks: false });
+    }
+  }
   return found;
 }
 

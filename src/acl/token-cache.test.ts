@@ -56,8 +56,9 @@ test("the newest token stays, even if it alone exceeds the budget", () => {
   const tokens = new TokenCache<{ authorizer: { tokenNamespace: string; ruleBytes: number } }>(
     new Retention(),
   );
-  for (let at = 0; at < 2_000; at += 1)
+  for (let at = 0; at < 2_000; at += 1) {
     tokens.set(`small ${at}`, { authorizer: { tokenNamespace: "", ruleBytes: 0 } });
+  }
   tokens.set("large", { authorizer: { tokenNamespace: "team", ruleBytes: 2 ** 25 } });
   expect(tokens.get("large")).toBeDefined();
 });

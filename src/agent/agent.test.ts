@@ -47,8 +47,9 @@ describe("anti-entropy", () => {
     void parts.agent.registrar.reportTtl("service:web", { status: "passing", output: "ok", token: "" });
     await parts.agent.synced();
     const before = parts.catalog.calls.length;
-    for (let i = 0; i < 100; i += 1)
+    for (let i = 0; i < 100; i += 1) {
       void parts.agent.registrar.reportTtl("service:web", { status: "passing", output: "ok", token: "" });
+    }
     await parts.agent.synced();
     expect(parts.catalog.calls.length).toBe(before);
     void parts.agent.registrar.reportTtl("service:web", { status: "warning", output: "hm", token: "" });
@@ -75,8 +76,9 @@ describe("anti-entropy", () => {
   test("deregisters catalog-only entries, except the consul service and serfHealth", async () => {
     const catalog = new FakeCatalog();
     for (const id of ["consul", "ghost"]) catalog.services.set(id, NodeService.make({ ID: id, Service: id }));
-    for (const id of ["serfHealth", "old"])
+    for (const id of ["serfHealth", "old"]) {
       catalog.checks.set(id, HealthCheck.make({ Node: "n1", CheckID: id }));
+    }
     const parts = testAgent({ catalog });
     await parts.agent.start();
     await parts.agent.synced();
@@ -401,8 +403,9 @@ describe("definitions", () => {
     };
     const parts = testAgent({ settings: { definitions } });
     await parts.agent.start();
-    for (const id of ["service:db", "n", "more"])
+    for (const id of ["service:db", "n", "more"]) {
       void parts.agent.registrar.reportTtl(id, { status: "passing", output: "up", token: "" });
+    }
     await parts.agent.synced();
     await parts.clock.pass(29_000);
     await parts.agent.synced();

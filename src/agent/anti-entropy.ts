@@ -425,11 +425,13 @@ export class AntiEntropy {
     const refusal = await catchDenied(() => this.#fallback.register(request)).finally(() => {
       for (const [checkId] of batchedChecks) this.#sending.delete(checkId);
     });
-    if (row.value?.Namespace && refusal === undefined)
+    if (row.value?.Namespace && refusal === undefined) {
       this.#deps.access?.expire?.(row.value.Namespace, token);
+    }
     if (state.services.get(id) === row) row.inSync = true;
-    for (const [checkId, check] of batchedChecks)
+    for (const [checkId, check] of batchedChecks) {
       if (state.checks.get(checkId) === check) markSynced(check, refusal);
+    }
     return refusal;
   }
 
@@ -468,8 +470,9 @@ export class AntiEntropy {
     const refusal = await this.#deregister("ServiceID", id, row);
     if (state.services.get(id) === row) state.services.delete(id);
     // The servers removed the checks with their service.
-    for (const [checkId, check] of state.checkRowsOf(id))
+    for (const [checkId, check] of state.checkRowsOf(id)) {
       if (check.deleted && !check.hasMoved) state.dropCheckRow(checkId);
+    }
     return refusal;
   }
 

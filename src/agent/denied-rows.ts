@@ -56,8 +56,9 @@ export class DeniedRows {
   #rows(): readonly Row<unknown>[] {
     const { services, checks } = this.#deps.state;
     const denied: Row<unknown>[] = [];
-    for (const rows of [services, checks])
+    for (const rows of [services, checks]) {
       for (const row of rows.values()) if (isDenied(row)) denied.push(row);
+    }
     return denied;
   }
 

@@ -34,8 +34,9 @@ export async function deregisterRow(rpc: Rpc, removal: Removal): Promise<void> {
   } catch (error) {
     // A registration in flight may still add an unknown row. The node's writer can log a removal that follows it.
     const isUnknown = hasCode(error, codes.unknownService, codes.unknownCheck);
-    if (Token !== agentToken && (isUnknown || error instanceof PermissionDeniedError))
+    if (Token !== agentToken && (isUnknown || error instanceof PermissionDeniedError)) {
       return deregisterRow(rpc, { ...removal, removalToken: undefined });
+    }
     if (!isUnknown && !isNamespaceGone(error)) throw error;
   }
 }

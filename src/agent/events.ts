@@ -123,12 +123,14 @@ export class EventLog {
   receive(event: UserEvent): void {
     const { log } = this.#deps;
     const about = { event_name: event.Name, event_id: event.ID };
-    if (event.Version > eventVersion)
+    if (event.Version > eventVersion) {
       log.warn("Event version may have unsupported features", { version: event.Version, event: event.Name });
+    }
     if (!this.#matchesFilters(event)) return;
     if (event.Name === remoteExecName) {
-      if (this.#deps.remoteExec === undefined)
+      if (this.#deps.remoteExec === undefined) {
         return log.info("ignoring remote exec event, disabled.", about);
+      }
       return this.#deps.remoteExec(event);
     }
     if (event.Name === deregisterEvent) return this.#deps.deregister(event);
@@ -195,8 +197,9 @@ export class EventLog {
 
 function assertFilters({ Name, NodeFilter, ServiceFilter, TagFilter }: EventInput): void {
   if (Name === "") throw new RpcError("User event missing name");
-  if (TagFilter !== "" && ServiceFilter === "")
+  if (TagFilter !== "" && ServiceFilter === "") {
     throw new RpcError("Cannot provide tag filter without service filter");
+  }
   const filters = { node: NodeFilter, service: ServiceFilter, tag: TagFilter };
   for (const [what, pattern] of Object.entries(filters)) {
     if (pattern === "") continue;

@@ -12,8 +12,9 @@ class MixedCatalog extends FakeCatalog {
   override call<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
     const { Service } = request as Partial<RegisterRequest>;
     if (!Service?.Ports || this.treatment === "keeps") return super.call(method, request);
-    if (this.treatment === "refuses")
+    if (this.treatment === "refuses") {
       return Promise.reject(new RpcError(`The field Ports ${codes.olderServer.text}`));
+    }
     return super.call(method, { ...request, Service: { ...Service, Ports: null } });
   }
 }

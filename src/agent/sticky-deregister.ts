@@ -24,10 +24,11 @@ export function buildDeregisterEvent({
   CheckID,
   Namespace = "",
 }: DeregisterTarget): EventInput {
-  if (ServiceID === "" && CheckID === "")
+  if (ServiceID === "" && CheckID === "") {
     throw new RpcError(
       "A node cannot be deregistered permanently while its agent is alive: specify a service or a check",
     );
+  }
   return {
     Name: deregisterEvent,
     Payload: encodeRemoval({ ServiceID, CheckID, Namespace }),

@@ -43,10 +43,11 @@ export class AwsCredentialCache {
     this.#refreshAtMs = nowMs + refreshIntervalMinMs;
     try {
       const found = await findAwsCredentials(this.#host);
-      if (found === undefined)
+      if (found === undefined) {
         throw new AwsCredentialsError(
           "no AWS credentials: attach an instance role, set AWS_ACCESS_KEY_ID, or add a profile to ~/.aws",
         );
+      }
       const dueMs = found.expiresAtMs === undefined ? nowMs + rereadMs : found.expiresAtMs - refreshAheadMs;
       this.#refreshAtMs = Math.max(this.#refreshAtMs, dueMs);
       this.#cached = found;

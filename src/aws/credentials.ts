@@ -71,8 +71,9 @@ async function profileCredentials(host: VendorHost): Promise<AwsCredentials | un
     };
     if (role.arn === "") return ownCredentials(host, profile);
     // A profile may be its own source: then its keys assume its role.
-    if (visited.includes(name))
+    if (visited.includes(name)) {
       return (await ownCredentials(host, profile)) ?? fail("source_profile forms a cycle");
+    }
     const tokenFile = profile("web_identity_token_file");
     if (tokenFile !== "") return assumeRoleWithWebIdentity(host, role, tokenFile);
     if (profile("mfa_serial") !== "") fail("mfa_serial is not supported");
@@ -105,8 +106,9 @@ async function ownCredentials(host: VendorHost, profile: AwsProfile): Promise<Aw
   const argv = argvOf(command);
   const output = tryParseJson(await host.run({ argv, env: {} }));
   const printed = temporaryCredentialsOf((name) => textAt(output, name), "SessionToken");
-  if (printed === undefined)
+  if (printed === undefined) {
     throw new AwsCredentialsError(`credential_process ${argv[0]} printed no credentials`);
+  }
   return printed;
 }
 

@@ -37,8 +37,9 @@ export async function containerCredentials(host: VendorHost): Promise<AwsCredent
   const { status, body } = await host.call({ method: "GET", url, headers, body: "", bypassProxy: true });
   const keys = status === 200 ? parseRoleCredentials(body) : undefined;
   // The body is left out: it may hold secrets.
-  if (keys === undefined)
+  if (keys === undefined) {
     throw new AwsCredentialsError(`AWS returned no credentials for the container role: status ${status}`);
+  }
   return keys;
 }
 
@@ -48,8 +49,9 @@ export async function instanceCredentials(host: VendorHost): Promise<AwsCredenti
   const [role = ""] = (await read(rolesPath)).trim().split(/\s+/u);
   if (role === "") return undefined;
   const keys = parseRoleCredentials(await read(rolesPath + role));
-  if (keys === undefined)
+  if (keys === undefined) {
     throw new AwsCredentialsError(`AWS returned no credentials for the instance role ${role}`);
+  }
   return keys;
 }
 

@@ -86,8 +86,9 @@ export function serviceUrl(host: Pick<VendorHost, "environment">, service: strin
   const { id } = partitionOf(effectiveRegion);
   const isOrdinary = id === "aws-us-gov" && fipsInGovCloud.includes(service) && !usesDualStack;
   const name = usesFips && !isOrdinary ? `${service}-fips` : service;
-  if (usesDualStack && service === "s3")
+  if (usesDualStack && service === "s3") {
     return `https://${serviceHost(`${name}.dualstack`, effectiveRegion)}/`;
+  }
   const suffix = usesDualStack ? dualStackSuffixes[id] : undefined;
   return `https://${suffix === undefined ? serviceHost(name, effectiveRegion) : `${name}.${effectiveRegion}.${suffix}`}/`;
 }

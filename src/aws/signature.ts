@@ -18,10 +18,12 @@ export async function signAwsRequest(
   nowMs: number,
 ): Promise<VendorCall> {
   // `Headers` would throw a TypeError that quotes the value.
-  if (![request.region, accessKeyId, sessionToken].every((text) => /^[!-~]*$/u.test(text)))
+  if (![request.region, accessKeyId, sessionToken].every((text) => /^[!-~]*$/u.test(text))) {
     throw new AwsCredentialsError("the region, access key ID or session token contains invalid characters");
-  if (!URL.canParse(request.url))
+  }
+  if (!URL.canParse(request.url)) {
     throw new AwsCredentialsError(`invalid address ${JSON.stringify(request.url)}`);
+  }
   const { method = "POST" } = request;
   const { url, headers } = await new AwsV4Signer({
     ...request,

@@ -66,7 +66,8 @@ function formOf(role: AwsRole, action: Readonly<Record<string, string>>): string
 
 function parseCredentials({ status, body }: HttpReply): AwsCredentials {
   const keys = temporaryCredentialsOf((name) => xmlText(body, name), "SessionToken");
-  if (keys === undefined)
+  if (keys === undefined) {
     throw new AwsCredentialsError(`AWS STS failed to assume the role: ${awsProblem(status, body)}`);
+  }
   return keys;
 }

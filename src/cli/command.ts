@@ -93,8 +93,9 @@ function readCommandLine<Table extends FlagTable>(
   argv: readonly string[],
 ): ReadFlags<Table> {
   const read = readFlags(flags, argv);
-  if (childAt !== undefined && read.rest[childAt] === "--")
+  if (childAt !== undefined && read.rest[childAt] === "--") {
     return { ...read, rest: read.rest.toSpliced(childAt, 1) };
+  }
 
   if (hasTrailingFlags !== true || read.rest.length < 2) return read;
   const again = readFlags(flags, argv.toSpliced(-read.rest.length, 1));

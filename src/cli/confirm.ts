@@ -5,6 +5,7 @@ import type { CliHost } from "./host.ts";
 export async function confirm(host: Pick<CliHost, "stdout" | "readStdin">): Promise<void> {
   host.stdout.write('Type "yes" to continue: ');
   const answer = new TextDecoder().decode(await host.readStdin({ until: "line" }));
-  if (answer.trim() !== "yes")
+  if (answer.trim() !== "yes") {
     throw new CommandFailure("Cancelled, nothing was changed. Scripts can pass -yes.");
+  }
 }

@@ -64,8 +64,9 @@ function zeroValue(key: KeyInfo): SettingValue {
 
 function keyValue(key: KeyInfo, tree: SettingTree): SettingValue {
   const value = settingAt(tree, key.path);
-  if (key.type === "duration")
+  if (key.type === "duration") {
     return renderGoDuration(typeof value === "string" ? parseGoDuration(value) : 0n);
+  }
   return value ?? zeroValue(key);
 }
 

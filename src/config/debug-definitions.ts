@@ -25,8 +25,9 @@ function durationText(value: unknown): string {
 function debugValue(codec: Codec<unknown>, value: unknown): unknown {
   const { form, zero } = codec;
   if (form?.kind === "duration") return durationText(value);
-  if (form?.kind === "list")
+  if (form?.kind === "list") {
     return ((value ?? []) as readonly unknown[]).map((one) => debugValue(form.item, one));
+  }
   if (form?.kind === "map") {
     const entries = Object.entries((value ?? {}) as Json);
     return Object.fromEntries(entries.map(([name, one]) => [name, debugValue(form.item, one)]));

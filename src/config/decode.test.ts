@@ -84,10 +84,11 @@ test("free-form values have the limits of the HTTP API", () => {
       .problems;
   const nested = (levels: number): string => "[".repeat(levels) + "]".repeat(levels);
   expect(problems(nested(128))).toEqual([]);
-  for (const levels of [129, 50_000])
+  for (const levels of [129, 50_000]) {
     expect(problems(nested(levels))).toEqual([
       "'service.proxy.config': a free-form value is nested more than 128 levels deep",
     ]);
+  }
   expect(problems("1e999").join()).toContain("out of the range of float64");
 });
 

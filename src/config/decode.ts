@@ -203,8 +203,9 @@ function decodeValue(context: Context, given: SettingValue, location: Location):
   if (node.kind === "list") {
     if (isList(value)) return decodeList(context, value, { node: node.item, name });
     // A JSON object in HCL is a block, and a block is a single-element list.
-    if (isTree(value) && context.format === "hcl")
+    if (isTree(value) && context.format === "hcl") {
       return decodeList(context, [value], { node: node.item, name });
+    }
     context.problems.push(
       `'${name}': source data must be an array or slice, got ${goKind(value, context.integerType)}`,
     );

@@ -29,13 +29,15 @@ const pingTypes: readonly string[] = ["icmp", "tcp", "udp", "socket"];
 export function buildExternalChecks(context: BuildContext): ExternalChecksConfig {
   const { settings, problems } = context;
   const pingType = settings.text("external_checks.ping_type") ?? "";
-  if (!pingTypes.includes(pingType))
+  if (!pingTypes.includes(pingType)) {
     problems.add(
       `external_checks.ping_type: invalid value: ${JSON.stringify(pingType)}. It must be icmp or tcp`,
     );
+  }
   const pingPort = settings.number("external_checks.ping_port") ?? 0;
-  if (pingPort < 1 || pingPort > 65_535)
+  if (pingPort < 1 || pingPort > 65_535) {
     problems.add("external_checks.ping_port: must be between 1 and 65535");
+  }
   const kvPath = (settings.text("external_checks.kv_path") ?? "").replaceAll(/^\/+|\/+$/gu, "");
   if (kvPath === "") problems.add("external_checks.kv_path: cannot be empty");
   const tls = {
@@ -44,8 +46,9 @@ export function buildExternalChecks(context: BuildContext): ExternalChecksConfig
     certFile: nonEmpty(settings.text("external_checks.https_cert_file")),
     keyFile: nonEmpty(settings.text("external_checks.https_key_file")),
   };
-  if ((tls.certFile === undefined) !== (tls.keyFile === undefined))
+  if ((tls.certFile === undefined) !== (tls.keyFile === undefined)) {
     problems.add("external_checks: https_cert_file and https_key_file must be set together");
+  }
   const nodeMeta = settings.map("external_checks.external_node_meta");
   const networks = "external_checks.allowed_networks";
   return {

@@ -39,8 +39,9 @@ test("limits.txn_max_ops has a range", () => {
   const withLimit = (txn_max_ops: number): string =>
     validated(JSON.stringify({ data_dir: "/data", limits: { txn_max_ops } }));
   expect(withLimit(4096)).toEndWith("Configuration is valid!");
-  for (const count of [0, 4097])
+  for (const count of [0, 4097]) {
     expect(withLimit(count)).toContain(`limits.txn_max_ops must be between 1 and 4096, but is ${count}`);
+  }
 });
 
 /** These features are Enterprise-only in Consul, but supported here. */

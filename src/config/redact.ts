@@ -121,8 +121,9 @@ function redactParams(value: SettingValue): SettingValue {
 /** Hides all strings and numbers in a value. Keeps key sizes, such as `PrivateKeyBits`. */
 function hideAll(value: SettingValue, name: string): SettingValue {
   if (isList(value)) return value.map((item) => hideAll(item, name));
-  if (isTree(value))
+  if (isTree(value)) {
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hideAll(item, key)]));
+  }
   return typeof value === "string" || (typeof value === "number" && !/bits$/iu.test(name)) ? hidden : value;
 }
 

@@ -127,8 +127,9 @@ export function buildFileSchema(): ObjectNode {
   };
   for (const [path, type] of checkFields) addField(builder.check, path, leafNode(type, builder));
   for (const [path, type] of proxyFields) addField(builder.proxy, path, leafNode(type, builder));
-  for (const [path, type] of [...serviceFields, ...newerServiceFields])
+  for (const [path, type] of [...serviceFields, ...newerServiceFields]) {
     addField(builder.service, path, leafNode(type, builder));
+  }
   const root = objectNode();
   for (const key of allKeys) addField(root, key.path, leafNode(key.type, builder));
   for (const [path, type] of deprecatedKeys) addField(root, path, leafNode(type, builder));

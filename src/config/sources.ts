@@ -122,8 +122,9 @@ function sourcesInDirectory(
     const found = reader.stat(path);
     if (found.kind === "directory") continue;
     if (fileFormat === undefined) {
-      if (!tokenFile.test(path))
+      if (!tokenFile.test(path)) {
         warnings.push(`skipping file ${path}, extension must be .hcl or .json, or config format must be set`);
+      }
       continue;
     }
     if (found.kind === "failed") {

@@ -303,8 +303,9 @@ test("drops and counts queries and connections beyond the limits", async () => {
   }
   await settled();
   expect(dropped).toBe(2);
-  for (let count = 0; count < 1_003; count += 1)
+  for (let count = 0; count < 1_003; count += 1) {
     await client.connect(dnsServer.address, { timeoutMs: 1_000 });
+  }
   await settled();
   expect(dropped).toBe(5);
 });

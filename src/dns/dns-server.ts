@@ -199,8 +199,9 @@ function readRequest(
   try {
     const message = decodeMessage(bytes);
     // RFC 6891 section 6.1.3: respond with the supported EDNS version.
-    if ((message.edns?.version ?? 0) > 0)
+    if ((message.edns?.version ?? 0) > 0) {
       return { kind: "refused", answer: reply(message, rcode.badVersion) };
+    }
     return { kind: "question", message };
   } catch (error) {
     if (!(error instanceof DecodeError) && !(error instanceof ProconsulError)) throw error;

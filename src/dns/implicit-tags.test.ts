@@ -91,13 +91,15 @@ test.each([
 ] as const)("%s %s", async (name, type, expected) => {
   const question = { name: `${name}.consul.`, type: dnsType[type] };
   // Repeats the query, so that it is also answered from the cache.
-  for (let round = 0; round < 5; round += 1)
+  for (let round = 0; round < 5; round += 1) {
     expect(summaryOf((await quick(dns, question)) ?? (await slow(dns, question)))).toBe(expected);
+  }
 });
 
 test("a role is still answered beyond the rate limit of searches", async () => {
-  for (let round = 0; round < 60; round += 1)
+  for (let round = 0; round < 60; round += 1) {
     expect(summaryOf(await slow(dns, { name: "mcp-server.ai.consul.", type: dnsType.A }))).toBe(
       "10.0.0.1 10.0.0.3",
     );
+  }
 });

@@ -26,8 +26,9 @@ beforeEach(async () => {
       });
     const node = { Node: "n1", Address: `10.0.${at}.1`, NodeMeta: { cluster: PeerName } };
     await cluster.register({ ...common, ...node, Service: service({ Tags: ["main"] }) });
-    if (PeerName !== "")
+    if (PeerName !== "") {
       await cluster.register({ ...common, ...node, Service: service({ Address: "10.9.9.9" }) });
+    }
   }
   const { store, consensus } = cluster;
   const server = new Server(testContext(store, consensus), [...catalogEndpoints, ...healthEndpoints]);

@@ -120,8 +120,9 @@ export function branchLocality(labels: readonly string[]): Locality | undefined 
 export function zoneLabels(labels: readonly string[], datacenter: string): readonly string[] {
   const at = labels.findLastIndex((label) => kinds.has(label) || label.startsWith("_"));
   const suffixes = labels.slice(at + 1);
-  if (at >= 0 && parseLocality(suffixes) !== undefined)
+  if (at >= 0 && parseLocality(suffixes) !== undefined) {
     return kinds.has(labels[at] ?? "") ? labels.slice(at) : suffixes;
+  }
   return labels.at(-1) === datacenter ? [datacenter] : [];
 }
 

@@ -19,6 +19,7 @@ test.each([
   { address: "10.0.0.3", name: undefined },
 ])("$address belongs to $name", async ({ address, name }) => {
   const deps = { clock: new ManualClock(), retention: new Retention() };
-  for (let round = 0; round < 2; round += 1)
+  for (let round = 0; round < 2; round += 1) {
     expect((await findNodeByAddress(deps, nodes, address))?.Node).toBe(name as string);
+  }
 });

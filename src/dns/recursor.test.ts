@@ -201,8 +201,9 @@ describe("a recursor's response", () => {
     },
   ])("that $what fails over to the next recursor", async ({ bad }) => {
     const { forward } = await world(bad, answering(4));
-    for (const network of ["udp", "tcp"] as const)
+    for (const network of ["udp", "tcp"] as const) {
       expect(decodeMessage(await forward(query, network)).answers.length).toBe(4);
+    }
   });
 
   test.each([
@@ -229,8 +230,9 @@ test("a silent recursor costs no lookup under load, and is preferred again when 
   const { clock, forward } = await world((asked) => (isSilent ? [] : answering(1)(asked)), answering(2));
   const counts: number[] = [];
   const step = async (queryCount: number, ms: number): Promise<void> => {
-    for (let sent = 0; sent < queryCount; sent += 1)
+    for (let sent = 0; sent < queryCount; sent += 1) {
       void forward(query, "udp").then((answer) => counts.push(decodeMessage(answer).answers.length));
+    }
     await settle();
     clock.advance(ms);
     await settle();

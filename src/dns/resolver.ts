@@ -90,8 +90,9 @@ export class DnsResolver {
     const query = parseSimpleQuery(bytes, network);
     if (query === undefined) return undefined;
     const planned = this.#plans.answer(bytes, query);
-    if (planned !== undefined || !this.#deps.hasLocalCatalog || this.#plans.hasSeen(bytes, query))
+    if (planned !== undefined || !this.#deps.hasLocalCatalog || this.#plans.hasSeen(bytes, query)) {
       return planned;
+    }
     return this.#missing.answer(bytes, query).then((missing) => {
       if (missing !== undefined) this.#plans.admits(bytes, query);
       return missing;
@@ -270,8 +271,9 @@ export class DnsResolver {
       ttl: serviceTtl(settings, lookup.service),
     };
     const chosen = await this.#chosen(queryContext, context, shuffled(nodes, this.#random));
-    if (queryContext.sources !== undefined && !chosen.isEmpty)
+    if (queryContext.sources !== undefined && !chosen.isEmpty) {
       queryContext.sources.choice = { nodes, context };
+    }
     return chosen;
   }
 
@@ -290,8 +292,9 @@ export class DnsResolver {
       ...localityOf(datacenter, peer),
       ttl: serviceTtl(settings, role),
     };
-    if (question.type === dnsType.PTR)
+    if (question.type === dnsType.PTR) {
       return found({ answers: await this.#deps.clock.slicer.run(serviceNameRecords(context, instances)) });
+    }
     return this.#chosen(queryContext, context, shuffled(instances, this.#random));
   }
 

@@ -58,8 +58,9 @@ function readEdns(bytes: Uint8Array, at: number, count: number): number | "none"
   if (!isOpt || bytes[at + 6] !== 0 || at + optBytes + u16(bytes, at + 9) !== bytes.length) return undefined;
   for (let option = at + optBytes; option < bytes.length; option += 4 + u16(bytes, option + 2)) {
     const end = option + 4 + u16(bytes, option + 2);
-    if (option + 4 > bytes.length || end > bytes.length || u16(bytes, option) === subnetOption)
+    if (option + 4 > bytes.length || end > bytes.length || u16(bytes, option) === subnetOption) {
       return undefined;
+    }
   }
   return u16(bytes, at + 3);
 }

@@ -104,8 +104,9 @@ test("closes an idle connection without leaking a timer", () => {
 test("partial reads do not extend the query timeout", async () => {
   const { connection, timers } = serve();
   const [first] = timers;
-  for (const byte of framed(Uint8Array.of(1, 2, 3)).subarray(0, 4))
+  for (const byte of framed(Uint8Array.of(1, 2, 3)).subarray(0, 4)) {
     connection.handler?.data(Uint8Array.of(byte));
+  }
   expect(timers).toEqual(first === undefined ? [] : [first]);
   connection.handler?.data(Uint8Array.of(3));
   await settled();

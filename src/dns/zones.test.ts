@@ -38,16 +38,19 @@ const listeners = [
 ] as const;
 
 function replyTo(method: string, request: ServiceSpecificRequest & { Node: string; Name: string }): unknown {
-  if (!["", "dc1", "dc2", undefined].includes(request.Datacenter))
+  if (!["", "dc1", "dc2", undefined].includes(request.Datacenter)) {
     throw new RpcError(codes.noPathToDatacenter.text);
+  }
   const nodes = instances.flatMap((one) => one.Node ?? []);
   const tags = request.ServiceTags ?? [];
   if (method === "Catalog.ListDatacenters") return ["dc1", "dc2"];
   if (method === "Catalog.ListNodes") return { Nodes: nodes.filter(compileFilter(request.Filter, Node)) };
-  if (method === "Catalog.NodeServices")
+  if (method === "Catalog.NodeServices") {
     return { NodeServices: { Node: nodes.find((one) => one.Node === request.Node) } };
-  if (method === "Catalog.GatewayServices")
+  }
+  if (method === "Catalog.GatewayServices") {
     return { Services: listeners.map(([Name, Port]) => ({ Service: { Name }, Port })) };
+  }
   if (method.includes("PeeringRead")) return { Peering: request.Name === "east" ? {} : null };
   if (method === "PreparedQuery.Execute") throw new RpcError(codes.queryNotFound.text);
   const name = request.Ingress || method === "Internal.ServiceGateways" ? "edge" : request.ServiceName;
@@ -144,8 +147,9 @@ test("the names between the domain and an alt_domain within it exist", async () 
 });
 
 test("SOA and NS answers are owned by the name that was asked", async () => {
-  for (const name of ["consul.", "alt.example.", "service.consul.", "dc2.alt.example."])
+  for (const name of ["consul.", "alt.example.", "service.consul.", "dc2.alt.example."]) {
     expect(owners((await ask(name, "SOA")).answers)).toEqual([`SOA ${name}`]);
+  }
   expect(owners((await ask("alt.example.", "NS")).answers)).toEqual(["NS alt.example."]);
 });
 

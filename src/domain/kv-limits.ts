@@ -26,8 +26,9 @@ export function batchSizeProblem({
   bytes,
 }: Readonly<Record<"count" | "bytes", number>>): string | undefined {
   if (count > batchOpsMax) return `${codes.batchTooLarge.text} ${batchOpsMax} operations`;
-  if (bytes > batchBytesMax)
+  if (bytes > batchBytesMax) {
     return `${codes.batchTooLarge.text} ${batchBytesMax / 2 ** 20} MiB of keys and values`;
+  }
   return undefined;
 }
 

@@ -43,7 +43,8 @@ function pairProblem(key: string, value: string, mayUse: (key: string) => boolea
   if (key.startsWith(reservedPrefix) && !mayUse(key)) {
     return `Key prefix '${reservedPrefix}' is reserved for internal use`;
   }
-  if (utf8.encode(value).length > metaValueBytesMax)
+  if (utf8.encode(value).length > metaValueBytesMax) {
     return `Value is too long (limit: ${metaValueBytesMax} characters)`;
+  }
   return undefined;
 }

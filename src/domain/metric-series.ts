@@ -24,8 +24,9 @@ export function aggregateSamples(
   intervalMs: number,
 ): number | undefined {
   const total = (of: "count" | "sum"): number => samples.reduce((sum, sample) => sum + sample[of], 0);
-  if (aggregate === "frequency" || aggregate === "rate")
+  if (aggregate === "frequency" || aggregate === "rate") {
     return (1000 * total(aggregate === "rate" ? "sum" : "count")) / intervalMs;
+  }
   if (samples.length === 0) return undefined;
   return aggregate === "mean" ? total("sum") / total("count") : Math.max(...samples.map(({ max }) => max));
 }

@@ -35,7 +35,8 @@ export function limitReason(reason: string): string {
 }
 
 export function delayProblem(name: string, delayNs: number | null): string | undefined {
-  if (delayNs === null || (delayNs >= 0 && delayNs <= itemDelayHoursMax * hourMs * millisecondNs))
+  if (delayNs === null || (delayNs >= 0 && delayNs <= itemDelayHoursMax * hourMs * millisecondNs)) {
     return undefined;
+  }
   return `the ${name} must be between 0s and ${itemDelayHoursMax}h`;
 }

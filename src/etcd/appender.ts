@@ -90,12 +90,14 @@ export class Appender {
   /** Queues an entry. A large command becomes several. */
   add({ kind, data }: Entry, waiter: Waiter): void {
     if (this.#refusal !== undefined) return waiter.reject(new EtcdRefusedError(this.#refusal.message));
-    if (this.#queuedBytes > queuedBytesMax)
+    if (this.#queuedBytes > queuedBytesMax) {
       return waiter.reject(new EtcdRefusedError("timed out enqueuing operation"));
+    }
     const partBytes = this.#deps.options.payloadBytesMax;
     let at = 0;
-    for (; kind === entryKind.command && data.length - at > partBytes; at += partBytes)
+    for (; kind === entryKind.command && data.length - at > partBytes; at += partBytes) {
       this.#queue.push({ kind: entryKind.part, data: data.subarray(at, at + partBytes), waiter: undefined });
+    }
     this.#queue.push({ kind, data: at === 0 ? data : data.subarray(at), waiter });
     this.#queuedBytes += data.length;
     this.#schedule();
@@ -219,8 +221,9 @@ export class Appender {
     for (const { waiters } of this.#flights) for (const waiter of waiters) waiter?.reject(pending);
     // Without its last entry, the fragments of a command would be joined to the next one.
     const end = this.#queue.findIndex(({ kind }) => kind !== entryKind.part) + 1;
-    for (const [at, { waiter }] of this.#queue.entries())
+    for (const [at, { waiter }] of this.#queue.entries()) {
       waiter?.reject(at < end ? pending : new EtcdRefusedError(error.message));
+    }
     this.#queue = this.#queue.slice(0, end);
     this.#queuedBytes = this.#queue.reduce((sum, { data }) => sum + data.length, 0);
   }

@@ -17,8 +17,9 @@ function etcdWithCertificates() {
       etcd.loginCount += 1;
       response.text(2, `token ${etcd.loginCount}`);
     } else if (metadata["token"] === etcd.hangsOn) return refuse("context deadline exceeded");
-    else if (etcd.hasAuth && (metadata["token"] === undefined || !etcd.isGranted))
+    else if (etcd.hasAuth && (metadata["token"] === undefined || !etcd.isGranted)) {
       return refuse("etcdserver: permission denied");
+    }
     return Promise.resolve(response.bytes());
   };
   const client = new EtcdClient({

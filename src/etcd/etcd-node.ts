@@ -169,14 +169,16 @@ export class EtcdNode implements Consensus {
     const { clock, options, replica } = this.#deps;
     const leadership = this.#leading();
     const isTarget = (other: string): boolean => other !== options.id && other === (id ?? other);
-    if (!replica.configuration.servers.some((one) => one.voter && isTarget(one.id)))
+    if (!replica.configuration.servers.some((one) => one.voter && isTarget(one.id))) {
       throw new EtcdRefusedError("cannot find peer");
+    }
     await leadership.offer(id ?? anySuccessor);
     const endMs = clock.monotonicMs() + 2 * transferTimeoutMs;
     const isWaiting = (): boolean => clock.monotonicMs() < endMs && !this.#stop.signal.aborted;
     while (this.status().leaderId === undefined && isWaiting()) await pause(clock, transferPollMs);
-    if (!isTarget(this.status().leaderId ?? options.id))
+    if (!isTarget(this.status().leaderId ?? options.id)) {
       throw new EtcdRefusedError("leadership transfer timeout");
+    }
   }
 
   /** Reads only memory, so it also works while etcd is unavailable or has lost the log. */

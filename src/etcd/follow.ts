@@ -44,8 +44,9 @@ async function applyEvents(deps: EngineDeps, { from }: FollowRequest, signal: Ab
   const wanted = { key: keys.log.key, end: keys.meta.end, startRevision: from.revision + 1 };
   for await (const { canceled, events } of client.stream(watch, wanted, signal)) {
     if (signal.aborted || canceled?.isCompacted === true) return;
-    if (canceled !== undefined)
+    if (canceled !== undefined) {
       throw new EtcdError("unavailable", `etcd ended the watch: ${canceled.reason}`);
+    }
     for (const event of events) {
       if (!applyEvent(deps, event)) return;
       if (commands.backlog <= applyBacklogMax) continue;

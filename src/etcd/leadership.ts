@@ -69,8 +69,9 @@ export class Leadership {
     this.#appender = new Appender(deps, this.#fence);
     this.#snapshots = new SnapshotWriter(deps, this.#fence);
     this.#expireAt(win.expiresMs);
-    for (const task of [this.#renewLeaderLease(), this.#heartbeat()])
+    for (const task of [this.#renewLeaderLease(), this.#heartbeat()]) {
       task.catch((error: unknown) => this.#end(error));
+    }
   }
 
   get problem(): string | undefined {
@@ -104,8 +105,9 @@ export class Leadership {
     const { replica, options } = this.#deps;
     const done = this.#changing.then(async () => {
       const servers = change(replica.configuration.servers);
-      if (!servers.some(({ voter }) => voter))
+      if (!servers.some(({ voter }) => voter)) {
         throw new EtcdRefusedError("configuration change conflicts with the current configuration");
+      }
       await this.append({ kind: entryKind.servers, data: serversCodec.encode(servers) });
       if (!servers.some(({ id, voter }) => voter && id === options.id)) await this.resign();
     });
@@ -259,8 +261,9 @@ export class Leadership {
       // A refused restore may still be in flight, and needs its pieces.
       const isWritable = this.#exclusion === undefined && this.#appender.refusal === undefined;
       const isIdle = isWritable && this.#snapshotting === undefined && !this.#isOver;
-      if (meta !== undefined && isIdle && this.#snapshots.isDue(meta))
+      if (meta !== undefined && isIdle && this.#snapshots.isDue(meta)) {
         this.#snapshotting = this.#snapshots.take().finally(() => (this.#snapshotting = undefined));
+      }
       await pause(clock, options.heartbeatMs, this.#stop.signal);
     }
   }
@@ -293,8 +296,9 @@ export class Leadership {
     this.#readProblem = undefined;
     this.#hasRead = true;
     if (meta.head.epoch === epoch) this.#appender.confirm(meta.head.index);
-    if (meta.leader?.epoch !== epoch)
+    if (meta.leader?.epoch !== epoch) {
       this.#end(new EtcdError("unavailable", "the leader key in etcd has expired or was removed"));
+    }
     return meta;
   }
 }

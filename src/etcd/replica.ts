@@ -52,8 +52,9 @@ export class Replica {
    */
   apply(record: LogRecord, waiters: readonly (Waiter | undefined)[] = []): void {
     const { previous, entries, epoch, term } = record;
-    if (previous.index !== this.position.index || previous.epoch !== this.position.epoch)
+    if (previous.index !== this.position.index || previous.epoch !== this.position.epoch) {
       throw rollbackError(this.position, previous);
+    }
     // The previous leader did not finish its last command.
     if (epoch !== previous.epoch) this.#parts = [];
     for (const [at, { kind, data }] of entries.entries()) {

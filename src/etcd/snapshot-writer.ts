@@ -99,8 +99,9 @@ export class SnapshotWriter {
     let pieceCount = 0;
     let sizeBytes = 0;
     for (const value of piecesOf(chunks, options.payloadBytesMax)) {
-      if (!(await this.#write(this.#holds(id), [{ kind: "put", key: keys.piece(id, pieceCount), value }])))
+      if (!(await this.#write(this.#holds(id), [{ kind: "put", key: keys.piece(id, pieceCount), value }]))) {
         throw new EtcdRefusedError("the upload of the snapshot to etcd was superseded");
+      }
       hash.update(value);
       pieceCount += 1;
       sizeBytes += value.length;

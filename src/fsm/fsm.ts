@@ -91,8 +91,9 @@ export class Fsm implements StateMachine {
       if ((type & ignoreUnknownTypeFlag) === 0) this.#addGap(type);
       return undefined;
     }
-    if (decoded !== undefined || bytes.length < slicedDecodeBytesMin)
+    if (decoded !== undefined || bytes.length < slicedDecodeBytesMin) {
       return this.#begin(command, index, (decoded ?? this.decode(bytes)) as never);
+    }
     const decoding = decodeSliced(command.codec, new MsgpackReader(bytes, 1));
     return applyAfter(decoding, (body) => this.#begin(command, index, body as never));
   }
@@ -246,8 +247,9 @@ export class Fsm implements StateMachine {
     try {
       for (reader.skip(); !reader.atEnd; reader.skip()) {
         const type = reader.byte();
-        if (type !== commandType.chunkingState && !this.#restores.has(type))
+        if (type !== commandType.chunkingState && !this.#restores.has(type)) {
           counts.set(type, (counts.get(type) ?? 0) + 1);
+        }
         yield;
       }
     } catch (cause) {

@@ -112,8 +112,9 @@ describe("as in Consul", () => {
 
   test("row order and check state lookups ignore case", () => {
     const { store, register, ids } = machine();
-    for (const id of ["c", "B", "a"])
+    for (const id of ["c", "B", "a"]) {
       register({ Service: service(id), Checks: [check("c", { Status: "Passing" })] });
+    }
     expect(ids()).toEqual(["a", "B", "c"]);
     expect(completeWork(checksInState(store, { state: "passing", meta: null }))).toHaveLength(1);
   });

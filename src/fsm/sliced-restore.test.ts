@@ -13,8 +13,9 @@ const snapshotOf = (fsm: Fsm): Uint8Array => joinBytes([...fsm.snapshot()]);
 
 function machineWith(keyCount: number): Fsm {
   const store = new StateStore();
-  for (let at = 0; at < keyCount; at += 1)
+  for (let at = 0; at < keyCount; at += 1) {
     kvSet(store, at + 1, DirEntry.make({ Key: utf8ByteString(`key/${at}`) }));
+  }
   store.commit();
   return stateMachine(store);
 }

@@ -26,11 +26,14 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
     else if (Op === "delete") systemMetadata.delete(store, index, Entry.Key);
     else return new Refusal(`invalid system metadata operation type: ${Op}`);
     applyCompactionRequest(store, Entry);
-    if (Entry.Key === historyLimitsKey)
-      for (const scope of namespaceScopes(store))
+    if (Entry.Key === historyLimitsKey) {
+      for (const scope of namespaceScopes(store)) {
         yield* applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
-    if (Entry.Key === healthHistoryKey)
+      }
+    }
+    if (Entry.Key === healthHistoryKey) {
       for (const scope of namespaceScopes(store)) applyHealthRecording(scope);
+    }
     return undefined;
   },
 };
@@ -44,8 +47,9 @@ export const systemMetadataPart: SnapshotPart = {
       codec: SystemMetadataEntry,
       put: (store, entry) => {
         completeWork(systemMetadata.restore(store, [entry]));
-        if (entry.Key === historyLimitsKey)
+        if (entry.Key === historyLimitsKey) {
           kvHistoryLog.write(store).limits = parseHistoryLimits(entry.Value);
+        }
       },
     }),
   ],

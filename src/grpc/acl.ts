@@ -40,8 +40,9 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
         const args = { Auth: auth, Datacenter: datacenterOf(Datacenter), Token: "" };
         const login = inNamespace(aclLogin, requestedNamespace({ namespace, partition }));
         const token = await rpc.call(login, args, call.signal).catch((error: unknown) => {
-          if (hasCode(error, codes.unknownAuthMethod))
+          if (hasCode(error, codes.unknownAuthMethod)) {
             throw new GrpcError("invalidArgument", `auth method ${JSON.stringify(method)} not found`);
+          }
           throw toGrpcError(error, "unauthenticated");
         });
         return LoginResponse.encode({ token });
@@ -61,10 +62,12 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
 
 function toGrpcError(error: unknown, fallback: "unauthenticated" | "internal"): unknown {
   const reason = messageOf(error);
-  if (hasCode(error, codes.aclDisabled, codes.tokenReplicationOff))
+  if (hasCode(error, codes.aclDisabled, codes.tokenReplicationOff)) {
     return new GrpcError("failedPrecondition", reason);
+  }
   // Leave these to the default status mapping, for example "no leader".
-  if (error instanceof PermissionDeniedError || mayRetry(error, false) || hasCode(error, codes.tryLater))
+  if (error instanceof PermissionDeniedError || mayRetry(error, false) || hasCode(error, codes.tryLater)) {
     return error;
+  }
   return new GrpcError(fallback, reason);
 }

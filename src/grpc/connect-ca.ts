@@ -89,8 +89,9 @@ function encodeRoots(found: IndexedCaRoots): Uint8Array {
 function throwRootsError(error: unknown): never {
   const reason = messageOf(error);
   if (hasCode(reason, codes.connectOff)) throw new GrpcError("failedPrecondition", codes.connectOff.text);
-  if (hasCode(reason, codes.caInitializing))
+  if (hasCode(reason, codes.caInitializing)) {
     throw new GrpcError("failedPrecondition", "Connect CA is not yet initialized");
+  }
   throw error;
 }
 
@@ -110,8 +111,9 @@ function throwSignError(error: unknown): never {
   if (error instanceof PermissionDeniedError || hasCode(reason, codes.tryLater)) throw error;
   if (hasCode(reason, codes.connectOff)) throw new GrpcError("failedPrecondition", codes.connectOff.text);
   if (hasCode(reason, codes.signRate)) throw new GrpcError("resourceExhausted", reason);
-  if (hasCode(reason, codes.invalidCsr, codes.invalidSpiffeId))
+  if (hasCode(reason, codes.invalidCsr, codes.invalidSpiffeId)) {
     throw new GrpcError("invalidArgument", reason);
+  }
   if (error instanceof RpcError) throw new GrpcError("internal", "failed to sign leaf certificate");
   throw error;
 }

@@ -132,8 +132,9 @@ async function nodeNameOf(
     if (name === "") throw new GrpcError("invalidArgument", "Node ID or name required to lookup the service");
     return name;
   }
-  if (!/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/u.test(id))
+  if (!/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/u.test(id)) {
     throw new GrpcError("internal", "Failure looking up service");
+  }
   const { Nodes } = await rpc.call(
     catalogNodes,
     DCSpecificRequest.make({ ...read, Filter: `ID == "${id}"` }),

@@ -33,8 +33,9 @@ export function dnsService(answer: AnswerDns): GrpcService {
           throw new GrpcError("invalidArgument", `error protocol type not set: ${shown}`);
         }
         const answered = await answer(message, { network, address: call.from }, tokenOf(call));
-        if (answered === undefined)
+        if (answered === undefined) {
           throw new GrpcError("internal", "failure decoding dns request: dns: not a question");
+        }
         return DnsResponse.encode({ message: answered });
       }),
     },

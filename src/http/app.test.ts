@@ -321,6 +321,7 @@ test.each([
     responseHeaders: {},
     unprintableCharFilter: true,
   });
-  for (const method of ["GET", "PUT"])
+  for (const method of ["GET", "PUT"]) {
     expect((await guarded(request(method, `/v1/kv/${key}`))).status).toBe(status);
+  }
 });

@@ -261,8 +261,9 @@ function dispatch(request: HttpRequest, target: Target, setUp: SetUp): Promise<H
 /** Returns the exact match, or else the longest prefix. */
 function findRoute({ exact, prefixes, prefixLengthMax }: RouteTable, path: string): Route | undefined {
   let route = exact.get(path);
-  for (let end = Math.min(path.length, prefixLengthMax); route === undefined && end > 0; end -= 1)
+  for (let end = Math.min(path.length, prefixLengthMax); route === undefined && end > 0; end -= 1) {
     if (path[end - 1] === "/") route = prefixes.get(path.slice(0, end));
+  }
   return route;
 }
 
@@ -324,8 +325,9 @@ class Routed implements RoutedRequest {
     const { search } = this.#request;
     if (this.#query !== undefined) return this.#query;
     this.#query = search === "" ? QueryParams.none : new QueryParams(search);
-    for (const name of this.#query.unclearFlags)
+    for (const name of this.#query.unclearFlags) {
       this.warnOnce(`?${name} has a value that is neither true nor false`);
+    }
     return this.#query;
   }
   get isPretty(): boolean {

@@ -18,8 +18,9 @@ export function auditedApp(app: App, audit: AuditLog): App {
   return (request) => {
     if (!isApiPath(request.path) || !audit.wants(request.method, request.path)) return app(request);
     // Only responses with this status are repeated.
-    if (request.repeat?.isWanted === true && audit.wants(request.method, request.path, "200"))
+    if (request.repeat?.isWanted === true && audit.wants(request.method, request.path, "200")) {
       forbidRepeat(request);
+    }
     const trail = audit.begin(new AuditedHttpRequest(request));
     const respond = (response: HttpResponse): HttpResponse => end(trail, request, response);
     const refused = (error: unknown): HttpResponse => {

@@ -113,8 +113,9 @@ export class ListPieces {
           used.set(cursor, piece);
           usedBytes += costOf(piece);
           // A rendering may be dropped without an end, so a new list is charged as it grows.
-          if (known.size === used.size && this.#lists.get(key) === known)
+          if (known.size === used.size && this.#lists.get(key) === known) {
             this.#lists.set(key, known, usedBytes);
+          }
         }
         at += piece.rows.length;
         yield piece;
@@ -151,8 +152,9 @@ export class ListPieces {
     const indent: WriteJson<Uint8Array> = (writer, compact) => void writer.indented(compact, depth);
     return JsonWriter.render(writePiece, undefined, (compact) => {
       const partBytes = this.#limits.lengthMax;
-      if (compact.length > 2 * partBytes && (isPretty || deflate !== undefined))
+      if (compact.length > 2 * partBytes && (isPretty || deflate !== undefined)) {
         return afterWork(encodeLongText(compact.slice(), list, { depth, partBytes }), pieceOf);
+      }
       return isPretty ? JsonWriter.render(indent, compact, encodePiece) : encodePiece(compact);
     });
   }

@@ -110,8 +110,9 @@ function recordingCache(cache: HttpCache, reads: RecordedReads): HttpCache {
       let dependency: Dependency | undefined;
       try {
         const found = await cache.get(type, args, signal);
-        if (found.isHit && found.ageMs === 0)
+        if (found.isHit && found.ageMs === 0) {
           dependency = cache.dependencyOf?.(type, args, { reply: found.reply, ageMsMax: 0 });
+        }
         return found;
       } finally {
         reads.add(dependency);

@@ -86,8 +86,9 @@ export function parseTime(query: QueryParams, name: string): number {
   if (text === "") return 0;
   // An unescaped plus sign arrives as a space.
   const timeMs = parseRfc3339(text.replace(" ", "+"));
-  if (timeMs === undefined)
+  if (timeMs === undefined) {
     throw new HttpError(400, `Invalid ?${name}: want an RFC 3339 time, such as 2026-01-02T03:04:05Z`);
+  }
   return Math.max(1, timeMs);
 }
 

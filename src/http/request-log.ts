@@ -99,10 +99,11 @@ export class RequestLog {
   }
 
   #warnOfToken(request: HttpRequest): void {
-    if (new RegExp(tokenParam.source, "iu").test(request.search))
+    if (new RegExp(tokenParam.source, "iu").test(request.search)) {
       this.#log.warn("This request used the token query parameter, which is deprecated", {
         logUrl: clipped(redactedUrl(request)),
       });
+    }
   }
 }
 

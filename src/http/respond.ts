@@ -99,8 +99,9 @@ function writeRaw(writer: JsonWriter, json: string): void {
 /** Parses a JSON body. Integers beyond 53 bits stay exact. Throws `DecodeError` with Go's messages. */
 export function parseJson(bytes: Uint8Array): JsonValue {
   const value = parseFirstJson(decodeTextFile(bytes));
-  if (bytes.length > objectsFree)
+  if (bytes.length > objectsFree) {
     limitObjects(value, objectsFree + Math.floor(bytes.length / bytesPerObject));
+  }
   return value;
 }
 
@@ -117,8 +118,9 @@ function limitObjects(root: JsonValue, countMax: number): void {
     const before = stack.length;
     const isList = isJsonArray(value);
     // A null in a list of structs becomes a struct too.
-    for (const item of isJsonArray(value) ? value : Object.values(value))
+    for (const item of isJsonArray(value) ? value : Object.values(value)) {
       if (typeof item === "object" && (isList || item !== null)) stack.push(item);
+    }
     count += Math.max(0, stack.length - before - 1);
     if (count > countMax) throw new DecodeError(`the body has more than ${countMax} objects and lists`);
   }

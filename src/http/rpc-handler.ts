@@ -64,13 +64,15 @@ async function send(
   { rpc, args }: Call,
 ): Promise<MaybeCached<Fields>> {
   const { method, cache } = rpc;
-  if (cache !== undefined)
+  if (cache !== undefined) {
     return callCached(request, context, {
       type: cache,
       args: args as Fields & CacheableRequest & { UseCache: boolean },
     });
-  if (isQuery(rpc) && rpc.isDirect !== true)
+  }
+  if (isQuery(rpc) && rpc.isDirect !== true) {
     return { reply: await callServer(request, context, { method, args }), cacheHeaders: {} };
+  }
   // As in Consul, a write proceeds even if its client hangs up.
   const signal = request.method === "GET" ? request.signal : undefined;
   return { reply: await context.rpc.call(method, args, signal), cacheHeaders: {} };
@@ -103,8 +105,9 @@ function respond(
   const codec = response as Codec<unknown>;
   const { form } = codec;
   // ACL rows are decoded for each request, so a slow reader keeps them alive.
-  if (Array.isArray(value) && rpc.method.name.startsWith("ACL."))
+  if (Array.isArray(value) && rpc.method.name.startsWith("ACL.")) {
     request.job.source ??= { bytes: estimateBytes(value) };
+  }
   if (
     rpc.list === undefined &&
     form?.kind === "list" &&

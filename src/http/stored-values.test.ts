@@ -83,8 +83,9 @@ describe("nesting", () => {
     const State = FederationState.make({ Datacenter: "dc1", MeshGateways });
     await proposeFederationState(server.consensus, { Op: "upsert", State });
     const restored = server.restored();
-    for (const path of ["catalog/node/n", "config/proxy-defaults/global", "internal/federation-state/dc1"])
+    for (const path of ["catalog/node/n", "config/proxy-defaults/global", "internal/federation-state/dc1"]) {
       expect([path, (await restored.http(path)).includes(deep)]).toEqual([path, true]);
+    }
   });
 
   test("stored CA settings may be written back, but not made deeper", async () => {

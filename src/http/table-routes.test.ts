@@ -217,8 +217,9 @@ describe("the table names the parameters that are read", () => {
 test("a parameter is boolean on all routes or on none", () => {
   const kinds = new Map<string, Set<boolean>>();
   for (const { operation } of entries) {
-    for (const [name, { kind }] of Object.entries(operation.query ?? {}))
+    for (const [name, { kind }] of Object.entries(operation.query ?? {})) {
       kinds.set(name, (kinds.get(name) ?? new Set()).add(kind === "flag"));
+    }
   }
   expect([...kinds].filter(([, both]) => both.size > 1).map(([name]) => name)).toEqual([]);
 });

@@ -108,8 +108,9 @@ export function patternOf(path: string): string {
 
 function routeOf(pattern: string, branches: readonly Branch[]): Route {
   const [first, ...others] = branches;
-  if (first === undefined || others.length > 0)
+  if (first === undefined || others.length > 0) {
     return { pattern, methods: [], handle: dispatchBySuffix(branches) };
+  }
   const { handlers } = first;
   const methods = Object.keys(handlers);
   const [only] = Object.values(handlers);
@@ -132,8 +133,9 @@ function dispatchBySuffix(branches: readonly Branch[]): Handle {
     const allow = Object.keys(handlers).join(",");
     if (request.method === "OPTIONS") return jsonResponse(request, "{}", { Allow: `OPTIONS,${allow}` });
     const handle = handlers[request.method];
-    if (handle === undefined)
+    if (handle === undefined) {
       throw new HttpError(405, `method ${request.method} not allowed`, { Allow: allow });
+    }
     return handle(request, context);
   };
 }

@@ -153,8 +153,9 @@ export class QueryParams {
   constructor(search: string) {
     if (search === "") return;
     const parts = search.includes("&") ? search.split("&", parametersMax + 1) : [search];
-    if (parts.length > parametersMax)
+    if (parts.length > parametersMax) {
       throw new HttpError(400, `Too many query parameters: at most ${parametersMax}`);
+    }
     for (const part of parts) {
       if (part === "") continue;
       const at = part.indexOf("=");

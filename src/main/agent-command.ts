@@ -99,8 +99,9 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     host.stderr.write(`==> Error starting agent: ${error.message}\n`);
-    if (!(error instanceof ProconsulError) && error.stack !== undefined)
+    if (!(error instanceof ProconsulError) && error.stack !== undefined) {
       host.stderr.write(`${error.stack}\n`);
+    }
     return 1;
   }
 }
@@ -211,8 +212,9 @@ class Session implements Disposable {
     const ended = new Promise<number>((resolve) => (this.#end = resolve));
     // Installed first and removed last, so they cover the lifetime of the PID file.
     this.#onSignals(given);
-    if (given.autoReloadConfig)
+    if (given.autoReloadConfig) {
       this.#autoReload = await AutoReload.open({ args: this.#args, config: given }, systemClock);
+    }
     checkProtocol(given);
     const noSyslog = await this.#openSyslog(given);
     this.#openLogFile(given);
@@ -233,10 +235,12 @@ class Session implements Disposable {
     if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
     const unusable = [...ignoredKeyWarnings(config), ...proxyWarnings(this.#host.env)];
     const degraded = [...cLibraryWarnings(), ...serviceNotifyWarnings(), ...noSyslog];
-    for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...degraded])
+    for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...degraded]) {
       this.#log.warn(warning);
-    if (previousId !== undefined && previousId !== nodeId)
+    }
+    if (previousId !== undefined && previousId !== nodeId) {
       this.#log.warn(changedIdWarning, { previous: previousId });
+    }
     this.#process = await startAgentProcess({
       host: systemHost(config),
       config,
@@ -429,8 +433,9 @@ class Session implements Disposable {
       const sinks = [this.#logs.subscribe(level, (record) => lines.add(record)), lines];
       if (file !== undefined) sinks.push(this.#logs.subscribe(level, (record) => file(render(record))));
       const syslog = this.#syslog;
-      if (syslog !== undefined)
+      if (syslog !== undefined) {
         sinks.push(this.#logs.subscribe(level, (record) => syslog.write(record, syslogJson)));
+      }
       this.#levelSinks = sinks;
       this.#stdoutLines = lines;
     };

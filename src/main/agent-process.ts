@@ -267,8 +267,9 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   let clientListeners: ClientListeners | undefined;
   const closeListeners = async (): Promise<void> => {
     ending.abort();
-    for (const part of [watches, watching, nameWatch, reporting, external, sweeping, renewal])
+    for (const part of [watches, watching, nameWatch, reporting, external, sweeping, renewal]) {
       part[Symbol.dispose]();
+    }
     using _ = agent.registrar.pauseProbes();
     await clientListeners?.close();
     await agent.stop();

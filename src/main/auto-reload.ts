@@ -141,8 +141,9 @@ async function contentsOf(paths: readonly string[]): Promise<string> {
   for (const path of await withSubdirectories(paths)) {
     const found = await loadConfigPath(path);
     texts.push(fileText(found));
-    if (found.kind === "directory")
+    if (found.kind === "directory") {
       for (const name of found.names.toSorted()) texts.push(fileText(await loadConfigPath(join(path, name))));
+    }
   }
   return JSON.stringify(texts);
 }

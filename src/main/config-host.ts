@@ -34,12 +34,14 @@ export async function preloadConfig({ configPaths, configFormat }: AgentArgs): P
     const found = await loadConfigPath(path);
     loaded.set(path, found);
     if (found.kind !== "directory") continue;
-    for (const entry of entriesIn({ path, names: found.names }, configFormat))
-      if (!loaded.has(entry.path))
+    for (const entry of entriesIn({ path, names: found.names }, configFormat)) {
+      if (!loaded.has(entry.path)) {
         loaded.set(
           entry.path,
           await loadConfigPath(entry.path, { skipsContent: entry.format === undefined }),
         );
+      }
+    }
   }
   return { stat: (path) => loaded.get(path) ?? { kind: "failed", reason: "not a configuration file" } };
 }

@@ -288,12 +288,14 @@ test("no failed or empty answer gives exit code 0", async () => {
     ...[403, 404, 500].map((status) => ({ status })),
     ...["", "null", "{}", "[]", "[{}]"].map((body) => ({ body })),
   ];
-  for (const { target } of sent)
-    for (const reply of replies)
+  for (const { target } of sent) {
+    for (const reply of replies) {
       expect(
         (await run({ wan, failure: [target, reply] })).exit,
         `${target}: ${JSON.stringify(reply)}`,
       ).not.toBe(0);
+    }
+  }
 });
 
 test("bootstrap_expect causes no warning", async () => {

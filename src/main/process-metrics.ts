@@ -42,8 +42,9 @@ export function reportProcess(deps: ReportedDeps): Disposable {
 
 async function reportDisk({ config: { dataDir = "/" }, metrics }: ReportedDeps): Promise<void> {
   const labels = [{ name: "path", value: dataDir }];
-  for (const [name, value] of Object.entries(await diskUsage(dataDir)))
+  for (const [name, value] of Object.entries(await diskUsage(dataDir))) {
     metrics.gauge(`host.disk.${name}`, value, labels);
+  }
 }
 
 function report({ config, metrics, version }: ReportedDeps, meter: ProcessMeter): void {

@@ -33,8 +33,9 @@ test("a diff names items and fields, and exits like diff", async () => {
   );
   expect(exit).toBe(1);
   expect(await run("snapshot diff -prefix=sa A B", before, after)).toMatchObject({ exit: 0, stdout: "" });
-  for (const line of ["A missing", "-unknown A A", "-kind=kvs A A", "-format=xml A A", "A A A", "A"])
+  for (const line of ["A missing", "-unknown A A", "-kind=kvs A A", "-format=xml A A", "A A A", "A"]) {
     expect([line, (await run(`snapshot diff ${line}`, before)).exit]).toEqual([line, 2]);
+  }
 });
 
 test("values and secrets each need their flag, in both formats", async () => {

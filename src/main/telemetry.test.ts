@@ -87,8 +87,9 @@ test("a scrape measures the process and the memory budgets", async () => {
   using telemetry = await openTelemetry(given, configured({ disable_hostname: true }));
   const read = (series: string): number =>
     Number.parseFloat(telemetry.registry.prometheus().split(`\n${series} `)[1] ?? "");
-  for (const name of ["cpu_seconds_total", "open_fds", "resident_memory_bytes", "start_time_seconds"])
+  for (const name of ["cpu_seconds_total", "open_fds", "resident_memory_bytes", "start_time_seconds"]) {
     expect(read(`process_${name}`)).toBeGreaterThan(0);
+  }
   const budget = (name: string): number => read(`consul_scheduler_${name}{budget="proposals"}`);
   const bytes = budget("budget_bytes") / 8;
   using job = clock.slicer.startJob("10.0.0.9");

@@ -219,8 +219,9 @@ export function completeCommand(outcome: unknown): unknown {
 
 /** Passes on the outcome of `StateMachine.apply`, and calls `listener` with the result once the command has ended. */
 export function onCommandEnd(outcome: unknown, listener: (result: unknown) => void): unknown {
-  if (outcome instanceof PausedCommand)
+  if (outcome instanceof PausedCommand) {
     return new PausedCommand(() => onCommandEnd(outcome.resume(), listener));
+  }
   listener(outcome);
   return outcome;
 }

@@ -159,12 +159,13 @@ export class ClientRpc implements Rpc {
     metrics.count("client.rpc");
     const call = { method, request, signal };
     const { job } = method;
-    if (job !== undefined && this.#writes.mayHold(method, request))
+    if (job !== undefined && this.#writes.mayHold(method, request)) {
       return this.#writes.run({
         ...call,
         job,
         send: () => traceRemote(job.trace, call, this.#send(call, "any")),
       });
+    }
     const reply = suitsReplicas(replicas, method, request)
       ? this.#readFromReplica(call)
       : this.#send(call, "any");
@@ -306,17 +307,20 @@ export class ClientRpc implements Rpc {
         ? nowMs - retries.firstMs < queryWaitMs(request as ReadRequest, timeouts)
         : mayRetry(error, isIdempotent(method)) && nowMs - retries.sinceMs < windowMs;
     if (!mayRepeat) {
-      if (retries.hasSoughtLeader !== true && lacksLeader(error) && isLocal(request, server))
+      if (retries.hasSoughtLeader !== true && lacksLeader(error) && isLocal(request, server)) {
         next = await this.#monitor.findWithLeader(server);
+      }
       retries.hasSoughtLeader = true;
-      if (next === undefined)
+      if (next === undefined) {
         throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
+      }
     }
     if (!isAbandoned || !this.#monitor.isReplaced(server)) log.warn("Retrying RPC to server", fields);
     // Another server has just responded.
     if (isAbandoned) return undefined;
-    if (failsOverAtOnce(error, request))
+    if (failsOverAtOnce(error, request)) {
       next ??= withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
+    }
     if (next === undefined) {
       retries.pauseCount += 1;
       await pause(clock, this.#backoffMs(retries.pauseCount - 1), signal);
@@ -351,8 +355,9 @@ export class ClientRpc implements Rpc {
   /** Makes the replacement the preferred server, if the one that it replaces was. */
   #leave(server: RpcServer, replacement: RpcServer): void {
     const { servers, log } = this.#deps;
-    if (servers.findServer()?.name === server.name)
+    if (servers.findServer()?.name === server.name) {
       log.warn("leaving a server that is not current", { server: server.name, next: replacement.name });
+    }
     this.#replace(server, replacement);
   }
 

@@ -188,8 +188,9 @@ export class ClientStream implements YamuxStreamHandler {
       pending === undefined ||
       job === undefined ||
       this.#reader.heldBytes + byteCount <= smallReplyBytesMax
-    )
+    ) {
       return this.#stream.consume(byteCount);
+    }
     const isWaiting = pending.withheldBytes > 0;
     pending.withheldBytes += byteCount;
     if (isWaiting) return;

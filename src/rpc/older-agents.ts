@@ -21,8 +21,9 @@ export async function callForOlderAgent(
   const reply = await rpc.call(method, request, signal);
   if (method.name === intentionMatch.name) {
     const intentions = ((reply as typeof intentionMatch.reply.zero).Matches ?? []).flat();
-    for (const one of intentions.filter((intention) => intention !== null))
+    for (const one of intentions.filter((intention) => intention !== null)) {
       refuse(restrictionOfPermissions(one.Permissions ?? []), "service-intentions", one.DestinationName);
+    }
   } else if (method.name === configEntryListAll.name) {
     refuseEntries((reply as typeof configEntryListAll.reply.zero).Entries ?? []);
   } else if (method.name === configEntryGet.name) {

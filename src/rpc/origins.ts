@@ -32,8 +32,9 @@ export function originHeader(pool: ServerPool, { datacenter, nodeName, addresses
     const older = gate.serversBelow(features.originNodes.level);
     const { address, node } = parseOrigin(origin);
     if (node === undefined) {
-      if (older.length === 0 && canNameNode)
+      if (older.length === 0 && canNameNode) {
         return addressForm.test(address) ? `${address}@${nodeName}` : own;
+      }
     } else if (node !== "" && !older.some(({ tags }) => tags["id"] === server.name)) {
       // The first agent may not know an older server yet, and names its node to the leader too.
       // `LeaderForwarder` uses the Raft ID as the name.

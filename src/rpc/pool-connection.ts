@@ -118,8 +118,9 @@ export class PoolConnection {
 
   #measured(roundTripMs: number): void {
     if (this.#estimator.record(roundTripMs) === "late") return this.ping();
-    if (this.#estimator.timeoutMs > timeoutMsMin)
+    if (this.#estimator.timeoutMs > timeoutMsMin) {
       this.#sampleAtMs = this.#deps.clock.monotonicMs() + sampleIntervalMs;
+    }
   }
 
   #heldTickets(): HeldTickets {
@@ -136,8 +137,9 @@ export class PoolConnection {
     if (this.#idle.length >= idleStreamsLimit || !this.#yamux.canOpen) return stream.close();
     this.#idle.push(stream);
     const { clock, idleStreamsMax } = this.#deps;
-    if (this.#idle.length > idleStreamsMax)
+    if (this.#idle.length > idleStreamsMax) {
       this.#trimTimer ??= clock.after(trimIntervalMs, () => this.#trim());
+    }
   }
 
   /** Closes the longest-idle streams first. */

@@ -258,8 +258,9 @@ export class RequestStream {
     };
     const fail = (error: unknown): void => this.#failed(header, error);
     const retains = header.Retain && method.isRetainable === true;
-    if (!retains || tickets === undefined)
+    if (!retains || tickets === undefined) {
       return void callService(this.#deps, { header, method, request }, this.#gone.signal).then(send, fail);
+    }
     retainOrCall(service, { method, request }, this.#gone.signal).then(
       ({ reply, dependency }) => send(reply, dependency),
       fail,
@@ -435,8 +436,9 @@ export class RequestStream {
     else if (this.#frameRead === undefined) this.#trace?.open("sending");
     else this.#trace?.during("sending", this.#frameRead.promise);
     const unreadMsMax = this.#isReadingWrite ? unreadResultsMsMax : unreadReplyMsMax;
-    if (!isTaken && this.#job?.holdsMemory === true)
+    if (!isTaken && this.#job?.holdsMemory === true) {
       this.#unreadTimer ??= clock.after(unreadMsMax, () => this.#endJob());
+    }
     if (this.#frameRead !== undefined) return;
     this.#isStalled = !isTaken;
     if (!isTaken) return;

@@ -151,8 +151,9 @@ export class RpcPool {
   call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
     const connection = this.#connections.get(keyOf(server));
     const stream = connection?.take(call.request);
-    if (connection !== undefined && stream !== undefined)
+    if (connection !== undefined && stream !== undefined) {
       return this.#callOn({ server, connection, stream }, call);
+    }
     // A read that has to dial first is not retained.
     return this.#route(server, call).then((route) =>
       this.#callOn(route, { ...call, onDependency: undefined }),
@@ -178,10 +179,11 @@ export class RpcPool {
     } finally {
       lists.end(listCall);
     }
-    if (!usesBase)
+    if (!usesBase) {
       throw new RpcConnectionError(`${makingCallPrefix}the list does not match its header`, {
         mayHaveArrived: true,
       });
+    }
     const request = { ...call.request, MinQueryIndex: 0 };
     return this.#readList(await this.#route(route.server, call), { ...call, request }, false);
   }

@@ -156,8 +156,9 @@ export class RpcListener {
     if (tls !== undefined && secure === undefined) {
       if (first === rpcType.tls) return this.#secure(caller, tls, { mode: "typed", rest });
       if (first === rpcType.uncheckedTls) return this.#secure(caller, tls, { mode: "unchecked", rest });
-      if (first > rpcTypeMax && tls.isMutual)
+      if (first > rpcTypeMax && tls.isMutual) {
         return this.#secure(caller, tls, { mode: "native", rest: bytes });
+      }
       if (tls.isRequired) {
         log.warn("Non-TLS connection attempted with VerifyIncoming set", { from });
         return connection.destroy();
@@ -190,8 +191,9 @@ export class RpcListener {
         const { certificate } = error instanceof TlsHandshakeError ? error : {};
         const reason = messageOf(error);
         // Closing the listener aborts its handshakes.
-        if (!this.#isClosed)
+        if (!this.#isClosed) {
           this.#deps.log.error("refused a TLS connection", { from: caller.from, certificate, reason });
+        }
         connection.closed(undefined);
       },
     );

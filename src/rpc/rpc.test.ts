@@ -92,10 +92,11 @@ describe("calls", () => {
     const get = testMethod(kvsGet, ({ MaxQueryTime }, _signal, { job }) => {
       // One caller's share of the memory is less than the budget of a connection.
       job!.principal = String(waits.length);
-      if (waits.push(MaxQueryTime) === 5)
+      if (waits.push(MaxQueryTime) === 5) {
         timedOut.resolve(
           IndexedDirEntries.make({ Entries: [DirEntry.make({ Value: new Uint8Array(14_000_000) })] }),
         );
+      }
       return timedOut.promise;
     });
     const { pool, server } = await startTestRpcServer({ methods: [get] });
@@ -281,8 +282,9 @@ describe("the RPC server", () => {
     const connection = await raw(rpcServer, 0);
     const seen = listening(connection);
     const writer = new MsgpackWriter();
-    for (const [seq, text] of ["a", "b"].entries())
+    for (const [seq, text] of ["a", "b"].entries()) {
       writeRequest(writer, { seq, method: kvsList, request: key(text) });
+    }
     connection.write(writer.take());
     await settled();
     await settled();

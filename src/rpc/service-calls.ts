@@ -41,10 +41,12 @@ export function callService(
   }: { readonly header: RequestHeader; readonly method: AnyMethod; readonly request: unknown },
   signal: AbortSignal,
 ): Promise<unknown> {
-  if (tickets !== undefined && method.name === confirmTickets.name)
+  if (tickets !== undefined && method.name === confirmTickets.name) {
     return tickets.confirm((request as number[] | null) ?? []);
-  if (method.carriesRestrictions !== true || header.FeatureLevel >= features.namespaces.level)
+  }
+  if (method.carriesRestrictions !== true || header.FeatureLevel >= features.namespaces.level) {
     return service.call(method, request, signal);
+  }
   const replying =
     header.FeatureLevel < features.addedFields.level
       ? callForOlderAgent(service, { method, request }, signal)

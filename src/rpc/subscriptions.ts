@@ -134,8 +134,9 @@ class Subscriber {
       );
       const events = encoding instanceof Promise ? await encoding : encoding;
       if (events === undefined) return false;
-      for (let at = 0; at < events.length; at += sendBytesMax)
+      for (let at = 0; at < events.length; at += sendBytesMax) {
         await this.#call.send(events.length > sendBytesMax ? events.subarray(at, at + sendBytesMax) : events);
+      }
     }
     if (isSnapshot) await this.#send({ kind: "endOfSnapshot", index });
     this.#sent = present;

@@ -48,8 +48,9 @@ export class IssuedTickets {
   }
 
   async confirm(tickets: readonly number[]): Promise<readonly number[]> {
-    if (tickets.length > batchLengthMax)
+    if (tickets.length > batchLengthMax) {
       throw new RpcError(`at most ${batchLengthMax} tickets can be confirmed at once`);
+    }
     // All confirmations begin before the first is awaited, so that those for the leader share one RPC.
     const pending = tickets.map((ticket) => this.#dependencies.get(ticket)?.confirm());
     const results: number[] = [];

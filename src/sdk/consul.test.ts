@@ -277,8 +277,9 @@ test("sends binary bodies and bigint parameters unchanged", async () => {
   });
   const untyped = consul.put as (path: string, parameters: unknown) => Promise<unknown>;
   const { buffer } = Uint8Array.of(65);
-  for (const body of [buffer, new DataView(buffer), new Blob(["A"])])
+  for (const body of [buffer, new DataView(buffer), new Blob(["A"])]) {
     await untyped("/v1/kv/{key}", { key: "a", body, flags: 2n ** 64n - 1n, cas: null });
+  }
   expect(sent).toEqual(Array.from({ length: 3 }, () => "?flags=18446744073709551615 A"));
 });
 
@@ -324,6 +325,7 @@ test("reports what a Consul agent cannot do", async () => {
     () => kv.list("x/../a"),
     () => kv.keys("./a"),
     () => kv.watch("a//b").next(),
-  ])
+  ]) {
     expect(await rejection(read())).toThrow("cannot read keys that contain");
+  }
 });

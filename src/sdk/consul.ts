@@ -238,8 +238,9 @@ export class Consul implements AsyncDisposable {
    * ends watches and releases locks. Later calls reject with `CLOSED`. Idempotent, and resolves even in an outage.
    */
   async close({ timeoutMs = closeMs }: CloseOptions = {}): Promise<void> {
-    if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+    if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) {
       throw new TypeError("close: timeoutMs must be 0 or more");
+    }
     await this.#exchange.lifetime.close(timeoutMs);
   }
 

@@ -98,8 +98,9 @@ export class Exchange {
     };
     this.#credentials = new Credentials(options);
     const links = addressesOf(options).map((address) => new AgentLink(address, options));
-    for (const link of links)
+    for (const link of links) {
       this.lifetime.add({ stage: "cleanup", isAwaited: () => false, abort: () => link.close() });
+    }
     this.agents = new AgentPool(links, { clock: backgroundClock, pingTimeoutMs: options.pingTimeoutMs });
     this.#scheduler = new Scheduler(this.agents, clock);
   }
@@ -262,8 +263,9 @@ export class Exchange {
     const key = JSON.stringify(routeCall, (_, field: unknown) =>
       typeof field === "bigint" ? String(field) : field,
     );
-    for await (const copy of this.changes({ name: `GET ${routeCall.path}`, key, read }, options))
+    for await (const copy of this.changes({ name: `GET ${routeCall.path}`, key, read }, options)) {
       yield copy();
+    }
   }
 
   /** Yields the result of a query, then each changed one. Equal watches receive the same objects. */

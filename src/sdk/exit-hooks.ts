@@ -37,8 +37,9 @@ const listeners = {
 export function atExit(hook: ExitHook): Disposable {
   if (hooks.size === 0) {
     // Runs first, so that the application's `once` listeners still count, and an instance leaves before it drains.
-    for (const [event, listener] of Object.entries(listeners))
+    for (const [event, listener] of Object.entries(listeners)) {
       hostProcess?.prependListener?.(event, listener);
+    }
   }
   hooks.add(hook);
   return { [Symbol.dispose]: () => remove(hook) };

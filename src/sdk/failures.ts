@@ -46,8 +46,9 @@ export function consulErrorOf(error: ProconsulError, call: Call): ConsulError {
   };
   const emptyFile = details.answer?.status === 403 ? call.emptyTokenFile?.() : undefined;
   const hint = emptyFile === undefined ? "" : `; token file ${emptyFile} is empty`;
-  if (problem?.kind !== "silent")
+  if (problem?.kind !== "silent") {
     return new ConsulError(`${name}: ${error.message}${hint}`, { ...details, code: codeOf(problem) });
+  }
   const code = systemErrorOf(error);
   const reason = code === undefined ? `${causes.at(-1)?.message} (${host})` : `${code} ${host}`;
   return new ConsulError(`${name}: ${reason}`, { ...details, code: code ?? "NETWORK_ERROR" });

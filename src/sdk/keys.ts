@@ -11,6 +11,7 @@ export function toKey(path: string): string {
  */
 export function checkKeys(path: string, found: readonly (string | { readonly Key: string })[]): void {
   if (!/\/\/|(?:^|\/)\.\.?(?:\/|$)/u.test(path)) return;
-  if (found.some((one) => !(typeof one === "string" ? one : one.Key).startsWith(path)))
+  if (found.some((one) => !(typeof one === "string" ? one : one.Key).startsWith(path))) {
     throw new ClientUseError('This agent cannot read keys that contain "//" or a segment "." or ".."');
+  }
 }

@@ -6,6 +6,7 @@ export type Fields<T> = Readonly<Record<keyof T, true>>;
 /** Throws a `TypeError` that starts with `prefix` and names the first unknown field. */
 export function checkFields(given: object, known: Readonly<Record<string, true>>, prefix: string): void {
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(known, name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new TypeError(`${prefix} "${unknown}"; use ${Object.keys(known).join(", ")}`);
+  }
 }

@@ -25,8 +25,9 @@ test("resources that never end delay closing by the timeout and six seconds", as
   const clock = new ManualClock();
   const lifetime = new Lifetime(clock);
   const events: string[] = [];
-  for (const stage of ["cleanup", "work", "intake"] as const)
+  for (const stage of ["cleanup", "work", "intake"] as const) {
     lifetime.add({ stage, stop: () => void events.push(stage) });
+  }
   const closing = lifetime.close(2_000);
   for (const ms of [2_000, 1_000, 4_999]) await clock.pass(ms);
   expect([events, lifetime.isClosed]).toEqual([["intake", "work", "cleanup"], false]);

@@ -128,7 +128,8 @@ export class Lifetime {
     };
     this.#begun.add(stage);
     for (const resource of remaining()) resource.stop?.(timeoutMs);
-    while (clock.monotonicMs() < endMs && remaining().some((one) => one.isAwaited?.() ?? true))
+    while (clock.monotonicMs() < endMs && remaining().some((one) => one.isAwaited?.() ?? true)) {
       await pauseOrChange(onDisposal, { clock, delayMs: endMs - clock.monotonicMs(), signal: undefined });
+    }
   }
 }

@@ -109,8 +109,9 @@ class RegisteredInstance {
     this.#inOrder(async () => {
       checkFields(limits ?? {}, { signal: true, timeoutMs: true }, "update: unknown option");
       // Another process may have the ID by now.
-      if (this.#stop.signal.aborted)
+      if (this.#stop.signal.aborted) {
         throw new ConsulError(`update: ${this.id} is deregistered`, { code: "NOT_FOUND" });
+      }
       const { token, namespace } = this.#options;
       const parameters = { id: this.#ids?.deregister, body: updateBodyOf(changes) };
       const { value } = await this.#put(this.#api.updatePath, parameters, { token, namespace, ...limits });
@@ -140,8 +141,9 @@ class RegisteredInstance {
     await this.#sending;
     try {
       // A lease whose registration was cancelled expires by itself.
-      if (this.#ids !== undefined)
+      if (this.#ids !== undefined) {
         await this.#put(this.#api.deregisterPath, { id: this.#ids.deregister }, { token, namespace });
+      }
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }

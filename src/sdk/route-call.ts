@@ -59,8 +59,9 @@ function toBody(body: unknown): Pick<ApiRequest, "body" | "json"> {
   if (body === undefined) return {};
   if (typeof body === "string") return { body: new TextEncoder().encode(body) };
   // `instanceof` fails across realms, such as in Jest.
-  if (ArrayBuffer.isView(body))
+  if (ArrayBuffer.isView(body)) {
     return { body: new Uint8Array(body.buffer, body.byteOffset, body.byteLength) };
+  }
   const type = Object.prototype.toString.call(body);
   if (type === "[object ArrayBuffer]") return { body: new Uint8Array(body as ArrayBuffer) };
   if (type === "[object Blob]" || type === "[object File]") return { body: chunksOf(body as Blob) };

@@ -47,8 +47,9 @@ export function callerSignal({ signal }: { readonly signal?: AbortSignal | undef
   if (signal === undefined) return new AbortController().signal;
   const events = hostProcess?.getBuiltinModule?.("node:events") as NodeEvents | undefined;
   try {
-    if (events !== undefined && events.getMaxListeners?.(signal) === events.defaultMaxListeners)
+    if (events !== undefined && events.getMaxListeners?.(signal) === events.defaultMaxListeners) {
       events.setMaxListeners(signalListenersMax, signal);
+    }
   } catch (error) {
     // Node rejects signals of other implementations, such as jsdom's.
     if (!(isError(error) && "code" in error)) throw error;

@@ -41,8 +41,9 @@ export async function* streamRows(
   try {
     for await (const event of streamWithResume(client, options, read)) {
       if ("op" in event) yield event;
-      else if (!(event.error instanceof StreamPolledError))
+      else if (!(event.error instanceof StreamPolledError)) {
         errorListenerOf(settings)?.(consulErrorOf(event.error, call));
+      }
     }
   } catch (error) {
     throw toConsulError(error, call);

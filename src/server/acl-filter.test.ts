@@ -169,8 +169,9 @@ const hundred = Array.from({ length: 100 }, (_, at) => at);
 test("a followed list that becomes short releases its deleted rows", () => {
   const scope = new StateStore();
   const list = listIn(scope);
-  for (const all of [hundred, []])
+  for (const all of [hundred, []]) {
     completeWork(new AclFilter({ authorizer: limited, scope }).rows(all, { may: () => true, list }));
+  }
   expect(scope.retention.bytes).toBe(0);
 });
 
@@ -189,10 +190,11 @@ test("a followed map has its new values, and only new names are checked", () => 
 
 test("filters without a text share no result, and one with a text needs no store", () => {
   const aclFilter = new AclFilter({ authorizer: allowAll, scope: new StateStore() });
-  for (const wanted of [1, 2])
+  for (const wanted of [1, 2]) {
     expect(
       completeWork(aclFilter.rows<number>(hundred, { may: () => true, filter: (row) => row === wanted })),
     ).toEqual([wanted]);
+  }
   const filter = Object.assign((row: number) => row === 3, { text: "three" });
   expect(
     completeWork(new AclFilter({ authorizer: allowAll }).rows(hundred, { may: () => true, filter })),

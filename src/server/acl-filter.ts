@@ -68,8 +68,9 @@ export class AclFilter {
     // Read before the first pause, so that both lists are of one state.
     const others = !own.isUnlimited && this.#reportsFiltering ? selection.unselected?.() : undefined;
     // A watcher's usual change needs no generator.
-    if (selection.list !== undefined && (others ?? selection.filter) === undefined && !isSliced(found))
+    if (selection.list !== undefined && (others ?? selection.filter) === undefined && !isSliced(found)) {
       return this.#readable(own, found, selection);
+    }
     return this.#select<T>(own, { found, others }, selection);
   }
 
@@ -85,13 +86,13 @@ export class AclFilter {
     const readable = authorizer.isUnlimited
       ? all
       : yield* asSliced(this.#readable(authorizer, all, { may, list }));
-    if (others !== undefined && !this.#hides)
+    if (others !== undefined && !this.#hides) {
       yield* this.#select<T>(
         authorizer,
         { found: others, others: undefined },
         { may, list: list && { ...list, key: unselectedKey(list.key) } },
       );
-    else if (others !== undefined) list?.lists.forget(unselectedKey(list.key));
+    } else if (others !== undefined) list?.lists.forget(unselectedKey(list.key));
     return filter === undefined ? readable : yield* this.#sharedFilter(readable, filter);
   }
 
@@ -109,8 +110,9 @@ export class AclFilter {
   /** Forgets a failure, which may come from a budget of CPU time. */
   *#sharedFilter<T>(rows: readonly T[], filter: NonNullable<RowFilter<T>>): SlicedWork<readonly T[]> {
     const { text } = filter;
-    if (text === undefined || rows.length < sharedRowsMin || this.#retention === undefined)
+    if (text === undefined || rows.length < sharedRowsMin || this.#retention === undefined) {
       return yield* filterRows(rows, filter);
+    }
     const results = this.#retention.derive(
       rows,
       "filters",
@@ -145,8 +147,9 @@ export class AclFilter {
       !isSliced<readonly T[]>(checking) ||
       all.length <= checksPerYield ||
       list?.lists.isKnown(list.key, authorizer) === true
-    )
+    ) {
       return checking;
+    }
     // `CheckedLists` knows only finished checks of followed lists.
     const byAuthorizer = this.#retention.derive(all, "ACL checks", (): ListChecks => new WeakMap());
     const byTest = getOrCreate(byAuthorizer, scoped, () => new WeakMap());

@@ -120,8 +120,9 @@ async function waitAndRead<T>(
       earlyWatch?.[Symbol.dispose]();
     }
     const index = Math.max(1, result.index);
-    if (index < awaitedIndex && mayBeLowered({ server, scope: caller.scope }, awaitedIndex))
+    if (index < awaitedIndex && mayBeLowered({ server, scope: caller.scope }, awaitedIndex)) {
       deadlineMs = Math.min(deadlineMs, server.clock.monotonicMs() + loweredWaitMs);
+    }
     const leftMs = deadlineMs - server.clock.monotonicMs();
     const isRestored = caller.scope.changes.epoch !== epoch;
     // A read in progress during the restore may have seen the old state.

@@ -129,8 +129,9 @@ export class TokenCaller implements Caller {
     // A request keeps its permissions while changed rules compile. Code that waits must call `refresh`.
     const urgency = this.#lastAuthorizer === undefined ? "urgent" : undefined;
     this.#lastAuthorizer = this.#access.authorizerNow(this.secret, urgency) ?? this.#lastAuthorizer;
-    if (this.#lastAuthorizer === undefined)
+    if (this.#lastAuthorizer === undefined) {
       throw this.#refusal instanceof Error ? this.#refusal : unknownToken();
+    }
     this.#firstAuthorizer ??= this.#lastAuthorizer;
     return this.#lastAuthorizer;
   }

@@ -65,12 +65,13 @@ export class CatalogAuthorizer {
    */
   writeCheck({ Node: node, CheckID, ServiceID }: Pick<HealthCheck, "Node" | "CheckID" | "ServiceID">): void {
     // The default namespace stores a node's own check, so that is where it may replace another.
-    if (ServiceID === "" && this.#store.namespace !== "")
+    if (ServiceID === "" && this.#store.namespace !== "") {
       new CatalogAuthorizer(this.#store.partition, this.#authorizer.in("")).writeCheck({
         Node: node,
         CheckID,
         ServiceID,
       });
+    }
     if (ServiceID === "") this.#requireNodeWrite(node);
     else this.#requireInstanceWrite(node, ServiceID);
     const stored = this.#isRemoved(node) ? undefined : getCheck(this.#store, node, CheckID);

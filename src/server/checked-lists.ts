@@ -100,12 +100,14 @@ export class CheckedLists {
   /** Moves a verdict without hidden rows to a version that adds a few readable ones, as most changes do. */
   #staysReadable<T>(all: readonly T[], { list, authorizer, isReadable }: ListCheck<T>): boolean {
     const last = this.#verdicts.get(list.key);
-    if (last?.authorizer.deref() !== authorizer || last.view !== undefined || last.base.rows === undefined)
+    if (last?.authorizer.deref() !== authorizer || last.view !== undefined || last.base.rows === undefined) {
       return false;
+    }
     if (last.base.rows === all) return true;
     const edits = sharedEdits(this.#retention, [last.base.rows as readonly T[], all], list.keyOf);
-    if (isSliced(edits) || edits.added.length > checksPerYield || !edits.added.every(isReadable))
+    if (isSliced(edits) || edits.added.length > checksPerYield || !edits.added.every(isReadable)) {
       return false;
+    }
     this.#store(list.key, all, { last, authorizer, view: undefined, bytes: 0 });
     return true;
   }
@@ -143,8 +145,9 @@ export class CheckedLists {
       const replaced = last.base;
       last.base = base;
       this.#bases.release(replaced);
-    } else
+    } else {
       this.#verdicts.set(key, { authorizer: new WeakRef(authorizer), base, view }, 2 * key.length + bytes);
+    }
   }
 
   /** Tokens that hide the same rows get the same list, and so share its patch. Its first user pays for it. */
@@ -171,8 +174,9 @@ function* hiddenAfter<T>(
     to += at - from;
     from = at + removedCount;
     for (const end = to + addedCount; to < end; to += 1) {
-      if (!isReadable(must(added[next], "the splices count the added rows")))
+      if (!isReadable(must(added[next], "the splices count the added rows"))) {
         (hidden ??= new Uint8Array(length))[to] = 1;
+      }
       if ((next += 1) % checksPerYield === 0) yield;
     }
   }

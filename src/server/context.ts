@@ -262,8 +262,9 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
       if (forwarded !== undefined) return forwarded;
       declared.validate?.(server, request);
       // Reading the authorizer fails for an unknown token, which matters only if a check applies.
-      if (requires.some(({ when }) => when?.(request) !== false))
+      if (requires.some(({ when }) => when?.(request) !== false)) {
         enforce(caller.authorizer, requires, request);
+      }
       if (feature !== undefined) server.consensus.gate.require(feature);
       if (addsData === "always") requireDiskSpace(server.consensus, () => true);
       return declared.handle(server, request, caller);

@@ -82,8 +82,9 @@ export async function proposeDeregistration(
   request: Stamped<DeregisterRequest>,
 ): Promise<Refusal | undefined> {
   const blocking = request.ServiceID === "" ? [] : misspelledChecks(scope, request.Node, request.ServiceID);
-  for (const { CheckID } of blocking)
+  for (const { CheckID } of blocking) {
     await propose(consensus, deregisterCommand, { ...request, ServiceID: "", CheckID });
+  }
   return propose(consensus, deregisterCommand, request);
 }
 
@@ -135,8 +136,9 @@ function stepsOf(scope: Scope, op: TxnOp): readonly TxnOp[] {
     if (
       amended(registeredService(scope.peer(row.PeerName), service.Node, row.ID), row, uncompared.service) ===
       undefined
-    )
+    ) {
       return [op];
+    }
     const Service = { ...row, EnableTagOverride: !row.EnableTagOverride };
     return [
       { ...op, Service: { ...service, Service } },
@@ -146,7 +148,10 @@ function stepsOf(scope: Scope, op: TxnOp): readonly TxnOp[] {
   if (check === null) return [op];
   const row = check.Check;
   const set = { ...op, Check: { ...check, Verb: "set" } };
-  if (amended(getCheck(scope.peer(row.PeerName), row.Node, row.CheckID), row, uncompared.check) === undefined)
+  if (
+    amended(getCheck(scope.peer(row.PeerName), row.Node, row.CheckID), row, uncompared.check) === undefined
+  ) {
     return verb === "cas" ? [op, set] : [op];
+  }
   return [{ ...op, Check: { ...check, Check: { ...row, Notes: `${row.Notes}.` } } }, set];
 }

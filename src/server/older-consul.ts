@@ -63,8 +63,9 @@ function requirementOf(
   hasOlderServer: () => boolean,
 ): { readonly subject: string; readonly minor: number } | undefined {
   const type = command[0] ?? 0;
-  if (type >= peeringTypes.first && type <= peeringTypes.last)
+  if (type >= peeringTypes.first && type <= peeringTypes.last) {
     return { subject: "Cluster peering", minor: 14 };
+  }
   if (type === commandType.manualVirtualIps) return { subject: "A manual virtual IP", minor: 16 };
   if (type === commandType.intention && hasOlderServer()) {
     const { Mutation } = IntentionRequest.decode(new MsgpackReader(command, 1));

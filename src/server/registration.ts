@@ -67,8 +67,9 @@ export function completeService(given: NodeService): NodeService {
   const service = withDefaultPort(given);
   const problem = serviceProblem(service);
   if (problem !== undefined) throw new RpcError(problem);
-  if (service.ID !== "" && service.Service === "")
+  if (service.ID !== "" && service.Service === "") {
     throw new RpcError("Must provide service name (Service.Service) when service ID is provided");
+  }
   if (isAnyAddress(service.Address)) throw new RpcError("Invalid service address");
   return service.ID === "" ? { ...service, ID: service.Service } : service;
 }
@@ -96,7 +97,8 @@ export function checkServicesOfChecks(scope: Scope, request: RegisterRequest): v
       );
     }
     if (service === "" || service === request.Service?.ID) continue;
-    if (getService(scope, request.Node, service) === undefined)
+    if (getService(scope, request.Node, service) === undefined) {
       throw new RpcError(`${codes.unknownService.text} ID '${service}' for check ID '${id}'`);
+    }
   }
 }

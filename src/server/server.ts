@@ -203,9 +203,10 @@ export class Server implements RpcService {
     const caller = callerOf(this.#context, call, { endpoint, signal });
     const { onChange } = method;
     // A query that needs the leader is routed again after each change, for its lease.
-    if (onChange !== undefined && !needsLeader(endpoint.method, request))
+    if (onChange !== undefined && !needsLeader(endpoint.method, request)) {
       caller.onChange = (reply) =>
         (this.#isReady || this.#canServeLocally(endpoint, request)) && onChange(reply);
+    }
     return this.#serve(endpoint, call, caller) as Promise<R>;
   }
 
@@ -217,8 +218,9 @@ export class Server implements RpcService {
       MinQueryIndex === 0 &&
       !RequireConsistent &&
       datacenterOf(request) === this.#context.settings.datacenter;
-    if (endpoint?.method.isRetainable !== true || !isPlain)
+    if (endpoint?.method.isRetainable !== true || !isPlain) {
       return { reply: await this.call(method, request, signal), dependency: undefined };
+    }
     const watch = new WatchSet("content and indexes");
     const caller = callerOf(this.#context, { method, request } as RoutedCall, { endpoint, signal, watch });
     using reading = this.#replies.follow(watch);
@@ -267,8 +269,9 @@ export class Server implements RpcService {
   }
 
   #route(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    if (caller.resolve().kind !== "pending" || endpoint.ignoresToken?.(call.request) === true)
+    if (caller.resolve().kind !== "pending" || endpoint.ignoresToken?.(call.request) === true) {
       return this.#routeResolved(endpoint, call, caller);
+    }
     return this.#context.pendingWrites.during(call, caller, () =>
       caller.learn().then(() => this.#routeResolved(endpoint, call, caller)),
     );
@@ -313,11 +316,12 @@ export class Server implements RpcService {
       isIdempotent(endpoint.method) &&
       needsLeader(endpoint.method, call.request) &&
       !this.#lease.holds()
-    )
+    ) {
       return this.#context.consensus
         .verifyLeader()
         .then(() => caller.refresh())
         .then(() => this.#dispatch(endpoint, call, caller));
+    }
     if (call.position === undefined) return this.#dispatch(endpoint, call, caller);
     return this.#inOrder(call, caller, () =>
       this.#isReady ? this.#dispatch(endpoint, call, caller) : Promise.reject(new NoLeaderError()),
@@ -350,8 +354,9 @@ export class Server implements RpcService {
       "only an endpoint that reads peers gets a peer's scope",
     );
     // A write may answer from the state alone: with a denial, or because it changes nothing.
-    if (needsLeader(endpoint.method, request) && this.#lease.isCutOff())
+    if (needsLeader(endpoint.method, request) && this.#lease.isCutOff()) {
       return Promise.reject(new NoLeaderError());
+    }
     return traceEndpoint(caller, call, () =>
       this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
     );
@@ -387,8 +392,9 @@ export class Server implements RpcService {
   /** Returns true for requests that need no leader: local ones, and stale reads once caught up. */
   #canServeLocally(endpoint: Endpoint<unknown, unknown>, request: unknown): boolean {
     if (endpoint.method.kind === "local") return true;
-    if (needsLeader(endpoint.method, request) || this.#relay?.takes(endpoint.method, request) === true)
+    if (needsLeader(endpoint.method, request) || this.#relay?.takes(endpoint.method, request) === true) {
       return false;
+    }
     return this.#hasCompleteState();
   }
 
@@ -464,15 +470,17 @@ export class Server implements RpcService {
     const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
     const serve = (): Promise<unknown> => caller.refresh()?.then(handle) ?? handle();
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) return serve();
-    if (this.#relay?.takes(call.method, call.request) === true && this.#hasCompleteState())
+    if (this.#relay?.takes(call.method, call.request) === true && this.#hasCompleteState()) {
       return this.#relay.pass(call, caller).then((passed) => (passed === undefined ? serve() : passed.reply));
-    if (this.#readIndex?.covers(call) === true && this.#hasCompleteState())
+    }
+    if (this.#readIndex?.covers(call) === true && this.#hasCompleteState()) {
       return this.#readIndex.admit(call).then(async (admitted) => {
         if (this.#held.isClosed) throw new NoLeaderError();
         if (admitted.request.hasReadIndex !== true) return this.#forward(admitted, caller);
         if (caller.resolve().kind === "pending") await caller.learn();
         return this.#dispatch(endpoint, admitted, caller);
       });
+    }
     return this.#inOrder(call, caller, () =>
       this.#isReady ? this.#dispatch(endpoint, call, caller) : this.#forward(call, caller),
     );
@@ -484,8 +492,9 @@ export class Server implements RpcService {
     const forwarder = this.#forwarder;
     if (leader === undefined || forwarder === undefined) return Promise.reject(new NoLeaderError());
     // A refused write can go to another server, but one that was sent in vain cannot.
-    if (this.#context.freshness.isLeaderUnreachable && !isIdempotent(call.method))
+    if (this.#context.freshness.isLeaderUnreachable && !isIdempotent(call.method)) {
       return Promise.reject(new NoLeaderError());
+    }
     refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
     const reply = untilRestore({ server: this.#context, caller }, call, (signal) =>
       forwarder.forward(leader, forOlderLeader(this.#context, call), signal),

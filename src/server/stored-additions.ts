@@ -58,7 +58,7 @@ export function* storedAdditions(scope: Scope): Iterable<RemovableAddition> {
 
 /** Like `storedAdditions`, with a chance to pause after each row. The scope must not change meanwhile. */
 export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
-  for (const { Name } of namespaces.scan(scope).values())
+  for (const { Name } of namespaces.scan(scope).values()) {
     yield {
       clause: `namespace ${quoteGo(Name)} exists`,
       kind: "namespaces",
@@ -68,33 +68,40 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
           : "Delete the namespaces.",
       level: features.namespaces.level,
     };
+  }
   yield* addedTablesInUse(scope);
-  for (const { Name, SourceRestoredAt } of mirrors.all(scope))
-    if (SourceRestoredAt !== 0)
+  for (const { Name, SourceRestoredAt } of mirrors.all(scope)) {
+    if (SourceRestoredAt !== 0) {
       yield {
         clause: `mirror ${quoteGo(Name)} has recorded a restore of its source`,
         kind: "the field SourceRestoredAt",
         remedy: "Run mirror update NAME, which clears it.",
         level: features.sourceRestores.level,
       };
-  for (const { ID, Ephemeral } of invitations.all(scope))
-    if (Ephemeral)
+    }
+  }
+  for (const { ID, Ephemeral } of invitations.all(scope)) {
+    if (Ephemeral) {
       yield {
         clause: `invitation ${ID} is ephemeral`,
         kind: "ephemeral invitations",
         remedy: 'Run "proconsul cluster invite -revoke=ID".',
         level: features.ephemeralMachines.level,
       };
+    }
+  }
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
-  for (const { ID, BindType } of aclBindingRules.all(scope))
-    if (addedBindTypes.has(BindType))
+  for (const { ID, BindType } of aclBindingRules.all(scope)) {
+    if (addedBindTypes.has(BindType)) {
       yield {
         clause: `binding rule ${ID} has the BindType ${quoteGo(BindType)}`,
         kind: `the BindType ${quoteGo(BindType)}`,
         remedy: "Delete the binding rules of that type.",
         level: features.addedFields.level,
       };
+    }
+  }
   yield* additionsIn(aclAuthMethods.all(scope), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
   yield* additionsIn(aclPolicies.all(scope), AclPolicy, ({ Name }) => `policy ${quoteGo(Name)}`);
   yield* additionsIn(preparedQueryList(scope), PreparedQuery, ({ ID }) => `prepared query ${ID}`);

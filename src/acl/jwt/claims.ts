@@ -28,8 +28,9 @@ export function checkClaims(claims: JsonObject, rules: ClaimRules, nowSeconds: n
   if (nowSeconds + skew < from) fail("token not valid yet (nbf)");
   if (nowSeconds - skew > to) fail("token is expired (exp)");
   if (nowSeconds + skew < issued) fail("token issued in the future (iat)");
-  if (rules.audiences.length === 0 && audiencesOf(claims).length > 0)
+  if (rules.audiences.length === 0 && audiencesOf(claims).length > 0) {
     fail("audience claim found in JWT but no audiences are bound");
+  }
   checkAudience(claims, rules.audiences);
 }
 
@@ -54,8 +55,9 @@ export function checkOidcClaims(
 }
 
 function checkAudience(claims: JsonObject, bound: readonly string[]): void {
-  if (bound.length > 0 && !audiencesOf(claims).some((one) => bound.includes(one)))
+  if (bound.length > 0 && !audiencesOf(claims).some((one) => bound.includes(one))) {
     fail("aud claim does not match any bound audience");
+  }
 }
 
 function audiencesOf(claims: JsonObject): readonly string[] {

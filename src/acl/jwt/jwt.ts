@@ -29,8 +29,9 @@ export function parseJwt(token: string): UnverifiedJwt {
   }
   const { alg, crit } = readPart(header);
   // Section 4.1.11: a token with an unsupported critical extension must be rejected.
-  if (crit !== undefined)
+  if (crit !== undefined) {
     throw new JwtError("error parsing token: it requires unsupported critical extensions");
+  }
   return {
     algorithm: typeof alg === "string" ? alg : "",
     claims: readPart(body),

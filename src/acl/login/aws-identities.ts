@@ -19,8 +19,9 @@ export class AwsIdentities {
   of(caller: Caller, details: EntityDetails | undefined): Identity {
     const { name: entity_name, id: entity_id, account: account_id } = caller;
     const common = { entity_name, entity_id, account_id };
-    if (details === undefined)
+    if (details === undefined) {
       return this.#fields.identity({ ...common, entity_path: "", entity_tags: null }, common);
+    }
     const { path: entity_path, tags } = details;
     const entity_tags = Object.fromEntries(
       this.#tags.map((tag) => [tag, Object.hasOwn(tags, tag) ? (tags[tag] ?? "") : ""]),

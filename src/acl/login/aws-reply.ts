@@ -30,8 +30,9 @@ export function readCaller(xml: string): Caller {
   const reply = rootOf(xml, "GetCallerIdentityResponse", "error parsing STS response");
   const found = childrenOf(reply, "GetCallerIdentityResult");
   const [result] = found;
-  if (result === undefined || found.length > 1)
+  if (result === undefined || found.length > 1) {
     throw new LoginError(`received ${found.length} identities in STS response but expected 1`);
+  }
   // For a role, `UserId` is `ID:SESSION`.
   const [id = ""] = textOf(result, "UserId").split(":");
   return { ...readArn(textOf(result, "Arn")), id, account: textOf(result, "Account") };
@@ -43,8 +44,9 @@ export function readDetails(xml: string, action: "GetRole" | "GetUser"): EntityD
   const reply = rootOf(xml, `${action}Response`, "error parsing IAM response");
   const results = childrenOf(reply, `${action}Result`);
   const [entity] = results.flatMap((result) => childrenOf(result, kind));
-  if (entity === undefined || results.length > 1)
+  if (entity === undefined || results.length > 1) {
     throw new LoginError(`received ${results.length} identities in ${action} response but expected 1`);
+  }
   const tags = childrenOf(entity, "Tags").flatMap((all) => childrenOf(all, "member"));
   return {
     arn: textOf(entity, "Arn"),

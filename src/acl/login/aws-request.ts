@@ -46,13 +46,15 @@ export function readSignedLogin(shown: string, settings: AwsSettings): SignedLog
   };
   const headers = headersOf(part("iam_request_headers"));
   const url = addressOf(part("iam_request_url"));
-  if (login["iam_http_request_method"] !== "POST")
+  if (login["iam_http_request_method"] !== "POST") {
     throw new LoginError("iam_http_request_method must be POST");
+  }
   const target = targetOf(url, "STS", settings.STSEndpoint);
   const body = part("iam_request_body");
   const parameters = fieldsOf(body, "iam_request_body error");
-  if (parameters.get("Action") !== "GetCallerIdentity" || !onlyHas(parameters, ["Action", "Version"]))
+  if (parameters.get("Action") !== "GetCallerIdentity" || !onlyHas(parameters, ["Action", "Version"])) {
     throw new LoginError("iam_request_body error: the only action must be GetCallerIdentity");
+  }
   checkAmazonHeaders(headers, settings.AllowedSTSHeaderValues);
   const details = settings.EnableIAMEntityDetails ? detailsRequest(headers, settings) : undefined;
   checkServerId(headers, settings.ServerIDHeaderValue);
@@ -64,12 +66,14 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
   const only = (name: string): string => {
     const values = outer.get(name.toLowerCase()) ?? [];
     if (values.length === 0) throw new LoginError(`missing header ${quoteGo(name)}`);
-    if (values.length > 1)
+    if (values.length > 1) {
       throw new LoginError(`invalid value for header ${quoteGo(name)} (expected 1 item)`);
+    }
     return values[0] ?? "";
   };
-  if (only(entityHeader("Method")) !== "POST")
+  if (only(entityHeader("Method")) !== "POST") {
     throw new LoginError("the entity details request must be a POST");
+  }
   const url = addressOf(only(entityHeader("URL")));
   const headers = headersOf(only(entityHeader("Headers")));
   const body = only(entityHeader("Body"));
@@ -80,8 +84,9 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
     parameters.get("Action") === "GetUser" && onlyHas(parameters, ["Action", "Version", "UserName"]);
   const isRole =
     parameters.get("Action") === "GetRole" && onlyHas(parameters, ["Action", "Version", "RoleName"]);
-  if (!(isUser && parameters.has("UserName")) && !(isRole && parameters.has("RoleName")))
+  if (!(isUser && parameters.has("UserName")) && !(isRole && parameters.has("RoleName"))) {
     throw new LoginError(`${errorPrefix}: the request must be for exactly one user or role`);
+  }
   checkServerId(headers, settings.ServerIDHeaderValue);
   return { url: target, headers: sentHeaders(headers, url), body, action: isUser ? "GetUser" : "GetRole" };
 }
@@ -97,14 +102,16 @@ function isAwsHost(host: string, service: "STS" | "IAM"): boolean {
 function targetOf(url: URL, service: "STS" | "IAM", configured: string): string {
   if (configured !== "") return `${configured.replace(/\/$/u, "")}${url.pathname}`;
   // `host` includes the port, so non-default ports are rejected too.
-  if (url.protocol !== "https:" || !isAwsHost(url.host, service))
+  if (url.protocol !== "https:" || !isAwsHost(url.host, service)) {
     throw new LoginError(`invalid ${service} hostname: ${quoteGo(url.host)}`);
+  }
   return `https://${url.host}${url.pathname}`;
 }
 
 function addressOf(text: string): URL {
-  if (!/^https?:\/\/[^/]/u.test(text) || !URL.canParse(text))
+  if (!/^https?:\/\/[^/]/u.test(text) || !URL.canParse(text)) {
     throw new LoginError(`url is invalid: ${quoteGo(text)}`);
+  }
   const url = new URL(text);
   // Parameters must be in the body, where they are validated.
   if (url.search !== "") throw new LoginError("the url of a signed request must not have a query");
@@ -150,8 +157,9 @@ function checkServerId(headers: Headers, wanted: string): void {
   const authorization = headers.get("authorization");
   if (authorization === undefined) throw new LoginError("missing Authorization header");
   const [, signed = ""] = /SignedHeaders=([^,]+)/u.exec(authorization.join(",")) ?? [];
-  if (!signed.trim().split(";").includes(serverIdHeader.toLowerCase()))
+  if (!signed.trim().split(";").includes(serverIdHeader.toLowerCase())) {
     throw new LoginError("header wasn't signed");
+  }
 }
 
 /** Transport headers, which the server sets itself. */
@@ -177,8 +185,13 @@ function headersOf(text: string): Headers {
   for (const [name, values] of Object.entries(objectOf(text))) {
     const list = Array.isArray(values) ? (values as readonly JsonValue[]) : [];
     const texts = list.filter((one) => typeof one === "string");
-    if (texts.length === 0 || texts.length < list.length || /[^\t\u0020-\u007e]/u.test(name + texts.join("")))
+    if (
+      texts.length === 0 ||
+      texts.length < list.length ||
+      /[^\t\u0020-\u007e]/u.test(name + texts.join(""))
+    ) {
       throw new LoginError("invalid token: a header is not a list of strings");
+    }
     const key = name.toLowerCase();
     headers.set(key, [...(headers.get(key) ?? []), ...texts]);
   }

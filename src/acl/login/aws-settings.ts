@@ -24,27 +24,33 @@ export type AwsSettings = ConfigValues<typeof fields>;
 export function awsSettings(config: JsonObject | null): AwsSettings {
   const settings = readConfig(config, fields);
   const { BoundIAMPrincipalARNs: principals, EnableIAMEntityDetails: hasDetails } = settings;
-  if (principals.length === 0)
+  if (principals.length === 0) {
     throw new LoginError("BoundIAMPrincipalARNs is required and must have at least 1 entry");
+  }
   for (const arn of principals) checkPrincipal(arn, hasDetails);
-  if (settings.IAMEntityTags.length > 0 && !hasDetails)
+  if (settings.IAMEntityTags.length > 0 && !hasDetails) {
     throw new LoginError("Must set EnableIAMEntityDetails=true to use IAMUserTags");
+  }
   for (const name of ["STSEndpoint", "IAMEndpoint"] as const) {
-    if (settings[name] !== "" && !isAddress(settings[name]))
+    if (settings[name] !== "" && !isAddress(settings[name])) {
       throw new LoginError(`${name} is invalid: url is invalid: ${quoteGo(settings[name])}`);
+    }
   }
   return settings;
 }
 
 function checkPrincipal(arn: string, hasDetails: boolean): void {
   const stars = arn.split("*").length - 1;
-  if (stars > 0 && !hasDetails)
+  if (stars > 0 && !hasDetails) {
     throw new LoginError("Must set EnableIAMEntityDetails=true to use wildcards in BoundIAMPrincipalARNs");
-  if (stars > 1 || (stars === 1 && !arn.endsWith("*")))
+  }
+  if (stars > 1 || (stars === 1 && !arn.endsWith("*"))) {
     throw new LoginError("Only one wildcard is allowed at the end of the bound IAM principal ARN");
+  }
   const [arnWord, , service, , , resource] = arn.split(":");
-  if (arnWord !== "arn" || resource === undefined || (service !== "iam" && service !== "sts"))
+  if (arnWord !== "arn" || resource === undefined || (service !== "iam" && service !== "sts")) {
     throw new LoginError(`Invalid principal ARN: ${quoteGo(arn)}`);
+  }
 }
 
 function isAddress(text: string): boolean {

@@ -124,8 +124,9 @@ test("the details request must ask IAM for one user or role", () => {
     { method: "GET" },
     { body: "Action=DeleteRole&RoleName=web" },
     { body: "Action=GetRole&UserName=web" },
-  ])
+  ]) {
     expect(() => readSignedLogin(shown(parts), detailed)).toThrow(LoginError);
+  }
 });
 
 test("responses identify the caller, and an assumed role maps to the role", () => {

@@ -58,8 +58,9 @@ function tenantGuard(): MatchGuard {
   let steps = 0;
   return (text, pattern) => {
     steps += text.length * costOf(pattern);
-    if (steps > matchStepsMax)
+    if (steps > matchStepsMax) {
       throw new LoginError("the selectors take too long on these claims: use simpler patterns");
+    }
     return "steadily";
   };
 }
@@ -93,8 +94,9 @@ function boundName({ BindType: type, BindName: template }: AclBindingRule, ident
   const target = `${quoteGo(type)} bind name for bind target`;
   const name = interpolateName(template, identity.variables, `cannot compute ${target}`);
   const isValid = nameRules.get(type);
-  if (isValid === undefined)
+  if (isValid === undefined) {
     throw new LoginError(`cannot compute ${target}: unknown binding rule bind type: ${type}`);
+  }
   if (!isValid(name)) throw new LoginError(`computed ${target} is invalid: ${quoteGo(name)}`);
   return name;
 }

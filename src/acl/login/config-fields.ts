@@ -60,8 +60,9 @@ type Reader<T> = (value: JsonValue, fieldPath: string, problems: string[]) => T;
 const readText: Reader<string> = (value, fieldPath, problems) => {
   if (value === null) return "";
   if (typeof value === "boolean") return value ? "1" : "0";
-  if (typeof value === "object")
+  if (typeof value === "object") {
     return reportTypeMismatch(value, { path: fieldPath, wanted: "string", problems, instead: "" });
+  }
   return String(value);
 };
 
@@ -74,10 +75,11 @@ const readTexts: Reader<readonly string[]> = (value, fieldPath, problems) => {
 const readMap: Reader<Readonly<Record<string, string>>> = (value, fieldPath, problems) => {
   if (value === null) return {};
   // Some tools encode a block as a list of maps.
-  if (isJsonArray(value))
+  if (isJsonArray(value)) {
     return Object.fromEntries(
       value.flatMap((item, index) => Object.entries(readMap(item, `${fieldPath}[${index}]`, problems))),
     );
+  }
   if (typeof value !== "object") {
     problems.push(`'${fieldPath}' expected a map, got '${goType(value)}'`);
     return {};
@@ -93,8 +95,9 @@ const readMap: Reader<Readonly<Record<string, string>>> = (value, fieldPath, pro
 const readFlag: Reader<boolean> = (value, fieldPath, problems) => {
   if (value === null || value === "") return false;
   if (typeof value === "boolean") return value;
-  if (typeof value === "object")
+  if (typeof value === "object") {
     return reportTypeMismatch(value, { path: fieldPath, wanted: "bool", problems, instead: false });
+  }
   if (typeof value !== "string") return Number(value) !== 0;
   const read = coerce(value, "bool");
   if ("value" in read) return read.value === true;
@@ -104,8 +107,9 @@ const readFlag: Reader<boolean> = (value, fieldPath, problems) => {
 
 const readInteger: Reader<number> = (value, fieldPath, problems) => {
   if (value === null || value === "") return 0;
-  if (typeof value === "object")
+  if (typeof value === "object") {
     return reportTypeMismatch(value, { path: fieldPath, wanted: "int", problems, instead: 0 });
+  }
   if (typeof value !== "string") return Math.trunc(Number(value));
   const read = coerce(value, "int");
   if ("value" in read) return Number(read.value);
@@ -163,8 +167,9 @@ function goValue(value: JsonValue): string {
 export function checkTargets(mappings: Readonly<Record<string, string>>, fieldPath: string): void {
   const seen = new Set<string>();
   for (const target of Object.values(mappings)) {
-    if (seen.has(target))
+    if (seen.has(target)) {
       throw new LoginError(`${fieldPath} contains multiple mappings for key ${quoteGo(target)}`);
+    }
     seen.add(target);
   }
 }

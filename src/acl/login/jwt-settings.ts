@@ -61,8 +61,9 @@ export function jwtSettings(config: JsonObject | null): JwtSettings {
     const choice = "'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL'";
     throw new LoginError(`exactly one of ${choice} must be set for type "jwt"`);
   }
-  if (JWKSURL === "" && settings.JWKSCACert !== "")
+  if (JWKSURL === "" && settings.JWKSCACert !== "") {
     throw new LoginError("'JWKSCACert' should not be set unless 'JWKSURL' is set");
+  }
   checkClaimSettings(settings);
   return settings;
 }
@@ -75,8 +76,9 @@ export function oidcSettings(config: JsonObject | null): OidcSettings {
     return typeof value === "object" ? Object.keys(value ?? {}).length > 0 : Boolean(value);
   };
   const hasAssertion = isSet("OIDCClientAssertion");
-  if (hasAssertion && isSet("OIDCClientSecret"))
+  if (hasAssertion && isSet("OIDCClientSecret")) {
     throw new LoginError("only one of 'OIDCClientSecret' and 'OIDCClientAssertion' may be set");
+  }
   const credential = hasAssertion ? "OIDCClientAssertion" : "OIDCClientSecret";
   const needed = ["OIDCDiscoveryURL", "OIDCClientID", credential, "AllowedRedirectURIs"] as const;
   const foreign = ["JWKSURL", "JWKSCACert", "JWTValidationPubKeys", "BoundIssuer", ...leeways] as const;
@@ -101,8 +103,9 @@ export function clientAssertionOf(settings: OidcSettings): ClientAssertion | und
   if (settings.OIDCClientSecret !== "") return undefined;
   const fields = { Audience: "texts", PrivateKey: "block", KeyAlgorithm: "text" } as const;
   const { Audience, PrivateKey, KeyAlgorithm } = readConfig(settings.OIDCClientAssertion, fields);
-  if (KeyAlgorithm !== "" && KeyAlgorithm !== "RS256")
+  if (KeyAlgorithm !== "" && KeyAlgorithm !== "RS256") {
     throw new LoginError(`'OIDCClientAssertion.KeyAlgorithm' must be RS256, not ${KeyAlgorithm}`);
+  }
   return {
     audience: Audience.length > 0 ? Audience : [settings.OIDCDiscoveryURL],
     pemKey: readConfig(PrivateKey, { PemKey: "text" }).PemKey,
@@ -111,8 +114,9 @@ export function clientAssertionOf(settings: OidcSettings): ClientAssertion | und
 
 function checkClaimSettings(settings: ClaimSettings): void {
   const { OIDCDiscoveryURL, OIDCDiscoveryCACert, JWTSupportedAlgs } = settings;
-  if (OIDCDiscoveryURL === "" && OIDCDiscoveryCACert !== "")
+  if (OIDCDiscoveryURL === "" && OIDCDiscoveryCACert !== "") {
     throw new LoginError("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
+  }
   const unknown = JWTSupportedAlgs.find((name) => !algorithms.includes(name));
   if (unknown !== undefined) throw new LoginError(`Invalid supported algorithm: ${unknown}`);
   checkTargets(settings.ClaimMappings, "ClaimMappings");

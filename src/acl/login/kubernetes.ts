@@ -49,8 +49,9 @@ export function invalidCaCertError(): LoginError {
 /** A bare host defaults to HTTPS, since a CA certificate is required. */
 function addressOf(host: string): string {
   const url = /^https?:\/\//u.test(host) ? host : `https://${host}`;
-  if (!URL.canParse(url))
+  if (!URL.canParse(url)) {
     throw new LoginError(`host must be a URL or a host:port pair: ${JSON.stringify(host)}`);
+  }
   return url.replace(/\/+$/u, "");
 }
 

@@ -78,9 +78,11 @@ const compiledRuleBytes = 160;
 
 export function estimateRuleBytes(policies: readonly Pick<PolicyRules, "rules">[]): number {
   let bytes = 0;
-  for (const { rules } of policies)
-    for (const block of [rules, ...(rules.blocks ?? [])])
+  for (const { rules } of policies) {
+    for (const block of [rules, ...(rules.blocks ?? [])]) {
       for (const { name } of block.rules) bytes += compiledRuleBytes + name.length;
+    }
+  }
   return bytes;
 }
 

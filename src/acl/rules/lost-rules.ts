@@ -52,8 +52,9 @@ function* lostUnknown(key: HclKey, value: HclNode): Generator<LostRule> {
   const { at } = key;
   const word = wordOf(key);
   const unknown = `${quoteGo(key.value)} is not a known resource`;
-  if (word === "rules")
+  if (word === "rules") {
     yield { at, reason: `${unknown}: this looks like a whole policy; give only its rules` };
+  }
   if (word === "policy") yield { at, reason: `${unknown}: it belongs inside a rule` };
   // Rules without a name are the only ones with a plain value.
   const isRule = value.kind !== "literal" || levelWords.has(textOf(value));
@@ -80,13 +81,14 @@ function* lostInRule({ word, resource }: NamedBlock, { keys, value }: HclItem): 
     if (field === "policy" || (field === "intentions" && resource === "service")) {
       if (seen.has(field)) yield setTwice(key);
       seen.add(field);
-    } else if (blocksByWord.has(field))
+    } else if (blocksByWord.has(field)) {
       yield { at, reason: `a rule for ${field} cannot be inside another rule` };
-    else if (denies(member.value))
+    } else if (denies(member.value)) {
       yield {
         at,
         reason: `${quoteGo(key.value)} is not a field of ${word}, so its denial would have no effect`,
       };
+    }
   }
 }
 

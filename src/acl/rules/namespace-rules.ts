@@ -54,9 +54,11 @@ export function distinctNamespaces(policies: readonly PolicyRules[]): ReadonlySe
 export function representativeOf(distinct: ReadonlySet<string>, namespace: string): string {
   if (distinct.has(namespace)) return namespace;
   let longest = "*";
-  for (const one of distinct)
-    if (one.length > longest.length && one.endsWith("*") && namespace.startsWith(one.slice(0, -1)))
+  for (const one of distinct) {
+    if (one.length > longest.length && one.endsWith("*") && namespace.startsWith(one.slice(0, -1))) {
       longest = one;
+    }
+  }
   return longest;
 }
 

@@ -28,8 +28,9 @@ export function parseRules(source: string, namespace = ""): RuleSet {
 }
 
 export function* parseRulesSliced(source: string, namespace: string): SlicedWork<RuleSet> {
-  if (isNestedTooDeep(source))
+  if (isNestedTooDeep(source)) {
     throw new RulesError(`${codes.unstorable.text}: ACL rules are nested deeper than ${nestedMax} levels`);
+  }
   yield;
   const { rules, tree, sections } = yield* read(source, true);
   if (tree.problem !== undefined) throw new RulesError(`Failed to parse ACL rules: ${tree.problem}`);
@@ -71,11 +72,13 @@ export function translateLegacyRules(source: string): string {
     const items = tree.items.filter(({ keys }) => legacyWords.has(keys[0]?.value.toLowerCase() ?? ""));
     if (hasSentinelCode(items)) throw new RulesError("Sentinel code has no equivalent in a policy");
     const raw = completeWork(decodeRawRules({ ...tree, items }));
-    if (hasAmbiguousLevel(raw))
+    if (hasAmbiguousLevel(raw)) {
       throw new RulesError("A level that is not in lower case has only part of its effect");
+    }
     // The parser replaces invalid bytes, so the rule would apply to another name.
-    if (raw.some((rule) => "name" in rule && rule.name.includes("\ufffd")))
+    if (raw.some((rule) => "name" in rule && rule.name.includes("\ufffd"))) {
       throw new RulesError("A rule's name is not valid UTF-8");
+    }
     const rules = raw
       .map(checked)
       .map((rule): Rule => (rule.scope === "all" ? rule : { ...rule, scope: "prefix" }));
@@ -126,18 +129,21 @@ function* findLostRule(sections: readonly Section[]): SlicedWork<LostRule | unde
 function checkConfined({ rules, blocks = [] }: RuleSet, namespace: string): void {
   const where = `a policy of the namespace ${quoteGo(namespace)}`;
   checkFit(rules, where);
-  if (blocks.some(({ name, isPrefix }) => isPrefix || name !== namespace))
+  if (blocks.some(({ name, isPrefix }) => isPrefix || name !== namespace)) {
     throw new RulesError(`Invalid rules: ${where} cannot have rules for other namespaces`);
-  if (blocks.some(({ level }) => level !== undefined))
+  }
+  if (blocks.some(({ level }) => level !== undefined)) {
     throw new RulesError(`Invalid rules: ${where} cannot set the access to the namespace's definition`);
+  }
 }
 
 function checkFit(rules: readonly Rule[], where: string): void {
   const rule = rules.find((one) => !fitsNamespace(one));
-  if (rule !== undefined)
+  if (rule !== undefined) {
     throw new RulesError(
       `Invalid rules: ${renderRule(rule)} applies to the whole cluster, so it cannot be in ${where}`,
     );
+  }
 }
 
 /** Counts brackets outside of strings and comments. Unlike the parsers' limit, it also holds for malformed text. */
@@ -187,8 +193,9 @@ function* decodeSections(tree: HclTree, sections: readonly Section[]): SlicedWor
     if (
       partition !== undefined &&
       !(partition.isPrefix ? "default".startsWith(partition.name) : partition.name === "default")
-    )
+    ) {
       tree.fail(partition.at, 'admin partitions are not supported: the only partition is "default"');
+    }
     yield;
     const rules = yield* mapSliced(decodeRawRules({ ...tree, items }), checked);
     if (namespace === undefined) {
@@ -198,8 +205,9 @@ function* decodeSections(tree: HclTree, sections: readonly Section[]): SlicedWor
     const { name, isPrefix } = namespace;
     const policy = decodeBlockPolicy({ ...tree, items });
     const level = levelOf(policy);
-    if (policy !== "" && (level === undefined || level === "list"))
+    if (policy !== "" && (level === undefined || level === "list")) {
       throw new RulesError(`Invalid namespace policy: ${quoteGo(policy)}`);
+    }
     if (name === "default" && !isPrefix) outside.push(rules.filter((rule) => !fitsNamespace(rule)));
     else checkFit(rules, "a namespace block");
     blocks.push({ name, isPrefix, level, rules: rules.filter(fitsNamespace) });

@@ -30,22 +30,25 @@ export function sectionsOf(tree: HclTree, outer: Section = { items: tree.items }
       items.push(item);
       continue;
     }
-    if (outer.namespace !== undefined || (kind === "partition" && outer.partition !== undefined))
+    if (outer.namespace !== undefined || (kind === "partition" && outer.partition !== undefined)) {
       tree.fail(key.at, `a ${word} block cannot be inside this block`);
+    }
     const named =
       labels.length === 0 && item.value.kind === "object" ? item.value.items : [{ ...item, keys: labels }];
     for (const {
       keys: [label, ...rest],
       value,
     } of named) {
-      if (label === undefined || value.kind !== "object")
+      if (label === undefined || value.kind !== "object") {
         return tree.fail(key.at, `the block has no name: write ${word} "NAME" { … }`);
+      }
       const selector = { name: label.value.toLowerCase(), isPrefix: suffix !== undefined, at: label.at };
-      if (!/^[a-z0-9_-]*$/u.test(selector.name) || (selector.name === "" && !selector.isPrefix))
+      if (!/^[a-z0-9_-]*$/u.test(selector.name) || (selector.name === "" && !selector.isPrefix)) {
         tree.fail(
           label.at,
           `no ${kind} is called ${quoteGo(label.value)}: to match all, write ${kind}_prefix ""`,
         );
+      }
       // JSON's nested objects arrive as further labels.
       const body = rest.length === 0 ? value.items : [{ keys: rest, value }];
       inner.push(...sectionsOf(tree, { ...outer, [kind]: selector, items: body }));

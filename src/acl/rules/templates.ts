@@ -104,8 +104,9 @@ export function nameVariable({ TemplateVariables }: Pick<TemplateUse, "TemplateV
 export function templateUseProblem(use: TemplateUse): string | undefined {
   const template = policyTemplates.get(use.TemplateName);
   const [quoted, name] = [quoteGo(use.TemplateName), nameVariable(use)];
-  if (template === undefined)
+  if (template === undefined) {
     return `unknown template ${quoted}: use one of ${[...policyTemplates.keys()].join(", ")}`;
+  }
   if (!template.takesName) return name === "" ? undefined : `${quoted} takes no variables`;
   if (name === "") return `${quoted} requires the variable Name`;
   if (isIdentityName(name)) return undefined;

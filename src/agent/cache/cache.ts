@@ -131,8 +131,9 @@ export class AgentCache {
       const entry = this.entryFor(type, request);
       entry.recordRevision(revision);
       epoch ??= entry.epoch;
-      if (isFirst && type.isRefreshed)
+      if (isFirst && type.isRefreshed) {
         deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + entry.waitMaxMs);
+      }
       const isReplaced = entry.epoch > epoch && entry.value !== undefined;
       if (isReplaced || satisfiesRequest(type, entry, { request, isFirst })) {
         if (isFirst) this.#count(type, "hit");
@@ -305,9 +306,11 @@ export class AgentCache {
 
   #evictIdle(): void {
     const nowMs = this.#deps.clock.monotonicMs();
-    for (const slots of [this.#entries, this.#missing])
-      for (const [key, { entry, requestedAtMs }] of slots)
+    for (const slots of [this.#entries, this.#missing]) {
+      for (const [key, { entry, requestedAtMs }] of slots) {
         if (nowMs - requestedAtMs >= (entry.isLookup ? lookupIdleMs : idleMs)) this.#remove(key, entry);
+      }
+    }
     this.#deps.metrics.gauge("cache.entries_count", this.size);
   }
 
@@ -401,7 +404,8 @@ function staleOrThrow<Q extends CacheableRequest, R>(
   { StaleIfError }: CacheableRequest,
 ): CachedReply<R> {
   const { value, ageMs, error } = entry;
-  if (value !== undefined && StaleIfError > 0 && ageMs < StaleIfError / millisecondNs)
+  if (value !== undefined && StaleIfError > 0 && ageMs < StaleIfError / millisecondNs) {
     return { reply: value, isHit: true, ageMs };
+  }
   throw error;
 }

@@ -27,8 +27,9 @@ test("serves a name from the cache until it changes", async () => {
   const first = rpc.retain(healthServiceNodes, stale);
   await world.answer({ Index: 5, Nodes: [{}] });
   const { reply, dependency } = await first;
-  for (const AllowStale of [true, false])
+  for (const AllowStale of [true, false]) {
     expect(await rpc.call(healthServiceNodes, { ...stale, AllowStale })).toBe(reply);
+  }
   expect(dependency?.confirm()).toBe(0);
   await world.answer({ Index: 6, Nodes: [{}] });
   expect(dependency?.confirm()).toBeUndefined();

@@ -284,8 +284,9 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** Reports whether an error says that the subject is deleted or forbidden, as opposed to an outage. */
   isVoidedBy(error: unknown): boolean {
     const { goneCode } = this.#type;
-    if (error instanceof PermissionDeniedError || (goneCode !== undefined && hasCode(error, goneCode)))
+    if (error instanceof PermissionDeniedError || (goneCode !== undefined && hasCode(error, goneCode))) {
       return true;
+    }
     if (!this.isLookup) return false;
     if (hasCode(error, codes.noPathToDatacenter)) return this.ageMs > datacenterGoneMs;
     return hasCode(error, codes.missingNamespace);

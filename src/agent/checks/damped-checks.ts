@@ -96,8 +96,9 @@ export class DampedChecks {
     // The end of a hold may change only the output, which would wait for `check_update_interval`.
     state.flushCheck(checkId);
     this.#report();
-    if (hold === undefined)
+    if (hold === undefined) {
       return log.info("Check is not held any more", { check: checkId, status: result.status });
+    }
     const seconds = Math.ceil((hold.untilMs - clock.monotonicMs()) / 1000);
     const about = {
       check: checkId,

@@ -91,8 +91,9 @@ export class ExposedChecks implements Disposable {
     runners.start({ ...wanted, type: route.type });
     // Publishes the port in the catalog.
     const { value: check, token = "", fromConfig = false } = state.checks.get(wanted.checkId) ?? {};
-    if (check !== undefined && check.ExposedPort !== route.port)
+    if (check !== undefined && check.ExposedPort !== route.port) {
       state.putCheck({ ...check, ExposedPort: route.port }, { token, fromConfig });
+    }
   }
 
   #routeOf(serviceId: string, { checkId, type }: StartCheck): Pick<RoutedCheck, "port" | "type"> {

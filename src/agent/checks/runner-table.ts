@@ -127,8 +127,9 @@ export class RunnerTable {
 
   /** Restarts the checks that query the servers with the default token. */
   userTokenChanged(): void {
-    for (const one of this.#running.values())
+    for (const one of this.#running.values()) {
       if (one.kind === "alias" && one.wanted.token === "") this.#replace(one.wanted, one);
+    }
   }
 
   /** Replaces the initial status of checks that have no result yet with their last result before the restart. */
@@ -157,8 +158,9 @@ export class RunnerTable {
     const own = state.check(checkId);
     const runner = this.#running.get(checkId)?.runner;
     if (!this.#unconfirmed.has(checkId) || runner === undefined || runner instanceof TtlRunner) return;
-    if (own?.Type === last.Type && own.ServiceID === last.ServiceID)
+    if (own?.Type === last.Type && own.ServiceID === last.ServiceID) {
       state.updateCheck(checkId, last.Status, last.Output);
+    }
   }
 
   stop(checkId: string): void {
@@ -188,8 +190,9 @@ export class RunnerTable {
       if (previous instanceof PollRunner && before.kind === kind) runner.counter.takeOver(previous.counter);
       else runner.counter.assumeCritical();
     }
-    if (runner instanceof TtlRunner && previous instanceof TtlRunner && !isRequested)
+    if (runner instanceof TtlRunner && previous instanceof TtlRunner && !isRequested) {
       runner.takeOver(previous);
+    }
     if (this.#first !== undefined && !isRequested) this.#unconfirmed.add(checkId);
     this.#running.set(checkId, { wanted, kind, runner, hadTtl: kind === "ttl" || before?.hadTtl === true });
   }
@@ -209,11 +212,12 @@ export class RunnerTable {
   #poller({ checkId, type, isRequested = false }: StartCheck, poll: Poll): CheckRunner {
     const givenMs = type.Interval / millisecondNs;
     const intervalMs = Math.max(givenMs, intervalMinMs);
-    if (givenMs < intervalMinMs)
+    if (givenMs < intervalMinMs) {
       this.#deps.log.warn("check has interval below minimum", {
         check: checkId,
         minimum_interval: renderDuration(intervalMinMs * millisecondNs),
       });
+    }
     const { SuccessBeforePassing, FailuresBeforeWarning, FailuresBeforeCritical } = type;
     const thresholds = {
       successBeforePassing: SuccessBeforePassing,

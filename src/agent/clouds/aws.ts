@@ -46,10 +46,11 @@ function endpointOf(text: string): string {
 async function loadCredentials(setting: Setting, host: CloudHost): Promise<AwsCredentials> {
   const configured = credentialsOf(setting, ["access_key_id", "secret_access_key", "session_token"]);
   const found = configured ?? (await findAwsCredentials(host));
-  if (found === undefined)
+  if (found === undefined) {
     throw new DiscoveryError(
       "no AWS credentials: attach an instance role, or set access_key_id and secret_access_key",
     );
+  }
   return found;
 }
 
@@ -98,8 +99,9 @@ function readMachines(
   type: AddressType,
 ): { readonly found: readonly string[]; readonly next: string } {
   const root = parseXml(xml);
-  if (root?.localName !== "DescribeInstancesResponse")
+  if (root?.localName !== "DescribeInstancesResponse") {
     throw new DiscoveryError("EC2 did not return a list of instances");
+  }
   const machines = below(root, "reservationSet", "item", "instancesSet", "item");
   return {
     found: machines.flatMap((machine) => {

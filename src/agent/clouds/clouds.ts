@@ -43,10 +43,11 @@ export async function discoverAddresses(query: string, host: CloudHost): Promise
   const settings = settingsOf(query);
   const name = settings.get("provider") ?? "";
   if (name === "") throw new DiscoveryError("discover: no provider");
-  if (unsupportedProviders.includes(name))
+  if (unsupportedProviders.includes(name)) {
     throw new DiscoveryError(
       `discover: provider ${name} is not supported: give addresses or a DNS name instead`,
     );
+  }
   const load = clouds.get(name);
   if (load === undefined) throw new DiscoveryError(`discover: unknown provider ${name}`);
   warnOfUnknownSettings(name, settings, host.log);

@@ -26,18 +26,20 @@ export async function findCluster(named: string, host: CloudHost): Promise<Clust
     return await currentContext(await loadKubeconfig(named, host), host);
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    if (service === "")
+    if (service === "") {
       throw new DiscoveryError(
         `${error.message}; and the agent is not running in a pod (KUBERNETES_SERVICE_HOST is not set)`,
         {
           cause: error,
         },
       );
-    if (named !== "")
+    }
+    if (named !== "") {
       host.log.warn("kubeconfig is unusable: falling back to in-cluster configuration", {
         path: named,
         error: error.message,
       });
+    }
   }
   return fromPod(renderHostPort(service, Number(host.environment("KUBERNETES_SERVICE_PORT") || "443")), host);
 }

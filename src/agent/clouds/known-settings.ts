@@ -13,7 +13,8 @@ export function warnOfUnknownSettings(provider: string, settings: JoinQuery, log
     last = after ?? key;
     if (after !== undefined) log.warn("unknown auto-join key: ignoring it", { provider, after });
     else if (values === undefined) log.warn("unknown auto-join key: ignoring it", { provider, key });
-    else if (values.length > 0 && value !== "" && !values.includes(value))
+    else if (values.length > 0 && value !== "" && !values.includes(value)) {
       log.warn(`unknown ${key}: taking ${values[0]}`, { [key]: value, known: values.join(" ") });
+    }
   }
 }

@@ -109,8 +109,9 @@ test("scopes by project name, and uses the TLS files of an openrc", async () => 
   expect(JSON.parse(host.calls[0]?.body ?? "")).toMatchObject({
     auth: { scope: { project: { name: "web", domain: { name: "d" } } } },
   });
-  for (const { tls } of host.calls)
+  for (const { tls } of host.calls) {
     expect(tls).toMatchObject({ authority: "CA", certificate: "PAIR", key: "PAIR" });
+  }
 });
 
 test.each<{ readonly query: string; readonly world: CloudWorld; readonly problem: string }>([

@@ -111,14 +111,16 @@ function identityOf(settingOrEnv: SettingOrEnv): { readonly identity: object; re
   const [applicationId, applicationName, secret] = ["ID", "NAME", "SECRET"].map((part) =>
     variable(`OS_APPLICATION_CREDENTIAL_${part}`),
   ) as [string, string, string];
-  if (password !== "")
+  if (password !== "") {
     return {
       identity: { methods: ["password"], password: { user: { ...user, password } } },
       secret: password,
     };
+  }
   if (token !== "") return { identity: { methods: ["token"], token: { id: token } }, secret: token };
-  if (applicationId === "" && applicationName === "")
+  if (applicationId === "" && applicationName === "") {
     throw new DiscoveryError("password or token is missing");
+  }
   if (secret === "") throw new DiscoveryError("OS_APPLICATION_CREDENTIAL_SECRET is missing");
   const credential = applicationId === "" ? { name: applicationName, user } : { id: applicationId };
   return {

@@ -35,8 +35,9 @@ export const discoverScaleway: Discover = async (setting, host) => {
     const url = `${base}/instance/v1/zones/${zone}/servers?per_page=${pageSize}&page=${page || "1"}`;
     const servers = listAt(await getJson(host, url, headers), "servers");
     const found: string[] = [];
-    for (const server of servers.filter((one) => listAt(one, "tags").includes(tag)))
+    for (const server of servers.filter((one) => listAt(one, "tags").includes(tag))) {
       found.push(...nonEmpty(textAt(server, "private_ip") || (await networkAddress(server))));
+    }
     return { found, next: servers.length < pageSize ? "" : String(Number(page || "1") + 1) };
   });
 };

@@ -75,8 +75,9 @@ async function taggedMachines(
   names: { readonly category: string; readonly tag: string },
 ): Promise<readonly string[]> {
   const named = async (kind: "category" | "tag", ids: unknown): Promise<string> => {
-    for (const id of listAt(ids).map(String))
+    for (const id of listAt(ids).map(String)) {
       if (textAt(await send(`${kind}/id:${encodeURIComponent(id)}`), "name") === names[kind]) return id;
+    }
     throw new DiscoveryError(`${kind} name ${JSON.stringify(names[kind])} not found`);
   };
   const category = await named("category", await send("category"));

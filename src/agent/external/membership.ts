@@ -104,8 +104,9 @@ export class Membership {
   #failed(error: string): void {
     // The servers' `session_ttl_min` is above the default.
     this.#ttl = parseSessionTtlMin(error) ?? this.#ttl;
-    if (error !== this.#lastError)
+    if (error !== this.#lastError) {
       this.#deps.log.warn("cannot take part in external checks, will retry", { error });
+    }
     this.#lastError = error;
   }
 

@@ -69,10 +69,11 @@ class Monitor {
     const { config, nodeName, log } = this.#deps;
     this.#view = view;
     const monitors = parseMonitors(view.entries, config.kvPath);
-    if (monitors.hasEsm !== this.#hasEsm)
+    if (monitors.hasEsm !== this.#hasEsm) {
       log.info(
         monitors.hasEsm ? "consul-esm runs the external checks, standing back" : "consul-esm has stopped",
       );
+    }
     this.#hasEsm = monitors.hasEsm;
     const isMember = this.#membership.ownEntry(view.entries) !== undefined;
     const assigned = isMember
@@ -103,8 +104,9 @@ class Monitor {
   /** Describes why some assigned checks have no results. Names no check, since all readers of the KV entry see it. */
   #problem(): string {
     if (this.#assignedCount > tasksMax) return `it runs only ${tasksMax} of its checks; enable more agents`;
-    if ([...this.#tasks.values()].some((task) => this.#writer.denied.has(task)))
+    if ([...this.#tasks.values()].some((task) => this.#writer.denied.has(task))) {
       return "its token may not write some of its checks; see its log";
+    }
     return this.#view?.isFiltered === true ? "its token may not read some external nodes or services" : "";
   }
 }

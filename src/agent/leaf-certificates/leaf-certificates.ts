@@ -140,8 +140,9 @@ export class LeafCertificates {
     const leaves = [...this.#entries.values()].flatMap(({ entry, requestedAtMs }): readonly LeafStatus[] => {
       const { subject, leaf, failure, refusals, waiting } = entry;
       const endsMs = leaf?.ValidBefore ?? undefined;
-      if (endsMs === undefined || (waiting.size === 0 && clock.monotonicMs() - requestedAtMs > inUseMs))
+      if (endsMs === undefined || (waiting.size === 0 && clock.monotonicMs() - requestedAtMs > inUseMs)) {
         return [];
+      }
       return [
         {
           kind: subject.kind,

@@ -49,9 +49,10 @@ function toInput<R>({
   ageMs = Infinity,
   isFiltered = false,
 }: CacheSubscription<R>): Input<R> {
-  if (error instanceof PermissionDeniedError || error instanceof UnknownProxyError)
+  if (error instanceof PermissionDeniedError || error instanceof UnknownProxyError) {
     return { status: "refused", value, error };
-  if (value !== undefined)
+  }
+  if (value !== undefined) {
     return {
       status: "known",
       value,
@@ -59,6 +60,7 @@ function toInput<R>({
       isFiltered,
       hasFailed: error !== undefined,
     };
+  }
   return mayPass(error) ? { status: "unknown", error } : { status: "refused", value, error };
 }
 

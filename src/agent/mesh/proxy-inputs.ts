@@ -52,9 +52,9 @@ export class ProxyInputs {
   /** Returns `undefined` unless the list is known. A list that ACLs have emptied is not. */
   readonly readEndpoints = <R>(source: Source<readonly R[]>): readonly R[] | undefined => {
     const input = this.#readAndReport(source);
-    if (input.status === "known" && input.isFiltered && input.value.length === 0)
+    if (input.status === "known" && input.isFiltered && input.value.length === 0) {
       this.problem ??= filteredText;
-    else if (input.value !== undefined) return input.value;
+    } else if (input.value !== undefined) return input.value;
     this.lacks.add("endpoints");
     return undefined;
   };

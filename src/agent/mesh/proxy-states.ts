@@ -163,8 +163,9 @@ export class AgentProxyStates implements ProxyStates {
       const read = (): void => {
         const { state, refusal } = proxy;
         if (refusal !== undefined) done(() => reject(refusal as Error));
-        else if (signal.aborted || (state !== undefined && (isLate || state !== last)))
+        else if (signal.aborted || (state !== undefined && (isLate || state !== last))) {
           done(() => resolve(state as ProxyState));
+        }
       };
       const watching = proxy.watch(read);
       const timer = this.#deps.clock.after(reauthorizeMs, () => {
@@ -266,8 +267,9 @@ export class AgentProxyStates implements ProxyStates {
       const state = this.#make(inputs, query, registration);
       const { lacks, refusal, problem } = inputs;
       const mayLoseRoutes = lacks.has("unknown part") && memory.completeToken !== registration.token;
-      if (lacks.has("required") || (mayLoseRoutes && state?.kind === "terminating-gateway"))
+      if (lacks.has("required") || (mayLoseRoutes && state?.kind === "terminating-gateway")) {
         return { state: undefined, refusal: undefined, problem };
+      }
       if (state === undefined) return { state, refusal, problem };
       if (!mayLoseRoutes) memory.completeToken = registration.token;
       const lacksPart = lacks.has("unknown part") || lacks.has("refused part");
@@ -296,8 +298,9 @@ export class AgentProxyStates implements ProxyStates {
     const { nodeName, datacenter, access } = this.#deps;
     const { read, readPart, readEndpoints, readLeaf } = inputs;
     const isLocal = this.#isLocal(query);
-    if (namespaceOf(registration.service) !== (query.namespace ?? ""))
+    if (namespaceOf(registration.service) !== (query.namespace ?? "")) {
       throw new UnknownProxyError(`no proxy with the id ${JSON.stringify(query.id)} is registered`);
+    }
     const { token } = registration;
     let sources = this.#sources.get(token);
     if (sources === undefined) this.#sources.set(token, (sources = new Sources(this.#deps, token)));

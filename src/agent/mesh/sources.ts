@@ -209,11 +209,13 @@ export class Sources {
     ): Promise<readonly CheckServiceNode[]> => {
       if (last !== undefined) await pause(clock, pollMs, signal);
       const { reply } = await cache.get(preparedQueryCache, request, signal);
-      if (reply.ResultsFilteredByACLs && (reply.Nodes ?? []).length === 0)
+      if (reply.ResultsFilteredByACLs && (reply.Nodes ?? []).length === 0) {
         throw new PermissionDeniedError(filteredText);
+      }
       // The query's own datacenter has answered, so its instances are known to be gone.
-      if (reply.IsIncomplete && last?.[0]?.Node?.Datacenter !== datacenter)
+      if (reply.IsIncomplete && last?.[0]?.Node?.Datacenter !== datacenter) {
         throw new RpcError(`a failover target of the query ${query} does not respond`);
+      }
       return withKeptAsPassing(reply);
     };
     return {

@@ -41,8 +41,9 @@ export class StaleProxies {
     if (found === undefined) return;
     found.expiry[Symbol.dispose]();
     this.#reports.delete(reporter);
-    if (![...this.#reports.values()].some(({ proxy }) => proxy.id === found.proxy.id))
+    if (![...this.#reports.values()].some(({ proxy }) => proxy.id === found.proxy.id)) {
       this.#setGauge(found.proxy, 0);
+    }
   }
 
   close(): void {

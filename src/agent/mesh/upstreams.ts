@@ -50,8 +50,9 @@ export function chainEndpoints(
     const bundle = peer === "" ? null : read(sources.peers.trustBundle(peer));
     if (bundle) bundles.set(peer, bundle);
     const beyond = gatewayDatacenter(target, here);
-    if (beyond !== undefined && !gateways.has(beyond))
+    if (beyond !== undefined && !gateways.has(beyond)) {
       gateways.set(beyond, readEndpoints(sources.meshGateways(beyond)));
+    }
   }
   const { Datacenter } = chain;
   const own = qualify(chain.Namespace, chain.ServiceName);

@@ -20,8 +20,9 @@ export class MetricsRing {
     const number = interval.startMs / intervalMs;
     const slot = number % slotCount;
     this.#numbers[slot] = number;
-    for (const [at, name] of names.entries())
+    for (const [at, name] of names.entries()) {
       this.#values[at * slotCount + slot] = valueOf(interval, name, fullName) ?? Number.NaN;
+    }
   }
 
   /** Returns the hour before the interval that starts at `endMs`. */

@@ -137,8 +137,9 @@ test("a counter in constant use outlives the others of a full table", () => {
 test("client-controlled labels neither exhaust memory nor evict other series", () => {
   const registry = new MetricsRegistry(new ManualClock());
   registry.count("rpc.query");
-  for (let index = 0; index < 20_000; index += 1)
+  for (let index = 0; index < 20_000; index += 1) {
     registry.count("health.service.query", 1, [{ name: "service", value: `made-up-${index}` }]);
+  }
   registry.count("rpc.query");
   const { Counters: counters } = shown(registry);
   expect(counters.length).toBe(8_192);
@@ -317,10 +318,11 @@ describe("sinks", () => {
     const clock = new ManualClock();
     const memory = new MemoryNet();
     const packets: string[] = [];
-    for (const host of ["10.0.0.2", "10.0.0.3"])
+    for (const host of ["10.0.0.2", "10.0.0.3"]) {
       await memory
         .host(host)
         .bindUdp({ host, port: 8125 }, (bytes) => packets.push(`${host} ${utf8.decode(bytes)}`));
+    }
     let found = ["10.0.0.2"];
     const net = { ...memory.host("10.0.0.1"), resolve: () => Promise.resolve(found) };
     const registry = new MetricsRegistry(clock);

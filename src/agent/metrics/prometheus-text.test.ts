@@ -15,11 +15,12 @@ test("the number of blocking queries outlasts the retention time, and a former l
 
 test("labels that Prometheus cannot tell apart count in one series", () => {
   const registry = new MetricsRegistry(new ManualClock());
-  for (const tags of [[], [""], ["a", "b"], ["a,b"], ["a;tag=b"]])
+  for (const tags of [[], [""], ["a", "b"], ["a,b"], ["a;tag=b"]]) {
     registry.count(
       "q",
       1,
       tags.map((value) => ({ name: "tag", value })),
     );
+  }
   expect(seriesOf(registry)).toEqual(["consul_q 2", 'consul_q{tag="a,b"} 2', 'consul_q{tag="a;tag=b"} 1']);
 });

@@ -28,8 +28,9 @@ export function prometheusText(
       ["_count", "", count],
     ]);
   }
-  for (const [name, type, value] of plain)
+  for (const [name, type, value] of plain) {
     if (value !== undefined) text.add({ name, type, labels: [] }, [["", "", value]]);
+  }
   return text.render();
 }
 
@@ -66,8 +67,9 @@ function flatName(name: string): string {
 /** Returns a key that is equal for the series that Prometheus takes as one. It treats an empty label as absent. */
 export function seriesKey(name: string, labels: readonly MetricLabel[]): string {
   let key = name;
-  for (const [label, value] of joinRepeated(labels))
+  for (const [label, value] of joinRepeated(labels)) {
     if (value !== "") key += `;${label}=${value.replaceAll(";", ";;")}`;
+  }
   return key;
 }
 

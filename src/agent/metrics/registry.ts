@@ -124,8 +124,9 @@ export class MetricsRegistry implements Metrics {
     const { running, total } = series;
     this.#measure(running, by, nowMs);
     this.#measure(total, by, nowMs);
-    if (this.#sinks.size > 0)
+    if (this.#sinks.size > 0) {
       this.#pass({ kind: "counter", name: total.name, value: by * this.#weight, labels });
+    }
   }
 
   declareCounter(name: string, labels: readonly MetricLabel[]): void {
@@ -143,7 +144,7 @@ export class MetricsRegistry implements Metrics {
     const { gauges } = this.#at(nowMs);
     const key = this.#keyOf(fullName, labels);
     const gauge = gauges.get(key);
-    if (gauge === undefined)
+    if (gauge === undefined) {
       added(gauges, key, {
         name: fullName,
         labels,
@@ -151,7 +152,7 @@ export class MetricsRegistry implements Metrics {
         updatedMs: nowMs,
         isLasting: lastingGauges.has(name),
       });
-    else {
+    } else {
       gauge.value = value;
       gauge.updatedMs = nowMs;
     }
@@ -161,8 +162,9 @@ export class MetricsRegistry implements Metrics {
   removeGauge(name: string, labels: readonly MetricLabel[]): void {
     const fullName = this.#prefixed("gauge", name);
     const wasSet = this.#at(this.#clock.wallMs()).gauges.delete(this.#keyOf(fullName, labels));
-    if (wasSet && this.#fullName("gauge", name) !== undefined)
+    if (wasSet && this.#fullName("gauge", name) !== undefined) {
       this.#pass({ kind: "gauge", name: fullName, value: 0, labels });
+    }
   }
 
   timer(name: string, ms: number, labels: readonly MetricLabel[] = noLabels): void {
@@ -171,8 +173,9 @@ export class MetricsRegistry implements Metrics {
     this.#buffer.add({ name, labels, value: ms, nowMs });
     const fullName = this.#sinks.size > 0 ? this.#fullName("sample", name) : undefined;
     if (fullName === undefined) return;
-    for (let left = this.#weight; left > 0; left -= 1)
+    for (let left = this.#weight; left > 0; left -= 1) {
       this.#pass({ kind: "sample", name: fullName, value: ms, labels });
+    }
   }
 
   #record({ name, labels, value, nowMs }: BufferedSample): void {
@@ -209,8 +212,9 @@ export class MetricsRegistry implements Metrics {
     const nowMs = this.#clock.wallMs();
     const { retentionMs = Number.POSITIVE_INFINITY } = this.#options;
     const { gauges } = this.#at(nowMs);
-    for (const [key, { updatedMs, isLasting }] of gauges)
+    for (const [key, { updatedMs, isLasting }] of gauges) {
       if (!isLasting && nowMs - updatedMs > retentionMs) gauges.delete(key);
+    }
     // A reload may have blocked a name since it was last counted.
     const shown = <T extends { readonly name: string }>(series: ReadonlyMap<string, T>): readonly T[] =>
       sorted(series).filter(({ name }) => isAllowedMetric(name, this.#filter));

@@ -147,11 +147,12 @@ export class CentralDefaults {
     const [proxy, present] = [this.#proxies.get(id), state.service(id)];
     if (proxy === undefined || present === undefined) return;
     const { error } = proxy.defaults;
-    if (error !== undefined)
+    if (error !== undefined) {
       return log.debug("failed to fetch central defaults for a proxy", {
         service: id,
         error: messageOf(error),
       });
+    }
     const next = merged(proxy);
     if (!sameService(next, present)) state.putService(next, proxy.origin);
   }

@@ -40,8 +40,9 @@ export class CommandQueue {
     const { keys, input } = command;
     const ahead = keys.flatMap((key) => this.#tails.get(key) ?? []);
     if (this.#barrier !== undefined) ahead.push(this.#barrier);
-    if (ahead.length === 0 && !this.#isApplying && !(input instanceof Promise))
+    if (ahead.length === 0 && !this.#isApplying && !(input instanceof Promise)) {
       return this.#apply(command, input);
+    }
     return this.#wait(command, ahead);
   }
 

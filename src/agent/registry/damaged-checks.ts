@@ -21,15 +21,17 @@ const extraCandidatesMax = 4;
 export function restoreDamaged(deps: RestoreDeps, files: readonly PersistedFile[]): void {
   const { state, writer } = deps;
   if (files.length === 0) return;
-  for (const file of files)
+  for (const file of files) {
     if (file.name !== undefined) writer.unidentified.set(`damaged-check-file:${file.name.text}`, file);
+  }
   identifyDamaged(deps, [
     ...state.allChecks(),
     ...files.flatMap((file) => salvage(deps, file)),
     ...defaultChecks(deps, files.length),
   ]);
-  for (const [CheckID, file] of writer.unidentified)
+  for (const [CheckID, file] of writer.unidentified) {
     putCritical(deps, HealthCheck.make({ CheckID, Name: "Damaged check file" }), file);
+  }
 }
 
 /** Restores each of `candidates` that has a damaged file. */

@@ -155,8 +155,9 @@ describe("after a restart", () => {
       await (action === "registered"
         ? addCheck(parts, tcp, "web")
         : parts.agent.registrar.deregisterCheck("damaged-check-file:c", ""));
-      for (const one of [parts, await started({ files })])
+      for (const one of [parts, await started({ files })]) {
         expect(summary(one)).toEqual(action === "registered" ? failing : []);
+      }
     },
   );
 

@@ -36,6 +36,7 @@ test("a start warns about each file that it drops", async () => {
   };
   const { agent } = testAgent({ files, log });
   await agent.start();
-  for (const part of ["orphan", "checks/state:damaged", "without a check", "without a service"])
+  for (const part of ["orphan", "checks/state:damaged", "without a check", "without a service"]) {
     expect(warnings.join("\n")).toContain(part);
+  }
 });

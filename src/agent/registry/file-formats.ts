@@ -89,9 +89,9 @@ export async function readPersisted(files: AgentFiles, log: Log): Promise<Persis
         if (kind === "checks") damaged.push(file);
         const fields = { file: path, error: text === "" ? "the file is empty" : String(error) };
         // States are not synced, so a power cut may damage them.
-        if (kind === "checks/state")
+        if (kind === "checks/state") {
           log.warn("ignoring a corrupt check state: the check is critical until its next update", fields);
-        else log.error("a registration is lost: register it again", fields);
+        } else log.error("a registration is lost: register it again", fields);
       }
     }
     return loaded;

@@ -214,10 +214,12 @@ function taggedAddressProblem(service: NodeService): string | undefined {
   for (const [name, { Address }] of Object.entries(service.TaggedAddresses ?? {})) {
     const wantsV4 = name === "lan_ipv4" || name === "wan_ipv4";
     const wantsV6 = name === "lan_ipv6" || name === "wan_ipv6";
-    if (wantsV4 && !ipv4.test(Address))
+    if (wantsV4 && !ipv4.test(Address)) {
       return `Service tagged address "${name}" must be a valid ipv4 address`;
-    if (wantsV6 && !Address.includes(":"))
+    }
+    if (wantsV6 && !Address.includes(":")) {
       return `Service tagged address "${name}" must be a valid ipv6 address`;
+    }
   }
   return undefined;
 }

@@ -322,8 +322,9 @@ test("warns once of an address that is neither an IP address nor a host name", a
     "db:80",
     "10.0.0.1\n",
     "pg://u:pw@db",
-  ])
+  ]) {
     await addService(parts, { Name: "web", Address });
+  }
   expect(warned.filter(Boolean)).toEqual(["10.0.0.400", "db:80", "10.0.0.1\n", "pg://u:hidden@db"]);
 });
 

@@ -204,9 +204,11 @@ export class Registrar {
         const planner = new Planner(this.#deps, "api");
         const plans = callers.map((one) => planner.service(one));
         // A check replaces the one with its ID, which may belong to another service or to the node.
-        for (const [at, { authorizer }] of callers.entries())
-          for (const { check } of plans[at]?.checks ?? [])
+        for (const [at, { authorizer }] of callers.entries()) {
+          for (const { check } of plans[at]?.checks ?? []) {
             demandCheckRegistration(this.#deps, authorizer, check);
+          }
+        }
         for (const plan of plans) admission.addService(plan);
         this.#putServices(plans, options.replaceExistingChecks);
       });
@@ -336,8 +338,9 @@ export class Registrar {
   reportTtl(checkId: LocalName, report: TtlReport): Promise<void> | undefined {
     assertReportedStatus(report.status);
     const authorizer = this.#authorizerFor(report.token);
-    if (this.#queue.isIdle && !(authorizer instanceof Promise))
+    if (this.#queue.isIdle && !(authorizer instanceof Promise)) {
       return this.#report(checkId, report, authorizer);
+    }
     return this.#submitReport(checkId, report, authorizer);
   }
 
@@ -404,8 +407,9 @@ export class Registrar {
       // Maintenance mode belongs to the operator, not to the definition.
       const retained = [maintenanceCheck(plan.service.ID, ""), ...plan.checks.map(({ check }) => check)];
       for (const one of this.#deps.state.checksOf(localServiceId(plan.service), false)) {
-        if (!retained.some(({ CheckID }) => CheckID === one.CheckID))
+        if (!retained.some(({ CheckID }) => CheckID === one.CheckID)) {
           this.#writer.removeCheck(localCheckId(one));
+        }
       }
     }
   }
@@ -467,15 +471,17 @@ export class Registrar {
 
   #demandService(authorizer: Authorizer, id: string): void {
     const service = this.#deps.state.service(id);
-    if (service === undefined || isStranger(authorizer, service.Namespace ?? ""))
+    if (service === undefined || isStranger(authorizer, service.Namespace ?? "")) {
       throw new NotRegisteredError("service", id);
+    }
     requirePermission(authorizer.in(service.Namespace ?? ""), "service:write", service.Service);
   }
 
   #registeredCheck(authorizer: Authorizer, id: string): HealthCheck {
     const check = this.#deps.state.check(id);
-    if (check === undefined || (check.ServiceID !== "" && isStranger(authorizer, check.Namespace ?? "")))
+    if (check === undefined || (check.ServiceID !== "" && isStranger(authorizer, check.Namespace ?? ""))) {
       throw new NotRegisteredError("check", id);
+    }
     return check;
   }
 }

@@ -19,8 +19,9 @@ export function restore(deps: RestoreDeps, { services, checks, states }: Persist
   const skipped = new Set<string>();
   for (const service of services) restoreService(deps, service, skipped);
   // The file of a skipped service stays, so those of its checks must too.
-  for (const saved of checks)
+  for (const saved of checks) {
     if (saved.Check === null || !skipped.has(localOwnerId(saved.Check))) restoreCheck(deps, saved);
+  }
   for (const state of states) deps.writer.resumeTtl(state);
 }
 
@@ -31,8 +32,9 @@ function restoreService(
 ): void {
   const { Service, Token: token, Source, LocallyRegisteredAsSidecar } = saved;
   if (Service === null) return log.warn("ignoring a service file without a service");
-  if (Source === "local" || state.service(localServiceId(Service)) !== undefined)
+  if (Source === "local" || state.service(localServiceId(Service)) !== undefined) {
     return writer.removeServiceFile(localServiceId(Service));
+  }
   try {
     writer.putService(
       planner.service({ service: { ...Service, LocallyRegisteredAsSidecar }, checks: [], token }),
@@ -49,8 +51,9 @@ function restoreCheck({ state, planner, writer, log }: RestoreDeps, saved: Persi
   if (!Check?.CheckID) return log.warn("ignoring a check file without a check");
   const [checkId, owner] = [localCheckId(Check), localOwnerId(Check)];
   const isOrphan = owner !== "" && state.service(owner) === undefined;
-  if (isOrphan)
+  if (isOrphan) {
     log.warn("dropping a check whose service is not registered", { check: checkId, service: owner });
+  }
   if (Source === "local" || isOrphan || state.check(checkId) !== undefined) {
     return writer.removeCheckFile(checkId, owner);
   }

@@ -59,8 +59,9 @@ function proxyOf(parent: NodeService, base: NodeService): NodeService["Proxy"] {
   };
   if (proxy.LocalServiceSocketPath !== "") return proxy;
   if (proxy.LocalServiceAddress !== "" && proxy.LocalServicePort > 0) return proxy;
-  if (parent.SocketPath !== "" && proxy.LocalServicePorts === null)
+  if (parent.SocketPath !== "" && proxy.LocalServicePorts === null) {
     return { ...proxy, LocalServiceSocketPath: parent.SocketPath };
+  }
   return {
     ...proxy,
     LocalServiceAddress: proxy.LocalServiceAddress === "" ? "127.0.0.1" : proxy.LocalServiceAddress,
@@ -89,8 +90,9 @@ export function sidecarPort(
       inRange &&
       localServiceId(service) === localServiceId(sidecar) &&
       !upstreamPorts.includes(service.Port)
-    )
+    ) {
       return service.Port;
+    }
     if (inRange) used.add(service.Port);
   }
   for (let port = range.min; port <= range.max; port += 1) if (!used.has(port)) return port;

@@ -7,8 +7,9 @@ export class Spellings {
 
   add(id: string): void {
     const lower = lowerName(id);
-    if (lower !== id)
+    if (lower !== id) {
       this.#byLowerCase.set(lower, (this.#byLowerCase.get(lower) ?? new Set<string>()).add(id));
+    }
   }
 
   delete(id: string): void {

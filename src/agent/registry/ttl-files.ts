@@ -29,8 +29,9 @@ export class TtlFiles {
   write(state: PersistedCheckState): void {
     const id = localCheckId(state);
     const last = this.#last.get(id);
-    if (last?.Status === state.Status && last.Output === state.Output && last.Expires === state.Expires)
+    if (last?.Status === state.Status && last.Output === state.Output && last.Expires === state.Expires) {
       return;
+    }
     this.#last.set(id, state);
     this.#track(id, this.#files.write("checks/state", id, PersistedCheckState.json(state)));
   }

@@ -138,8 +138,9 @@ test("requires write on each changed service, and keeps the registration's token
     token: "owner",
     replaceExistingChecks: false,
   });
-  for (const token of ["only db", "only web"])
+  for (const token of ["only db", "only web"]) {
     expect(await rejection(update(parts, { Tags: ["b"] }, token))).toThrow("Permission denied");
+  }
   expect(await update(parts, { Weights: { Passing: 2, Warning: null } }, "only web")).toMatchObject({
     Tags: ["a"],
   });

@@ -63,8 +63,9 @@ export class Writer {
       if (Service !== null) this.#files.found({ kind: "services", id: localServiceId(Service), owner: "" });
     }
     for (const { Check } of checks) {
-      if (Check !== null)
+      if (Check !== null) {
         this.#files.found({ kind: "checks", id: localCheckId(Check), owner: localOwnerId(Check) });
+      }
     }
     for (const state of states) this.ttlFiles.found(state);
   }
@@ -100,14 +101,16 @@ export class Writer {
   #warnIfUndiscoverable(service: NodeService): void {
     const { Address: address } = service;
     const last = this.#definitions.get(localServiceId(service));
-    if (last?.Address !== address && isMalformedIp(address))
+    if (last?.Address !== address && isMalformedIp(address)) {
       this.#deps.log.warn("Service address is not a valid IP address, so DNS serves it as a host name", {
         service: service.Service,
         address: withoutUrlSecrets(address),
       });
+    }
     const warning = dnsLabelWarning(service.Service);
-    if (warning !== undefined && last?.Service !== service.Service)
+    if (warning !== undefined && last?.Service !== service.Service) {
       this.#deps.log.warn(`Service name ${warning}`, { service: service.Service });
+    }
   }
 
   putCheck({ check: given, type, token, source, isDamaged }: CheckPlan & Pick<Origin, "isDamaged">): void {
@@ -201,8 +204,9 @@ export class Writer {
     const { Name: CheckID } = splitQualifiedId(checkId);
     // Consul accepts updates after a TTL check was replaced by another kind. They must not override its probe.
     if (runner === undefined && this.runners.hadTtl(checkId)) return;
-    if (runner === undefined)
+    if (runner === undefined) {
       throw new RpcError(`CheckID ${JSON.stringify(CheckID)} does not have associated TTL`);
+    }
     this.#saveTtl(checkId, { Status: status, Output: runner.report(status, output) });
   }
 
@@ -272,8 +276,9 @@ export class Writer {
       if (
         value.ServiceName !== ServiceName ||
         JSON.stringify(value.ServiceTags) !== JSON.stringify(ServiceTags)
-      )
+      ) {
         state.putCheck({ ...value, ServiceName, ServiceTags }, { token, fromConfig, isDamaged });
+      }
     }
   }
 
@@ -288,8 +293,9 @@ export class Writer {
     this.exposed.start(wanted);
     const afterMs = type.DeregisterCriticalServiceAfter / millisecondNs;
     const minMs = settings.checks.deregisterMinMs;
-    if (afterMs > 0 && afterMs < minMs)
+    if (afterMs > 0 && afterMs < minMs) {
       log.warn("check has deregister interval below minimum", { check: checkId });
+    }
     if (afterMs > 0) this.#reapAfterMs.set(checkId, Math.max(afterMs, minMs));
     else this.#reapAfterMs.delete(checkId);
   }

@@ -60,8 +60,9 @@ export class OutputUpload {
     const bytes = joinBytes(this.#buffered);
     this.#buffered = [];
     this.#bufferedBytes = 0;
-    for (let at = 0; at === 0 || at < bytes.length; at += pieceBytes)
+    for (let at = 0; at === 0 || at < bytes.length; at += pieceBytes) {
       this.#send(bytes.subarray(at, at + pieceBytes));
+    }
   }
 
   #send(piece: Uint8Array): void {

@@ -118,7 +118,8 @@ async function lockKey(
   const DirEnt = DirEntry.make({ Key: utf8ByteString(key), Value: value, Session: session });
   const request = { Datacenter: datacenter, Op: "lock", DirEnt, Token: token() };
   const done = (await rpc.call(kvsApply, KVSRequest.make(request))) !== false;
-  if (!done)
+  if (!done) {
     log.error("failed to write for remote exec job", { key: displayText(DirEnt.Key), error: "write failed" });
+  }
   return done;
 }

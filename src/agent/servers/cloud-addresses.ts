@@ -29,8 +29,9 @@ export async function withCloudAddresses(
         return servers;
       } catch (error) {
         if (!(error instanceof ProconsulError)) throw error;
-        if (!signal.aborted)
+        if (!signal.aborted) {
           log.error("Cannot discover address", { address: redactJoin(address), error: error.message });
+        }
         return [];
       }
     }),

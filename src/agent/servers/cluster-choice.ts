@@ -38,8 +38,9 @@ export function nextChoice(choice: ClusterChoice, facts: ChoiceFacts): ClusterCh
   const led = facts.sightings.filter(({ hasLeader }) => hasLeader);
   // A leader without an ID may be the agent's own.
   if (facts.hasOlderServers || led.some(({ id }) => id === "")) return kept;
-  if (led.some(({ id }) => id === kept.id))
+  if (led.some(({ id }) => id === kept.id)) {
     return { ...kept, servers: kept.servers.filter((name) => facts.present.includes(name)) };
+  }
   if (kept.id !== "" && facts.mayBeElecting) return kept;
   const sizeOf = ({ id }: Sighting): number => led.filter((one) => one.id === id).length;
   const [next] = led

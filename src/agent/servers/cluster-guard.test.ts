@@ -41,8 +41,9 @@ function open(errors: Record<string, string> = {}) {
     file: undefined,
     raftStats: ({ name }) => {
       state.queryCount += 1;
-      if (name in errors)
+      if (name in errors) {
         return Promise.reject(new RpcConnectionError("failed", { mayHaveArrived: errors[name] === refusal }));
+      }
       return Promise.resolve(
         RaftStats.make({ ClusterID: name.charAt(0), LastContact: state.LastContact, LastIndex: 1 }),
       );

@@ -89,8 +89,9 @@ export class ClusterGuard implements Disposable {
     this.#deps = deps;
     this.#choice = stored;
     this.#watching = deps.members.onMember((event) => this.#handle(event));
-    for (const member of deps.members.members())
+    for (const member of deps.members.members()) {
       if (member.status === "alive") this.#handle({ kind: "join", member });
+    }
   }
 
   [Symbol.dispose](): void {
@@ -212,8 +213,9 @@ export class ClusterGuard implements Disposable {
       if (known?.isExcluded === true) this.#deps.setExcluded(server, false);
     }
     // A server that leaves while it is alive may only be restarting.
-    if (kind === "leave" ? known === undefined : kind === "reap" && member.status === "left")
+    if (kind === "leave" ? known === undefined : kind === "reap" && member.status === "left") {
       this.#store({ ...this.#choice, servers: this.#choice.servers.filter((one) => one !== name) });
+    }
     this.#repeatCount = 0;
     this.#schedule(0);
   }
@@ -236,16 +238,18 @@ export class ClusterGuard implements Disposable {
       if (isOpen()) sightings = await this.#collect(all);
       if (this.#watching === undefined) return;
       if (reset !== undefined) this.#suspects.clear();
-      if (sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id))
+      if (sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id)) {
         for (const { server } of refusing()) this.#suspects.add(server.name);
+      }
       const joined = sightings.find(({ name }) => name === reset?.joined);
       if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
       this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));
       this.#updateExclusions();
       if (this.#leaderlessSinceMs !== undefined || reset !== undefined) this.#repeatCount = 0;
       const maxMs = this.#others().length > 0 ? besideOthersMsMax : surveyMsMax;
-      if (isOpen() || [...this.#tracked.values()].some(({ isDue }) => isDue))
+      if (isOpen() || [...this.#tracked.values()].some(({ isDue }) => isDue)) {
         this.#schedule(backoffMs({ firstMs: surveyMs, maxMs }, this.#repeatCount++));
+      }
     }));
   }
 

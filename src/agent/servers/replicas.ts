@@ -114,8 +114,9 @@ export class Replicas implements Disposable {
   async #poll(): Promise<void> {
     const { router, raftStats } = this.#deps;
     const replicas = router.servers.filter(({ nonVoter }) => nonVoter);
-    for (const { server } of this.#healthy.values())
+    for (const { server } of this.#healthy.values()) {
       if (!replicas.some(({ name }) => name === server.name)) this.withdraw(server, "it left or failed");
+    }
     if (replicas.length === 0) return;
     this.#isPresent = true;
     // The voter goes first, so that writes during the poll do not look like lag.
@@ -144,8 +145,9 @@ export class Replicas implements Disposable {
 function lagProblem(stats: RaftStats, voter: RaftStats | undefined): string | undefined {
   const { LastContact, LastIndex, Freshness } = stats;
   if (Freshness === "current") return undefined;
-  if (Freshness !== "" && voter !== undefined && freshnessOf(voter) === "current")
+  if (Freshness !== "" && voter !== undefined && freshnessOf(voter) === "current") {
     return `it is ${Freshness}`;
+  }
   const behindCount = (voter?.LastIndex ?? 0) - LastIndex;
   if (behindCount > trailingLogsMax) return `it is ${behindCount} log entries behind`;
   // "never" is no duration.

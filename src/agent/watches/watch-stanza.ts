@@ -51,8 +51,9 @@ function parse(stanza: WatchParams, handlerType: string): Watch {
 
 function readHandler({ httpHandler, exempt }: Watch): WatchHandler {
   const { handler: line, args } = exempt;
-  if (line !== undefined && typeof line !== "string")
+  if (line !== undefined && typeof line !== "string") {
     throw new WatchSpecError("Watch handler must be a string");
+  }
   const argv = args === undefined ? undefined : readArgs(args);
   const given = [line, argv, httpHandler].filter((one) => one !== undefined);
   if (given.length > 1) throw new WatchSpecError("Only one watch handler allowed");

@@ -56,16 +56,18 @@ Words select the events that contain all of them. The index of a key's event is 
       (reason) => `Error reading the activity: ${reason}`,
     );
     if (!isComplete) context.err("Changes may be missing until all servers run a current Proconsul.");
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         events.map((one) => ({ ...one, Time: jsonTime(one.Time) })),
       );
-    else if (total === 0) context.err("No activity found.");
-    else
+    } else if (total === 0) context.err("No activity found.");
+    else {
       context.table([["Time", "Index", "Kind", "Subject", "Change", "By", "Details"], ...events.map(cells)]);
-    if (total > events.length)
+    }
+    if (total > events.length) {
       context.err(`Showing ${events.length} of ${total} events. Use -limit for more.`);
+    }
     return 0;
   },
 });
@@ -87,10 +89,11 @@ async function readPages(
 function parseTime(text: string, nowMs: number): number | undefined {
   if (text === "") return undefined;
   const timeMs = parseRfc3339(text) ?? nowMs - Number(tryParseGoDurationMs(text));
-  if (Number.isNaN(timeMs))
+  if (Number.isNaN(timeMs)) {
     throw new CommandFailure(
       `Invalid time ${JSON.stringify(text)}: use an age such as 15m, or 2026-01-02T03:04:05Z`,
     );
+  }
   return timeMs;
 }
 

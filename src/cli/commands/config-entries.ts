@@ -168,12 +168,12 @@ export const configListCommand = defineCommand({
       (reason) => `Error listing config entries for kind ${JSON.stringify(flags.kind)}: ${reason}`,
     );
     // Not the whole entries: some hold private keys, which a list of names must not reveal.
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         entries.map(({ Kind, Name, CreateIndex, ModifyIndex }) => ({ Kind, Name, CreateIndex, ModifyIndex })),
       );
-    else for (const entry of entries) context.out(context.inline(entryKeyOf(entry).name));
+    } else for (const entry of entries) context.out(context.inline(entryKeyOf(entry).name));
     return 0;
   },
 });
@@ -193,16 +193,20 @@ export const configDeleteCommand = defineCommand({
   run: async (context) => {
     const { flags } = context;
     const isFile = flags.filename !== "";
-    if (isFile && flags.kind + flags.name !== "")
+    if (isFile && flags.kind + flags.name !== "") {
       throw new CommandFailure("filename can't be used with kind or name");
-    if (flags.filename + flags.kind + flags.name === "")
+    }
+    if (flags.filename + flags.kind + flags.name === "") {
       throw new CommandFailure("Must specify the -kind or -filename parameter");
+    }
     if (!isFile) requireEntryKey(flags);
-    if (flags.cas && flags["modify-index"] === 0)
+    if (flags.cas && flags["modify-index"] === 0) {
       throw new CommandFailure("Must specify a -modify-index greater than 0 with -cas");
+    }
     const index = flags["modify-index"] === 0 ? undefined : flags["modify-index"];
-    if (!flags.cas && index !== undefined)
+    if (!flags.cas && index !== undefined) {
       context.err("Warning: Cannot specify -modify-index without -cas. Continuing as with -cas.");
+    }
 
     const entry = isFile ? await entryInFile(context, flags.filename) : {};
     const entryKey = isFile ? entryKeyOf(entry) : flags;

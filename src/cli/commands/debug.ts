@@ -149,8 +149,9 @@ async function collect(context: Context, capture: Capture, stop: AbortSignal): P
   over.abort();
   if (stop.aborted) problems.push("stopping collection due to shutdown signal");
   problems.push(...(await streams));
-  for (const problem of problems)
+  for (const problem of problems) {
     progress.beside(() => failure(context, `Error encountered during collection: ${problem}`));
+  }
 }
 
 async function pack(context: Context, folder: string, names: readonly string[]): Promise<void> {

@@ -62,8 +62,9 @@ async function run(context: Context): Promise<number> {
     const range = `Relay factor must be in range: [0, ${relayFactorMax}]`;
     throw new CommandFailure(`Error parsing relay factor: ${range}`);
   }
-  if (flags["local-only"] && !flags.list)
+  if (flags["local-only"] && !flags.list) {
     throw new CommandFailure("Error validating local-only: local-only can only be set for list requests");
+  }
   const [change] = changes;
   const isJson = isJsonWanted(flags);
   if (change === undefined) return list(context, isJson);

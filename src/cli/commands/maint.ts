@@ -50,11 +50,13 @@ async function noteDrains(
   using timeout = new RequestTimeout(host.clock, new AbortController().signal, drainReadMs);
   const reading = nodeChecks(client, identity.nodeName, { stale: true, signal: timeout.signal });
   const checks = await orNoAdvice(reading, timeout.signal);
-  for (const { ServiceID } of checks?.value.filter(isDrainCheck) ?? [])
-    if (serviceId === "" || serviceId === ServiceID)
+  for (const { ServiceID } of checks?.value.filter(isDrainCheck) ?? []) {
+    if (serviceId === "" || serviceId === ServiceID) {
       err(
         `Note: ${JSON.stringify(ServiceID)} is drained, which maint does not change. See "services overrides".`,
       );
+    }
+  }
 }
 
 export const maintCommand = defineCommand({
@@ -87,8 +89,9 @@ mode. A drain is separate: "services drain" works through any agent, and only "s
     if (!enable && !disable && service !== "") {
       throw new CommandFailure("Service requires either -enable or -disable");
     }
-    if (isJson && (enable || disable))
+    if (isJson && (enable || disable)) {
       throw new CommandFailure("Cannot specify -format=json with -enable or -disable");
+    }
     const client = await connect(context);
     if (!enable && !disable) {
       const found = await listMaintenance(client);

@@ -123,12 +123,12 @@ export const membersCommand = defineCommand({
       .filter((member) => wanted?.test(statusName(member)) ?? true)
       .map((member) => ({ member, shown: withTenancy(member, flags.segment) }))
       .sort((a, b) => compareKeys(sortKey(a.shown), sortKey(b.shown)));
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         members.map(({ member }) => memberJson(member)),
       );
-    else if (members.length > 0) {
+    } else if (members.length > 0) {
       const [header, row] = flags.detailed ? [detailedHeader, detailedRow] : [standardHeader, standardRow];
       context.table([header, ...members.map(({ shown }) => row(shown))]);
     }

@@ -31,8 +31,9 @@ export function envoyAdmin(
   const named = [flags["envoy-admin-endpoint"], host.env["ENVOY_ADMIN_ENDPOINT"] ?? "", defaultAddress];
   const text = named.find((one) => one !== "") ?? defaultAddress;
   const address = parseHostPort(text);
-  if (address === undefined)
+  if (address === undefined) {
     throw new CommandFailure(`Invalid Envoy Admin endpoint: ${JSON.stringify(text)} is not HOST:PORT`);
+  }
   const send = async (page: string): Promise<unknown> => {
     const url = `http://${hostPort(address)}/${page}`;
     const { status, body } = await httpRequest(host, { method: "GET", url, headers: {}, body: "" });

@@ -79,9 +79,9 @@ export function checkUpstream(
   if (filters.length === 0) return [bad(`No listener for upstream ${name}`, unknownAdvice)];
   const findings = [good(`Listener for upstream ${name} found`)];
   const routes = filters.filter(({ route }) => route !== "");
-  if (routes.some(({ route }) => !dump.routes.has(route)))
+  if (routes.some(({ route }) => !dump.routes.has(route))) {
     findings.push(bad(`No route for upstream ${name}`, unknownAdvice));
-  else if (routes.length > 0) findings.push(good(`Route for upstream ${name} found`));
+  } else if (routes.length > 0) findings.push(good(`Route for upstream ${name} found`));
   const clusters = [...new Set(filters.flatMap((filter) => clustersOf(dump, filter)))];
   if (clusters.length === 0) findings.push(bad("No clusters found on route or listener", unknownAdvice));
   const healthy = healthyClusters(health);
@@ -114,11 +114,12 @@ function checkCluster(
   const quoted = JSON.stringify(cluster);
   if (found === undefined) return [bad(`No cluster ${quoted} for upstream ${name}`, unknownAdvice)];
   const findings = [good(`Cluster ${quoted} for upstream ${name} found`)];
-  if (cluster.includes("passthrough~"))
+  if (cluster.includes("passthrough~")) {
     return [
       ...findings,
       good(`Cluster ${quoted} is a passthrough cluster, skipping endpoint healthiness check`),
     ];
+  }
   const isJoined = found.parts.length > 0;
   const ends = isJoined ? found.parts : [cluster];
   const what = `${isJoined ? "aggregate cluster" : "cluster"} ${quoted} for upstream ${name}`;

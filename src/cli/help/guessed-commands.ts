@@ -111,11 +111,12 @@ export function explainUnknown(
   const guess = guessed([...path, ...words]);
   const unknown = `${programName} has no command "${escapeInline(guess?.typed ?? [...path, word].join(" "))}"`;
   const invisible = word[indexOfInvisible(word)];
-  if (invisible !== undefined)
+  if (invisible !== undefined) {
     return {
       message: `${unknown}: it has the invisible character ${describeCharacter(invisible)}`,
       hasAdvice: true,
     };
+  }
   const meant = (guess?.meant ?? [suggestCommand(parent, word) ?? []].flat()).map((name) => `"${name}"`);
   if (meant.length === 0) return { message: `${unknown}.`, hasAdvice: false };
   const choices = [meant.slice(0, -1).join(", "), meant.at(-1)].filter((part) => part !== "").join(" or ");

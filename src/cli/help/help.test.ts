@@ -96,8 +96,9 @@ test.each([
 
 test("every guess is unknown, and leads to commands and flags that exist", async () => {
   for (const [lines, ...meant] of guesses) {
-    for (const line of lines.split(", "))
+    for (const line of lines.split(", ")) {
       expect((await runFake(line.split(" "))).stderr).toStartWith(`proconsul has no command "${line}"; `);
+    }
     for (const words of meant.filter((one) => !one.startsWith("-")).map((one) => one.split(" "))) {
       const { name, argv } = split(words);
       const { flags } = await pageOf(name);

@@ -7,8 +7,9 @@ import { flagAdvice } from "./guessed-flags.ts";
 test("--help names first steps that exist", async () => {
   const steps = [...(await runFake(["--help"])).stdout.matchAll(/\$ proconsul ([a-z]+(?: [a-z]+)?)/gu)];
   expect(steps).toHaveLength(5);
-  for (const [, name = ""] of steps)
+  for (const [, name = ""] of steps) {
     expect((await runFake([...name.split(" "), "-help"])).stdout).toStartWith(`Usage: proconsul ${name} `);
+  }
 });
 
 test.each(["members", "info", "kv get a", "catalog services", "top", "operator raft list-peers"])(

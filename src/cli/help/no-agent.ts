@@ -11,8 +11,9 @@ export function noAgentHint(
   flags: Readonly<Record<string, unknown>>,
 ): string | undefined {
   if (!("http-addr" in flags) || !dialFailure.test(message)) return undefined;
-  if (!flags["http-addr"] && !host.env["CONSUL_HTTP_ADDR"])
+  if (!flags["http-addr"] && !host.env["CONSUL_HTTP_ADDR"]) {
     return `No agent answers here. Start one ("${host.programName} agent -dev" for a trial), or select one with -http-addr or CONSUL_HTTP_ADDR.`;
+  }
   const source = flags["http-addr"] ? "-http-addr" : "CONSUL_HTTP_ADDR";
   return host.stderr.isTerminal === true
     ? `Cannot reach the agent that ${source} names. Check that it runs, and listens there (client_addr).`

@@ -15,12 +15,13 @@ let clock = new ManualClock();
 const agent: HttpTransport = {
   send: async ({ method }) => {
     count += 1;
-    if (isGone)
+    if (isGone) {
       throw new NetworkError("connection refused", {
         errno: "ECONNREFUSED",
         address: undefined,
         cause: undefined,
       });
+    }
     const instance = {
       Node: { Address: "10.0.0.2", Datacenter: "dc1" },
       Service: { Service: "db", Port: 1 },

@@ -110,8 +110,9 @@ function callersSource(client: HttpClient, service: string): WatchSource {
       });
       const text = await readText(reply.body);
       const isUnknown = reply.status === 404;
-      if (isUnknown && last !== undefined)
+      if (isUnknown && last !== undefined) {
         await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
+      }
       const json = isUnknown ? "[]" : text;
       const cursor = { kind: "index", index: isUnknown ? "0" : (reply.indexText ?? "0") } as const;
       return { cursor, json, pretty: () => json };

@@ -64,17 +64,20 @@ function meshOf(net: Net): MeshNet {
     connect: (to, options) => net.connect(to, options),
     accept: async (client, { callers }) => {
       const found = withPeer((client as Covered).takenOver(), client.remote.host);
-      if (client.remote.host === ownGateway.host)
+      if (client.remote.host === ownGateway.host) {
         return { ...found, peer: { ...found.peer, uri: ownGateway.uri } };
+      }
       if (client.remote.host !== beyond.host) return found;
-      if (callers.some(({ authorities }) => authorities.includes(beyond.root)))
+      if (callers.some(({ authorities }) => authorities.includes(beyond.root))) {
         return { ...found, peer: { ...found.peer, uri: beyond.uri } };
+      }
       found.connection.destroy();
       throw new Error("distrust");
     },
     connectSecurely: async (to, { authorities }, { timeoutMs, announces }) => {
-      if (authorities.join() !== (to.host === beyond.host ? beyond.root : "root"))
+      if (authorities.join() !== (to.host === beyond.host ? beyond.root : "root")) {
         throw new Error("distrust");
+      }
       const { connection, peer } = withPeer(await net.connect(to, { timeoutMs }), to.host);
       const [requested = ""] = announces.split(".");
       if (to.host === beyond.host) return { connection, peer: { ...peer, uri: beyond.uri } };
@@ -122,8 +125,9 @@ function agentOf({ places: locations = [], isAuthorized }: Cluster): HttpTranspo
     send: async ({ target, signal }: HttpRequest) => {
       const [path = "", query = ""] = target.split("?");
       // Nothing changes, so blocking queries wait until aborted.
-      if (query.includes("index="))
+      if (query.includes("index=")) {
         await new Promise((resolve) => signal?.addEventListener("abort", resolve));
+      }
       const body = path.startsWith("/v1/agent/connect/ca/leaf/")
         ? { CertPEM: "cert", PrivateKeyPEM: "key" }
         : responses[path];

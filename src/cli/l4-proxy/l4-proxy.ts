@@ -57,12 +57,13 @@ export class L4Proxy {
   async follow({ inboundListener, upstreams }: L4Plan): Promise<void> {
     await this.#identity.ready;
     const wanted = new Map<string, () => Promise<NetListener | undefined>>();
-    if (inboundListener !== undefined)
+    if (inboundListener !== undefined) {
       wanted.set(JSON.stringify(inboundListener), () =>
         this.#listen("public listener", inboundListener.at, (client) =>
           this.#handleInbound(client, inboundListener),
         ),
       );
+    }
     for (const one of upstreams) {
       const slots = new Semaphore(handshakesMax);
       const leadOut = (client: Connection): Promise<void> =>

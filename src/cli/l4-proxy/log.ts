@@ -25,7 +25,7 @@ export function proxyLog(o: {
   return (level, message, fields = {}) => {
     if (levels.indexOf(level) < levels.indexOf(o.least)) return;
     const time = logTimeNow(o.clock);
-    if (o.isJson)
+    if (o.isJson) {
       return o.write(
         JSON.stringify({
           "@level": level,
@@ -35,6 +35,7 @@ export function proxyLog(o: {
           ...fields,
         }),
       );
+    }
     const facts = Object.entries(fields).map(([name, value]) => {
       const text = String(value);
       return `${name}=${/[\s"=]/u.test(text) || text === "" ? JSON.stringify(text) : text}`;

@@ -59,12 +59,14 @@ export function parseUpstream(text: string): L4Upstream {
   const colon = text.indexOf(":");
   if (colon < 0) throw new DecodeError(`Upstream value should be name:addr in ${JSON.stringify(text)}`);
   const [name = "", type = ""] = text.slice(0, colon).split(/\.(.*)/su);
-  if (!["", "service", "query"].includes(type))
+  if (!["", "service", "query"].includes(type)) {
     throw new DecodeError(`Upstream type must be blank, 'service', or 'query'. Got: ${JSON.stringify(type)}`);
+  }
   const bindAddress = text.slice(colon + 1);
   const at = parseHostPort(bindAddress.includes(":") ? bindAddress : `127.0.0.1:${bindAddress}`);
-  if (at === undefined || name === "")
+  if (at === undefined || name === "") {
     throw new DecodeError(`Upstream value should be name:addr in ${JSON.stringify(text)}`);
+  }
   const kind = type === "query" ? "prepared_query" : "service";
   return { kind, name, datacenter: "", peer: "", at, connectTimeoutMs: defaultTimeouts.upstreamMs };
 }
@@ -104,8 +106,9 @@ function upstreamOf(upstream: ProxyUpstream, proxyNamespace: string): L4Upstream
   const namespace = upstream.DestinationNamespace;
   const port = upstream.LocalBindPort;
   if (port === 0) return `the upstream ${name} has no local_bind_port, which this proxy requires`;
-  if (upstream.DestinationPort !== "")
+  if (upstream.DestinationPort !== "") {
     return `the upstream ${name} has a destination_port, which requires Envoy`;
+  }
   return {
     kind: upstream.DestinationType === "prepared_query" ? "prepared_query" : "service",
     name,

@@ -66,7 +66,8 @@ function renderSeconds(exact: number): string {
   const seconds = Math.ceil(exact);
   const two = (value: number): string => String(Math.floor(value)).padStart(2, "0");
   if (seconds < secondsPerMinute) return `${seconds}s`;
-  if (seconds < secondsPerHour)
+  if (seconds < secondsPerHour) {
     return `${Math.floor(seconds / secondsPerMinute)}m${two(seconds % secondsPerMinute)}s`;
+  }
   return `${Math.floor(seconds / secondsPerHour)}h${two((seconds % secondsPerHour) / secondsPerMinute)}m`;
 }

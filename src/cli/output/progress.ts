@@ -98,8 +98,9 @@ export class Progress implements Disposable {
     const atMs = this.#host.clock.monotonicMs();
     this.#dueMs = Math.max(this.#dueMs, atMs + everyMs);
     this.#samples.push({ atMs, done: this.#done });
-    while (this.#samples.length > 2 && atMs - (this.#samples[1]?.atMs ?? atMs) >= rateMs)
+    while (this.#samples.length > 2 && atMs - (this.#samples[1]?.atMs ?? atMs) >= rateMs) {
       this.#samples.shift();
+    }
     const [first = { atMs, done: 0 }] = this.#samples;
     const line = renderProgress(
       {

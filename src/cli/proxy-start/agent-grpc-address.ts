@@ -35,8 +35,9 @@ export async function findAgentGrpcAddress(
   options: GrpcAddressOptions,
 ): Promise<AgentGrpcAddress> {
   const { address, hasAuthorities } = options;
-  if (/^unix:\/\//iu.test(address))
+  if (/^unix:\/\//iu.test(address)) {
     return { at: address.slice("unix://".length), isTls: hasAuthorities, hostName: "" };
+  }
   const discovered = address === "" ? await discoverGrpcPort(client, hasAuthorities, err) : undefined;
   const isTls = discovered?.isTls ?? /^https:\/\//iu.test(address);
   const text =
@@ -44,8 +45,9 @@ export async function findAgentGrpcAddress(
       ? address.replace(/^https?:\/\//iu, "").replace(/\/$/u, "")
       : `localhost:${discovered.port}`;
   const parts = parseHostPort(text);
-  if (parts === undefined)
+  if (parts === undefined) {
     throw new CommandFailure(`Invalid Consul HTTP address: ${JSON.stringify(text)} is not HOST:PORT`);
+  }
   // Resolves here because Envoy's own name resolution differs between systems.
   const [ip = ""] = await orFail(
     host.resolve(parts.host),

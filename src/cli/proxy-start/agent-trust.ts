@@ -22,8 +22,9 @@ export async function agentTrust(
     return { authorities };
   }
   const roots = await systemAuthorities(host);
-  if (roots === "")
+  if (roots === "") {
     throw new CommandFailure(`No CA certificates were found to verify the agent's gRPC listener. ${advice}`);
+  }
   // Public CAs sign for anybody, so the name must match too.
   const agentName = tls.serverName ?? hostName;
   err(
@@ -33,8 +34,10 @@ export async function agentTrust(
 }
 
 async function systemAuthorities({ env, files }: CliHost): Promise<string> {
-  for (const path of systemCaPaths(env))
-    if (await files.exists(path))
+  for (const path of systemCaPaths(env)) {
+    if (await files.exists(path)) {
       return new TextDecoder().decode(await orFail(files.read(path), (reason) => reason));
+    }
+  }
   return "";
 }

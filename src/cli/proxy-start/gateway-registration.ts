@@ -54,14 +54,16 @@ function bindSettings(
   const bindAddresses = Object.entries(binds).map(
     ([name, text]) => [name, serviceAddress(text, network)] as const,
   );
-  if (bindAddresses.length > 0)
+  if (bindAddresses.length > 0) {
     return {
       envoy_gateway_no_default_bind: true,
       envoy_gateway_bind_addresses: Object.fromEntries(bindAddresses),
     };
+  }
   const hasLan = isOwnAddress(lan, network);
-  if (hasLan && isOwnAddress(wan, network))
+  if (hasLan && isOwnAddress(wan, network)) {
     return { envoy_gateway_no_default_bind: true, envoy_gateway_bind_tagged_addresses: true };
+  }
   if (hasLan || lan.Address === "") return undefined;
   throw new CommandFailure(
     `The LAN address ${JSON.stringify(given)} will not be bindable. Either set a bindable address or override the bind addresses with -bind-address`,

@@ -121,18 +121,20 @@ async function warnWithoutToken({ err }: EnvoyContext, client: HttpClient): Prom
     (reason) => reason,
   );
   // An agent with ACLs disabled returns 401.
-  if (status !== 401)
+  if (status !== 401) {
     err(
       "No ACL token was provided to Envoy. Because the ACL system is enabled, pass a suitable ACL token for this service to Envoy to avoid potential communication failure.",
     );
+  }
 }
 
 async function adminAddress({ flags, host }: EnvoyContext): Promise<NetAddress> {
   const parts = parseHostPort(flags["admin-bind"]);
-  if (parts === undefined)
+  if (parts === undefined) {
     throw new CommandFailure(
       `Invalid admin address: ${JSON.stringify(flags["admin-bind"])} is not HOST:PORT`,
     );
+  }
   const [ip = ""] = await orFail(
     host.resolve(parts.host),
     (reason) => `Failed to resolve admin bind address: ${reason}`,

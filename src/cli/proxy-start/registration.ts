@@ -115,7 +115,8 @@ async function ofCatalog(
     (reason) => `failed to fetch proxy config from catalog for node ${JSON.stringify(node)}: ${reason}`,
   );
   const [service] = response.Services;
-  if (service === undefined)
+  if (service === undefined) {
     throw new CommandFailure(`Proxy service with ID ${JSON.stringify(id)} not found`);
+  }
   return { service, datacenter: response.Node.Datacenter };
 }

@@ -46,10 +46,11 @@ async function checkVersion(host: CliHost, program: string): Promise<void> {
       : `Couldn't get envoy version for compatibility check: ${reason}`,
   );
   const [, major, minor] = /(\d+)\.(\d+)\.\d+/u.exec(text) ?? [];
-  if (major === undefined || minor === undefined)
+  if (major === undefined || minor === undefined) {
     throw new CommandFailure(
       "Couldn't get envoy version for compatibility check: unable to parse Envoy version from output",
     );
+  }
   const isOld = Number(major) === oldestEnvoy.major && Number(minor) < oldestEnvoy.minor;
   if (!isOld) return;
   throw new CommandFailure(

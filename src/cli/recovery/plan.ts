@@ -85,11 +85,12 @@ export function checkApplicable(plan: RecoveryPlan, local: DataReport): void {
     );
   }
   if (local.LastIndex >= plan.Index) refuse("This server has already been recovered.");
-  if (compareLogs(local, planned) !== 0 || local.Term !== planned.Term)
+  if (compareLogs(local, planned) !== 0 || local.Term !== planned.Term) {
     refuse(
       `The plan's report on this server is stale: it has ${position(planned)}, but the directory has ${position(local)}. ` +
         "Make a new plan from new reports.",
     );
+  }
   checkPending(plan, local);
 }
 
@@ -125,24 +126,30 @@ function checkSurvivors(survivors: PlanInput["reports"]): void {
   if (source === undefined) refuse("A plan needs the data directory or report of at least one server.");
   const idsOf = ({ ID, Configuration }: DataReport): string[] => [ID, ...Configuration.map((one) => one.ID)];
   for (const one of survivors) {
-    if (one.LastIndex === 0 || one.Configuration.length === 0)
+    if (one.LastIndex === 0 || one.Configuration.length === 0) {
       refuse(`The server ${one.ID} has no Raft data. Leave it out, and start it after the recovery.`);
-    if (survivors.some((other) => other !== one && other.ID === one.ID))
+    }
+    if (survivors.some((other) => other !== one && other.ID === one.ID)) {
       refuse(`The server ${one.ID} is given twice.`);
-    if (/[^!-~]/u.test(one.Address) || parseHostPort(one.Address) === undefined)
+    }
+    if (/[^!-~]/u.test(one.Address) || parseHostPort(one.Address) === undefined) {
       refuse(`The server ${one.ID} needs a valid RPC address: add -address=${one.ID}=HOST:PORT.`);
-    if (survivors.some((other) => other !== one && other.Address === one.Address))
+    }
+    if (survivors.some((other) => other !== one && other.Address === one.Address)) {
       refuse(`Two survivors have the address ${one.Address}. Correct one with -address=ID=HOST:PORT.`);
+    }
     const foreign = survivors.find((other) => areOtherClusters(other.ClusterID, one.ClusterID));
-    if (foreign !== undefined)
+    if (foreign !== undefined) {
       refuse(
         `The servers belong to different clusters: ${[one, foreign].map(({ ID, ClusterID, LastIndex }) => `${ID} has ${describeLog(ClusterID, LastIndex)}`).join("; ")}. ` +
           "Give only the reports of the cluster to keep, and move the other raft directories aside.",
       );
-    if (!idsOf(one).some((id) => idsOf(source).includes(id)))
+    }
+    if (!idsOf(one).some((id) => idsOf(source).includes(id))) {
       refuse(
         `The servers ${source.ID} and ${one.ID} belong to different clusters: they have no member in common.`,
       );
+    }
   }
 }
 
@@ -164,15 +171,17 @@ function confirmedLost(
   const isCalled = ({ ID, Address }: RecoveryPlan["Lost"][number], name: string): boolean =>
     [ID, Address, ...catalog.flatMap((one) => (one.ID === ID ? [one.Name, one.Address] : []))].includes(name);
   const outsider = named.find((name) => !absent.some((one) => isCalled(one, name)));
-  if (outsider !== undefined)
+  if (outsider !== undefined) {
     refuse(`-lost names ${outsider}, which is not an absent member of this cluster.`);
+  }
   const lost = absent.filter((one) => named.some((name) => isCalled(one, name)));
   const forgotten = absent.filter((one) => isMember(one) && !lost.includes(one));
-  if (forgotten.length > 0)
+  if (forgotten.length > 0) {
     refuse(
       `No report covers these servers, which may have a newer log:\n${forgotten.map(({ ID, Address }) => `  ${ID} at ${Address}\n`).join("")}` +
         `Add their reports. If their data is gone, confirm it with ${forgotten.map(({ Address }) => `-lost=${Address}`).join(" ")}`,
     );
+  }
   return lost.map(({ ID, Address }) => ({ ID, Address })).toSorted((a, b) => (a.ID < b.ID ? -1 : 1));
 }
 

@@ -65,8 +65,9 @@ async function ofCatalog(
     to: toNodeRegistrations,
   });
   const [service] = response.Services;
-  if (service === undefined)
+  if (service === undefined) {
     throw new RegisteredProxyError(`proxy service with ID ${JSON.stringify(id)} not found`);
+  }
   return service;
 }
 
@@ -89,8 +90,9 @@ function addressPorts(settings: JsonRecord, names: readonly string[]): readonly 
     const text = textField(settings, name);
     if (text === "") return [];
     const address = parseHostPort(text);
-    if (address === undefined)
+    if (address === undefined) {
       throw new RegisteredProxyError(`failed parsing host and port from ${name}: ${JSON.stringify(text)}`);
+    }
     return [String(address.port)];
   });
 }

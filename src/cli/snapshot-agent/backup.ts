@@ -89,8 +89,9 @@ export async function storeVerified(
   { id, archive, refusal }: TakenSnapshot,
 ): Promise<void> {
   const unloadable = `this program cannot restore it: ${refusal}`;
-  if (refusal !== undefined && staticName !== "")
+  if (refusal !== undefined && staticName !== "") {
     throw new BackupError(`${staticName} was not replaced, since ${unloadable}`);
+  }
   const name = staticName || backupName(id);
   await store.write(name, archive);
   const copy = await store.read(name).catch((error: unknown) => {

@@ -21,8 +21,9 @@ export function configError(problem: string): CommandFailure {
 
 /** Throws `CommandFailure` unless `value` is an object. */
 export function layerOf(where: string, value: unknown): Layer {
-  if (typeof value !== "object" || value === null || Array.isArray(value))
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw configError(`${where} must be an object`);
+  }
   return { where, values: value as JsonRecord };
 }
 
@@ -62,10 +63,12 @@ export function parseConfigFile({ name, format, text }: ConfigSource): ConfigFil
   const layers = layersOf(`${name}: snapshot_agent`, values["snapshot_agent"]);
   const others = Object.keys(values).filter((key) => key !== "snapshot_agent");
   for (const key of others) {
-    if (destinationKeys.includes(key) || (layers.length > 0 && ownKeys.includes(key)))
+    if (destinationKeys.includes(key) || (layers.length > 0 && ownKeys.includes(key))) {
       throw configError(`${name}: "${key}" must be inside "snapshot_agent"`);
-    if (suggestWord(key, ["snapshot_agent"]) !== undefined)
+    }
+    if (suggestWord(key, ["snapshot_agent"]) !== undefined) {
       throw configError(`${name} has the unknown key ${JSON.stringify(key)}; did you mean "snapshot_agent"?`);
+    }
   }
   assertSingleDestinations(layers);
   return { layers, isShared: others.length > 0 };
@@ -76,8 +79,9 @@ function assertSingleDestinations(layers: readonly Layer[]): void {
   for (const kind of Object.keys(storageSections)) {
     const blocks = layers.flatMap(({ where, values }) => layersOf(`${where}.${kind}`, values[kind]));
     const keys = blocks.flatMap(({ values }) => Object.keys(values));
-    if (new Set(keys).size < keys.length)
+    if (new Set(keys).size < keys.length) {
       throw configError(`${blocks[0]?.where} is repeated; list several destinations in backup_destinations`);
+    }
   }
 }
 
@@ -112,7 +116,8 @@ export function readLayers(
     return parseConfigFile({ name: path, format, text }).layers;
   };
   const layers = paths.flatMap((path) => read(path, false));
-  if (paths.length > 0 && layers.length === 0)
+  if (paths.length > 0 && layers.length === 0) {
     throw configError(`no JSON or HCL file in ${paths.join(", ")} has a "snapshot_agent" object`);
+  }
   return layers;
 }

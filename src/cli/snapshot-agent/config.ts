@@ -50,14 +50,17 @@ export function buildConfig(
   const log = readSection(sections.log, { layers: below(layers, "log"), flags });
   const snapshot = readSection(sections.snapshot, { layers: below(layers, "snapshot"), flags });
   const level = parseLogLevel(log.level);
-  if (level === undefined)
+  if (level === undefined) {
     throw configError(`the log level ${JSON.stringify(log.level)} is not trace, debug, info, warn or error`);
+  }
   const { interval } = snapshot;
   if (interval > 0 && interval < 1_000) throw configError("the interval must be 0, or at least 1s");
-  if (snapshot.max_age > 0 && snapshot.max_age <= interval)
+  if (snapshot.max_age > 0 && snapshot.max_age <= interval) {
     throw configError("max_age must be longer than the interval");
-  if (interval > 0 && (snapshot.service === "" || snapshot.lock_key === ""))
+  }
+  if (interval > 0 && (snapshot.service === "" || snapshot.lock_key === "")) {
     throw configError("service and lock_key must not be empty");
+  }
   const max_age = snapshot.max_age || (interval === 0 ? oneShotMaxAgeMs : 2 * interval + 5 * minuteMs);
   return {
     client,
@@ -118,8 +121,9 @@ function readSection<Keys extends Section>(
 
 function readLogin(layers: readonly Layer[], flags: JsonRecord): SnapshotAgentConfig["login"] {
   const login = readSection(sections.login, { layers, flags, nested: ["meta"] });
-  if (login.auth_method !== "" && login.bearer_token + login.bearer_token_file === "")
+  if (login.auth_method !== "" && login.bearer_token + login.bearer_token_file === "") {
     throw new MissingSetting("login.auth_method needs bearer_token or bearer_token_file");
+  }
   const meta = [...below(layers, "meta"), layerOf("-login-meta", flags["login-meta"] ?? {})].flatMap(
     ({ where, values }) =>
       Object.entries(values).map(([name, value]) => {
@@ -161,8 +165,9 @@ function readDestinations(
     }),
   );
   const configured = single.filter(isConfigured);
-  if (listed.length > 0 && configured[0] !== undefined)
+  if (listed.length > 0 && configured[0] !== undefined) {
     throw configError(`backup_destinations cannot be combined with ${configured[0].kind} or its flags`);
+  }
   const remote = configured.filter(({ kind }) => kind !== "local_storage");
   const chosen = [listed, remote, single.slice(0, 1)].find((some) => some.length > 0) ?? [];
   const destinations = chosen.map((one) => checked(one, env));
@@ -184,10 +189,11 @@ function identityOf(destination: Destination): string {
 /** No shell expands `~` in a file or after `-local-path=`. */
 function expandHome(path: string, { HOME: home = "" }: Environment): string {
   if (!path.startsWith("~")) return path;
-  if (home === "" || !/^~(?:\/|$)/u.test(path))
+  if (home === "" || !/^~(?:\/|$)/u.test(path)) {
     throw configError(
       `the path ${JSON.stringify(path)} starts with "~" but names no known home; write it in full`,
     );
+  }
   return home + path.slice(1);
 }
 
@@ -202,12 +208,14 @@ function checked(destination: Destination, env: Environment): Destination {
       need(destination.s3_bucket, "s3_bucket");
       if (destination.access_key_id !== "") need(destination.secret_access_key, "secret_access_key");
       if (destination.secret_access_key !== "") need(destination.access_key_id, "access_key_id");
-      if (destination.s3_kms_key !== "" && !destination.s3_enable_kms)
+      if (destination.s3_kms_key !== "" && !destination.s3_enable_kms) {
         throw configError("s3_kms_key needs s3_enable_kms");
+      }
       if (
         /(?:^|\/)\.\.?(?:\/|$)/u.test(`${destination.s3_key_prefix}/${destination.s3_static_snapshot_name}`)
-      )
+      ) {
         throw configError('an S3 key must not have the segment "." or ".."');
+      }
       return { ...destination, s3_key_prefix: destination.s3_key_prefix.replaceAll(/^\/+|\/+$/gu, "") };
     case "azure_blob_storage":
       need(destination.account_name, "account_name");

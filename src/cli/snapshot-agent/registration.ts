@@ -54,8 +54,9 @@ export class Registration {
       const failure = await attempt(this.#update());
       const problem = failure instanceof ProconsulError ? failure.message : "";
       if (problem !== "") this.#isRegistered = false;
-      if (problem !== "" && problem !== this.#lastProblem && !stop.aborted)
+      if (problem !== "" && problem !== this.#lastProblem && !stop.aborted) {
         log.warn("Failed to update the service's checks", { error: problem });
+      }
       this.#lastProblem = problem;
     });
     return this.#queue;
@@ -95,8 +96,9 @@ export class Registration {
     }
     const state = this.#saving?.();
     if (state === undefined) {
-      if (this.#hasSavingCheck)
+      if (this.#hasSavingCheck) {
         await this.#send(apiRoute("PUT /v1/agent/check/deregister/{id}", { id: savingId }));
+      }
       this.#hasSavingCheck = false;
       return;
     }

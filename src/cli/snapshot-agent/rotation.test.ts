@@ -33,8 +33,9 @@ const idAt = (at: number): string => `170000000000000000${at}`;
 function setUp(line: string, index = origin.index) {
   const words = line.split(" ");
   const store = new MemoryStore();
-  for (const [at, word] of words.entries())
+  for (const [at, word] of words.entries()) {
     store.objects.set(backupName(idAt(at)), archives[word] ?? new Uint8Array(0));
+  }
   const rotation = new Rotation({ label: "", store, staticName: "" }, 2);
   return {
     store,

@@ -46,9 +46,9 @@ export class Rotation {
       for (const name of some) {
         const found = await attempt(this.#originOf(name));
         if (found instanceof ProconsulError) {
-          if (!(found instanceof UnavailableBackup))
+          if (!(found instanceof UnavailableBackup)) {
             failures.push(`${name} cannot be read: ${found.message}`);
-          else if (found.reason === "archived") spare(name, "they are in an archive tier");
+          } else if (found.reason === "archived") spare(name, "they are in an archive tier");
           older.delete(name);
           continue;
         }

@@ -71,8 +71,9 @@ export class Rounds {
     const problems = (
       await Promise.all(due.map((schedule) => this.#save(schedule, snapshot, startMs)))
     ).flat();
-    if (this.#schedules.some(({ failureCount }) => failureCount > 0))
+    if (this.#schedules.some(({ failureCount }) => failureCount > 0)) {
       return { verifiedId: undefined, problems };
+    }
     await this.#report();
     return { verifiedId: snapshot.id, problems };
   }
@@ -109,12 +110,13 @@ export class Rounds {
     const { deleted, spared, failures } =
       outcome instanceof ProconsulError ? { deleted: [], spared: [], failures: [outcome.message] } : outcome;
     for (const name of deleted) log.debug("Deleted an old snapshot", { destination, name });
-    for (const [reason, names] of spared)
+    for (const [reason, names] of spared) {
       log.warn(`Some snapshots are not rotated, since ${reason}`, {
         destination,
         count: names.length,
         newest: names.at(-1) ?? "",
       });
+    }
     const [error] = failures;
     if (error === undefined) return [];
     log.error("Failed to delete old snapshots", { destination, failures: failures.length, error });
@@ -130,11 +132,12 @@ export class Rounds {
       send(login.client, "PUT /v1/operator/backup", { json, signal: timeout.signal }),
     );
     const hasFailed = reply instanceof ProconsulError;
-    if (hasFailed && !this.#hasWarned)
+    if (hasFailed && !this.#hasWarned) {
       log.warn(
         "The servers did not record the backup, so the metric of its age is not updated. Consul's servers cannot record it",
         { error: reply.message },
       );
+    }
     this.#hasWarned = hasFailed;
   }
 }

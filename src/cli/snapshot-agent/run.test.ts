@@ -78,18 +78,21 @@ class World {
   }
 
   async #send(request: HttpRequest): Promise<HttpReply> {
-    if (this.isDown)
+    if (this.isDown) {
       throw new NetworkError("refused", { errno: "ECONNREFUSED", address: undefined, cause: undefined });
-    if (this.unknownTokens.has(request.headers["X-Consul-Token"] ?? ""))
+    }
+    if (this.unknownTokens.has(request.headers["X-Consul-Token"] ?? "")) {
       return response("ACL not found", 403);
+    }
     const path = decodeURIComponent(request.target);
     if (/^\/v1\/(?:kv|session)\//u.test(path)) return this.agent.send(request);
     if (path === "/v1/snapshot") {
       this.#unpackingCount += 1;
       return response(archive);
     }
-    if (path === "/v1/acl/login")
+    if (path === "/v1/acl/login") {
       return response(JSON.stringify({ SecretID: `token-${(this.loginCount += 1)}` }));
+    }
     if (path === "/v1/operator/backup") this.reportCount += 1;
     const body: unknown =
       request.body instanceof Uint8Array ? JSON.parse(new TextDecoder().decode(request.body)) : {};

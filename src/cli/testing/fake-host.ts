@@ -233,12 +233,13 @@ function fakeTransports(
           log.sent.push(sent);
           // Other paths belong to a proxy's admin API.
           if (sent.target.startsWith("/v1/")) checkRequest(sent.method, sent.target);
-          if (world.respond === undefined)
+          if (world.respond === undefined) {
             throw new NetworkError("refused", {
               errno: "ECONNREFUSED",
               address: undefined,
               cause: undefined,
             });
+          }
           const reply = await orAborted(Promise.resolve(world.respond(sent)), request.signal);
           return {
             status: reply.status ?? 200,

@@ -11,8 +11,9 @@ export function parseTemplateFile(text: string, warn: (message: string) => void)
   };
   const file = parseSettingsText(text, { format: "hcl", warn, onOverride });
   return membersOf(file, "the file").flatMap(([key, blocks]) => {
-    if (key.toLowerCase() !== "templatedpolicy")
+    if (key.toLowerCase() !== "templatedpolicy") {
       throw new DecodeError(`unknown key ${quoteGo(key)}: expected TemplatedPolicy blocks`);
+    }
     return membersOf(blocks, key).flatMap(([name, bodies]) =>
       [bodies].flat().map((body) => templateOf(name, body)),
     );

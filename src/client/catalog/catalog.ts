@@ -86,7 +86,8 @@ export async function catalogNodeServices(
   const found = await call(client, "GET /v1/catalog/node/{node}", { ...withQuery(options), node, to });
   if (found === undefined) return undefined;
   const tagsByName = new Map<string, readonly string[]>();
-  for (const { Service, Tags } of Object.values(found.Services))
+  for (const { Service, Tags } of Object.values(found.Services)) {
     tagsByName.set(Service, [...(tagsByName.get(Service) ?? []), ...Tags]);
+  }
   return tagsByName;
 }

@@ -35,8 +35,9 @@ export function parseAddress(
   const authority = slash < 0 ? rest : rest.slice(0, slash);
   const prefix = slash < 0 ? "" : rest.slice(slash);
   // A password may contain a slash, which then ends the authority early.
-  if (authority.includes("@") || (prefix.includes("@") && /:\d*[^\d:\]][^:\]]*$/u.test(authority)))
+  if (authority.includes("@") || (prefix.includes("@") && /:\d*[^\d:\]][^:\]]*$/u.test(authority))) {
     throw new ClientSettingsError("The agent's address must not contain credentials: use CONSUL_HTTP_AUTH");
+  }
   const invalid = /[\s\p{C}\p{Pi}\p{Pf}"']/u.exec(authority)?.[0];
   if (invalid !== undefined) {
     throw new ClientSettingsError(`Invalid character ${describeCharacter(invalid)} in the agent's address`);

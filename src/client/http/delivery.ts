@@ -61,8 +61,9 @@ export class Delivery {
   recordAttempt(coverage: ReceiptCoverage | undefined): () => void {
     const before = this.#state;
     const isCovered = covers(coverage, this.needs);
-    if (before === "recorded" && !isCovered)
+    if (before === "recorded" && !isCovered) {
       throw new UnsafeRepetitionError("the write is not repeated, since receipts may not be kept");
+    }
     this.#state = isCovered ? "recorded" : "unrecorded";
     return () => void (this.#state = before);
   }

@@ -84,8 +84,9 @@ function headerValue(name: string, value: string): string {
   // `fetch` trims this white space.
   const trimmed = value.replaceAll(/^[\t\n\r ]+|[\t\n\r ]+$/gu, "");
   const invalid = /[^\t -~\u0080-\u00FF]/u.exec(trimmed);
-  if (invalid !== null)
+  if (invalid !== null) {
     throw new ClientUseError(`Invalid character ${describeCharacter(invalid[0])} in the header ${name}`);
+  }
   return trimmed;
 }
 

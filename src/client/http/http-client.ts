@@ -210,8 +210,9 @@ export class HttpClient {
     const { pathPrefix } = this.#settings;
     if (status === 404 && pathPrefix.endsWith("/v1")) return "the agent's address must not end with /v1";
     if ((status === 404 || status === 405) && uiPath.test(pathPrefix)) return uiAdvice;
-    if (status === 404 && mayBeAbsent === true)
+    if (status === 404 && mayBeAbsent === true) {
       return `${this.#url(pathPrefix)} is not the address of the API`;
+    }
     const unprintable = status === 400 ? /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.exec(path) : null;
     return unprintable === null
       ? ""

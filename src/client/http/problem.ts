@@ -37,8 +37,9 @@ export function problemOf(error: unknown): Problem | undefined {
     return { kind: "denied", text: isBare ? `${text} (${error.request})` : text };
   }
   // A missing resource has an empty body or a different message than an unknown path.
-  if (status === 404)
+  if (status === 404) {
     return hasCode(text, codes.unknownPath) ? { kind: "absent", text } : { kind: "missing" };
+  }
   return { kind: "refused", status, text };
 }
 

@@ -19,7 +19,7 @@ function nameOf(rng: Rng): string {
 
 test.each(testSeeds(3))("names and values never change the traits of any route (seed %d)", (seed) => {
   const rng = seededRng(seed);
-  for (const { method, path, operation } of entries)
+  for (const { method, path, operation } of entries) {
     for (let round = 0; round < (`${method} ${path}` in routeTraits ? 50 : 3); round += 1) {
       const given = Object.keys(operation.query ?? {}).filter(() => rng.chance(1, 4));
       const traitsWith = (text: () => string): object => {
@@ -32,6 +32,7 @@ test.each(testSeeds(3))("names and values never change the traits of any route (
       };
       expect(traitsWith(() => nameOf(rng))).toEqual(traitsWith(() => "a"));
     }
+  }
 });
 
 test("every route has its own declaration, and is keyed exactly if it accepts a key", () => {

@@ -41,8 +41,9 @@ function joinHostPort(host: string, port: number): string {
 /** Returns Go's message for `failure`, without the method and URL prefix. */
 export function renderExchangeFailure(endpoint: HttpEndpoint, failure: NetworkError): string {
   // Runtimes expose these only in their TLS library's message, with varying spelling.
-  if (/wrong.version.number/iu.test(failure.message))
+  if (/wrong.version.number/iu.test(failure.message)) {
     return "http: server gave HTTP response to HTTPS client";
+  }
   if (/certificate.required/iu.test(failure.message)) return "remote error: tls: certificate required";
   if (failure.errno === "ERR_TLS_CERT_ALTNAME_INVALID") {
     return `tls: failed to verify certificate: x509: ${failure.message}`;

@@ -8,8 +8,9 @@ export function parseReadTarget(typed: string): ReadTarget | undefined {
   const [path = "", query = ""] = typed.trim().split(/\?(.*)/su);
   if (!path.startsWith("/v1/")) return undefined;
   const parameters: Record<string, readonly string[]> = {};
-  for (const name of new Set(new URLSearchParams(query).keys()))
+  for (const name of new Set(new URLSearchParams(query).keys())) {
     parameters[name] = new URLSearchParams(query).getAll(name);
+  }
   return { method: "GET", path: decodeText(path) as ApiPath, query: parameters as QueryParameters };
 }
 

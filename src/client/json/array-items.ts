@@ -70,8 +70,9 @@ class ArraySplitter {
     if (this.#depth === 0) return;
     this.#parts.push(chunk.subarray(start));
     this.#partsBytes += chunk.length - start;
-    if (this.#partsBytes > this.#itemBytesMax)
+    if (this.#partsBytes > this.#itemBytesMax) {
       throw malformed(`an item is longer than ${this.#itemBytesMax} bytes`);
+    }
   }
 
   #scanBetweenItems(byte: number): void {

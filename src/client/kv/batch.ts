@@ -62,8 +62,9 @@ export async function commitKv(
   const problem = await capacityProblem(client, operations, options);
   if (problem === undefined) return commitBatch(client, operations, options);
   // An agent without batches may have raised limits.
-  if (operations.length > txnOpsCeiling || sizeOf(operations) > triedTxnBytesMax)
+  if (operations.length > txnOpsCeiling || sizeOf(operations) > triedTxnBytesMax) {
     throw new TooLargeError(problem);
+  }
   try {
     return await transact();
   } catch (error) {
@@ -159,8 +160,9 @@ async function* encodeBatch(
   for (let at = 0; at < operations.length;) {
     const start = at;
     let bytes = 0;
-    for (; at < operations.length && bytes < chunkBytes; at += 1)
+    for (; at < operations.length && bytes < chunkBytes; at += 1) {
       bytes += sizeOf(operations.slice(at, at + 1));
+    }
     yield joinBytes(operations.slice(start, at).map(toLine));
     onSent?.(bytes, total);
   }

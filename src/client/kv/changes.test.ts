@@ -47,8 +47,9 @@ const put = (key: string, more: { readonly length?: number; readonly ttlMs?: num
 
 async function refusalsOf(client: HttpClient, steps: readonly KvStep[]): Promise<readonly string[]> {
   const output: string[] = [];
-  for await (const part of kvChange(client, steps))
+  for await (const part of kvChange(client, steps)) {
     output.push(...part.map(({ step, refusal }) => `${step[0].key} ${refusal ?? "done"}`));
+  }
   return output;
 }
 

@@ -155,8 +155,9 @@ function operation(change: KvChange): string {
   const { key, expects } = change;
   const condition = expects === undefined ? "" : `,"Index":${expects}`;
   const named = `"Key":${JSON.stringify(key)}${condition}`;
-  if (change.kind === "delete")
+  if (change.kind === "delete") {
     return `{"KV":{"Verb":"${expects === undefined ? "delete" : "delete-cas"}",${named}}}`;
+  }
   const { item, ttlMs } = change;
   const [always, checked] = item === undefined ? ["set", "cas"] : ["restore", "restore-cas"];
   const state = item === undefined ? "" : restoreMembers(item, ttlMs);
@@ -173,8 +174,9 @@ const refusedText = "it was modified concurrently";
 
 /** An invalid, denied or oversized change concerns only its step. Rethrows other errors. */
 function asRefusal(step: KvStep, error: unknown): KvOutcome {
-  if (error instanceof StatusError && [400, 403, 413].includes(error.status))
+  if (error instanceof StatusError && [400, 403, 413].includes(error.status)) {
     return { step, refusal: error.body };
+  }
   throw error;
 }
 

@@ -20,8 +20,9 @@ export async function kvAdd(
 ): Promise<bigint> {
   const query = { add: String(delta), ttl: durationParameter(ttlMs), "idempotency-key": idempotencyKey };
   const sum = await client.send({ ...apiRoute("PUT /v1/kv/{key}", { key }), query });
-  if (!/^-?\d+\s*$/u.test(sum))
+  if (!/^-?\d+\s*$/u.test(sum)) {
     throw new DecodeError("failed to decode the agent's reply: it is not an integer");
+  }
   return BigInt(sum);
 }
 

@@ -53,8 +53,9 @@ export async function* kvImport(
   entries: readonly KvEntry[],
   options: Options,
 ): AsyncGenerator<readonly KvEntry[]> {
-  for (const part of entries.length > singlyMax ? parts(entries) : entries.map(single))
+  for (const part of entries.length > singlyMax ? parts(entries) : entries.map(single)) {
     yield* write(client, part, options);
+  }
 }
 
 type Part = readonly [KvEntry, ...KvEntry[]];
@@ -113,9 +114,9 @@ async function* write(client: HttpClient, part: Part, options: Options): AsyncGe
   const [first, ...others] = part;
   const ttlMs = first.expiresAtMs === undefined ? undefined : first.expiresAtMs - options.wallMs();
   try {
-    if (others.length === 0 && !needsTransaction(first))
+    if (others.length === 0 && !needsTransaction(first)) {
       await kvPut(client, { ...first, ttlMs, condition: { kind: "always" } }, options);
-    else await transact(client, part, { ...options, ttlMs });
+    } else await transact(client, part, { ...options, ttlMs });
     await markCounters(client, part, options);
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;

@@ -201,8 +201,9 @@ export async function kvReadKeys(
   const separator = options.separator === "" ? undefined : options.separator;
   const { found, index } = await fetchList(client, prefix, { ...options, query: { keys: "", separator } });
   const keys = found.map((key) => {
-    if (typeof key !== "string")
+    if (typeof key !== "string") {
       throw new DecodeError("failed to decode the agent's reply: a key is not a string");
+    }
     return key;
   });
   return { found: keys, index };

@@ -28,8 +28,9 @@ async function readPage(client: HttpClient, key: string, options: KeyReadOptions
   const reply = await requestKey(client, key, options);
   const text = await readText(reply.body);
   const at = reply.header("x-proconsul-at");
-  if (at === undefined)
+  if (at === undefined) {
     throw new ClientUseError("Reading a range or at an index requires a current Proconsul agent");
+  }
   const rows = reply.status === 404 ? [] : toList(parseExactJson(text));
   return { rows, at, next: reply.header("x-proconsul-next") };
 }

@@ -109,8 +109,9 @@ async function readListing(
   options: Pick<ReadOptions, "signal" | "onBytes">,
 ): Promise<ItemListing> {
   const listing = await kvReadItems(client, prefix, { ...options, consistent: true, recurse: true });
-  if (listing.isFiltered)
+  if (listing.isFiltered) {
     throw new ClientUseError(`the token may not read all keys under ${escapeInline(prefix)}`);
+  }
   return listing;
 }
 
@@ -165,8 +166,9 @@ export async function applySync(
     return await commitKv(client, guarded, options);
   } catch (error) {
     // The agent's limits may differ from the defaults.
-    if (!(error instanceof TooLargeError || (error instanceof StatusError && error.status === 413)))
+    if (!(error instanceof TooLargeError || (error instanceof StatusError && error.status === 413))) {
       throw error;
+    }
     return commitKv(client, changes, options);
   }
 }
@@ -184,10 +186,12 @@ function planFile(value: Uint8Array, current: KvPair | undefined): Decision {
 function planExtra(pair: KvPair, options: SyncOptions): Decision {
   const { Key } = pair;
   const live = liveUseOf(pair);
-  if (live !== undefined && !options.pruneAlso.includes(live.kind))
+  if (live !== undefined && !options.pruneAlso.includes(live.kind)) {
     return { action: "keep", note: live.note };
-  if (options.isExcluded(Key.slice(options.prefix.length)))
+  }
+  if (options.isExcluded(Key.slice(options.prefix.length))) {
     return { action: "keep", note: "files of this name are skipped" };
+  }
   // The API replaces the invalid bytes, so the name is not that of the stored key.
   if (Key.includes("\ufffd")) return { action: "keep", note: "its name is not UTF-8" };
   return options.prune

@@ -28,8 +28,9 @@ const members = [
 /** Parses the item of an entry in a user's file. Returns and throws like `parseState`. */
 export function parseWithheldItem(value: unknown, key: string): WithheldItem | undefined {
   const item = parseState(value);
-  if (item !== undefined && parentOfSequenceKey(key) === undefined)
+  if (item !== undefined && parentOfSequenceKey(key) === undefined) {
     throw new DecodeError(`${quoteGo(key)} is no sequence key, so it cannot be a ${item.state} item`);
+  }
   return item;
 }
 
@@ -41,8 +42,9 @@ function parseState(value: unknown): WithheldItem | undefined {
   );
   const state = given.get("state");
   if (state === "ready" || state === "claimed") return undefined;
-  if (state !== "delayed" && state !== "dead")
+  if (state !== "delayed" && state !== "dead") {
     throw new DecodeError('item.state is not "ready", "claimed", "delayed" or "dead"');
+  }
   const item: Record<string, unknown> = {};
   for (const [name, parse, expected] of members) {
     const raw = given.get(name.toLowerCase());
@@ -51,8 +53,9 @@ function parseState(value: unknown): WithheldItem | undefined {
     if (parsed === undefined) throw new DecodeError(`item.${name} is not ${expected}`);
     if (parsed !== 0 && parsed !== "") item[name] = parsed;
   }
-  if ((state === "delayed") !== "dueAt" in item)
+  if ((state === "delayed") !== "dueAt" in item) {
     throw new DecodeError("a delayed item needs item.dueAt, and a dead letter takes none");
+  }
   return { state, ...item };
 }
 

@@ -45,8 +45,9 @@ class QueuedProtocol extends KeyProtocol {
     const { signal, waitMs = 0 } = reading;
     // Only a failure repeats the checks.
     if (!this.#isQueued) {
-      if (!(await wrapLockError("failed to read lock", this.#canQueue(signal))))
+      if (!(await wrapLockError("failed to read lock", this.#canQueue(signal)))) {
         return super.attempt(session, reading);
+      }
       if (this.#target.limit === undefined) {
         // A free lock needs no queue, whose log commands keep older servers out.
         const plain = await super.attempt(session, { signal });
@@ -72,8 +73,9 @@ class QueuedProtocol extends KeyProtocol {
 
   async #canQueue(signal: AbortSignal): Promise<boolean> {
     const { client, value } = this.#options;
-    if (this.#target.limit === undefined)
+    if (this.#target.limit === undefined) {
       return (value?.length ?? 0) <= queuedValueBytesMax && hasCoordination(client, { signal });
+    }
     await requireCoordination(client, { signal });
     return true;
   }

@@ -40,8 +40,9 @@ export class LockHold {
 
   checkDeadline(): void {
     const { session, safeMs } = this.acquisition;
-    if (session.unconfirmedMs >= safeMs)
+    if (session.unconfirmedMs >= safeMs) {
       this.#lose(`its session ${session.id} was not renewed for ${Math.round(safeMs)} ms`);
+    }
   }
 
   /** Aborts `lost` and stops monitoring; the session stays. */
@@ -84,8 +85,9 @@ export class LockHold {
         failureCount = 0;
       } catch (error) {
         if (!(error instanceof ProconsulError)) throw error;
-        if (failureCount >= monitorRetryCount || !isTransientError(error))
+        if (failureCount >= monitorRetryCount || !isTransientError(error)) {
           return this.#lose(`failed to monitor it: ${error.message}`, error);
+        }
         failureCount += 1;
         // A non-blocking query returns immediately, which resets the count.
         index = "0";

@@ -145,8 +145,9 @@ function secretPrefixesOf(items: StateItems): readonly string[] {
     if (storage !== undefined) found.add(storage);
     else if (
       /"terraform_version"|PRIVATE KEY-----/u.test(decoder.decode(kvEntryOf(record).Value ?? undefined))
-    )
+    ) {
       found.add(key);
+    }
   }
   // In order, the keys below a folder follow it directly.
   const outermost: string[] = [];

@@ -21,8 +21,9 @@ export function redactorOf(state: Uint8Array, otherIds: readonly string[] = []):
     .flatMap((secret) => [folded(secret), folded(JSON.stringify(secret).slice(1, -1))]);
   const known = new Set(secrets);
   const lengthsByStart = new Map<string, Set<number>>();
-  for (const secret of secrets.sort((a, b) => b.length - a.length))
+  for (const secret of secrets.sort((a, b) => b.length - a.length)) {
     getOrCreate(lengthsByStart, secret.slice(0, secretLengthMin), () => new Set()).add(secret.length);
+  }
   return (text) => {
     const lower = folded(text);
     let result = "";

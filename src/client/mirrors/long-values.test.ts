@@ -8,8 +8,9 @@ async function filtered(text: string, chunkBytes: number): Promise<string> {
     for (let at = 0; at < text.length; at += chunkBytes) yield Buffer.from(text.slice(at, at + chunkBytes));
   }
   const parts: Uint8Array[] = [];
-  for await (const part of withoutLongValues(body(), { keptBytesMax: 16, skippedBytesMax: 100 }))
+  for await (const part of withoutLongValues(body(), { keptBytesMax: 16, skippedBytesMax: 100 })) {
     parts.push(part);
+  }
   return Buffer.concat(parts).toString();
 }
 

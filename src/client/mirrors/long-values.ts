@@ -28,15 +28,17 @@ export async function* withoutLongValues(
   let value: { parts: Uint8Array[]; bytes: number } | undefined;
   let tail = "";
   for await (const chunk of body)
-    // A value that begins and ends within one piece is short enough.
+  // A value that begins and ends within one piece is short enough.
+  {
     for (let at = 0; at < chunk.length; at += keptBytesMax) {
       let piece = chunk.subarray(at, at + keptBytesMax);
       if (value !== undefined) {
         const end = piece.indexOf(quote);
         const part = end < 0 ? piece : piece.subarray(0, end);
         value.bytes += part.length;
-        if (value.bytes > skippedBytesMax)
+        if (value.bytes > skippedBytesMax) {
           throw new DecodeError(`a value is longer than ${skippedBytesMax} bytes`);
+        }
         if (value.bytes > keptBytesMax) value.parts = [replacement];
         else value.parts.push(part);
         yield end < 0 ? noBytes : joinBytes(value.parts);
@@ -51,6 +53,7 @@ export async function* withoutLongValues(
       tail = extendTail(tail, piece);
       yield piece;
     }
+  }
 }
 
 function extendTail(tail: string, bytes: Uint8Array): string {

@@ -30,8 +30,9 @@ async function eventsOf(...replies: HttpReply[]): Promise<readonly string[]> {
   });
   const seen: string[] = [];
   const follow = async (): Promise<void> => {
-    for await (const { kind, index, entries } of source.follow("", new AbortController().signal))
+    for await (const { kind, index, entries } of source.follow("", new AbortController().signal)) {
       seen.push(`${kind} ${index} [${[...entries.keys()].join()}]`);
+    }
   };
   const ended = follow().catch((error: unknown) => seen.push(messageOf(error)));
   await clock.pass(1000);

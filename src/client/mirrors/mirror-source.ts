@@ -141,8 +141,9 @@ class HttpSource implements MirrorSource {
       return assembler.add(event);
     };
     try {
-      for await (const event of streamWithResume(this.#client, options, read))
+      for await (const event of streamWithResume(this.#client, options, read)) {
         if (event.kind !== "failure") yield event;
+      }
     } catch (error) {
       // The error of a response body, such as "EOF", names neither the address nor a timeout.
       if (error instanceof TransportError && heardMs !== undefined) {
@@ -157,10 +158,11 @@ class HttpSource implements MirrorSource {
 
   /** Blocks on the names of one folder, which have the index of the whole tree, so an idle source sends no values. */
   async *#poll(signal: AbortSignal): AsyncGenerator<SourceEvent> {
-    if (redirectedName.test(this.#prefix))
+    if (redirectedName.test(this.#prefix)) {
       throw new ClientUseError(
         `Consul cannot list ${JSON.stringify(this.#prefix)}: a prefix must have no empty, "." or ".." segment`,
       );
+    }
     let listed = { isEmpty: false, isFiltered: false, atMs: 0 };
     const list = async (): Promise<SourceEvent> => {
       const { state, isFiltered } = await this.#list(signal);
@@ -193,8 +195,9 @@ class HttpSource implements MirrorSource {
       if (reply.status === 404) for await (const chunk of reply.body) void chunk;
       else await forEachArrayItem(inSlices(reply.body, this.#clock), add, entryBytesMax);
       const isFiltered = mayBeFiltered(this.#client, reply);
-      if (entries.byKey.size === 0 && isFiltered)
+      if (entries.byKey.size === 0 && isFiltered) {
         throw new ClientUseError(`the token may read no key below ${JSON.stringify(this.#prefix)}`);
+      }
       const index = reply.index ?? 0;
       return { state: { kind: "state", entries: entries.byKey, index, position: "" }, isFiltered };
     });
@@ -242,8 +245,9 @@ class HttpSource implements MirrorSource {
     if (!isFiltered && !this.#client.isAnonymous) return false;
     if (isFiltered && keys.length > probesMax) return true;
     const stride = Math.ceil(keys.length / probesMax);
-    for (const key of keys.filter((_, at) => at % stride === 0))
+    for (const key of keys.filter((_, at) => at % stride === 0)) {
       if ((await this.#deniesRead(displayText(key), signal)) ?? isFiltered) return true;
+    }
     return false;
   }
 
@@ -299,21 +303,23 @@ class HttpSource implements MirrorSource {
 /** Lets the leader do other work between the chunks of a fast source. */
 async function* inSlices(body: AsyncIterable<Uint8Array>, clock: Clock): AsyncGenerator<Uint8Array> {
   const slicer = clock.slicer;
-  for await (const chunk of body)
+  for await (const chunk of body) {
     for (let at = 0; at < chunk.length; at += sliceBytes) {
       await slicer.checkpoint();
       yield chunk.subarray(at, at + sliceBytes);
     }
+  }
 }
 
 /** Throws `DecodeError` for a value that is too large, unless its key is excluded. */
 function toEntry(row: unknown, exclusions: readonly ByteString[]): readonly [string, SourceEntry] {
   const { Key, Value, Flags } = toPair(row);
   if (exclusions.some((one) => utf8ByteString(Key).startsWith(one))) return [Key, excludedEntry];
-  if (toRecord(row)[removedField] !== undefined)
+  if (toRecord(row)[removedField] !== undefined) {
     throw new DecodeError(
       `the value of ${JSON.stringify(Key)} is too large for a mirror: keep it below 3 MiB, or exclude the key`,
     );
+  }
   return [Key, { value: Value, flags: Flags }];
 }
 
@@ -347,14 +353,16 @@ class CommitAssembler {
     if (event === "error") throw endOf(about);
     if (event === "snapshot-begin") [this.#snapshot, this.#commit] = [new Entries(), new Entries()];
     if (event === "delete") this.#commit.add(toChange(event, about).key, null);
-    if (event === "put")
+    if (event === "put") {
       (this.#snapshot ?? this.#commit).add(...toEntry(toChange(event, about).row, this.#exclusions));
+    }
     // Only the last event of a commit has an ID. The others repeat the previous one.
     const isBoundary = id !== "" && (id !== this.#id || data === "" || event === "snapshot-end");
     if (!isBoundary) return;
     const position = { index: Number.parseInt(id, 10), position: id };
-    if (!Number.isSafeInteger(position.index) || position.index < 0 || id.length > 256)
+    if (!Number.isSafeInteger(position.index) || position.index < 0 || id.length > 256) {
       throw new DecodeError("the stream has an invalid event ID");
+    }
     const [snapshot, commit] = [this.#snapshot, this.#commit];
     [this.#id, this.#snapshot, this.#commit] = [id, undefined, new Entries()];
     yield snapshot === undefined

@@ -18,18 +18,20 @@ export function parseNamespace(text: string): Namespace {
 
 /** Accepts names in snake case, and a block, which HCL parses as a list, where one object belongs. */
 function toApiShape({ form }: Codec<unknown>, given: JsonValue): JsonValue {
-  if (form?.kind === "list")
+  if (form?.kind === "list") {
     return isJsonArray(given) ? given.map((item) => toApiShape(form.item, item)) : given;
+  }
   const value = isJsonArray(given) && given.length === 1 && isJsonObject(given[0]) ? given[0] : given;
   if (form?.kind !== "struct" || !isJsonObject(value)) return value;
   const members = Object.entries(value).map(([key, inner]) => {
     const member = form.members.find(
       ({ name }) => name.toLowerCase() === key.replaceAll("_", "").toLowerCase(),
     );
-    if (member === undefined)
+    if (member === undefined) {
       throw new DecodeError(
         `unknown field ${JSON.stringify(key)}; the fields are ${form.members.map(({ name }) => name).join(", ")}`,
       );
+    }
     return [member.name, toApiShape(member.codec, inner)] as const;
   });
   return Object.fromEntries(members);

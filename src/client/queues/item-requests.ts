@@ -84,8 +84,9 @@ export async function findEndedClaims(
     const checks = checked.map(({ Key, Session }) => ({ KV: { Verb: "check-session", Key, Session } }));
     for (const { OpIndex, What } of (await sendTxn(client, checks, { signal })).errors) {
       const item = checked[OpIndex];
-      if (item !== undefined && hasCode(What, codes.sessionCheckFailed, codes.sessionCheckWithoutKey))
+      if (item !== undefined && hasCode(What, codes.sessionCheckFailed, codes.sessionCheckWithoutKey)) {
         ended.add(item);
+      }
     }
   }
   return ended;

@@ -127,8 +127,9 @@ class Worker {
 
   async run(): Promise<WorkerSummary> {
     const { signal } = this.#finished;
-    for (const kind of ["stop", "halt"] as const)
+    for (const kind of ["stop", "halt"] as const) {
       this.#options[kind].addEventListener("abort", () => this.#dispatch({ kind }), { signal });
+    }
     this.#dispatch({ kind: "start" });
     await this.#checkClaims();
     this.#idleTimer?.[Symbol.dispose]();
@@ -144,9 +145,11 @@ class Worker {
   /** Handles one event at a time, although an effect may call a handler that stops the worker. */
   #dispatch(event: WorkerEvent): void {
     if (this.#events.push(event) > 1) return;
-    for (const next of this.#events)
-      for (const effect of this.#machine.handle(next, this.#options.lock.clock.monotonicMs()))
+    for (const next of this.#events) {
+      for (const effect of this.#machine.handle(next, this.#options.lock.clock.monotonicMs())) {
         this.#perform(effect);
+      }
+    }
     this.#events.length = 0;
     this.#watchIdleTime();
     // Each event restarts the time, so that many reports to a healthy agent are not cut off.
@@ -180,8 +183,9 @@ class Worker {
   #await(slot: number, request: Promise<WorkerEvent>): void {
     const failed = (error: unknown): WorkerEvent => {
       if (!isTransientError(error)) this.#failure ??= { error };
-      else if (this.#machine.phase === "working" && this.#outage.recordFailure(slot, error))
+      else if (this.#machine.phase === "working" && this.#outage.recordFailure(slot, error)) {
         this.#options.lock.outages.onRetry?.(error);
+      }
       return { kind: isTransientError(error) ? "outage" : "refused", slot };
     };
     void request.catch(failed).then((event) => {

@@ -131,8 +131,9 @@ export async function configureQueue(
     const isIgnored = cause instanceof StatusError && hasCode(cause.body, codes.noKnownQueueSetting);
     throw isIgnored && maxStalls !== undefined ? new UnsupportedError(noStallsText, { cause }) : cause;
   });
-  if (maxStalls !== undefined && settings.MaxStalls !== maxStalls)
+  if (maxStalls !== undefined && settings.MaxStalls !== maxStalls) {
     throw new UnsupportedError(`${noStallsText}; the other settings were stored`);
+  }
   return settings;
 }
 

@@ -86,15 +86,17 @@ test.each([
 
 /** Lists the events that may follow an effect. */
 function answersTo(effect: string, at: number, isAccepted: boolean): readonly WorkerEvent[] {
-  if (effect === "run")
+  if (effect === "run") {
     return [succeeded, failed, interrupted].map((end) => ({ kind: "ended", slot: at, end }));
+  }
   const outage = { kind: "outage", slot: at } as const;
   const reported = { kind: "reported", slot: at, isAccepted } as const;
-  if (effect === "advance" && isAccepted)
+  if (effect === "advance" && isAccepted) {
     return [
       outage,
       ...(["claimed", "claimed", "empty", "unknown"] as const).map((next) => ({ ...reported, next })),
     ];
+  }
   if (effect === "report" || effect === "advance") return [outage, reported];
   return (["claimed", "claimed", "claimed", "empty", "outage"] as const).map((kind) => ({ kind, slot: at }));
 }

@@ -139,8 +139,9 @@ export class WorkerMachine {
     if (kind === "start" || this.#phase === phase || this.#phase === "halting") return [];
     const effects: WorkerEffect[] = this.#phase === "working" ? [{ kind: "cancel-claims" }] : [];
     [this.#phase, this.#phaseSinceMs] = [phase, nowMs];
-    if (phase === "halting")
+    if (phase === "halting") {
       for (const slot of this.#slots.keys()) effects.push(...this.#abort(slot, "halt"));
+    }
     return effects;
   }
 
@@ -162,8 +163,9 @@ export class WorkerMachine {
       this.#set(slot, { ...state, failures });
       return [{ kind: "report", slot, report: state.report, failures }];
     }
-    if (event.kind === "reported" && event.isAccepted)
+    if (event.kind === "reported" && event.isAccepted) {
       return this.#endReport(event, state.failures > 0, nowMs);
+    }
     this.#set(slot, undefined);
     return [...stop, { kind: "unconfirmed", slot }];
   }
@@ -179,8 +181,9 @@ export class WorkerMachine {
   ): WorkerEffect[] {
     const isWorking = this.#phase === "working";
     if (next !== undefined && next !== "unknown") this.#adaptClaims(next === "claimed");
-    if (next === "claimed")
+    if (next === "claimed") {
       return isWorking ? this.#run(slot, nowMs) : this.#report(slot, { kind: "give-back" }, nowMs);
+    }
     if (next === "unknown" && isWorking) {
       this.#advancesFromMs = nowMs + advancePauseMs;
       return [this.#claim(slot)];
@@ -235,8 +238,9 @@ export class WorkerMachine {
   #claimMore(): WorkerEffect[] {
     const effects: WorkerEffect[] = [];
     const allowed = Math.min(this.#claimsAllowed, this.#jobsLeft);
-    while (this.#claiming.size < allowed && this.#slots.size < this.#concurrency)
+    while (this.#claiming.size < allowed && this.#slots.size < this.#concurrency) {
       effects.push(this.#claim(this.#idle.pop() ?? this.#slots.size));
+    }
     return effects;
   }
 

@@ -108,9 +108,9 @@ function outcomeOf<Value>(
     work(site, call).then(
       (value) => resolve({ kind: "answered", site, value }),
       (error: unknown) => {
-        if (error instanceof ProconsulError)
+        if (error instanceof ProconsulError) {
           resolve({ kind: "failed", site, reason: reasonOf(site, error), error });
-        else reject(error);
+        } else reject(error);
       },
     );
   });

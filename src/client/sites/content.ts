@@ -66,8 +66,9 @@ export async function visitContent(
   visiting: Visit,
 ): Promise<void> {
   if (prefix !== undefined) await visitKeys(prefix, exclude, visiting);
-  for (const kind of new Set(kinds))
+  for (const kind of new Set(kinds)) {
     await (kind === policyKind ? visitPolicies(visiting) : visitEntries(kind, visiting));
+  }
 }
 
 const toKeyContent = pickOf(wireKv.DirEntry, { Key: true, Value: true, Flags: bigInteger });
@@ -80,11 +81,12 @@ async function visitKeys(prefix: string, exclude: readonly string[], visiting: V
   for (const [start, isTree] of await planReads(prefix, visiting)) {
     const reply = await requestKey(client, start, { ...options, query: isTree ? { recurse: "" } : {} });
     if (reply.status === 404) await readAll(reply.body);
-    else
+    else {
       await forEachArrayItem(reply.body, (item) => {
         const { Key: key, ...fields } = toKeyContent(item);
         if (!skipped.some((one) => key.startsWith(one))) visit({ kind: "kv", key, fields });
       });
+    }
     if (mayBeFiltered(client, reply)) throw new HiddenContentError(client, "keys");
   }
 }

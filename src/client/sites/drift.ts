@@ -151,8 +151,9 @@ async function rescan<Result extends Collector>(
     const collector = create();
     const work = async (_: Site, call: SiteCall<Scan>): Promise<Scan> => {
       const scanned = await scan(site, { selection, call }, collector);
-      if (scanned.digest !== digest)
+      if (scanned.digest !== digest) {
         throw new ChangedContentError("its content changed during the comparison");
+      }
       return scanned;
     };
     const [failure] = failuresOf(await askAll([site], work, options));
@@ -188,13 +189,15 @@ class Comparison implements Collector {
     const before = this.#unseen.get(idOf(item))?.fields;
     this.#unseen.delete(idOf(item));
     const paths = before === undefined ? [] : changedPaths(before, after);
-    if (before === undefined || paths.length > 0)
+    if (before === undefined || paths.length > 0) {
       this.#record({ kind, key, change: before === undefined ? "added" : "changed", before, after, paths });
+    }
   }
 
   finish(): Pick<DriftDetail, "differences" | "count"> {
-    for (const { kind, key, fields } of this.#unseen.values())
+    for (const { kind, key, fields } of this.#unseen.values()) {
       this.#record({ kind, key, change: "removed", before: fields, after: undefined, paths: [] });
+    }
     this.#trim();
     return { differences: this.#differences, count: this.#count };
   }

@@ -157,8 +157,9 @@ async function sendTo({ endpoint, transport }: Agent, request: HttpRequest): Pro
 function combinedError(attempts: readonly Attempt[]): NetworkError {
   const reasons = attempts.flatMap(({ result }) => {
     if (result?.kind !== "failed") return [];
-    if (result.error instanceof NetworkError || result.error instanceof DecodeError)
+    if (result.error instanceof NetworkError || result.error instanceof DecodeError) {
       return result.error.message;
+    }
     throw result.error;
   });
   const facts = { errno: "", address: undefined, cause: undefined };

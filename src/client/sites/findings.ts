@@ -86,8 +86,9 @@ function* problemsOf(status: SiteStatus): Generator<Finding> {
       : { severity: "warning", text: `${name} expires soon` };
   }
   const backup = valueOf(status.backup);
-  if (backup !== undefined && atMs - backup.atMs > backup.maxAgeMs)
+  if (backup !== undefined && atMs - backup.atMs > backup.maxAgeMs) {
     yield { severity: "warning", text: "the backup is overdue" };
+  }
 }
 
 /** Spares a mirror that only reconnects. */
@@ -102,20 +103,24 @@ function* problemsOfMirror(
   else if (state === "paused") yield { severity: "warning", text: `${subject} is paused` };
   else if (state === "failing") yield { severity: "warning", text: `${subject} is failing: ${error}` };
   else if (lagMs > lagMsMax) yield { severity: "warning", text: `${subject} lags behind its source` };
-  if (atMs - restoredAtMs < restoreWarningMs)
+  if (atMs - restoredAtMs < restoreWarningMs) {
     yield { severity: "warning", text: `${subject} follows a source that was restored from a snapshot` };
+  }
 }
 
 /** Names the parts that could not be read, those with the same reason together. */
 function* gapsOf(status: SiteStatus): Generator<Finding> {
-  if (valueOf(status.checks)?.isFiltered === true)
+  if (valueOf(status.checks)?.isFiltered === true) {
     yield { severity: "unknown", text: "ACLs may hide checks from the token" };
+  }
   const byReason = new Map<string, readonly string[]>();
   for (const name of factNames) {
     const fact = status[name];
-    if (fact.kind === "unknown" && (fact.reason !== noLeader || status.leader !== ""))
+    if (fact.kind === "unknown" && (fact.reason !== noLeader || status.leader !== "")) {
       byReason.set(fact.reason, [...(byReason.get(fact.reason) ?? []), name]);
+    }
   }
-  for (const [reason, names] of byReason)
+  for (const [reason, names] of byReason) {
     yield { severity: "unknown", text: `${names.join(", ")} unknown: ${reason}` };
+  }
 }

@@ -42,8 +42,9 @@ export function parseSettings(block: JsonRecord): SiteSettings {
     return [key, parse(value, key)];
   });
   const settings = Object.fromEntries(entries) as SiteSettings;
-  if (settings.token_file && settings.token_env)
+  if (settings.token_file && settings.token_env) {
     throw new DecodeError("set token_file or token_env, not both");
+  }
   if (settings.address && settings.addresses) throw new DecodeError("set address or addresses, not both");
   if (settings.ca_file && settings.ca_path) throw new DecodeError("set ca_file or ca_path, not both");
   return settings;
@@ -71,17 +72,20 @@ function parseText(value: unknown, key: string): string {
 
 function parseAddresses(value: unknown, key: string): readonly string[] {
   const list: readonly unknown[] = Array.isArray(value) ? value : [];
-  if (list.length === 0 || list.some((one) => typeof one !== "string"))
+  if (list.length === 0 || list.some((one) => typeof one !== "string")) {
     throw new DecodeError(`${key} must be a list of strings, such as ["a:8500", "b:8500"]`);
+  }
   return list.map((one) => parseText(one, key));
 }
 
 function parseTokenSource(value: unknown, key: string): string {
   const text = parseText(value, key);
-  if (/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/iu.test(text))
+  if (/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/iu.test(text)) {
     throw new DecodeError(`${key} looks like a token, but must name where the token is`);
-  if (key === "token_env" && !/^(?:[A-Za-z_]\w*)?$/u.test(text))
+  }
+  if (key === "token_env" && !/^(?:[A-Za-z_]\w*)?$/u.test(text)) {
     throw new DecodeError("token_env must be the name of an environment variable, without $");
+  }
   return text;
 }
 
@@ -91,8 +95,9 @@ function parseBoolean(value: unknown, key: string): boolean {
 }
 
 function parseWave(value: unknown): number {
-  if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
+  if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0) {
     throw new DecodeError("wave must be a whole number, 0 or more");
+  }
   return value;
 }
 
@@ -101,11 +106,13 @@ function parseLabels(value: unknown): Readonly<Record<string, string>> {
   const blocks = blocksOf(value, 'labels must be a map, such as { region = "eu" }');
   for (const [name, label] of blocks.flatMap((block) => Object.entries(block))) {
     const subject = `the label ${quoteGo(name)}`;
-    if (!/^[^\s=\p{C}]+$/u.test(name))
+    if (!/^[^\s=\p{C}]+$/u.test(name)) {
       throw new DecodeError(`${subject} needs a name without spaces and "="`);
+    }
     if (labels.has(name)) throw new DecodeError(`${subject} is given twice`);
-    if (typeof label !== "string" && typeof label !== "number" && typeof label !== "boolean")
+    if (typeof label !== "string" && typeof label !== "number" && typeof label !== "boolean") {
       throw new DecodeError(`${subject} must be a string`);
+    }
     labels.set(name, String(label));
   }
   return Object.fromEntries(labels);

@@ -35,8 +35,9 @@ export function parseSitesFile(text: string): readonly SiteDefinition[] {
   const named = within("site", () => blocksOf(root["site"])).flatMap((block) => Object.entries(block));
   if (named.length === 0) reject('it has no site; add one, such as: site "ams" { address = "…" }');
   const sites = named.map(([name, value]) => {
-    if (["name", "address"].includes(name) && typeof value === "string")
+    if (["name", "address"].includes(name) && typeof value === "string") {
       reject('a site lacks its name: write site "NAME" { … }');
+    }
     return within(`site ${quoteGo(name)}`, () => parseSite(name, value, defaults));
   });
   assertDistinct(sites);
@@ -64,23 +65,27 @@ function parseDefaults(value: unknown): SiteSettings {
 type ParsedSite = Omit<SiteDefinition, "wave">;
 
 function parseSite(name: string, value: unknown, defaults: SiteSettings): ParsedSite {
-  if (!namePattern.test(name))
+  if (!namePattern.test(name)) {
     throw new DecodeError(
       'a name has up to 64 letters, digits, ".", "_" and "-", and starts with a letter or digit',
     );
+  }
   const [block = {}, second] = blocksOf(value);
   if (second !== undefined) throw new DecodeError("it is given twice");
   const own = parseSettings(block);
   const settings = withDefaults(own, defaults);
-  if (((settings.cert_file ?? "") === "") !== ((settings.key_file ?? "") === ""))
+  if (((settings.cert_file ?? "") === "") !== ((settings.key_file ?? "") === "")) {
     throw new DecodeError("cert_file and key_file must be set together");
+  }
   const addresses = (own.addresses ?? [own.address ?? ""]).map((one) => addressOf(one, own, settings));
   const [address = ""] = addresses;
-  if (new Set(addresses.map(shapeOf)).size > 1)
+  if (new Set(addresses.map(shapeOf)).size > 1) {
     throw new DecodeError("all addresses must have the same scheme and path");
+  }
   const uiUrl = own.ui_url || (address.startsWith("unix:") ? undefined : `${address}/ui/`);
-  if (uiUrl !== undefined && !/^https?:\/\/[^\s/@]+(?:\/\S*)?$/u.test(uiUrl))
+  if (uiUrl !== undefined && !/^https?:\/\/[^\s/@]+(?:\/\S*)?$/u.test(uiUrl)) {
     throw new DecodeError("ui_url must be an http:// or https:// URL without credentials");
+  }
   return { name, labels: settings.labels ?? {}, address, addresses, uiUrl, settings };
 }
 
@@ -98,8 +103,9 @@ function withDefaults(own: SiteSettings, defaults: SiteSettings): SiteSettings {
 /** An address without a scheme uses HTTPS if the site has any TLS setting. */
 function addressOf(address: string, own: SiteSettings, settings: SiteSettings): string {
   if (address === "") throw new DecodeError("address is missing");
-  if (!address.startsWith("unix://") && /[@?#]/u.test(address))
+  if (!address.startsWith("unix://") && /[@?#]/u.test(address)) {
     throw new DecodeError("address must not have credentials, a query or a fragment");
+  }
   const scheme = tlsKeys.some((key) => Boolean(settings[key])) ? "https" : "http";
   const url = address.includes("://") ? address : `${scheme}://${address}`;
   const { endpoint, pathPrefix } = parseAddress(url, false);
@@ -107,8 +113,9 @@ function addressOf(address: string, own: SiteSettings, settings: SiteSettings): 
   const unused = endpoint.secure ? undefined : tlsKeys.find((key) => Boolean(own[key]));
   if (unused !== undefined) throw new DecodeError(`${unused} needs an https:// address`);
   if (endpoint.kind === "unix") return url;
-  if (!/^(?:\[[^\]]+\]|[^:[\]]+)(?::\d+)?$/u.test(endpoint.authority))
+  if (!/^(?:\[[^\]]+\]|[^:[\]]+)(?::\d+)?$/u.test(endpoint.authority)) {
     throw new DecodeError("address must have a host, and may have a port: https://HOST:8501");
+  }
   return `${endpoint.secure ? "https" : "http"}://${endpoint.authority}${pathPrefix}`;
 }
 
@@ -133,8 +140,9 @@ function assertDistinct(sites: readonly ParsedSite[]): void {
       ]);
       const other = targets.get(target);
       if (other === name) throw new DecodeError(`site ${quoteGo(name)}: it lists an address twice`);
-      if (other !== undefined)
+      if (other !== undefined) {
         throw new DecodeError(`site ${quoteGo(name)}: it has the same address as site ${quoteGo(other)}`);
+      }
       targets.set(target, name);
     }
   }

@@ -31,8 +31,9 @@ export function leavesOf(
   } else if (typeof value === "object" && value !== null) {
     // A subset without a filter has only its name.
     if (/(?:^|\.)Subsets\.[^.]+$/u.test(path)) leaves.set(path, true);
-    for (const [name, item] of Object.entries(value))
+    for (const [name, item] of Object.entries(value)) {
       leavesOf(item, path === "" ? name : `${path}.${name}`, leaves);
+    }
   } else if (value !== null && value !== undefined) {
     if (Boolean(value) || userMaps.test(path) || optionalNumbers.test(path)) leaves.set(path, value as Leaf);
   }

@@ -144,16 +144,18 @@ function identify(record: RawRecord): readonly [kind: string, key: string, names
   if (type === "KVS") return ["kv", keyText(kvEntryOf(record).Key)];
   const { json, hasSchema } = renderRecord(record);
   // Only its content identifies a record without a schema. The key is a digest, since the content may be secret.
-  if (!hasSchema)
+  if (!hasSchema) {
     return [opaqueKinds[type] ?? `record-${record.type}`, bytesToHex(sha256(record.value)).slice(0, 16)];
+  }
   const data = parseExactJson(json);
   const key = (...paths: readonly string[]): string =>
     paths
       .map((path) => at(data, ...path.split(".")))
       .filter((part) => (typeof part === "string" ? part !== "" : part === true))
       .join("/");
-  if (type === "ConfigEntry")
+  if (type === "ConfigEntry") {
     return [textAt(data, "Entry", "Kind"), key("Entry.Name") || key("Entry.Kind"), key("Entry.Namespace")];
+  }
   if (type === "Register") {
     if (key("Service.ID") !== "") return ["service", key("PeerName", "Node", "Service.ID")];
     if (key("Check.CheckID") !== "") return ["check", key("PeerName", "Node", "Check.CheckID")];

@@ -68,9 +68,11 @@ function refusalsOf(records: readonly RawRecord[]): readonly string[] {
 function findingsOf(before: StateItems, after: StateItems): readonly ReplayFinding[] {
   const findings: ReplayFinding[] = [];
   // An added item is derived, such as the virtual IP of a service, and loses nothing.
-  for (const { kind, key, change, paths } of diffStates(before, after, { kinds: [], prefixes: [] }))
-    if (change !== "added")
+  for (const { kind, key, change, paths } of diffStates(before, after, { kinds: [], prefixes: [] })) {
+    if (change !== "added") {
       findings.push({ kind, key, outcome: change === "removed" ? "dropped" : "changed", paths });
+    }
+  }
   for (const [kind, items] of before) {
     for (const [key, record] of items) {
       const saved = after.get(kind)?.get(key);

@@ -41,8 +41,9 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
   for (const prefix of prefixes) {
     const listing = await kvReadItems(client, prefix, { consistent: true, recurse: true });
     const actual = listing.found[0]?.Namespace ?? client.namespace;
-    if (foldNamespace(actual) !== foldNamespace(client.namespace))
+    if (foldNamespace(actual) !== foldNamespace(client.namespace)) {
       throw new DecodeError(`the token belongs to the namespace ${actual}: select it with -namespace`);
+    }
     for (const pair of listing.found) live.set(pair.Key, pair);
     isFiltered ||= listing.isFiltered;
   }
@@ -68,11 +69,12 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
     steps,
     ...(warning !== "" && { warning }),
     async *apply() {
-      for await (const outcomes of kvChange(client, [...changes.keys()]))
+      for await (const outcomes of kvChange(client, [...changes.keys()])) {
         yield outcomes.map(({ step, refusal }) => ({
           step: must(changes.get(step), "each outcome belongs to a step"),
           refusal: hasCode(refusal, codes.staleIndex) ? modifiedText : refusal,
         }));
+      }
     },
   };
 }
@@ -145,8 +147,9 @@ function planKey(
   }).flatMap(([name, differs]) => (differs ? [name] : []));
   if (differing.length === 0) return undefined;
   if (!isUtf8Key(entry.Key)) return skip(notUtf8);
-  if (!includeLocked && pair !== undefined && pair.Session !== "")
+  if (!includeLocked && pair !== undefined && pair.Session !== "") {
     return skip(`session ${pair.Session} holds it`);
+  }
   // A claimed queue item is a job that has not finished.
   const isLock = entry.Session !== "" && parentOfSequenceKey(key) === undefined;
   if (!includeLocked && isLock) return skip("a session held it in the snapshot");

@@ -137,8 +137,9 @@ function planPair({ saved, live }: Pair, context: PairContext): Planned | undefi
   const reason =
     exemption ?? missing ?? (live === undefined ? rules.creationExemption?.(saved.fields, facts) : undefined);
   if (reason !== undefined) return { action: "skip", note: reason };
-  if (live === undefined)
+  if (live === undefined) {
     return { action: "create", note: rules.hasGeneratedId ? "with a new ID" : "", body };
+  }
   return { action: "update", note: paths.join(", "), body };
 }
 

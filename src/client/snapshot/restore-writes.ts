@@ -52,10 +52,11 @@ async function applyWrite(
   { step, rules, id, modifyIndex, body }: ObjectWrite,
 ): Promise<boolean> {
   const { routes } = rules;
-  if (routes === undefined)
+  if (routes === undefined) {
     return body === undefined
       ? deleteEntry(client, { kind: step.kind, name: id }, modifyIndex)
       : writeEntry(client, body, modifyIndex);
+  }
   const isNew = step.action === "create";
   // These routes have no check-and-set. A read just before the write leaves a gap of one request.
   if (!(isNew && rules.hasGeneratedId)) {

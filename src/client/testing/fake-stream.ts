@@ -56,8 +56,9 @@ export class FakeStream {
         const woken = this.#wake.promise;
         for (const write of this.#writes.filter(({ index }) => index > at)) {
           at = write.index;
-          for (const prefix of prefixes)
+          for (const prefix of prefixes) {
             if (write.key.startsWith(prefix)) yield bytesOf(eventOf(write, `kv:${prefix}`));
+          }
         }
         const error = await Promise.race([woken, hungUp]);
         if (error !== undefined) throw error;

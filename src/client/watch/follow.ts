@@ -131,8 +131,9 @@ async function* connect(
       signal: timeout.signal,
     });
     // Guards against a catch-all page from something other than an agent.
-    if (header("content-type")?.startsWith("text/event-stream") !== true)
+    if (header("content-type")?.startsWith("text/event-stream") !== true) {
       throw new DecodeError("the response is not an event stream");
+    }
     for await (const event of serverEvents(body, eventBytesMax)) {
       timeout.renew(silenceMs);
       yield event;

@@ -33,8 +33,9 @@ test.each([
 });
 
 test("a given or edited address stays", () => {
-  for (const text of [file("10.0.0.5", "10.0.0.7"), `${givenAddressNote}\nbind_addr = "10.0.0.5"`])
+  for (const text of [file("10.0.0.5", "10.0.0.7"), `${givenAddressNote}\nbind_addr = "10.0.0.5"`]) {
     expect(current(text, network({ "eth0.7": ["10.0.0.6/8"] }))).toBe(text);
+  }
 });
 
 test("a public address is replaced by a public one", () => {

@@ -63,8 +63,9 @@ export function withCurrentAddress(
   warn?: (message: string) => void,
 ): ConfigSource {
   const [, old, name] = notePattern.exec(source.text) ?? [];
-  if (old === undefined || !source.text.includes(`= "${old}"`) || interfaceOf(network, old) !== undefined)
+  if (old === undefined || !source.text.includes(`= "${old}"`) || interfaceOf(network, old) !== undefined) {
     return source;
+  }
   const [current] = network
     .interfaces()
     .filter((one) => one.name === name)

@@ -13,8 +13,9 @@ export function allInterfaces(host: HostNetwork): readonly IfAddr[] {
   return host.interfaces().flatMap((one) =>
     one.addresses.map((text): IfAddr => {
       const socket = parseSocketAddress(text);
-      if (socket === undefined)
+      if (socket === undefined) {
         throw new AddressTemplateError(`unable to create an IP address from ${quoteGo(text)}`);
+      }
       return { socket, interface: one, label: one.labels?.[text] };
     }),
   );

@@ -75,8 +75,9 @@ export function ifMath(operation: Operation, list: readonly IfAddr[]): readonly 
   return list.map((one) => {
     try {
       const run = Object.hasOwn(operations, lower) ? operations[lower] : undefined;
-      if (run === undefined)
+      if (run === undefined) {
         throw new AddressTemplateError(`unsupported math operation: ${quoteGo(operation.name)}`);
+      }
       return { ...one, socket: run(operation, one.socket) };
     } catch (error) {
       if (!(error instanceof AddressTemplateError)) throw error;

@@ -40,8 +40,9 @@ function toBig(bytes: Uint8Array): bigint {
 /** The address in bytes, 4 or 16. */
 export function addressBytes(value: bigint, width: 32 | 128): Uint8Array {
   const bytes = new Uint8Array(width / 8);
-  for (let at = bytes.length - 1, rest = value; at >= 0; at -= 1, rest >>= 8n)
+  for (let at = bytes.length - 1, rest = value; at >= 0; at -= 1, rest >>= 8n) {
     bytes[at] = Number(rest & 255n);
+  }
   return bytes;
 }
 

@@ -73,11 +73,12 @@ function detectAddress(
   const idle =
     running.length > 0 ? [] : network.interfaces().filter((one) => isIdle(one) && one.flags.includes("up"));
   const [address, ...more] = [...running, ...idle.flatMap((one) => one.addresses.flatMap(candidate))];
-  if (address === undefined)
+  if (address === undefined) {
     return {
       address: bound,
       problem: `No ${kind} address found. Set 'bind_addr' or 'advertise_addr' to an address of this host.`,
     };
+  }
   if (more.length === 0) return { address };
   return {
     address,
@@ -155,9 +156,9 @@ function readBind(context: BuildContext): string {
 function readClient(context: BuildContext): readonly string[] {
   const before = context.problems.count;
   const addresses = readAddresses(context, "client_addr");
-  if (addresses.some((address) => address.kind === "unix"))
+  if (addresses.some((address) => address.kind === "unix")) {
     context.problems.add("client_addr cannot be a unix socket");
-  else if (addresses.length === 0 && context.problems.count === before) {
+  } else if (addresses.length === 0 && context.problems.count === before) {
     context.problems.warn(
       "client_addr is empty, client services (DNS, HTTP, HTTPS, GRPC) will not be listening for connections",
     );
@@ -213,9 +214,9 @@ function readAdvertised(context: BuildContext, bind: string, host: HostAddresses
   const mustDetect = isAny(configured) && problems.count === before && !isAny(lanText);
   const detected = mustDetect ? detectAddress(context, configured, host) : undefined;
   if (detected?.problem !== undefined) {
-    if (given === undefined && lanText !== "")
+    if (given === undefined && lanText !== "") {
       problems.warn(`advertise_addr yields no address. ${detected.problem}`);
-    else problems.stop(detected.problem);
+    } else problems.stop(detected.problem);
   }
   const lan = detected?.address ?? configured;
   const wan = readIp(context, "advertise_addr_wan") ?? lan;
@@ -299,8 +300,9 @@ export function buildAddresses(
   const listen = (path: KeyPath<"string">, port: number | undefined): readonly ListenAddress[] =>
     listenAddresses(context, { path, port, client });
   const dns = listen("addresses.dns", ports.dns);
-  if (dns.some((address) => address.kind === "unix"))
+  if (dns.some((address) => address.kind === "unix")) {
     context.problems.stop("DNS address cannot be a unix socket");
+  }
   // RPC and gossip listen on each advertised family. Binding "::" fails on a host without IPv6.
   const advertisesIpv6 = "lan_ipv6" in tagged || "wan_ipv6" in tagged;
   const clusterBind = (address = bind): string =>

@@ -28,8 +28,9 @@ function readSink({ problems }: BuildContext, name: string, sink: SettingTree): 
   oneOf("format", ["json"]);
   const guarantee = oneOf("delivery_guarantee", ["best-effort", "enforced"]);
   const path = textOf(sink["path"]);
-  if (path === undefined || path.endsWith("/"))
+  if (path === undefined || path.endsWith("/")) {
     problems.add(`${fieldPath}.path: the name of a file is needed`);
+  }
   const statuses = textsOf(sink["statuses"]);
   if (guarantee === "enforced" && statuses.length > 0) {
     // The status is known only after the request has run, too late to reject it.

@@ -22,11 +22,13 @@ export function buildEtcd(context: BuildContext): EtcdConfig | undefined {
     return undefined;
   }
   if (given.length === 0) problems.stop(`'consensus = "etcd"' requires etcd.endpoints or -etcd-endpoint`);
-  if (settings.bool("bootstrap") === true || (settings.number("bootstrap_expect") ?? 0) !== 0)
+  if (settings.bool("bootstrap") === true || (settings.number("bootstrap_expect") ?? 0) !== 0) {
     problems.warn("bootstrap and bootstrap_expect have no effect with etcd: the first server to start leads");
+  }
   const requestBytesMax = settings.number("etcd.max_request_bytes") ?? 0;
-  if (requestBytesMax < requestBytesMin)
+  if (requestBytesMax < requestBytesMin) {
     problems.stop(`etcd.max_request_bytes cannot be ${requestBytesMax}. Must be at least ${requestBytesMin}`);
+  }
   const endpoints = given.map((text, at) => parseEndpoint(context, text.trim(), at + 1));
   return {
     endpoints,
@@ -46,8 +48,9 @@ function parseEndpoint({ problems }: BuildContext, text: string, number: number)
   const [, scheme, host, port = defaultPort] =
     /^(https?):\/\/([\w.-]+|\[[\d.:a-f]+\])(?::(\d{1,5}))?\/?$/iu.exec(text) ?? [];
   if (text.includes("@")) problems.stop(`${name} has a user: use etcd.username and etcd.password`);
-  else if (scheme === undefined || Number(port) < 1 || Number(port) > 65_535)
+  else if (scheme === undefined || Number(port) < 1 || Number(port) > 65_535) {
     problems.stop(`${name} must have the form http://HOST:PORT or https://HOST:PORT`);
+  }
   return `${scheme?.toLowerCase()}://${host}:${port}`;
 }
 
@@ -70,10 +73,12 @@ function buildUser(
   const passwordFile = nonEmpty(settings.text("etcd.password_file"));
   const sources = [nonEmpty(settings.text("etcd.password")), passwordFile].filter((one) => one !== undefined);
   if (username === undefined && sources.length > 0) problems.stop("an etcd password requires etcd.username");
-  if (username !== undefined && sources.length !== 1)
+  if (username !== undefined && sources.length !== 1) {
     problems.stop("etcd.username requires either etcd.password or etcd.password_file");
-  if (username !== undefined && endpoints.some((url) => url.startsWith("http:")))
+  }
+  if (username !== undefined && endpoints.some((url) => url.startsWith("http:"))) {
     problems.warn("the etcd password is sent unencrypted: use https endpoints");
+  }
   return { username, passwordFile };
 }
 
@@ -84,9 +89,14 @@ function buildEtcdTls({ settings, problems }: BuildContext, endpoints: readonly 
     keyFile: nonEmpty(settings.text("etcd.tls.key_file")),
     serverName: nonEmpty(settings.text("etcd.tls.server_name")),
   };
-  if ((tls.certFile === undefined) !== (tls.keyFile === undefined))
+  if ((tls.certFile === undefined) !== (tls.keyFile === undefined)) {
     problems.stop("etcd.tls.cert_file and etcd.tls.key_file must be set together");
-  if (Object.values(tls).some((one) => one !== undefined) && endpoints.some((url) => url.startsWith("http:")))
+  }
+  if (
+    Object.values(tls).some((one) => one !== undefined) &&
+    endpoints.some((url) => url.startsWith("http:"))
+  ) {
     problems.stop("etcd.tls is set, but an endpoint in etcd.endpoints begins with http://: use https://");
+  }
   return tls;
 }

@@ -63,8 +63,9 @@ export function buildLimits(context: BuildContext): LimitsConfig {
   const isMode = mode === "disabled" || mode === "permissive" || mode === "enforcing";
   if (!isMode) problems.add(`limits.request_limits.mode: invalid mode: ${JSON.stringify(mode)}`);
   const txnMaxOps = settings.number("limits.txn_max_ops") ?? defaultTxnOpsMax;
-  if (txnMaxOps < 1 || txnMaxOps > txnOpsCeiling)
+  if (txnMaxOps < 1 || txnMaxOps > txnOpsCeiling) {
     problems.add(`limits.txn_max_ops must be between 1 and ${txnOpsCeiling}, but is ${txnMaxOps}`);
+  }
   return {
     httpMaxConnsPerClient: limit(settings.number("limits.http_max_conns_per_client")),
     httpRatePerClient: rate(settings.number("limits.http_max_rate_per_client")),

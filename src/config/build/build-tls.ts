@@ -116,8 +116,9 @@ export function buildTls(context: BuildContext): TlsConfig {
   const version = minVersion(context, "defaults") ?? "TLS_AUTO";
   const defaults: Defaults = { version, suites: suites(context, "defaults", version) ?? [] };
   const caKeyFile = nonEmpty(settings.text("tls.internal_rpc.ca_key_file"));
-  if (caKeyFile !== undefined && settings.bool("server") !== true)
+  if (caKeyFile !== undefined && settings.bool("server") !== true) {
     context.problems.stop("tls.internal_rpc.ca_key_file is only valid on servers: its holder can act as one");
+  }
   return {
     internalRpc: {
       ...buildProtocol(context, "internal_rpc", defaults),

@@ -189,15 +189,17 @@ function problemOfUnits(values: CaSettingsReader): string | undefined {
 function ttlProblem(settings: CommonCaSettings): string | undefined {
   const { rootTtlMs: root, intermediateTtlMs: intermediate, leafTtlMs: leaf } = settings;
   const text = renderGoDurationMs;
-  if (root < intermediate)
+  if (root < intermediate) {
     return `root cert TTL is set and is not greater than intermediate cert ttl. root cert ttl: ${text(root)}, intermediate cert ttl: ${text(intermediate)}`;
+  }
   if (leaf < leafTtlMs.min) return `leaf cert TTL must be greater or equal than ${text(leafTtlMs.min)}`;
   if (leaf > leafTtlMs.max) return `leaf cert TTL must be less than ${text(leafTtlMs.max)}`;
   // Renewal starts at half the lifetime. The certificate must not expire before the next renewal check.
   if (intermediate < 3 * renewalCheckMs) return "Intermediate Cert TTL must be greater or equal than 3h";
   // An intermediate certificate is served with leaf certificates and must outlive them.
-  if (intermediate < 3 * leaf)
+  if (intermediate < 3 * leaf) {
     return `Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=${text(3 * leaf)}).`;
+  }
   return undefined;
 }
 
@@ -206,12 +208,14 @@ const sizes = { ec: [224, 256, 384, 521], rsa: [2048, 4096] } as const;
 function keyProblem(values: CaSettingsReader): string | undefined {
   const type = values.text("PrivateKeyType") || "ec";
   const bits = values.number("PrivateKeyBits", 256);
-  if (type === "ec")
+  if (type === "ec") {
     return sizes.ec.some((size) => size === bits)
       ? undefined
       : "EC key length must be one of (224, 256, 384, 521) bits";
-  if (type === "rsa")
+  }
+  if (type === "rsa") {
     return sizes.rsa.some((size) => size === bits) ? undefined : "RSA key length must be 2048 or 4096 bits";
+  }
   return "private key type must be either 'ec' or 'rsa'";
 }
 
@@ -229,8 +233,9 @@ export function builtInSettings(given: JsonObject): BuiltInSettings {
   const values = new CaSettingsReader(given);
   const privateKey = values.text("PrivateKey");
   const rootCert = values.text("RootCert");
-  if (privateKey === "" && rootCert !== "")
+  if (privateKey === "" && rootCert !== "") {
     throw new CaSettingsError("must provide a private key when providing a root cert");
+  }
   const mayCrossSign = !values.flag("DisableCrossSigning");
   return { ...commonSettings(given), privateKey, rootCert, supportsCrossSigning: mayCrossSign };
 }

@@ -63,16 +63,18 @@ function checkShape(problems: Problems, service: ServiceDefinition): void {
   if (meta !== undefined) problems.add(`invalid meta for service ${name}: ${meta}`);
   const weights = weightsProblem(decoded.Weights);
   if (weights !== undefined) problems.add(`Invalid weight definition for service ${name}: ${weights}`);
-  if (socket !== undefined && (port !== undefined || address !== undefined))
+  if (socket !== undefined && (port !== undefined || address !== undefined)) {
     problems.add(`service ${name} cannot have both socket path ${socket} and address/port`);
+  }
   for (const problem of valueProblems(decoded)) problems.add(problem);
   for (const check of Checks) hasDurations(problems, check);
   const sidecar = Connect?.SidecarService;
   if (sidecar === undefined) return;
   checkShape(problems, sidecar);
   if ((sidecar.ID ?? "") !== "") problems.add("sidecar_service can't specify an ID");
-  if (sidecar.Connect?.SidecarService !== undefined)
+  if (sidecar.Connect?.SidecarService !== undefined) {
     problems.add("sidecar_service can't have a nested sidecar_service");
+  }
 }
 
 /** Validates a service, its checks and its sidecar, and records all errors. */
@@ -105,8 +107,9 @@ export function requireDefinitionNames(
     if (Name === "") problems.stop('Failed to register service "": Service name missing');
   }
   for (const { ID, Name } of checks) {
-    if ((ID ?? "") === "" && (Name ?? "") === "")
+    if ((ID ?? "") === "" && (Name ?? "") === "") {
       problems.stop("Failed to register check '': CheckID missing");
+    }
   }
   problems.throwIfAny();
 }

@@ -31,8 +31,9 @@ function checkIdentity({ problems }: BuildContext, config: Config): void {
   if (config.primaryDatacenter !== config.datacenter) {
     stop(basicNameProblem("primary_datacenter", config.primaryDatacenter));
   }
-  if (config.dataDir === undefined && !config.devMode)
+  if (config.dataDir === undefined && !config.devMode) {
     problems.stop("data_dir cannot be empty", "Pass -data-dir=PATH, or -dev to keep the data in memory.");
+  }
   if (config.nodeName === "") stop("node_name cannot be empty");
   if (config.nodeId !== undefined) {
     const problem = nodeIdProblem(config.nodeId);

@@ -104,8 +104,9 @@ export function ignoredKeyWarnings(config: Config): readonly string[] {
   const given = allKeys.filter(({ path, reload }) => {
     if (reload === "internal" || !isIgnoredKey(path) || /[[<]/u.test(path)) return false;
     const value = settingAt(settings.tree, path);
-    if (value === undefined || isOff(path, value) || newerKeys.some(([newer]) => newer === path))
+    if (value === undefined || isOff(path, value) || newerKeys.some(([newer]) => newer === path)) {
       return false;
+    }
     return !presets.some((tree) => stringifyExact(settingAt(tree, path)) === stringifyExact(value));
   });
   const newer = newerKeyWarnings(config);

@@ -14,8 +14,9 @@ export function warnOfIgnoredServiceFields(
   service: SettingTree,
   label = `service ${JSON.stringify(service["name"] ?? "")}`,
 ): void {
-  if (!isEmptySetting(service["locality"]))
+  if (!isEmptySetting(service["locality"])) {
     problems.warn(`${label}: ${ignoredWarning("locality", locality)}`);
+  }
   const sidecar = settingAt(service, "connect.sidecar_service");
   if (isTree(sidecar)) warnOfIgnoredServiceFields(problems, sidecar, `sidecar of ${label}`);
 }

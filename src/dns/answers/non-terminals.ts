@@ -71,10 +71,11 @@ export class NonTerminals {
 
   /** Returns `true` if a lookup that found nothing names the end of a dotted tag or of a dotted node name. */
   async isDottedSuffix(reading: ReadContext, lookup: Lookup): Promise<boolean> {
-    if (lookup.kind === "node")
+    if (lookup.kind === "node") {
       return (
         (await unlessFailed(reading, this.#hasNodeBelow(reading, lookup.node, lookup.locality))) === true
       );
+    }
     if (lookup.kind !== "service" || lookup.tag === "") return false;
     const all = await this.#instances(reading, { ...lookup, tag: "" });
     const tagged = filterSliced(all, ({ Service }) => Service !== null && hasTagBelow(Service, lookup.tag));

@@ -86,8 +86,9 @@ export function targetOf(context: RecordContext, instance: CheckServiceNode): In
   const ownIp = recordAddress(chosen);
   if (ownIp !== undefined) return { kind: "address", address: ownIp };
   // The service address equals the QNAME. Use the node's address to avoid a CNAME loop.
-  if (fullName(chosen) === context.questionName && nodeIp !== undefined)
+  if (fullName(chosen) === context.questionName && nodeIp !== undefined) {
     return { kind: "node", address: nodeIp };
+  }
   return hostTarget(chosen);
 }
 
@@ -108,8 +109,9 @@ export function instanceRecords(
   if (target.kind === "none") return nothing;
   const isService = questionType === dnsType.SRV;
   if (target.kind === "name") {
-    if (isService)
+    if (isService) {
       return { answers: [serviceRecord(context, instance, target.name)], additional: found.resolved };
+    }
     const alias: DnsRecord = { name: questionName, ttl, data: { kind: "CNAME", target: target.name } };
     return { answers: [alias, ...found.resolved], additional: [] };
   }

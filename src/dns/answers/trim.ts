@@ -79,8 +79,9 @@ export function trim(
   // Measure non-EDNS responses uncompressed, since a forwarder may decompress them.
   // An alias chain with one address cannot be shortened, so it counts compressed.
   const fitted = fit(shorter, { bytesMax, compress: options.compress && (!isCut || limit === neededCount) });
-  if (fitted.message.answers.length < neededCount)
+  if (fitted.message.answers.length < neededCount) {
     return { message: { ...fitted.message, truncated: true }, trimmed: true };
+  }
   return { message: fitted.message, trimmed: isCut || fitted.trimmed };
 }
 

@@ -75,14 +75,16 @@ export class AnswerPlan {
     asked: SimpleQuery,
     timeSeconds: number,
   ): MaybeSliced<Uint8Array | undefined> {
-    if (this.#choice === undefined)
+    if (this.#choice === undefined) {
       return this.#writeParts(writer, asked, { parts: this.#fixed, timeSeconds });
+    }
     const { compression: compress, udpAnswerLimit, aRecordLimit = Infinity } = this.#settings;
     const trimming = { network: asked.network, udpAnswerLimit, compress };
     const limit = maxAnswers({ type: asked.questionType, ednsBytes: asked.ednsBytes }, trimming);
     const picked = this.#choice.pick(this.#isService ? limit : Math.min(limit, aRecordLimit));
-    if (picked === undefined || "length" in picked)
+    if (picked === undefined || "length" in picked) {
       return this.#writeParts(writer, asked, { parts: picked, timeSeconds });
+    }
     return afterWork(picked, (parts) => this.#writeParts(writer, asked, { parts, timeSeconds }));
   }
 
@@ -154,8 +156,9 @@ export class AnswerPlan {
       const marker = writer.length;
       if (!writer.record(part.answer)) return undefined;
       const extra = part.extras[0];
-      if (extra !== undefined && !isRepeated(seen, extra.owner))
+      if (extra !== undefined && !isRepeated(seen, extra.owner)) {
         laterBytes += compress ? extra.bytesMin : extra.plainBytes;
+      }
       if (count > 0 && writer.length + laterBytes > bytesMax) {
         writer.length = marker;
         break;

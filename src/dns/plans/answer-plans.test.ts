@@ -77,8 +77,9 @@ describe("cached answers", () => {
       { ...web, ednsBytes: 1232 },
       { ...web, ednsBytes: 65_535 },
       { ...web, network: "tcp" as const },
-    ])
+    ]) {
       expect(await quick(local, hints)).toEqual(await slow(local, hints));
+    }
   });
 
   test.each([false, true])(

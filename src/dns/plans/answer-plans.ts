@@ -60,8 +60,9 @@ export class AnswerPlans {
     { query, startMs }: { readonly query: SimpleQuery; readonly startMs: number },
   ): Shortcut | Promise<Shortcut> {
     const { clock } = this.#deps;
-    if (lastContactMs === undefined || isTooStale(entry.settings, lastContactMs * millisecondNs))
+    if (lastContactMs === undefined || isTooStale(entry.settings, lastContactMs * millisecondNs)) {
       return this.#drop(entry);
+    }
     const use = { lastContactMs, startMs };
     try {
       const answer = entry.plan.encodeResponse(this.#writer, query, Math.floor(clock.wallMs() / 1_000));
@@ -141,15 +142,17 @@ interface Resolved {
 
 function isQuestion(question: Uint8Array, bytes: Uint8Array, { questionEnd }: SimpleQuery): boolean {
   if (question.length !== questionEnd - questionStart) return false;
-  for (let index = 0; index < question.length; index += 1)
+  for (let index = 0; index < question.length; index += 1) {
     if (question[index] !== bytes[questionStart + index]) return false;
+  }
   return true;
 }
 
 /** FNV-1a of the question. */
 function hashOf(bytes: Uint8Array, { questionEnd }: SimpleQuery): number {
   let hash = 0x811c9dc5 | 0;
-  for (let at = questionStart; at < questionEnd; at += 1)
+  for (let at = questionStart; at < questionEnd; at += 1) {
     hash = Math.imul(hash ^ (bytes[at] ?? 0), 0x01000193);
+  }
   return hash;
 }

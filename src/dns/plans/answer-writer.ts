@@ -47,8 +47,9 @@ export class AnswerWriter {
     this.#reserve(options.endCount);
     this.#bytes.set(question.bytes, headerBytes);
     this.length = headerBytes + question.bytes.length;
-    for (let index = 0; index < question.name.ends.length; index += 1)
+    for (let index = 0; index < question.name.ends.length; index += 1) {
       this.#recordOffset(question.name.ends[index] ?? 0, headerBytes + (question.name.starts[index] ?? 0));
+    }
   }
 
   /** Returns `false` if the record does not fit; the message is then invalid. */

@@ -24,7 +24,7 @@ test.each([250, 1_000])("picks that pause in turns each get every address of %i 
   const parts = partsOf(length);
   let running = [0, 1, 2].map(() => asSliced(parts.pick(4_096)));
   let roundCount = 0;
-  for (; running.length > 0; roundCount += 1)
+  for (; running.length > 0; roundCount += 1) {
     running = running.filter((work) => {
       const step = work.next();
       if (step.done !== true) return true;
@@ -32,5 +32,6 @@ test.each([250, 1_000])("picks that pause in turns each get every address of %i 
       expect(new Set(step.value?.map(({ same }) => same)).size).toBe(250);
       return false;
     });
+  }
   expect(roundCount).toBeGreaterThan(1);
 });

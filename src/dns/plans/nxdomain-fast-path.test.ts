@@ -128,8 +128,9 @@ describe("the NXDOMAIN fast path", () => {
   test("retains nothing of distinct names", async () => {
     const catalog = new Catalog([], true);
     const local = resolverFixture(catalog);
-    for (let index = 0; index < 100; index += 1)
+    for (let index = 0; index < 100; index += 1) {
       expect(await quick(local, { name: `gone-${index}.service.consul.`, type: dnsType.A })).toBeDefined();
+    }
     expect(catalog.retainedCount).toBe(0);
   });
 });

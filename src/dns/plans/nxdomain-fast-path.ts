@@ -124,8 +124,9 @@ const isUpperCase = (byte: number): boolean => byte >= 0x41 && byte <= 0x5a;
  */
 function nameBefore(bytes: Uint8Array, domainAt: number, domain: Uint8Array): string | undefined {
   if (domainAt <= headerBytes) return undefined;
-  for (let index = 0; index < domain.length; index += 1)
+  for (let index = 0; index < domain.length; index += 1) {
     if (bytes[domainAt + index] !== domain[index]) return undefined;
+  }
   const text = new Uint8Array(domainAt - headerBytes);
   let at = headerBytes;
   let length = 0;
@@ -177,8 +178,9 @@ function write(
     answer[questionEnd + pointer] = pointerFlag | (target >> 8);
     answer[questionEnd + pointer + 1] = target & 255;
   }
-  for (let index = 0; index < 4; index += 1)
+  for (let index = 0; index < 4; index += 1) {
     answer[questionEnd + serialAt + index] = (timeSeconds >>> (24 - 8 * index)) & 255;
+  }
   if (hasEdns) {
     const optAt = questionEnd + soa.length;
     answer[11] = 1;

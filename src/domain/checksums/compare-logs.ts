@@ -17,8 +17,9 @@ export function compareLogs(ours: readonly LogChecksum[], theirs: readonly LogCh
   for (const one of ours.toSorted((a, b) => a.Index - b.Index)) {
     const sum = sums.get(keyOf(one));
     if (sum === undefined || one.Index >= conflict) continue;
-    if (sum !== one.Sum)
+    if (sum !== one.Sum) {
       return { kind: "different", from: Math.max(one.First, equalThrough + 1), through: one.Index };
+    }
     equalThrough = one.Index;
   }
   if (conflict < Infinity) return { kind: "different", from: conflict, through: conflict };

@@ -14,12 +14,13 @@ interface Log {
 }
 
 function apply({ from = 1, through, termOf = () => 2, odd }: Log, chains = new LogChains(start)): LogChains {
-  for (let index = from; index <= through; index += 1)
+  for (let index = from; index <= through; index += 1) {
     chains.add({
       index,
       term: termOf(index),
       data: utf8.encode(index === odd ? "odd" : index % 7 === 0 ? "" : "entry"),
     });
+  }
   return chains;
 }
 

@@ -21,10 +21,12 @@ test.each(rows)("%s is recognized after any hops, but not in a name", (_name, co
     relayed,
     `can't read "a\\"b": ${text}`,
     `rpc error: code = Unknown desc = ${text}`,
-  ])
+  ]) {
     expect(hasCode(error, code)).toBe(true);
-  for (const name of [text, `a: ${text}`, `": ${text}`, `\\": ${text}`])
+  }
+  for (const name of [text, `a: ${text}`, `": ${text}`, `\\": ${text}`]) {
     expect(hasCode(`failed to lock key ${JSON.stringify(name)}`, code)).toBe(false);
+  }
   expect(leadingCode(`failed: ${text}`, [code])).toBeUndefined();
 });
 

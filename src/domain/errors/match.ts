@@ -26,8 +26,9 @@ function partsOf({ text }: ErrorCode): readonly string[] {
 function startsWithParts(text: string, [first = "", ...rest]: readonly string[], isWhole: boolean): boolean {
   if (!text.startsWith(first)) return false;
   if (rest.length === 0) return !isWhole || text.length === first.length;
-  for (let at = first.length; at < text.length && text[at] !== " "; at += 1)
+  for (let at = first.length; at < text.length && text[at] !== " "; at += 1) {
     if (startsWithParts(text.slice(at + 1), rest, isWhole)) return true;
+  }
   return false;
 }
 

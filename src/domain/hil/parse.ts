@@ -231,8 +231,9 @@ function parseError({ line, column }: Position, text: string): HilError {
 
 function integer({ text, at }: Token): bigint {
   const value = BigInt(text);
-  if (value > int64Max)
+  if (value > int64Max) {
     throw parseError(at, `invalid integer: strconv.Atoi: parsing "${text}": value out of range`);
+  }
   return value;
 }
 

@@ -93,6 +93,7 @@ test("excessive nesting is rejected", () => {
     `\${${"(".repeat(5_000)}1${")".repeat(5_000)}}`,
     `\${${"-".repeat(5_000)}1}`,
     '${"'.repeat(5_000),
-  ])
+  ]) {
     expect(() => HilTemplate.parse(deep)).toThrow(HilError);
+  }
 });

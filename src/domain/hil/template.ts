@@ -62,8 +62,9 @@ function checkNames(node: HilNode, names: HilNames): void {
   const fail = (text: string): never => {
     throw new HilError(`${node.at.line}:${node.at.column}: ${text}`);
   };
-  if (node.kind === "variable" && !names.variables.has(node.name))
+  if (node.kind === "variable" && !names.variables.has(node.name)) {
     fail(`unknown variable accessed: ${node.name}`);
+  }
   if (node.kind !== "call") return;
   if (!names.functions.has(node.name)) fail(`unknown function called: ${node.name}`);
   if (node.args.length !== 1) fail(`${node.name}: expected 1 arguments, got ${node.args.length}`);
@@ -135,8 +136,9 @@ function typedCall(node: Extract<HilNode, { kind: "call" }>): Typed {
   const { name, at } = node;
   const [given] = node.args.map(typedOf);
   const argument = given === undefined ? undefined : converted(given, "int");
-  if (argument === undefined)
+  if (argument === undefined) {
     throw typeError(at, `${name}: argument 1 should be type int, got type ${given?.type ?? "int"}`);
+  }
   return { type: "string", value: (scope) => scope.call(name, argument.value(scope) as bigint) };
 }
 
@@ -249,8 +251,9 @@ function nonZero(divisor: bigint): bigint {
 function typedConditional(node: Extract<HilNode, { kind: "conditional" }>): Typed {
   const [given, yes, no] = [typedOf(node.condition), typedOf(node.yes), typedOf(node.no)];
   const condition = converted(given, "bool");
-  if (condition === undefined)
+  if (condition === undefined) {
     throw typeError(node.at, `condition must be type bool, not type ${given.type}`);
+  }
   // If one branch is a string, the other branch determines the type.
   const type = yes.type === "string" ? no.type : yes.type;
   const [first, second] = [converted(yes, type), converted(no, type)];

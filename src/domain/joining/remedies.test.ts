@@ -13,6 +13,11 @@ test.each([
 });
 
 test("advised commands quote the node name", () => {
-  for (const text of [agentTokenRemedy("a b", "dc1"), survivorRemedy("a b"), awaitsRestoreRemedies("a b")[0]])
+  for (const text of [
+    agentTokenRemedy("a b", "dc1"),
+    survivorRemedy("a b"),
+    awaitsRestoreRemedies("a b")[0],
+  ]) {
     expect(text).toContain("='a b'");
+  }
 });

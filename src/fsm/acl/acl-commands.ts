@@ -60,8 +60,9 @@ function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Grou
     // A row's namespace decides what it grants, so it is never left to the proposer.
     const Namespace = scope.namespace;
     const named = foldNamespace((given.get("Namespace") as string | undefined) ?? "");
-    if (named !== "" && named !== Namespace)
+    if (named !== "" && named !== Namespace) {
       return new Refusal(`The row belongs to the namespace ${quoteGo(named)}`);
+    }
     const row = admit(named === Namespace ? given : given.with({ Namespace } as Partial<T>));
     if (typeof row === "string") return new Refusal(row);
     if (row === undefined) continue;
@@ -141,16 +142,19 @@ function tokenProblem(
   if (isTakenElsewhere(scope, token)) return "The AccessorID or SecretID is already in use";
   const method = token.get("AuthMethod");
   const methodScope = scope.in(foldNamespace(token.get("AuthMethodNamespace")));
-  if (method !== "" && !isReplicated && !has(methodScope, aclAuthMethods, method))
+  if (method !== "" && !isReplicated && !has(methodScope, aclAuthMethods, method)) {
     return `No such auth method with Name: ${method}`;
+  }
   const grants = ["ServiceIdentities", "NodeIdentities", "TemplatedPolicies"] as const;
   const hasGrant = (): boolean => grants.some((field) => (token.get(field)?.length ?? 0) > 0);
-  if (needsPrivileges && toPolicies.found + toRoles.found === 0 && !hasGrant())
+  if (needsPrivileges && toPolicies.found + toRoles.found === 0 && !hasGrant()) {
     return "Token has no privileges";
+  }
   const stored = aclTokens.table.get(scope, accessor.toLowerCase());
   if (stored === undefined) return undefined;
-  if (!isSameId(scope, stored.get("AccessorID"), accessor))
+  if (!isSameId(scope, stored.get("AccessorID"), accessor)) {
     return "The ACL Token AccessorID field is immutable";
+  }
   return stored.get("SecretID") === secret ? undefined : "The ACL Token SecretID field is immutable";
 }
 
@@ -238,8 +242,9 @@ function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork
   if (method === undefined) return;
   const isLocal = method.get("TokenLocality") !== "global";
   for (const rule of aclBindingRules.table.scan(scope).walk("")) {
-    if (rule.get("AuthMethod").toLowerCase() === key)
+    if (rule.get("AuthMethod").toLowerCase() === key) {
       deleteAll(scope, aclBindingRules, [index, [rule.get("ID")]]);
+    }
     yield;
   }
   const deleteIfIssued = (token: Encoded<AclToken>): void => {
@@ -264,8 +269,9 @@ function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork
 export const aclCommands: readonly AnyCommand[] = [
   encodedCommand(aclWrites.bootstrap, (scope, index, request) => {
     const [done, reset] = [scope.maxIndex(bootstrapIndex), request.get("ResetIndex")];
-    if (done !== 0 && reset !== done)
+    if (done !== 0 && reset !== done) {
       return new Refusal(reset === 0 ? codes.bootstrapDone.text : "Invalid ACL bootstrap reset index");
+    }
     const token = request.child("Token", AclToken);
     const problem = tokenProblem(scope, token, {});
     if (problem !== undefined) return new Refusal(`failed inserting bootstrap token: ${problem}`);
@@ -337,8 +343,9 @@ export const aclCommands: readonly AnyCommand[] = [
   ),
   {
     ...encodedCommand(aclWrites.deleteAuthMethods, function* (scope, index, request) {
-      for (const name of request.get("AuthMethodNames") ?? [])
+      for (const name of request.get("AuthMethodNames") ?? []) {
         yield* deleteAuthMethod(scope, index, name.toLowerCase());
+      }
     }),
     isLong: () => true,
   },

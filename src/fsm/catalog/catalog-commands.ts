@@ -88,8 +88,9 @@ export const deregisterCommand: Command<Stamped<DeregisterRequest>, Refusal | un
     ServiceID === "" || sessions.first(scope, ["byNode", foldName(Node)]) !== undefined,
   apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp }) => {
     const rows = store.peer(PeerName);
-    if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0)
+    if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0) {
       return new Refusal(codes.missingService.text);
+    }
     const removal = store.withStamp({ stamp: Stamp ?? null }, () => {
       if (ServiceID !== "") return deleteService(rows, index, node, ServiceID);
       return CheckID === "" ? deleteNode(rows, index, node) : deleteCheck(rows, index, node, CheckID);
@@ -129,8 +130,9 @@ function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotReco
 /** The default namespace has written the nodes. */
 function* namespaceRecords(view: Scope): Generator<SnapshotRecord> {
   const base = LoggedRegistration.make({ PeerName: view.peerName });
-  for (const { node, row } of services.scan(view).values())
+  for (const { node, row } of services.scan(view).values()) {
     yield record({ ...base, Node: nodes.get(view, node)?.Node ?? node, Service: snapshotRow(row) });
+  }
   for (const Check of checks.scan(view).values()) yield record({ ...base, Node: Check.Node, Check });
 }
 

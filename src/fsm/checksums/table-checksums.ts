@@ -36,8 +36,9 @@ export function* tableChecksums(records: Iterable<SnapshotRecord>): SlicedWork<T
   for (const { kind, value } of records) {
     const { table: Table, codec, isOptional } = kind;
     let total = tables.get(Table);
-    if (total === undefined)
+    if (total === undefined) {
       tables.set(Table, (total = { Table, IsOptional: isOptional === true, Records: 0, Sum: 0 }));
+    }
     codec.encode(writer, value as never);
     const outer = new MsgpackReader(writer.take());
     const reader = Table === wrappedTable ? outer.embedded() : outer;
@@ -76,8 +77,9 @@ function hashValue(reader: MsgpackReader, ignored: readonly string[]): number {
       return hashBytes(reader.unread());
     case "array": {
       let hash = 0;
-      for (let left = reader.arrayHeader() ?? 0; left > 0; left -= 1)
+      for (let left = reader.arrayHeader() ?? 0; left > 0; left -= 1) {
         hash = mix(hash, hashValue(reader, ignored));
+      }
       return hash;
     }
     case "map":

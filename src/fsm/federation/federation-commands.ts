@@ -26,12 +26,13 @@ export const federationCommand = encodedCommand(write, (store, index, request) =
   });
   const empty = encodeMsgpack(FederationStateRequest, FederationStateRequest.make({ Op: "upsert" }));
   if (key === "") federationStates.touch(store, index);
-  else
+  else {
     federationStates.put(
       store,
       index,
       new Encoded(FederationStateRequest, empty).with({}, { State: stored.bytes }),
     );
+  }
   return true;
 });
 

@@ -43,8 +43,9 @@ export const invitationCommand: Command<InvitationCommand, Refusal | undefined |
 };
 
 function create(scope: Scope, index: number, invitation: StoredInvitation): Refusal | undefined {
-  if (invitations.scan(scope).size >= invitationLimits.count)
+  if (invitations.scan(scope).size >= invitationLimits.count) {
     return new Refusal(`${invitationLimits.count} invitations exist; revoke some, or share one with -uses`);
+  }
   if (invitations.has(scope, invitation.ID)) return new Refusal("the random ID is in use; try again");
   invitations.put(scope, index, invitation);
   return undefined;
@@ -63,11 +64,12 @@ function spend(
   if (problem !== undefined) return new Refusal(problem);
   invitations.put(scope, index, { ...invitation, Used: invitation.Used + 1 });
   invitationUses.put(scope, index, Use);
-  for (const token of Tokens ?? [])
+  for (const token of Tokens ?? []) {
     upsertEncoded(scope, aclTokens.table, {
       row: new Encoded(AclToken, encodeMsgpack(AclToken, token)),
       index,
     });
+  }
   recordJoin(scope, Use.Node, {
     Index: index,
     Stamp,

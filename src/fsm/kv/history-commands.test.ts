@@ -94,8 +94,9 @@ test("every version has the value that the key had at its index, and a restored 
         states.set(`${key} ${at + 1}`, kvs.get(first.store, key)?.Value);
         for (const { Version, Deleted, Value } of completeWork(kvVersions(first.store, key)).value) {
           // The same buffer, not a copy.
-          if ((Deleted ? undefined : Value) !== states.get(`${key} ${Version}`))
+          if ((Deleted ? undefined : Value) !== states.get(`${key} ${Version}`)) {
             wrong.push(`${key} ${Version}`);
+          }
         }
       }
     }

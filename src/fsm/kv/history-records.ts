@@ -66,43 +66,49 @@ function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = kvHistoryLog.read(view);
   if (history.timeMs === 0) return;
   const changes = history.toArray();
-  for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0))
+  for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0)) {
     yield recordOf("key-history", {
       KeyJournal: { Time: history.timeMs, CompactAtBytes: history.compactAtBytes, Changes },
     });
+  }
 }
 
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = healthHistoryLog.read(view);
   if (history.bytes === 0) return;
   const transitions = history.toArray();
-  for (const Transitions of runsOf(transitions, ({ Output }) => Output.length))
+  for (const Transitions of runsOf(transitions, ({ Output }) => Output.length)) {
     yield recordOf("health-history", {
       HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions },
     });
+  }
 }
 
 function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
   const log = activityLog.read(view);
   if (log.bytes === 0) return;
   const entries = log.toArray();
-  for (const Entries of runsOf(entries, ({ Name }) => Name.length))
+  for (const Entries of runsOf(entries, ({ Name }) => Name.length)) {
     yield recordOf("activity", { Activity: { CompactAtBytes: log.compactAtBytes, Entries } });
+  }
 }
 
 function* lockDelayRecords(view: Scope): Iterable<SnapshotRecord> {
-  for (const LockDelays of runsOf(recordedLockDelays(view), ({ Key }) => Key.length))
+  for (const LockDelays of runsOf(recordedLockDelays(view), ({ Key }) => Key.length)) {
     if (LockDelays.length > 0) yield recordOf("lock-delays", { LockDelays });
+  }
 }
 
 function* receiptRecords(view: Scope): Iterable<SnapshotRecord> {
-  for (const Receipts of runsOf(receipts.all(view), (row) => receipts.spec.bytesOf?.(row) ?? 0))
+  for (const Receipts of runsOf(receipts.all(view), (row) => receipts.spec.bytesOf?.(row) ?? 0)) {
     if (Receipts.length > 0) yield recordOf("receipts", { Receipts });
+  }
 }
 
 function* sequenceRecords(view: Scope): Iterable<SnapshotRecord> {
-  for (const Sequences of runsOf(sequenceMarks.all(view), ({ Prefix }) => Prefix.length))
+  for (const Sequences of runsOf(sequenceMarks.all(view), ({ Prefix }) => Prefix.length)) {
     if (Sequences.length > 0) yield recordOf("sequence-marks", { Sequences });
+  }
 }
 
 function restore(

@@ -32,8 +32,9 @@ test("compactions and the history's own commands show readers nothing while they
       const command = randomHistoryCommand(rng, index);
       const before = digestOf(plainStore);
       let outcome = pausing.apply(index, command);
-      for (; outcome instanceof PausedCommand; outcome = outcome.resume(), pauses += 1)
+      for (; outcome instanceof PausedCommand; outcome = outcome.resume(), pauses += 1) {
         expect(digestOf(store), `seed ${seed}, index ${index}`).toBe(before);
+      }
       completeCommand(plain.apply(index, command));
     }
     expect(digestOf(store)).toBe(digestOf(plainStore));
@@ -44,8 +45,9 @@ test("compactions and the history's own commands show readers nothing while they
 test("a compaction at the end of a command leaves what compacting at each change does", () => {
   const rng = seededRng(1);
   const [atOnce, deferred] = [new KvHistoryLog(), new KvHistoryLog()];
-  for (const log of [atOnce, deferred])
+  for (const log of [atOnce, deferred]) {
     log.limits = new HistoryLimits({ MaxTotalBytes: 1 << 20, Rules: null });
+  }
   let compactions = 0;
   const started = Array.from({ length: 3_000 }, (_, Index) => {
     const Key = utf8ByteString(String(rng.below(300)));
@@ -85,7 +87,8 @@ test("a namespace keeps its keys for readers until its removal commits", () => {
   const paused = fsm.apply(3, command("remove"));
   expect(paused).toBeInstanceOf(PausedCommand);
   let outcome = paused;
-  for (; outcome instanceof PausedCommand; outcome = outcome.resume())
+  for (; outcome instanceof PausedCommand; outcome = outcome.resume()) {
     expect(kvs.has(store.in("team"), "k")).toBe(true);
+  }
   expect(kvs.has(store.in("team"), "k")).toBe(false);
 });

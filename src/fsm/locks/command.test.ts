@@ -60,14 +60,16 @@ function run(seed: number): string[] {
     const result = completeCommand(fsm.apply(index, command));
     expect(completeCommand(follower.apply(index, command)), `seed ${seed}, index ${index}`).toEqual(result);
     if (result instanceof Refusal) events.add(result.text);
-    for (const scope of namespaceScopes(store))
+    for (const scope of namespaceScopes(store)) {
       for (const row of contenders.all(scope)) {
         const broken = brokenInvariant(scope, row);
         if (broken !== undefined) throw new Error(`seed ${seed}, index ${index}: ${broken}`);
         events.add(`${row.State} ${row.Mode}`);
       }
-    for (const scope of namespaceScopes(store))
+    }
+    for (const scope of namespaceScopes(store)) {
       for (const [group] of kvs.counts(scope).entries()) events.add(`${group.split("/")[0]} item`);
+    }
     if (index % 200 > 0) continue;
     follower.restore(Buffer.concat([...follower.snapshot()]));
     expect(contentsOf(restored)).toEqual(contentsOf(store));

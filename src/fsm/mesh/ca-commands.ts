@@ -71,8 +71,9 @@ function setConfig(
   { config, isCas }: { readonly config: Encoded<CaConfiguration>; readonly isCas: boolean },
 ): true | Refusal {
   const before = caConfigs.get(scope, caConfigKey);
-  if (isCas && (before?.get("ModifyIndex") ?? 0) !== config.get("ModifyIndex"))
+  if (isCas && (before?.get("ModifyIndex") ?? 0) !== config.get("ModifyIndex")) {
     return new Refusal("ModifyIndex did not match existing", { keepsChanges: true });
+  }
   // An empty ClusterID keeps the existing one.
   const keepsId = before !== undefined && config.get("ClusterID") === "";
   const row = keepsId ? config.with({}, { ClusterID: before.raw("ClusterID") }) : config;
@@ -83,13 +84,15 @@ function setConfig(
 /** Replaces all roots by check-and-set. Like Consul, does not refuse an index that does not match. */
 function setRoots(scope: Scope, index: number, request: Encoded<CaRequest>): Refusal | undefined {
   const roots = request.children("Roots", CaRoot);
-  if (roots.filter((root) => root.get("Active")).length !== 1)
+  if (roots.filter((root) => root.get("Active")).length !== 1) {
     return new Refusal("there must be exactly one active CA");
+  }
   if (caRoots.lastIndex(scope) !== request.get("Index")) return undefined;
   const ids = roots.map(caRoots.spec.key);
   if (ids.includes("")) return new Refusal("Missing CA Root ID");
-  for (const id of caRoots.all(scope).map(caRoots.spec.key))
+  for (const id of caRoots.all(scope).map(caRoots.spec.key)) {
     if (!ids.includes(id)) caRoots.delete(scope, index, id);
+  }
   for (const row of roots) upsertEncoded(scope, caRoots, { row, index });
   return undefined;
 }

@@ -60,8 +60,9 @@ describe("the log of a Consul server", () => {
       [...aclCommands, ...caCommands, ...configCommands, federationCommand].some(
         ({ type }) => type === ((bytes[0] ?? 0) & 127),
       )
-    )
+    ) {
       fsm.apply(index, bytes);
+    }
   }
   const ours = recordsOf(store);
   const theirs = vectorsOf<Vector>("fsm_snapshot.json").flatMap(({ type, hex }) =>
@@ -246,8 +247,9 @@ test("unknown command types are skipped, counted and reported once", () => {
   const fsm = new Fsm(new StateStore(), configCommands, []);
   const reported: number[] = [];
   fsm.onGap((type) => reported.push(type));
-  for (const type of [35, 35, 99, 35 + 128])
+  for (const type of [35, 35, 99, 35 + 128]) {
     expect(fsm.apply(reported.length + 1, Uint8Array.of(type, 0xc0))).toBeUndefined();
+  }
   expect(reported).toEqual([35, 99]);
   expect([...fsm.gaps]).toEqual([
     [35, 2],

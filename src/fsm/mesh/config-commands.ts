@@ -125,8 +125,9 @@ function* upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): Sl
   if (refusal !== undefined) return refusal;
   const { kind, fields } = given;
   const protocol = kind === "proxy-defaults" ? protocolOf(fields) : "";
-  if (protocol === undefined && !hasLegacyRules(scope))
+  if (protocol === undefined && !hasLegacyRules(scope)) {
     return new Refusal("'protocol' expected type 'string'");
+  }
   const before = configEntries.get(scope, given.key);
   const isCounted = before === undefined && given.namespace !== anyNamespace;
   const full = isCounted ? newObjectProblem(scope.in(given.namespace), { isReplicated: true }) : undefined;

@@ -47,8 +47,9 @@ export function* graphProblem(scope: Scope, change: Change): SlicedWork<string |
 
 function* graphProblems(scope: Scope, change: Change): SlicedProblems {
   const { entry, isGone } = change;
-  if (!isGone && (entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults"))
+  if (!isGone && (entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults")) {
     yield* permissiveProblems(scope, entry);
+  }
   const listed: ListEntries = function* (kind) {
     for (const one of walkEntriesOf(scope, kind)) if (!isSame(one, entry)) yield one;
     if (!isGone && isOf(kind, entry)) yield entry;

@@ -71,10 +71,11 @@ function put(
   const other = others.find(
     (one) => one.TargetPrefix.startsWith(target) || target.startsWith(one.TargetPrefix),
   );
-  if (other !== undefined)
+  if (other !== undefined) {
     return conflict(
       `the target ${quoteGoBytes(target)} overlaps ${quoteGoBytes(other.TargetPrefix)} of the mirror ${quoteGo(other.Name)}`,
     );
+  }
   // Keys that the mirror did not cover before are local ones, which only a first copy guards.
   const kept = existing !== undefined && coversNoMore(given, existing) ? existing : undefined;
   const row: StoredMirror = {
@@ -107,10 +108,11 @@ function change(mirror: StoredMirror, index: number, command: MirrorCommand): St
       if (mirror.PausedAt !== 0) return mirror;
       return restarted({ ...mirror, PausedAt: command.Time, Deletion: null, Confirmed: "" }, index);
     case "resume":
-      if (Confirm !== "" && Confirm !== mirror.Deletion?.ID)
+      if (Confirm !== "" && Confirm !== mirror.Deletion?.ID) {
         return conflict(
           `no deletion with the ID ${quoteGo(Confirm)} awaits confirmation: read the mirror again`,
         );
+      }
       if (isRunning(mirror)) return mirror;
       return restarted({ ...mirror, PausedAt: 0, Deletion: null, Confirmed: Confirm }, index);
     case "feeds":

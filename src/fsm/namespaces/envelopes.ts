@@ -103,8 +103,9 @@ export function withinQuota(
     (result) => result instanceof NamespaceRefusal,
   );
   return afterWork(outcome, (result) => {
-    if (result instanceof NamespaceRefusal)
+    if (result instanceof NamespaceRefusal) {
       assert(isSameValue(usageOf(store), before), "a refused write uses no quota");
+    }
     return result;
   });
 }
@@ -125,9 +126,11 @@ export function namespacesPart(scoped: readonly SnapshotPart[]): SnapshotPart {
             inner.kind.codec.encode(writer, inner.value as never);
           },
         };
-        for (const part of parts)
-          for (const record of part.records(scope, lastIndex))
+        for (const part of parts) {
+          for (const record of part.records(scope, lastIndex)) {
             yield snapshotRecord({ ...record.kind, type: envelopeType, codec }, record);
+          }
+        }
       }
     },
     restore: [
@@ -137,8 +140,9 @@ export function namespacesPart(scoped: readonly SnapshotPart[]): SnapshotPart {
         codec: { decode: (reader) => decodeEnvelope(byType, reader) },
         put: (root, { namespace, type, body }, lastIndex) => {
           const record = byType.get(type);
-          if (record === undefined || !namespaces.has(root, namespace))
+          if (record === undefined || !namespaces.has(root, namespace)) {
             throw new DecodeError(`Unrecognized msg type ${type} in namespace ${JSON.stringify(namespace)}`);
+          }
           if ("put" in record) record.put(root.storeOf(namespace), body as never, lastIndex);
           else completeWork(record.putAll(root.storeOf(namespace), [body as never]));
         },

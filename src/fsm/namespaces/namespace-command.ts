@@ -45,8 +45,9 @@ function upsert(
   { Namespace: given, Policy }: Omit<NamespaceCommand, "Op">,
 ): Namespace | Refusal {
   const existing = getNamespace(scope, given.Name);
-  if (existing !== undefined && existing.DeletedAt !== 0)
+  if (existing !== undefined && existing.DeletedAt !== 0) {
     return new Refusal(errorText(codes.deletedNamespace, given.Name));
+  }
   const quota = given.Quota ?? existing?.Quota ?? null;
   const Quota = quota !== null && Object.values(quota).some((limit) => limit > 0) ? quota : null;
   const row = {
@@ -65,8 +66,9 @@ function upsert(
     openNamespace(created);
     openNamespaceAcls(created, index, Policy);
     // Query indexes stay above those of an earlier namespace of this name.
-    for (const table of [kvs.index, sessions.index, servicesIndex, checksIndex])
+    for (const table of [kvs.index, sessions.index, servicesIndex, checksIndex]) {
       created.setIndex(table, index);
+    }
   }
   return row;
 }
@@ -92,8 +94,9 @@ function* remove(scope: Scope, index: number, { Name }: Namespace): SlicedWork<u
   if (overrides.scan(removed).size > 0) recordLogUse(scope, index, "override");
   yield* removeNamespaceTokens(removed, index);
   yield* removeNamespaceEntries(removed, index);
-  for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))
+  for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed))) {
     systemMetadata.delete(scope, index, Key);
+  }
   for (const catalog of [removed, ...removed.peers()]) yield* forgetTenant(catalog);
   yield* scope.eraseChanges((entry) => entry.Namespace === Name);
   removed.discardNamespace();

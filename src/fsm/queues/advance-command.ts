@@ -18,8 +18,9 @@ export const advanceCommand = keyCommand<AdvanceRequest, TxnResponse>({
   touches: (request) => [{ name: queueOf(request), extent: "tree" }],
   receipt: txnRules.receipt,
   apply: (scope, index, { Key, Session }) => {
-    if (Session === "" || finishItem(scope, index, { Op: "ack", Key, Session }).Status !== "done")
+    if (Session === "" || finishItem(scope, index, { Op: "ack", Key, Session }).Status !== "done") {
       return TxnResponse.make({ Errors: [{ OpIndex: 0, What: codes.sessionCheckFailed.text }] });
+    }
     claimItem(scope, index, { Key: queueOf({ Key }), Session });
     return TxnResponse.make({ Index: index });
   },

@@ -132,11 +132,12 @@ function arrive(draw: Draw): Uint8Array {
 function consume(draw: Draw): Uint8Array {
   const Op = draw.pick("claim", "claim", "ack", "advance", "release");
   const entry = randomEntry(draw);
-  if (Op === "advance")
+  if (Op === "advance") {
     return encodeCommand(
       advanceCommand,
       AdvanceRequest.make({ Key: entry.Key, Session: entry.Session, Stamp: draw.Stamp }),
     );
+  }
   const Delay = draw.pick(null, null, 0, 1e9);
   const IsUncounted = draw.pick(false, false, true);
   return coordinate(draw, {
@@ -176,8 +177,9 @@ function write(draw: Draw): Uint8Array {
 
 function randomOperation(draw: Draw): TxnOp {
   const Verb = draw.pick(...verbs, "add", "sequence", "renew", "check-session", "destroy");
-  if (Verb === "destroy")
+  if (Verb === "destroy") {
     return TxnOp.make({ Session: { Verb: "delete", Session: Session.make({ ID: randomSession(draw) }) } });
+  }
   const DirEnt = { ...randomEntry(draw), ...(Verb === "sequence" && { Key: queue }) };
   return TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt, Delay: draw.pick(0, 0, 1e9) }) });
 }

@@ -22,8 +22,8 @@ import { features, type Feature } from "../../wire/gossip/features.ts";
 
 /** Applies the transaction with which a secondary datacenter of Consul before 1.9 replicates intentions. */
 function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
-  for (const { Intention } of ops)
-    if (Intention?.Mutation === null && Intention.Op !== "delete-all")
+  for (const { Intention } of ops) {
+    if (Intention?.Mutation === null && Intention.Op !== "delete-all") {
       completeWork(
         applyIntention(
           scope,
@@ -31,6 +31,8 @@ function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[])
           new Encoded(IntentionRequest, encodeMsgpack(IntentionRequest, Intention)),
         ),
       );
+    }
+  }
   return TxnResponse.make({ Index: index });
 }
 

@@ -101,8 +101,9 @@ export class GossipNode implements MemberPool {
     const addresses = new Set(this.members().map(gossipAddressOf));
     this.#running.cores.serf(() => {
       this.#snapshot.retain(new Set(this.members().map(({ name }) => name)));
-      for (const peer of ignores ? this.#formerPeers : [])
+      for (const peer of ignores ? this.#formerPeers : []) {
         if (!addresses.has(peer.slice(peer.lastIndexOf("/") + 1))) this.#snapshot.ignore(peer);
+      }
     });
     this.#formerPeers = [];
   }

@@ -243,8 +243,9 @@ test("forged messages affect only the view of other nodes", async () => {
           message: { kind: "pushPull", join: false, nodes: [], userState: new Uint8Array(0) },
           timeoutMs: 5000,
         });
-        if (response.kind !== "answered" || response.message.kind !== "pushPull")
+        if (response.kind !== "answered" || response.message.kind !== "pushPull") {
           throw new Error(JSON.stringify(response));
+        }
         // The state must be re-encodable, which shows that no invalid value was accepted.
         encodeStream(plain, response.message, "dialler");
         expect(victim.localMember()).toMatchObject({ status: "alive", address: "10.0.0.1" });

@@ -77,9 +77,9 @@ export class SwimEffectRunner {
     const { client, input, log } = this.#deps;
     log.debug(`memberlist: Initiating push/pull sync with: ${node ?? ""} ${to.host}:${to.port}`);
     const response = await client.call({ to, node, message, timeoutMs });
-    if (response.kind === "answered")
+    if (response.kind === "answered") {
       input({ kind: "exchangeAnswered", exchangeId, message: response.message });
-    else input({ kind: "exchangeFailed", exchangeId, reason: response.text });
+    } else input({ kind: "exchangeFailed", exchangeId, reason: response.text });
   }
 
   #measure(metric: SwimMetric): void {

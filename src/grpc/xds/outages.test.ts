@@ -59,10 +59,12 @@ function startAgent(proxy: NodeService = sidecar): MeshWorld {
     { ...db, Service: { ...sidecar, TaggedAddresses: { virtual: { Address: "10.9.9.9", Port: 0 } } } },
   ];
   const Services = [{ Name: "db" }];
-  for (const name of ["Health.ServiceNodes", "Internal.ServiceDump", "PreparedQuery.Execute"])
+  for (const name of ["Health.ServiceNodes", "Internal.ServiceDump", "PreparedQuery.Execute"]) {
     respond(world, name, () => ({ Nodes }));
-  for (const name of ["Internal.IntentionUpstreams", "Catalog.ServiceList"])
+  }
+  for (const name of ["Internal.IntentionUpstreams", "Catalog.ServiceList"]) {
     respond(world, name, () => ({ Services }));
+  }
   respond(world, "Catalog.ListDatacenters", () => ["dc1", "dc2"]);
   const link = GatewayService.make({
     Service: { ...GatewayService.zero.Service, Name: "db" },
@@ -109,12 +111,13 @@ class FakeEnvoy {
     const session = new Session({ isSotw: false, encode: () => new Uint8Array() });
     const quiet = { nonce: "", refusal: undefined, subscribe: [], unsubscribe: [], versions: {} };
     const secrets = ["roots", "leaf~web", "leaf~db"];
-    for (const kind of kinds)
+    for (const kind of kinds) {
       session.receive(kind, {
         ...quiet,
         subscribe: kind === "secret" ? secrets : [],
         versions: this.held[kind],
       });
+    }
     for await (const state of world.states.watch({ id: "web-proxy", node: "", token }, world.ending.signal)) {
       const { resources, gaps } = findGaps(state, resourcesOf(state));
       const of = (kind: ResourceKind) =>
@@ -126,8 +129,9 @@ class FakeEnvoy {
         const { kind, put, removed, nonce } = reply;
         for (const { name, version } of put) this.held[kind][name] = version;
         // Envoy subscribes to the other kinds by name, and is never told to remove them.
-        if (kind === "cluster" || kind === "listener")
+        if (kind === "cluster" || kind === "listener") {
           for (const name of removed) Reflect.deleteProperty(this.held[kind], name);
+        }
         session.receive(kind, { ...quiet, nonce });
       }
     }
@@ -152,8 +156,9 @@ test.each(Object.entries(proxies))(
       if (failing === "leaf") world.leafError = new NoServersError();
       await envoy.connect(world);
       expect([failing, envoy.held, envoy.error]).toEqual([failing, before, undefined]);
-      if (failing !== "leaf" || proxy.Kind !== "mesh-gateway")
+      if (failing !== "leaf" || proxy.Kind !== "mesh-gateway") {
         expect(world.staleProxies.list()).toMatchObject([{ id: "web-proxy" }]);
+      }
     }
   },
 );
@@ -235,8 +240,9 @@ test.each(Object.entries(proxies))(
       "Internal.ServiceDump",
       "Internal.IntentionUpstreams",
       "PreparedQuery.Execute",
-    ])
+    ]) {
       respond(world, name, () => ({ ResultsFilteredByACLs: true }));
+    }
     await deleteToken(world, /^(?:Health|DiscoveryChain)\./u);
     const { cluster, endpoint, listener } = envoy.held;
     expect([cluster, endpoint, Object.keys(listener)]).toEqual([

@@ -128,8 +128,9 @@ export class ProxyStream {
     if (state === undefined || !("jwtProviders" in state)) return;
     const refused = providersNamedIn(reason, state.jwtProviders);
     if (refused.length === 0) return;
-    for (const { Name } of refused)
+    for (const { Name } of refused) {
       this.#logOnce("error", `Envoy cannot load the JWT provider ${Name}, so its tokens are rejected`);
+    }
     this.#update({ ...state, jwtProviders: state.jwtProviders.filter((one) => !refused.includes(one)) })
       ?.then(() => this.#send())
       .catch((error: unknown) => this.#logOnce("warn", messageOf(error)));
@@ -170,8 +171,9 @@ export class ProxyStream {
   #handleSotw(message: Uint8Array): DiscoveryRequest {
     const request = readSotw(message);
     const { kind, names } = request;
-    if (kind !== undefined && this.#session.handleSotwRequest(kind, names, request))
+    if (kind !== undefined && this.#session.handleSotwRequest(kind, names, request)) {
       this.#reportNack(kind, request);
+    }
     return request;
   }
 
@@ -188,8 +190,9 @@ export class ProxyStream {
     const encodeFailure = decodeProblem(
       () => (bytes = this.#deps.encode(resourceTypes[kind], resource.json)),
     );
-    if (encodeFailure !== undefined)
+    if (encodeFailure !== undefined) {
       this.#logOnce("error", `the ${kind} ${JSON.stringify(name)} is ignored: ${encodeFailure}`);
+    }
     if (kind === "endpoint" && bytes !== undefined) this.#deps.shared.encoded.set(resource, bytes);
     return bytes;
   }
@@ -207,8 +210,9 @@ export class ProxyStream {
     this.#isSending = true;
     const write = this.#deps.isSotw ? writeSotw : writeDelta;
     try {
-      for (let next = this.#session.next(); next !== undefined; next = this.#session.next())
+      for (let next = this.#session.next(); next !== undefined; next = this.#session.next()) {
         await reply(this.#deps.call, write(next));
+      }
     } finally {
       this.#isSending = false;
     }

@@ -90,11 +90,12 @@ export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): P
 /** Throws `GrpcError` for an Envoy that is too old. */
 function queryOf({ id, nodeName, namespace, version }: ProxyNode, call: GrpcCall): ProxyQuery {
   const [major = 0, minor = 0] = (version ?? "").split(".").map(Number);
-  if (major === 1 && minor < minorVersionMin)
+  if (major === 1 && minor < minorVersionMin) {
     throw new GrpcError(
       "invalidArgument",
       `Envoy ${version} is too old: the minimum supported version is 1.${minorVersionMin}`,
     );
+  }
   const named = requestedNamespace({ namespace, partition: "" });
   return { id, node: nodeName, token: tokenOf(call), ...(named !== "" && { namespace: named }) };
 }

@@ -37,8 +37,9 @@ class Proxy {
 
   answers({ kind, nonce, put }: Reply): void {
     const isRefused = put.some(({ name }) => name === this.stubborn);
-    if (this.session.receive(kind, { ...quiet, nonce, refusal: isRefused ? "no" : undefined }))
+    if (this.session.receive(kind, { ...quiet, nonce, refusal: isRefused ? "no" : undefined })) {
       this.refusals += 1;
+    }
   }
 
   /** Returns the responses sent before any ACK. */

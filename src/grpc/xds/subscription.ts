@@ -72,8 +72,9 @@ export class Subscription {
     this.#isOpen = true;
     if (isFirst) {
       this.#isWildcard = subscribe.length === 0;
-      for (const [name, version] of Object.entries(versions))
+      for (const [name, version] of Object.entries(versions)) {
         if (!this.#forgotten.has(name)) this.#sentVersions.set(name, version);
+      }
     }
     for (const name of subscribe) {
       if (name === wildcard) this.#isWildcard = true;

@@ -26,8 +26,9 @@ export async function parseAclObject<T extends { readonly ID: string }>(
 ): Promise<Addressed<T>> {
   const given = await parseAclBody(request, codec, `${what} decoding failed`);
   const ID = pathSuffix(request);
-  if (given.value.ID !== "" && given.value.ID !== ID)
+  if (given.value.ID !== "" && given.value.ID !== ID) {
     throw new HttpError(400, `${what} ID in URL and payload do not match`);
+  }
   return given.map((value) => ({ ...value, ID }));
 }
 

@@ -39,8 +39,9 @@ async function parseAuthMethod(
 ): Promise<Addressed<{ readonly AuthMethod: AclAuthMethod }>> {
   const name = pathSuffix(request);
   const body = await parseAclBody(request, AclAuthMethod, "AuthMethod decoding failed");
-  if (name !== "" && body.value.Name !== "" && body.value.Name !== name)
+  if (name !== "" && body.value.Name !== "" && body.value.Name !== name) {
     throw new HttpError(400, "AuthMethod Name in URL and payload do not match");
+  }
   return body.map((given) => ({ AuthMethod: { ...given, Name: given.Name || name } }));
 }
 

@@ -31,8 +31,9 @@ function setup(): Fixture {
       return AclTokenResponse.make({ Token: isKnown ? AclToken.make({ AccessorID: "a1" }) : null });
     }
     const { Order, AccessorID, DurationMs } = AclRecordRequest.make(args);
-    if (AccessorID === "foreign")
+    if (AccessorID === "foreign") {
       throw new RpcError("rpc error making call: rpc: can't find method ACL.Record");
+    }
     orders.push(`${Order} ${AccessorID} ${DurationMs}`);
     const isRunning = orders.some((order) => order.startsWith("start"));
     const tape = { Node: "s1", Running: true, Notes: seen, Dropped: 0 };

@@ -103,8 +103,9 @@ test("a policy's name may have a slash, escaped once or twice", async () => {
     "builtin/global-read-only",
     "builtin%2Fglobal-read-only",
     "builtin%252Fglobal-read-only",
-  ])
+  ]) {
     expect(rowOf(await send(`GET /v1/acl/policy/name/${name}`)).Name).toBe("builtin/global-read-only");
+  }
 });
 
 test("a clone keeps the token's permissions, and a second delete returns 404", async () => {

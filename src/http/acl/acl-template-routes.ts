@@ -57,11 +57,12 @@ async function preview(request: RoutedRequest): Promise<HttpResponse> {
       : decodeAclBody({ request, body }, AclTemplateVariables, "Failed to decode request body").value;
   const use = { TemplateName, TemplateVariables };
   const problem = templateUseProblem(use);
-  if (problem !== undefined)
+  if (problem !== undefined) {
     throw new HttpError(
       codes.invalidTemplatedPolicy.status,
       `${codes.invalidTemplatedPolicy.text}: ${problem}`,
     );
+  }
   const policy = must(templatedPolicy(use), "a valid use of a template renders");
   return jsonResponse(request, renderJson(AclPolicy, policyRow({ ...policy, datacenters: null })));
 }

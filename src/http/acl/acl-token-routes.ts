@@ -105,8 +105,9 @@ async function parseCreation(request: RoutedRequest): Promise<Addressed<TokenCha
 async function parseUpdate(request: RoutedRequest): Promise<Addressed<TokenChange>> {
   const given = await parseAclBody(request, AclToken, decodingFailed);
   const AccessorID = pathSuffix(request);
-  if (given.value.AccessorID !== "" && given.value.AccessorID !== AccessorID)
+  if (given.value.AccessorID !== "" && given.value.AccessorID !== AccessorID) {
     throw new HttpError(400, "Token Accessor ID in URL and payload do not match");
+  }
   return given.map((token) => ({ ACLToken: { ...token, AccessorID }, Create: false }));
 }
 
@@ -123,8 +124,9 @@ async function authorize(
 ): Promise<HttpResponse> {
   const RequestList = list(requests.AclAuthorizationRequest);
   const Requests = (await parseAclBody(request, RequestList, "Failed to decode request body")).value ?? [];
-  if (Requests.length > requestsMax)
+  if (Requests.length > requestsMax) {
     throw new HttpError(400, `Refusing to process more than ${requestsMax} authorizations at once`);
+  }
   const Datacenter = datacenterOf(request, context);
   const Token = tokenOf(request);
   let decisions: readonly requests.AclAuthorizationResponse[] = [];

@@ -12,8 +12,10 @@ const successors: ReadonlyMap<string, string> = new Map([
 
 /** Returns `undefined` for any other path. Never repeats the path, which may end in a secret. */
 export function legacyAclAdvice(path: string): string | undefined {
-  for (const [name, successor] of successors)
-    if (`${path}/`.startsWith(`/v1/acl/${name}/`))
+  for (const [name, successor] of successors) {
+    if (`${path}/`.startsWith(`/v1/acl/${name}/`)) {
       return `/v1/acl/${name} belongs to the legacy ACL system, which was removed; use ${successor}`;
+    }
+  }
   return undefined;
 }

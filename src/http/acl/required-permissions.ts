@@ -36,8 +36,9 @@ export function requiredPermissions(request: ExplainedRequest): AclAlternatives 
   const operation = findOperation(request.method, path);
   if (operation === undefined) return undefined;
   const flags = new Set(search.split("&").map((part) => part.split("=", 1)[0]));
-  if (operation.hasPeers && /(?:^|&)peer=[^&]/u.test(search))
+  if (operation.hasPeers && /(?:^|&)peer=[^&]/u.test(search)) {
     return importedReadPermissions(operation.permissions);
+  }
   const isTree = flags.has("recurse") || flags.has("keys") || flags.has("deleted");
   const inPath = operation.names["key"];
   const inQuery = path.startsWith("/v1/kv-history/") ? rawParam(search, "key") : undefined;
@@ -71,11 +72,13 @@ function permissionQueryFor(
 ): PermissionQuery {
   const { resource } = needs[permission];
   if (resource !== "intention" && isPlain(resource)) return { permission, name: "", names: "one" };
-  if (resource === "key" && keyName !== undefined)
+  if (resource === "key" && keyName !== undefined) {
     return { permission, name: keyName, names: isTree ? "all" : "one" };
+  }
   const name = nameFor(permission, request, operation) ?? (request.name === "" ? undefined : request.name);
-  if (name !== undefined)
+  if (name !== undefined) {
     return { permission, name: resource === "key" ? utf8ByteString(name) : name, names: "one" };
+  }
   return { permission, name: "", names: permission.endsWith(":write") ? "any" : "all" };
 }
 

@@ -61,8 +61,9 @@ class World extends HttpWorld {
   /** Makes changes of every kind but `leader`. */
   async deploy(name: string): Promise<void> {
     await this.register(name, "passing");
-    for (const Protocol of ["tcp", "http"])
+    for (const Protocol of ["tcp", "http"]) {
       await this.send("PUT config", { Kind: "service-defaults", Name: name, Protocol });
+    }
     for (const value of ["old-secret", "new-secret"]) await this.send(`PUT kv/${name}/pool`, value);
     await this.register(name, "passing", 2);
     await this.register(name, "critical", 2);
@@ -280,8 +281,9 @@ describe("health timelines", () => {
 
   test("count a check's recent changes, and do not guess beyond its history", async () => {
     const world = await World.recording();
-    for (let turn = 0; turn < 40; turn += 1)
+    for (let turn = 0; turn < 40; turn += 1) {
       await world.register("web", turn % 2 === 0 ? "critical" : "passing");
+    }
     world.clock.advance(3 * minuteMs);
     expect(await world.read(`health/timelines?until=${world.now}`)).toEqual([
       { Name: "web", Statuses: `${"u".repeat(28)}cp`, RecentChanges: 32 },
@@ -338,12 +340,13 @@ test("the filtered header depends on permissions, and not on the time of a hidde
     node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }`;
   const limited = `${reader} key "web/pool" { policy = "deny" } service "web" { policy = "deny" }`;
   const paths = ["key", "config", "service", "health"].map((kind) => `activity?kind=${kind}&since`);
-  for (const path of [...paths, "health/timelines?until"])
+  for (const path of [...paths, "health/timelines?until"]) {
     for (const time of [before, world.now]) {
       const header = async (token: string): Promise<unknown> =>
         (await world.send(`GET ${path}=${time}`, "", token)).headers["X-Consul-Results-Filtered-By-Acls"];
       expect([await header(limited), await header(reader)], path).toEqual(["true", undefined]);
     }
+  }
 });
 
 test("a timeline is blank before the first registration, but not before a replacement", async () => {

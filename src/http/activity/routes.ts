@@ -25,8 +25,9 @@ function parsePage(request: RoutedRequest): Partial<ActivityRequest> {
 
 function parseCounts(request: RoutedRequest): Partial<ActivityRequest> {
   const Step = Math.ceil(tryParseGoDurationMs(request.query.get("step") || "0") ?? -1) * millisecondNs;
-  if (!Number.isSafeInteger(Step) || Step < 0)
+  if (!Number.isSafeInteger(Step) || Step < 0) {
     throw new HttpError(400, "Invalid ?step: want a duration, such as 1m");
+  }
   return { ...parseSelector(request), Step };
 }
 

@@ -113,8 +113,9 @@ function checkMember(name: string, member: JsonValue): JsonValue {
 /** Applies check defaults below `Connect.SidecarService`. An H2 ping without TLS settings stays plaintext there. */
 function withSidecarDefaults(name: string, member: JsonValue): JsonValue {
   const folded = fold(name);
-  if (folded === "checks" && Array.isArray(member))
+  if (folded === "checks" && Array.isArray(member)) {
     return member.map((check: JsonValue) => withSidecarDefaults("check", check));
+  }
   if (!isJsonObject(member)) return member;
   if (folded === "check") {
     const hasTls = Object.entries(member).some(
@@ -146,8 +147,9 @@ function fold(name: string): string {
 /** Rejects a configuration file that is sent as the body: it wraps the definition in a key. */
 function assertNoFile(body: JsonObject, wrapper: "service" | "check"): void {
   for (const [name, value] of Object.entries(body)) {
-    if (![wrapper, `${wrapper}s`].includes(fold(name)) || typeof value !== "object" || value === null)
+    if (![wrapper, `${wrapper}s`].includes(fold(name)) || typeof value !== "object" || value === null) {
       continue;
+    }
     const hint = `send the ${wrapper} itself, not a configuration file`;
     throw new DecodeError(`json: unknown field ${JSON.stringify(name)}: ${hint}`);
   }
@@ -162,8 +164,9 @@ function assertKnown(body: JsonObject, names: ReadonlySet<string>): void {
 function stringField(body: JsonObject, wanted: string): string {
   for (const [name, value] of Object.entries(body)) {
     if (fold(name) !== wanted || value === null) continue;
-    if (typeof value !== "string")
+    if (typeof value !== "string") {
       throw new DecodeError(`json: cannot unmarshal ${name} into Go value of type string`);
+    }
     return value.toWellFormed();
   }
   return "";

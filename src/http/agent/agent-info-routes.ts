@@ -28,11 +28,12 @@ const logLinesMax = 512;
 export function agentInfoRoutes(agent: Agent, compile: FilterCompiler | undefined): readonly Route[] {
   const leave = async (request: RoutedRequest): Promise<HttpResponse> => {
     const verdict = request.query.has("force") ? undefined : await agent.host.admitLeave(request.signal);
-    if (verdict?.MayStop === false)
+    if (verdict?.MayStop === false) {
       throw new HttpError(
         409,
         `Leaving would cost the quorum: ${verdict.Reason}. Try again later, or force it`,
       );
+    }
     await agent.leave();
     return done();
   };
@@ -187,10 +188,11 @@ async function* logLines(
     yield "";
     while (!signal.aborted) {
       if (lines.length > 0) yield lines.splice(0).join("");
-      else
+      else {
         await new Promise<void>((resolve) => {
           wake = resolve;
         });
+      }
     }
   } finally {
     signal.removeEventListener("abort", nudge);

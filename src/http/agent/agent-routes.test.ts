@@ -314,8 +314,9 @@ test("registrations store the token that a request presents, and never the defau
     ["service/maintenance/web?enable=true"],
     ["maintenance?enable=true"],
     ["service/register?token=own-secret", { Name: "db" }],
-  ] as const)
+  ] as const) {
     expect((await fixture.send("PUT", `/v1/agent/${path}`, body)).status).toBe(200);
+  }
   await fixture.agent.stop();
   expect([...files.stored.values()].join().match(/\w+-secret/gu)).toEqual(["own-secret"]);
 });

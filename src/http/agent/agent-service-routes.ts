@@ -83,8 +83,9 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
     const { namespace, authorizer: callerAuthorizer } = await agentTenant(agent, request);
     const id = qualifiedId(namespace, pathSuffix(request));
     const service = agent.state.service(id);
-    if (service === undefined || isStranger(callerAuthorizer, namespace))
+    if (service === undefined || isStranger(callerAuthorizer, namespace)) {
       throw new HttpError(404, `unknown service ID: ${pathSuffix(request)}`);
+    }
     requirePermission(callerAuthorizer, "service:read", service.Service);
     const current = toAgentService(shownRow(request, service), agent.settings.datacenter);
     const isKnown = known !== "" && hashVersions.some((version) => contentHash(current, version) === known);

@@ -26,8 +26,9 @@ export async function forceLeave(
   } catch (error) {
     const isUnknown = error instanceof ProconsulError && error.code === "unknown-member";
     // The host's error messages are safe to expose.
-    if (wan || !isUnknown || !(await deregisterFailedNode(name, request, context)))
+    if (wan || !isUnknown || !(await deregisterFailedNode(name, request, context))) {
       throw new HttpError(500, messageOf(error));
+    }
   }
   return done();
 }

@@ -73,8 +73,9 @@ function timed(route: Route, { clock }: MeasuredBy): Route {
 
 function countedRoute(route: Route, name: string, { metrics, nodeName }: MeasuredBy): Route {
   const labels = [{ name: "node", value: nodeName }];
-  for (const prefix of ["client.api", "client.api.success", "client.rpc.error"])
+  for (const prefix of ["client.api", "client.api.success", "client.rpc.error"]) {
     metrics.declareCounter?.(`${prefix}.${name}`, labels);
+  }
   const failed = (error: unknown): never => {
     metrics.count(`client.rpc.error.${name}`, 1, labels);
     throw error;

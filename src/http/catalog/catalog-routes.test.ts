@@ -317,8 +317,9 @@ describe("catalog and health", () => {
     expect(await cached()).toEqual(["HIT", "0", "1"]);
     for (const path of ["catalog/services", "catalog/service/web", "catalog/datacenters"]) {
       const seen = [];
-      for (let time = 0; time < 2; time += 1)
+      for (let time = 0; time < 2; time += 1) {
         seen.push((await call("GET", `/v1/${path}?cached`)).headers["X-Cache"]);
+      }
       expect(seen).toEqual(["MISS", "HIT"]);
     }
   });
@@ -327,10 +328,11 @@ describe("catalog and health", () => {
     "cached %s names the requested consistency",
     async (path) => {
       const levels = [];
-      for (const mode of ["&stale", "", "&stale"])
+      for (const mode of ["&stale", "", "&stale"]) {
         levels.push(
           (await call("GET", `/v1/${path}?cached${mode}`)).headers["X-Consul-Effective-Consistency"],
         );
+      }
       expect(levels).toEqual(["stale", "leader", "stale"]);
     },
   );
@@ -340,8 +342,9 @@ describe("catalog and health", () => {
     const LastTransition = "2023-11-14T22:13:20Z";
     expect(await json("/v1/health/checks/web?timestamps")).toMatchObject([{ CheckID: "c", LastTransition }]);
     expect(await json("/v1/health/service/web?timestamps")).toMatchObject([{ Checks: [{ LastTransition }] }]);
-    for (const path of ["checks/web", "service/web", "node/a", "state/any"])
+    for (const path of ["checks/web", "service/web", "node/a", "state/any"]) {
       expect((await call("GET", `/v1/health/${path}`)).text).not.toContain("LastTransition");
+    }
   });
 
   test("a blocking query wakes only for its own service", async () => {
@@ -425,8 +428,9 @@ describe("operators", () => {
 
   test("a restore reports a raised index, and refuses an invalid amount", async () => {
     const { bytes } = await call("GET", "/v1/snapshot");
-    for (const amount of ["", "-1", "1.5", "9900000000000"])
+    for (const amount of ["", "-1", "1.5", "9900000000000"]) {
       expect((await call("PUT", `/v1/snapshot?raise-index-by=${amount}`, bytes)).status).toBe(400);
+    }
     const { headers } = await call("PUT", "/v1/snapshot?raise-index-by=10", bytes);
     expect(Number(headers["X-Proconsul-Raised-To"]) - Number(headers["X-Proconsul-Raised-From"])).toBe(10);
   });

@@ -39,11 +39,12 @@ async function deregister(received: RoutedRequest): Promise<HttpResponse> {
   const args = withDefaults(body, request, context);
   // Notify the owning agent first, or anti-entropy would restore the entry. Servers authorize the event like the
   // deregistration itself, and reject deregistering an imported entry.
-  if (request.query.has("sticky") && args.PeerName === "")
+  if (request.query.has("sticky") && args.PeerName === "") {
     await context.requestDeregister?.(
       withNamespace<DeregisterTarget>(args, foldNamespace(request.namespace)),
       { datacenter: args.Datacenter, token: args.Token },
     );
+  }
   await context.rpc.call(methods.catalogDeregister, args, request.signal);
   return jsonResponse(request, "true");
 }

@@ -111,11 +111,12 @@ export async function callCached<Q extends CacheableRequest, R>(
     return { reply: await callServer(request, context, { method: type.method, args }), cacheHeaders: {} };
   }
   // The cache does not learn that the server of its blocking query has lost the leader.
-  if (hasMaxStale(args))
+  if (hasMaxStale(args)) {
     return {
       reply: await callServer(request, context, { method: type.method, args }),
       cacheHeaders: cacheHeaders(false, 0),
     };
+  }
   try {
     const { reply, isHit, ageMs } = await cache.get(type, args, request.signal);
     // Requests of all modes share an entry, which names the default one.

@@ -154,8 +154,9 @@ function factsOf(
   if (!sameName(agent.settings.nodeName)) return { ...facts, Source: "unknown" };
   const row = agent.state.services.get(qualifiedId(namespace, about.ServiceID));
   const service = agent.state.service(qualifiedId(namespace, about.ServiceID));
-  if (row === undefined || service === undefined || !authorizer.may("service:read", service.Service))
+  if (row === undefined || service === undefined || !authorizer.may("service:read", service.Service)) {
     return { ...facts, Source: "none" };
+  }
   return { ...facts, Source: row.fromConfig ? "configuration" : "api" };
 }
 

@@ -49,8 +49,9 @@ async function change(world: World, rng: Rng): Promise<void> {
       const { rows } = await world.call("GET", `/v1/session/node/${session}`);
       const id = String(rows[0]?.["ID"]);
       const act = pick("acquire", "release");
-      if (rows.length > 0)
+      if (rows.length > 0) {
         await world.call("PUT", `/v1/kv/app/${pick("x", "y")}?${act}=${id}`, pick("1", "2"));
+      }
       if (rng.chance(1, 4)) await world.call("PUT", `/v1/session/destroy/${id}`);
       return;
     }

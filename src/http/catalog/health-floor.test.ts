@@ -148,8 +148,9 @@ test("DNS and its prepared answers follow the share", async () => {
   const web = { name: "web.service.consul.", type: dnsType.A };
   const counts = async (): Promise<readonly number[]> => {
     const seen = new Set<number>();
-    for (let turn = 0; turn < 6; turn += 1)
+    for (let turn = 0; turn < 6; turn += 1) {
       seen.add(decodeMessage((await quick(dns, web)) ?? (await slow(dns, web))).answers.length);
+    }
     return [...seen];
   };
   expect(await counts()).toEqual([1]);
@@ -181,8 +182,9 @@ test("the mesh keeps failing proxies, but not that of an instance in maintenance
     Port: 1,
     Proxy: { DestinationServiceName: "web", DestinationServiceID: "web" },
   };
-  for (const node of ["a", "b"])
+  for (const node of ["a", "b"]) {
     await world.set(node, { CheckID: "alias", ServiceID: "p", Status: down }, proxy);
+  }
   const request = ServiceSpecificRequest.make({ ServiceName: "web", Connect: true });
   const healthy = async (MinQueryIndex: number): Promise<string> => {
     const reply = await world.rpc.call(healthServiceNodes, { ...request, MinQueryIndex });

@@ -23,8 +23,9 @@ function parseSelector({ query }: RoutedRequest): Partial<HealthHistoryRequest> 
     CheckID: query.get("check"),
     Limit: Math.min(limitOf(query.get("limit")), transitionsMax),
   };
-  if (selector.ServiceID !== "" && selector.Node === "")
+  if (selector.ServiceID !== "" && selector.Node === "") {
     throw new HttpError(400, "?service-id requires ?node");
+  }
   return selector;
 }
 

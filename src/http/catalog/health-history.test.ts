@@ -142,8 +142,9 @@ describe("recording", () => {
 describe("reading", () => {
   async function filled(): Promise<World> {
     const world = await World.recording();
-    for (const location of ["a/w/web", "a/d/db", "a/serfHealth", "b/serfHealth"])
+    for (const location of ["a/w/web", "a/d/db", "a/serfHealth", "b/serfHealth"]) {
       await world.set(location, "passing", "critical");
+    }
     return world;
   }
   const [w, d, a, b] = ["a/w", "a/d", "a/serfHealth", "b/serfHealth"].map((id) => `${id} passing>critical`);

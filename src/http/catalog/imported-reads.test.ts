@@ -182,8 +182,9 @@ describe("imported data", () => {
     { token: "lister", seen: 1, why: "reads all services here" },
     { token: "reader", seen: 0, why: "reads only a service of the same name" },
   ])("is shown ($seen) to a token that $why", async ({ token, seen }) => {
-    for (const path of ["/v1/health/service/db", "/v1/catalog/service/db", "/v1/catalog/nodes"])
+    for (const path of ["/v1/health/service/db", "/v1/catalog/service/db", "/v1/catalog/nodes"]) {
       expect((await call(`${path}?peer=east`, { token })).json).toHaveLength(seen);
+    }
     const { status } = await call("/v1/health/connect/db?peer=east", { token });
     expect(status).toBe(seen === 1 ? 200 : 403);
   });

@@ -33,10 +33,12 @@ export function bodyTolerance(pattern: string, operations: readonly Operation[])
   return (request, received) => {
     const text = isLossy || unitless() !== undefined ? lossyUtf8.decode(received) : "";
     const name = unitless()?.exec(text)?.[1];
-    if (name !== undefined)
+    if (name !== undefined) {
       request.warnOnce(`${name.toLowerCase()} is a number of nanoseconds: write a string such as "30s"`);
-    if (hasPorts && [...text.matchAll(suspectPorts)].some(([, port]) => !isPort(Number(port))))
+    }
+    if (hasPorts && [...text.matchAll(suspectPorts)].some(([, port]) => !isPort(Number(port)))) {
       request.warnOnce("a port is not between 0 and 65535, and DNS announces only its lowest 16 bits");
+    }
     return isLossy && text.includes("\ufffd") ? asValidText(request, received) : received;
   };
 }

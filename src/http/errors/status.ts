@@ -38,12 +38,13 @@ export function httpErrorOf(
   }: Pick<RpcBinding, "errors" | "notFound" | "unsupported">,
   error: unknown,
 ): unknown {
-  if (notFound !== undefined && hasCode(error, notFound.code))
+  if (notFound !== undefined && hasCode(error, notFound.code)) {
     return new HttpError(
       404,
       notFound.message ?? messageOf(error),
       error instanceof HttpError ? error.headers : {},
     );
+  }
   const declared = leadingCode(error, errors);
   if (declared !== undefined) return new HttpError(declared.status, originalText(error));
   const unknown = leadingCode(error, [codes.unknownMethod, codes.unknownRpcService]);

@@ -11,15 +11,17 @@ export function checkStrictQuery(query: QueryParams, declared: Parameters): void
   for (const name of query.names()) {
     if (commonNames.has(name)) continue;
     const parameter = Object.hasOwn(declared, name) ? declared[name] : undefined;
-    if (parameter === undefined)
+    if (parameter === undefined) {
       throw new HttpError(
         400,
         `Unknown query parameter: this route takes ${Object.keys(declared).join(", ")}`,
       );
+    }
     if (parameter.isNarrowing !== true) continue;
     if (query.all(name).length > 1) throw new HttpError(400, `?${name} must not be repeated`);
     if (query.get(name) === "") throw new HttpError(400, `?${name} must not be empty`);
-    if (parameter.kind === "duration" && parseDuration(query.get(name)) === 0)
+    if (parameter.kind === "duration" && parseDuration(query.get(name)) === 0) {
       throw new HttpError(400, `?${name} must be positive`);
+    }
   }
 }

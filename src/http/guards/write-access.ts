@@ -15,7 +15,8 @@ export function writeAccess(networks: readonly string[]): (request: HttpRequest)
   return ({ method, remoteAddress }) => {
     if (reading.has(method)) return;
     const ip = parseIp(remoteAddress);
-    if (ip === undefined || !allowed.some((network) => networkContains(network, ip)))
+    if (ip === undefined || !allowed.some((network) => networkContains(network, ip))) {
       throw new HttpError(403, "Access is restricted");
+    }
   };
 }

@@ -166,13 +166,14 @@ describe.each(Object.entries(rows))("%s", (_name, row) => {
     expect(world.logged).toBeEmpty();
   });
 
-  if (row.isExtension)
+  if (row.isExtension) {
     test("is refused while a server runs Consul", async () => {
       const world = await prepared(row, "default");
       world.addConsulServer();
       expect(await world.request(line, body)).toMatch(/^[45]\d\d .*Proconsul/u);
       expect(world.logged).toBeEmpty();
     });
+  }
 });
 
 test.each([

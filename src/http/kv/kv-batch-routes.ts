@@ -115,11 +115,12 @@ function* parseBatch(body: Uint8Array, context: HttpContext): SlicedWork<readonl
 /** Returns `undefined` for a blank line. */
 function parseLine(line: Uint8Array, number: number, context: HttpContext): KVBatchOp | undefined {
   const { kvValueBytesMax } = context;
-  if (line.length > Math.ceil((4 * kvValueBytesMax) / 3) + lineSlackBytes)
+  if (line.length > Math.ceil((4 * kvValueBytesMax) / 3) + lineSlackBytes) {
     throw new HttpError(
       codes.valueTooLarge.status,
       `${codes.valueTooLarge.text} in line ${number} is too large (over ${kvValueBytesMax} bytes)`,
     );
+  }
   if (line.every((byte) => byte <= ascii.space)) return undefined;
   try {
     // `parseJson` would ignore a second operation in the line.

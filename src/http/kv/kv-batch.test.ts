@@ -131,6 +131,7 @@ test("a batch of many megabytes reaches its namespace unchanged", async () => {
   const valueOf = (at: number): string => `${at}`.padEnd(500_000, "abcdefg");
   const ops = Array.from({ length: 18 }, (_, at) => ({ ...set(`a/${at}`), Value: btoa(valueOf(at)) }));
   expect((await send("PUT kv-batch?ns=team", lines(...ops))).status).toBe(200);
-  for (const at of [0, 1, 17])
+  for (const at of [0, 1, 17]) {
     expect((await send(`GET kv/a/${at}?ns=team&raw`)).text === valueOf(at)).toBe(true);
+  }
 }, 30_000);

@@ -44,8 +44,9 @@ beforeEach(async () => {
     ["app/db/host", "pg"],
     ["app/db/port", "5432"],
     ["app/web", "pg"],
-  ] as const)
+  ] as const) {
     await send(`/v1/kv/${key}`, { method: "PUT", body: value });
+  }
   ensureNode(store, 10, Node.make({ Node: "n" }));
   sessionCreate(store, 11, Session.make({ ID: holder, Node: "n" }));
   kvLock(store, 12, DirEntry.make({ Key: utf8ByteString("app/leader"), Session: holder }));

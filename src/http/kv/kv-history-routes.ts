@@ -133,8 +133,9 @@ function keyParam({ query, search }: RoutedRequest, mayBeEmpty = false): ByteStr
 
 function indexParam(query: QueryParams, name: string, min: number): number {
   const text = query.get(name);
-  if (!/^\d{1,15}$/u.test(text) || Number(text) < min)
+  if (!/^\d{1,15}$/u.test(text) || Number(text) < min) {
     throw new HttpError(400, `Invalid ${name} ${JSON.stringify(text)}: expected a Raft index`);
+  }
   return Number(text);
 }
 

@@ -79,8 +79,9 @@ describe("recording", () => {
     await world.send("DELETE kv/?recurse");
     await world.put("a?ttl=1s", "4");
     await world.put("a?ttl=2s", "4");
-    for (const entry of kvs.scan(world.store).valuesWithPrefix("a"))
+    for (const entry of kvs.scan(world.store).valuesWithPrefix("a")) {
       await removeExpired(world.context, entry);
+    }
     expect(await world.history("a")).toEqual([
       "expire",
       "set 4",
@@ -341,10 +342,11 @@ test("pages of deleted keys are in key order, and show each key's lock and expir
   for (const key of ["held", ...keys]) await world.send(`DELETE kv/${key}`);
   expect(await world.rows("held?deleted")).toMatchObject([{ Session, ExpiresAt: expect.any(String) }]);
   const listed: string[] = [];
-  for (let page = 0; page < 17; page += 1)
+  for (let page = 0; page < 17; page += 1) {
     listed.push(
       ...(await world.rows(`k?deleted&limit=3&after=${listed.at(-1) ?? ""}`)).map(({ Key }) => Key),
     );
+  }
   expect(listed).toEqual(keys.toSorted());
 });
 

@@ -34,8 +34,9 @@ test.each(["recurse", "keys"])("a long list is streamed in chunks and is complet
     context as unknown as HttpContext,
   )) as HttpResponse;
   const pieces: string[] = [];
-  for await (const piece of response.body as AsyncIterable<string | Uint8Array>)
+  for await (const piece of response.body as AsyncIterable<string | Uint8Array>) {
     pieces.push(Buffer.from(piece).toString());
+  }
   expect(pieces.length).toBeGreaterThan(5);
   const rows = JSON.parse(pieces.join("")) as (string | { Key: string })[];
   expect(rows.map((row) => (typeof row === "string" ? row : row.Key))).toEqual(reply.Keys as never);

@@ -9,11 +9,13 @@ import { features } from "../../wire/gossip/features.ts";
 
 /** Parses a uint64. Throws `HttpError` 500, as Consul does. */
 export function parseUint64(text: string): bigint {
-  if (!/^[0-9]+$/.test(text))
+  if (!/^[0-9]+$/.test(text)) {
     throw new HttpError(500, `strconv.ParseUint: parsing ${quoteGo(text)}: invalid syntax`);
+  }
   const value = parseDecimal(text);
-  if (value > uint64Max)
+  if (value > uint64Max) {
     throw new HttpError(500, `strconv.ParseUint: parsing ${quoteGo(text)}: value out of range`);
+  }
   return value;
 }
 
@@ -76,8 +78,9 @@ export function checkKeyName(
   key: string,
   { rejectsKeyTraversal, rejectsPaddedKeys }: Pick<HttpContext, "rejectsKeyTraversal" | "rejectsPaddedKeys">,
 ): void {
-  if (rejectsPaddedKeys === true && padded.test(key))
+  if (rejectsPaddedKeys === true && padded.test(key)) {
     throw new HttpError(400, "Keys that begin or end with white space are refused by agent configuration");
+  }
   if (rejectsKeyTraversal === true && dotSegment.test(key)) {
     throw new HttpError(400, 'Keys with a segment "." or ".." are refused by agent configuration');
   }

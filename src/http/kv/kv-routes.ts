@@ -61,8 +61,9 @@ function get(request: RoutedRequest, context: HttpContext): Promise<HttpResponse
 /** A read without a key can only mean a list, so a false flag counts as set there, as it does everywhere in Consul. */
 function lists(request: RoutedRequest, flag: "keys" | "recurse"): boolean {
   const { query, rest } = request;
-  if (rest !== "" || query.has("keys") || query.has("recurse") || !query.isFalse(flag))
+  if (rest !== "" || query.has("keys") || query.has("recurse") || !query.isFalse(flag)) {
     return query.has(flag);
+  }
   request.warnOnce(`?${flag} is false, but counts as true in a read without a key`);
   return true;
 }
@@ -82,8 +83,9 @@ function entriesResponse(
   if (first === undefined) return plainResponse(404, "", headers);
   if (!lists(request, "recurse")) {
     if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
-    if (!request.query.has("index") && (first.Value?.length ?? 0) <= smallValueBytesMax)
+    if (!request.query.has("index") && (first.Value?.length ?? 0) <= smallValueBytesMax) {
       return jsonResponse(request, entriesJson.json(entries), headers);
+    }
     // Readers of a large value share one rendering, and so do watchers, which a change wakes together.
     return wholeResponse(request, context, {
       ...entryRendering,
@@ -109,7 +111,7 @@ function itemsResponse(
   const hasMarks =
     datacenterOf(request, context) === context.datacenter &&
     context.serversSupport?.(features.queueCalls) === true;
-  if (lists(request, "recurse"))
+  if (lists(request, "recurse")) {
     return listResponse(request, context, {
       ...entryRendering,
       variant: hasMarks ? "marked-items" : "items",
@@ -117,6 +119,7 @@ function itemsResponse(
       shared: entries,
       headers,
     });
+  }
   if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
   return valueResponse(request, [itemsJson, [withItemCopy(first, hasMarks)]], headers);
 }
@@ -168,8 +171,9 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
     ModifyIndex: cas,
     ExpiresAt: 0,
   };
-  if (request.search !== "" && isCoordinationWrite(query))
+  if (request.search !== "" && isCoordinationWrite(query)) {
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });
+  }
   return await applyWrite(request, context, { Op: op, DirEnt, TTL: ttl });
 }
 

@@ -79,8 +79,9 @@ function parseOp(request: RoutedRequest, context: HttpContext, op: TxnKVOp): Txn
     return { ...op, TTL: ttlNs(text, context) };
   }
   const delta = text === "" ? undefined : parseCounter(bytesOf(utf8ByteString(text)));
-  if (delta === undefined)
+  if (delta === undefined) {
     throw new HttpError(400, `Invalid add ${quoteGo(text)}: expected a 64-bit integer`);
+  }
   return { ...op, DirEnt: { ...op.DirEnt, Value: encodeCounter(delta) } };
 }
 
@@ -91,8 +92,9 @@ async function acquireQueued(
 ): Promise<HttpResponse> {
   const { query } = request;
   if (!query.has("acquire")) throw new HttpError(400, "?queue requires ?acquire");
-  if (!query.has("queue"))
+  if (!query.has("queue")) {
     throw new HttpError(400, "?shared and ?limit require ?queue; queue=0s does not wait");
+  }
   refuseConflicts(request, ["queue", "ttl"]);
   const Limit = query.has("limit") ? parsePositive(query, "limit") : 0;
   const Mode = Limit > 0 || query.has("shared") ? "shared" : "exclusive";

@@ -261,8 +261,9 @@ test("catalog writes and transactions cannot create a lease, or change its durat
       world.put("txn", [{ Check: { Verb: "set", Check } }]),
     ]);
   };
-  for (const response of [...(await write("db", "10s")), ...(await write("web", "1000h"))])
+  for (const response of [...(await write("db", "10s")), ...(await write("web", "1000h"))]) {
     expect(response).toContain("must be registered with /v1/lease/register");
+  }
   for (const response of await write("web", "10s")) expect(response).toStartWith("200");
 });
 

@@ -37,8 +37,9 @@ test("concurrent updates all apply, and keep the lease's health and expiry", asy
 test("refuses invalid and unauthorized updates without a write", async () => {
   const world = await leased();
   const { lastIndex } = world;
-  for (const body of [{ Port: 1 }, { Weights: { Pasing: 1 } }, { Weights: { Passing: 0 } }, { Tags: "a" }])
+  for (const body of [{ Port: 1 }, { Weights: { Pasing: 1 } }, { Weights: { Passing: 0 } }, { Tags: "a" }]) {
     expect(await world.put(path, body)).toStartWith("400");
+  }
   expect(await world.put("lease/update/far/db", { Tags: [] })).toStartWith("404");
   expect(await world.put(path, { Tags: [] }, 'service "web" { policy = "read" }')).toStartWith("403");
   expect(world.lastIndex).toBe(lastIndex);

@@ -45,8 +45,9 @@ async function ofServers(request: RoutedRequest, context: HttpContext): Promise<
       return { Reports: [] };
     },
   );
-  if ((Reports ?? []).length === 0)
+  if ((Reports ?? []).length === 0) {
     throw new HttpError(501, "The servers do not report their load: they run Consul or an earlier release");
+  }
   return jsonResponse(request, renderJson(LoadReport, mergeReports(Reports ?? [], view)));
 }
 
@@ -63,8 +64,9 @@ export function fetchLoad(
 function viewOf({ query }: RoutedRequest): LoadView {
   const top = query.get("top") || defaultTop;
   const by = query.get("by") === "" ? dimensions : query.get("by").split(",");
-  if (!by.every((name) => dimensions.includes(name)))
+  if (!by.every((name) => dimensions.includes(name))) {
     throw new HttpError(400, "Invalid by: expected a comma-separated list of token, node and operation");
+  }
   if (!/^[1-9]\d*$/u.test(top)) throw new HttpError(400, "Invalid top: expected a positive integer");
   return { by, top: Number(top) };
 }

@@ -64,8 +64,9 @@ describe("a fair lock", () => {
     const world = await queued("a");
     const index = (await world.send("GET locks/k")).headers["X-Consul-Index"];
     const watchers = [];
-    for (const path of ["kv/k?", "locks/k?session=a&", "locks/k?", "locks/?recurse&"])
+    for (const path of ["kv/k?", "locks/k?session=a&", "locks/k?", "locks/?recurse&"]) {
       watchers.push(await world.start(`GET ${path}index=${index}`));
+    }
     await acquire(world, "b");
     expect(watchers.map(({ text }) => text !== undefined)).toEqual([false, false, true, true]);
   });

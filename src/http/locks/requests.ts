@@ -68,8 +68,9 @@ export function parseWaitMs(query: QueryParams, name: string): number {
 export function parseDelayNs(query: QueryParams, name: string): number | null {
   const delayNs = query.has(name) ? parseWaitMs(query, name) * millisecondNs : null;
   const problem = delayProblem(name, delayNs);
-  if (problem !== undefined)
+  if (problem !== undefined) {
     throw new HttpError(400, `Invalid ${name} ${quoteGo(query.get(name))}: ${problem}`);
+  }
   return delayNs;
 }
 

@@ -49,8 +49,9 @@ export async function applyAndWait(
     const found = await awaitProgress(deps, request, { index: joined.StatusIndex, waitMs: leftMs() });
     if (found?.Status === "done" || found?.Status === "failed") return found;
     const WaitMs = Math.min(request.WaitMs, leftMs() + stayMs);
-    if (found?.Status === applyAgain && WaitMs > stayMs)
+    if (found?.Status === applyAgain && WaitMs > stayMs) {
       joined = await rpc.call(coordinationApply, { ...request, WaitMs });
+    }
   }
   if (joined.Status !== "waiting" || request.Op === "claim") return joined;
   if (stayMs > 0 && signal?.aborted !== true) return joined;
@@ -72,8 +73,9 @@ async function awaitProgress(
       signal,
     );
     // The state predates the write: either a deposed leader has responded, or a snapshot was restored.
-    if (found.Status !== "waiting" && found.StatusIndex <= index)
+    if (found.Status !== "waiting" && found.StatusIndex <= index) {
       found = await rpc.call(coordinationProgress, { ...query, RequireConsistent: true }, signal);
+    }
     return { Status: found.Status, StatusIndex: found.StatusIndex, Item: null, Limits: null };
   } catch (error) {
     // An election can outlast the hold timeout of an RPC. A failure that persists also fails the last write.

@@ -53,8 +53,9 @@ async function read(received: RoutedRequest): Promise<HttpResponse> {
     return valueResponse(request, [list(AnyConfigEntry), entries], readHeaders(reply));
   }
   const reply = await callServer(request, context, { method: methods.configEntryGet, args });
-  if (reply.Entry !== null)
+  if (reply.Entry !== null) {
     return valueResponse(request, [AnyConfigEntry, shown(reply.Entry)], readHeaders(reply));
+  }
   const what = `${quoteGo(kind)} / ${quoteGo(name)}`;
   throw new HttpError(404, `Config entry not found for ${what}`, readHeaders(reply));
 }
@@ -68,8 +69,9 @@ function changeOf(request: RoutedRequest, change: Change): (entry: ConfigEntry) 
   return (Entry) => {
     if (cas === "") return { ...common, Entry, Op: change };
     // Consul returns 500 here too.
-    if (!/^\d+$/u.test(cas))
+    if (!/^\d+$/u.test(cas)) {
       throw new HttpError(500, `strconv.ParseUint: parsing ${quoteGo(cas)}: invalid syntax`);
+    }
     const ModifyIndex = Math.min(Number(cas), Number.MAX_SAFE_INTEGER);
     return { ...common, Entry: { ...Entry, ModifyIndex }, Op: `${change}-cas` };
   };

@@ -93,11 +93,12 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
     requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, Target));
     const respond = (Authorized: boolean, Reason: string): string =>
       renderJson(ConnectAuthorizeResponse, { Authorized, Reason });
-    if (client.partition !== "default")
+    if (client.partition !== "default") {
       return jsonResponse(
         request,
         respond(false, `Mismatched partitions: "${client.partition}" != "default"`),
       );
+    }
     const args = IntentionQueryRequest.make({
       Datacenter: agent.settings.datacenter,
       Match: {

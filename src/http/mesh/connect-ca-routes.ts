@@ -115,12 +115,13 @@ async function peerTrust(agent: Agent, request: RoutedRequest, context: HttpCont
   const args = PeeringReadRequest.make({ ...readParams(request, context), Name });
   const { reply, isHit, ageMs } = await agent.cache.get(trustBundleCache, args, request.signal);
   const headers = { ...readHeaders(reply), ...cacheHeaders(isHit, ageMs) };
-  if (reply.Bundle === null)
+  if (reply.Bundle === null) {
     throw new HttpError(
       404,
       `No peering named ${JSON.stringify(Name)}, or its trust bundle has not been received`,
       headers,
     );
+  }
   return jsonResponse(request, renderJson(PeeringTrustBundle, reply.Bundle), headers);
 }
 

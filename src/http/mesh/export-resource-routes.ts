@@ -35,8 +35,9 @@ function groupsOf({ Meta }: ExportedServices): Map<string, ExportData> {
   const groups = new Map<string, ExportData>();
   for (const [key, text] of Object.entries(Meta ?? {})) {
     try {
-      if (key.startsWith(metaPrefix))
+      if (key.startsWith(metaPrefix)) {
         groups.set(key.slice(metaPrefix.length), fromJsonValue(ExportData, parseJsonDocument(text)));
+      }
     } catch (error) {
       // An operator's own metadata with the same prefix.
       if (!(error instanceof DecodeError)) throw error;
@@ -47,12 +48,13 @@ function groupsOf({ Meta }: ExportedServices): Map<string, ExportData> {
 
 function entryOf(groups: Groups, ModifyIndex: number): ExportedServices {
   const peers = new Map<string, Set<string>>();
-  for (const { services, consumers } of groups.values())
+  for (const { services, consumers } of groups.values()) {
     for (const name of services ?? []) {
       const known = peers.get(name) ?? new Set();
       for (const { peer } of consumers ?? []) known.add(peer);
       peers.set(name, known);
     }
+  }
   const Services = [...peers.keys()].sort().map((Name) => ({
     Name,
     Namespace: "",
@@ -100,11 +102,12 @@ async function change<Data extends ExportData | undefined>(
     const entry = await readEntry(request, context);
     const groups = groupsOf(entry);
     if (data === undefined && !groups.has(name)) throw notFound(name);
-    if (isEdited(entry, groups))
+    if (isEdited(entry, groups)) {
       throw new HttpError(
         409,
         "The exported-services config entry was written directly: change it there, or delete it",
       );
+    }
     if (data === undefined) groups.delete(name);
     else groups.set(name, data);
     const args = { ...target, Entry: entryOf(groups, entry.ModifyIndex), Op: "upsert-cas" };
@@ -139,10 +142,11 @@ async function parseData(request: RoutedRequest): Promise<ExportData> {
   assertKnownFields(given["data"] ?? {}, { names: ExportData.fieldNames });
   const { data } = fromJsonValue(ExportResourceWrite, given);
   // Servers check this too, but only after the group is expanded to one export per service and peer.
-  if (ExportData.json(data).length > metaValueBytesMax)
+  if (ExportData.json(data).length > metaValueBytesMax) {
     throw new DecodeError(
       `data exceeds ${metaValueBytesMax} characters of JSON: split it into several groups`,
     );
+  }
   const names = [data.services ?? [], (data.consumers ?? []).map(({ peer }) => peer)];
   if (names.every((some) => some.length > 0 && !some.includes(""))) return data;
   throw new DecodeError("data needs services, and consumers that each name a peer");

@@ -16,8 +16,9 @@ const peerPrefix = "peer:";
 /** Returns a parameter that must appear exactly once. Throws `HttpError` with Consul's status. */
 export function singleParam({ query }: RoutedRequest, parameter: string): string {
   const [value, ...others] = query.all(parameter);
-  if (value === undefined || others.length > 0)
+  if (value === undefined || others.length > 0) {
     throw new HttpError(500, `required query parameter '${parameter}' not set`);
+  }
   return value;
 }
 

@@ -82,9 +82,11 @@ function parseNames(request: RoutedRequest): Names {
 
 /** Parses the source and destination of an intention to write or delete. */
 function namesOf(request: RoutedRequest): Names {
-  for (const parameter of ["source", "destination"])
-    if (singleParam(request, parameter) === "")
+  for (const parameter of ["source", "destination"]) {
+    if (singleParam(request, parameter) === "") {
       throw new HttpError(500, `required query parameter '${parameter}' not set`);
+    }
+  }
   return parseNames(request);
 }
 
@@ -132,8 +134,9 @@ async function match(request: RoutedRequest, context: HttpContext): Promise<Http
   const params = readParams(request, context);
   const names = request.query.all("name");
   const by = singleParam(request, "by");
-  if (by !== "source" && by !== "destination")
+  if (by !== "source" && by !== "destination") {
     throw new HttpError(500, "'by' parameter must be one of 'source' or 'destination'");
+  }
   if (names.length === 0) throw new HttpError(500, "required query parameter 'name' not set");
   const Entries = names.map((text) => {
     const { name, namespace } = parseIntentionParty(text, "name", { mayBePeer: false });

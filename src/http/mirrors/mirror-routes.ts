@@ -16,8 +16,9 @@ async function parseWrite(received: RoutedRequest): Promise<Addressed<Partial<Mi
   const given = decodeStrictly(MirrorDefinition, value);
   const Name = pathSuffix(request);
   const { status, text } = codes.invalidMirror;
-  if (given.Name !== "" && given.Name !== Name)
+  if (given.Name !== "" && given.Name !== Name) {
     throw new HttpError(status, `${text}: the names in the URL and in the body differ`);
+  }
   const [CAS, cas] = [request.query.has("cas"), request.query.get("cas")];
   if (CAS && !/^\d{1,15}$/u.test(cas)) throw new HttpError(400, `Invalid cas ${JSON.stringify(cas)}`);
   return new Addressed(request, { Mirror: { ...given, Name }, CAS, ModifyIndex: Number(cas) });

@@ -18,8 +18,9 @@ import { namesDefault } from "./tenancy.ts";
 
 /** Returns `undefined` for the token's namespace. Throws `HttpError` 400 for the wildcard. */
 export function namedNamespace({ namespace }: RoutedRequest): string | undefined {
-  if (namespace === anyNamespace)
+  if (namespace === anyNamespace) {
     throw new HttpError(codes.wildcardRefused.status, codes.wildcardRefused.text);
+  }
   return namespace === "" ? undefined : foldNamespace(namespace);
 }
 

@@ -12,11 +12,12 @@ async function parse(received: RoutedRequest): Promise<Addressed<Partial<Namespa
   const { request, value } = takeNamespace(received, parseJson(await received.body()));
   const given = decodeStrictly(Namespace, value);
   const Name = pathSuffix(request) || given.Name;
-  if (given.Name !== "" && given.Name.toLowerCase() !== Name.toLowerCase())
+  if (given.Name !== "" && given.Name.toLowerCase() !== Name.toLowerCase()) {
     throw new HttpError(
       codes.invalidNamespace.status,
       `${codes.invalidNamespace.text}: the names in the URL and in the body differ`,
     );
+  }
   return new Addressed(request, { Namespace: { ...given, Name } });
 }
 

@@ -218,12 +218,13 @@ describe("catalog", () => {
   test("a wildcard read that joins all nodes is bounded, and one of a single node is not", async () => {
     const names = Array.from({ length: 320 }, (_, at) => `n${at}`);
     const world = await World.with(...names);
-    for (const Node of names)
+    for (const Node of names) {
       await world.json(`PUT catalog/register?ns=${Node}`, {
         Node,
         Address: "::1",
         Service: { Service: "web" },
       });
+    }
     expect(await world.refusal("GET health/state/any?ns=*")).toEndWith("read one namespace at a time");
     expect(await world.json("GET catalog/node-services/n7?ns=*")).toMatchObject({
       Services: [{ Namespace: "n7" }],
@@ -351,8 +352,9 @@ test("a snapshot taken during a deletion restores, and the next leader completes
   await world.setNodeCheck("passing");
   for (const namespace of ["a", "b"]) {
     await world.register(namespace, 1);
-    for (const line of ["PUT kv/k", "PUT kv/l", "DELETE kv/l", "PUT session/create"])
+    for (const line of ["PUT kv/k", "PUT kv/l", "DELETE kv/l", "PUT session/create"]) {
       await world.json(`${line}?ns=${namespace}`);
+    }
   }
   await world.json("DELETE namespace/a");
   expect(await world.refusal("PUT kv/k?ns=a")).toBe('400 Namespace "a" is being deleted');

@@ -16,8 +16,9 @@ import { tombstonesIndex } from "../../state/kv/tombstones.ts";
 async function teamWith(Quota: object): Promise<World> {
   const world = await World.open();
   await world.text("PUT namespace", { Name: "team" });
-  for (const id of "xy")
+  for (const id of "xy") {
     await world.createSession(id, { Namespace: "team", Behavior: "delete", LockDelay: "5s" });
+  }
   await world.text("PUT namespace/team", { Quota });
   contenderTimeouts(contextIn(world.context, "team"), silentLog).start();
   return world;
@@ -56,8 +57,9 @@ function report(world: World, CheckID: string, Status: string): Promise<string> 
 test("maintenance exceeds the quota of checks, and nothing else does", async () => {
   const world = await teamWith({ Checks: 1 });
   await report(world, "c", "passing");
-  for (const id of ["d", "_service_maintenance:other"])
+  for (const id of ["d", "_service_maintenance:other"]) {
     expect(await report(world, id, "critical")).toStartWith("413");
+  }
   const own = world.context.pool.localMember();
   world.members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: "7" } });
   expect(await report(world, "_service_maintenance:web", "critical")).toStartWith("413");
@@ -121,8 +123,9 @@ test("histories and receipts shrink to their allowance, once all servers can do 
       `PUT txn?ns=team&idempotency-key=${turn}`,
       ["set", "delete"].map((Verb) => ({ KV: { Verb, Key } })),
     );
-    for (const status of ["passing", "warning", "critical", "passing", "critical"])
+    for (const status of ["passing", "warning", "critical", "passing", "critical"]) {
       await report(world, Key.slice(0, 3500), status);
+    }
     await world.text("PUT catalog/deregister?ns=team", { Node: "n", ServiceID: "web" });
   }
   const sizes = (): number[] => [

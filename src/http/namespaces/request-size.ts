@@ -102,8 +102,9 @@ function countJsonValues(body: Uint8Array): number {
     const byte = body[at];
     if (byte === ascii.backslash) at += 1;
     else if (byte === ascii.quote) isInString = !isInString;
-    else if (!isInString && (byte === ascii.comma || byte === ascii.bracket || byte === ascii.brace))
+    else if (!isInString && (byte === ascii.comma || byte === ascii.bracket || byte === ascii.brace)) {
       count += 1;
+    }
   }
   return count;
 }

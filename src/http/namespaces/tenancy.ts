@@ -33,10 +33,11 @@ export class Addressed<T> {
 export function admitTenancy(request: RoutedRequest, { pattern }: Route): string {
   const { query, tenancy } = request;
   // The query of the metrics proxy belongs to the metrics server.
-  if (pattern !== metricsProxyPath)
+  if (pattern !== metricsProxyPath) {
     requireDefaultPartition(
       query.get("partition") || query.get("ap") || request.header("x-consul-partition"),
     );
+  }
   const given = tenancy === "cluster" ? undefined : requestNamespace(request, query);
   return given ? validName(request, given) : "";
 }
@@ -76,11 +77,13 @@ function validName(request: RoutedRequest, given: string): string {
   const name = given.toLowerCase();
   const problem = name === anyNamespace ? undefined : namespaceNameProblem(name);
   if (problem !== undefined) throw new HttpError(400, problem);
-  if (name !== defaultNamespace && request.tenancy === "default-only")
+  if (name !== defaultNamespace && request.tenancy === "default-only") {
     throw new HttpError(codes.namespaceRefused.status, codes.namespaceRefused.text);
+  }
   // Cursors name a row within one namespace.
-  if (name === anyNamespace && (request.query.has("limit") || request.query.has("after")))
+  if (name === anyNamespace && (request.query.has("limit") || request.query.has("after"))) {
     throw new HttpError(400, "Cannot use a wildcard namespace with ?limit or ?after");
+  }
   return name;
 }
 

@@ -39,8 +39,9 @@ async function callNamed<Q extends TxnOperations, R>(
     const { rpc, slicer } = request.context;
     return await slicer.run(new DefaultNamer().name(across.reply, await rpc.call(across, args, signal)));
   } catch (error) {
-    if (hasCode(error, codes.crossNamespaceUnsupported))
+    if (hasCode(error, codes.crossNamespaceUnsupported)) {
       throw new HttpError(codes.crossNamespaceUnsupported.status, originalText(error));
+    }
     if (!hasCode(error, codes.unknownMethod)) throw error;
     // A client that spells out `default` in only some operations also works with older servers.
     if (named.length === 1 && named[0] === defaultNamespace) return callWithin(defaultNamespace);

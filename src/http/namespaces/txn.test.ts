@@ -87,8 +87,9 @@ test("services and checks with equal IDs share a node", async () => {
 
 test("sessions and lock delays stay in their namespace", async () => {
   const world = await open();
-  for (const [id, Namespace] of Object.entries({ x: "a", y: "b", z: "b" }))
+  for (const [id, Namespace] of Object.entries({ x: "a", y: "b", z: "b" })) {
     await world.createSession(id, { Namespace, LockDelay: "5s" });
+  }
   const lock = (Session: string): Promise<string> =>
     world.text("PUT txn", [op("lock a/k", { Session: "x" }), op("lock b/k", { Session })]);
   expect(await lock("x")).toContain("invalid session");

@@ -46,8 +46,9 @@ function relayFactorOf({ query }: RoutedRequest): number | undefined {
     throw new HttpError(400, `Error parsing relay factor: ${reason}`);
   }
   const factor = Number(text);
-  if (factor < 0 || factor > relayFactorMax)
+  if (factor < 0 || factor > relayFactorMax) {
     throw new HttpError(400, `Invalid relay-factor: Relay factor must be in range: [0, ${relayFactorMax}]`);
+  }
   return factor;
 }
 
@@ -59,8 +60,9 @@ function localOnlyOf({ query }: RoutedRequest, operation: KeyringOperation): boo
     const reason = `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`;
     throw new HttpError(400, `Error parsing local-only: ${reason}`);
   }
-  if (isTrue && operation !== "list")
+  if (isTrue && operation !== "list") {
     throw new HttpError(400, "Invalid use of local-only: local-only can only be set for list requests");
+  }
   return isTrue;
 }
 

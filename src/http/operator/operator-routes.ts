@@ -81,8 +81,9 @@ function decodeConfiguration(json: JsonValue): AutopilotConfig {
   const given = asObject(json ?? {}, "", "api.AutopilotConfiguration");
   // An empty string would decode as zero, and a threshold of zero makes every follower unhealthy.
   for (const [name, value] of Object.entries(given)) {
-    if (value === "" && /^(?:LastContactThreshold|ServerStabilizationTime)$/iu.test(name))
+    if (value === "" && /^(?:LastContactThreshold|ServerStabilizationTime)$/iu.test(name)) {
       throw new DecodeError(`${name}: time: invalid duration ""`);
+    }
   }
   return decodeStrictly(AutopilotConfig, { ...defaultAutopilotJson, ...given });
 }

@@ -26,8 +26,9 @@ const ends = ["DELETE override/drain?", "DELETE override/weight?"];
 test("an empty, repeated or unknown selector does not widen a write", async () => {
   const world = await start();
   for (const line of [...writes, ...ends]) {
-    for (const part of ["node=", "service-id", "filter=", "id=b", "tag=v2", "peer=p", "node=n1&node=n2"])
+    for (const part of ["node=", "service-id", "filter=", "id=b", "tag=v2", "peer=p", "node=n1&node=n2"]) {
       expect(await world.status(`${line}&service=web&${part}`), `${line} ${part}`).toBe(400);
+    }
     expect(await world.status(`${line}&node=n1&service-id=a&service=`)).toBe(400);
     expect(await world.status(`${line}&service=web&filter=+`)).not.toBe(200);
     expect(await world.status(`${line.replace(/(\w+)\?/u, "node-$1/n1?")}&service=db`)).toBe(400);
@@ -48,8 +49,9 @@ test("a duration never rounds to no end, and a weight is an integer", async () =
     "1e3",
     "-1",
     "9".repeat(15),
-  ])
+  ]) {
     expect(await world.status(line + rest), rest).toBe(400);
+  }
   for (const duration of ["1ns", "1.5ms", "9223372036854775807ns"]) {
     expect(await world.status(`${line}2&for=${duration}`), duration).toBe(200);
     const { Time = 0, ExpiresAt = 0 } = overrides.all(world.store)[0]?.Weight ?? {};
@@ -79,8 +81,9 @@ test("long IDs do not make an unbounded log entry", async () => {
     await world.add(`n${at}`, { ID });
     expect(await world.status(`PUT override/weight?service=web&weight=2&node=n${at}`)).toBe(200);
   }
-  for (const line of ["PUT override/drain?service=web&force", "DELETE override/weight?service=web"])
+  for (const line of ["PUT override/drain?service=web&force", "DELETE override/weight?service=web"]) {
     expect(await world.status(line)).toBe(400);
+  }
   expect(await world.status("DELETE override/weight?service=web&node=n1")).toBe(200);
 });
 
@@ -90,8 +93,9 @@ test("a drain that may select nothing counts toward the rate", async () => {
   await world.add("n1", { ID: "a" }, "?ns=team");
   const line = "PUT override/drain?ns=team&node=n1&service-id=a&force";
   const statuses: number[] = [];
-  for (const rest of ["&filter=Service.ID==b", "&service=db", "", ""])
+  for (const rest of ["&filter=Service.ID==b", "&service=db", "", ""]) {
     statuses.push(await world.status(line + rest));
+  }
   expect(statuses).toEqual([429, 429, 200, 429]);
 });
 
@@ -116,8 +120,9 @@ test("only the first lasting drain of a single instance is exempt from the rate"
     ["DELETE override/drain?ns=team&node=n1&service-id=a", 429],
     [`${teamDrain}b`, 409],
     [`${teamDrain}b&force`, 200],
-  ] as const)
+  ] as const) {
     expect(await world.status(line), line).toBe(status);
+  }
 });
 
 test("simultaneous drains get one exemption for each instance", async () => {

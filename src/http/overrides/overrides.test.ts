@@ -287,10 +287,12 @@ test("bad input and an older server log nothing, and a short disk refuses nothin
   const world = await start();
   const { lastIndex } = world;
   const drains = ["for=-1s", "reason=%1b", `reason=${"x".repeat(513)}`].map((one) => `drain?${a}&${one}`);
-  for (const path of [...drains, "drain?node=n1", `weight?${a}&weight=0`, `weight?${a}&weight=65536`])
+  for (const path of [...drains, "drain?node=n1", `weight?${a}&weight=0`, `weight?${a}&weight=65536`]) {
     expect((await world.send(`PUT override/${path}`)).status, path).toBe(400);
-  for (const path of ["drain?service=db", "node-drain/n3"])
+  }
+  for (const path of ["drain?service=db", "node-drain/n3"]) {
     expect((await world.send(`PUT override/${path}`)).status).toBe(404);
+  }
   const own = world.context.pool.localMember();
   const older = { ...own, name: "older", tags: { ...own.tags, id: "older", [proconsulFeatureTag]: "12" } };
   world.members.push(older);

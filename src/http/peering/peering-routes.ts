@@ -11,16 +11,19 @@ import { HttpError, type Route, type RoutedRequest } from "../types.ts";
 
 async function parseTokenRequest(request: RoutedRequest): Promise<requests.GenerateTokenRequest> {
   const given = await bodyOf(request, requests.GenerateTokenRequest);
-  if (given.PeerName === "")
+  if (given.PeerName === "") {
     throw new HttpError(400, "PeerName is required in the payload when generating a new peering token.");
+  }
   return given;
 }
 
 async function parseEstablishment(request: RoutedRequest): Promise<requests.EstablishRequest> {
   const given = await bodyOf(request, requests.EstablishRequest);
-  for (const name of ["PeerName", "PeeringToken"] as const)
-    if (given[name] === "")
+  for (const name of ["PeerName", "PeeringToken"] as const) {
+    if (given[name] === "") {
       throw new HttpError(400, `${name} is required in the payload when establishing a peering.`);
+    }
+  }
   return given;
 }
 

@@ -50,8 +50,9 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
     ConsistencyLevel: reply.ConsistencyLevel || consistencyOf(args),
   };
   const headers = { ...metaHeaders(shown), ...cacheHeaders, ...floorHeader(reply.HealthFloor) };
-  if (shown.Nodes.length < piecedRowsMin)
+  if (shown.Nodes.length < piecedRowsMin) {
     return valueResponse(request, [PreparedQueryExecuteResponse, shown], headers);
+  }
   // A string cannot contain the member's name, since its quotes would be escaped.
   const [start, after = ""] = renderJson(PreparedQueryExecuteResponse, { ...shown, Nodes: [] }).split(
     `${nodesMember}[]`,

@@ -87,8 +87,9 @@ test("a token for one item acknowledges it, and gets no other, also from a repet
   const tokenFor = (at: number): string => `key "${keys[at]}" { policy = "write" }`;
   expect(await world.text(`${ack(0)}&next`, "", tokenFor(1))).toStartWith("403");
   await json(`${ack(0)}&next`);
-  for (const at of [0, 1])
+  for (const at of [0, 1]) {
     expect(await json(`${ack(at)}&next`, tokenFor(at))).toEqual(ackOnly("Permission denied"));
+  }
   expect(await json("GET kv/q/?recurse")).toMatchObject([{ Key: keys[2], LockIndex: 0 }]);
 });
 

@@ -40,8 +40,9 @@ export async function acknowledge(request: RoutedRequest, context: HttpContext):
     IdempotencyKey: parseIdempotencyKey(request),
   });
   if (!request.query.has("next")) return statusResponse(request, await deleteItem(request, context, args));
-  if (context.isBlocked?.(`/v1/queue/claim/${request.rest.slice(0, -sequenceDigits)}`) === true)
+  if (context.isBlocked?.(`/v1/queue/claim/${request.rest.slice(0, -sequenceDigits)}`) === true) {
     return outcomeResponse(request, await deleteItem(request, context, args), blockedText);
+  }
   try {
     return outcomeResponse(request, await context.rpc.call(queueAdvance, args));
   } catch (cause) {

@@ -10,11 +10,13 @@ export function withItemCopy(entry: DirEntry, hasCounterMarks: boolean): EntryWi
 
 /** Adds the `Item` of a transaction's operation to its entry. The leader validates it. Throws `DecodeError`. */
 export function withRestoredItem(entry: DirEntry, verb: string, copy: ItemCopy | null): DirEntry {
-  if (isRestoreVerb(verb) !== (copy !== null))
+  if (isRestoreVerb(verb) !== (copy !== null)) {
     throw new DecodeError('the verbs "restore" and "restore-cas" need an Item, and no other takes one');
+  }
   if (copy === null) return entry;
   const { State, Attempts, ...rest } = copy;
-  if (State !== "delayed" && State !== "dead")
+  if (State !== "delayed" && State !== "dead") {
     throw new DecodeError('Item.State must be "delayed" or "dead"');
+  }
   return { ...entry, LockIndex: Attempts, Item: QueueItem.make({ ...rest, State }) };
 }

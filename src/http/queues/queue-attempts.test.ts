@@ -26,8 +26,9 @@ async function fail(world: World, query = "") {
 
 async function pushMany(world: World, count: number, fields: object = {}): Promise<void> {
   const item = { KV: { Verb: "sequence", Key: "q/", ...fields } };
-  for (let left = count; left > 0; left -= 100)
+  for (let left = count; left > 0; left -= 100) {
     await json(world, "PUT txn", Array.from({ length: Math.min(left, 100) }).fill(item));
+  }
 }
 
 async function restored(world: World): Promise<World> {
@@ -135,9 +136,10 @@ describe("a queue with settings", () => {
     const work = async (id: string): Promise<void> => {
       const send = async (path: string) =>
         JSON.parse((await world.send(`PUT queue/${path}session=${id}`)).text);
-      for (let [item] = await send("claim/q/?"); item !== undefined; [item] = await send("claim/q/?"))
+      for (let [item] = await send("claim/q/?"); item !== undefined; [item] = await send("claim/q/?")) {
         if (item.Key === bad) await send(`release/${bad}?reason=broken&`);
         else if (await send(`ack/${item.Key}?`)) acknowledged.add(item.Key);
+      }
     };
     await Promise.all(["a", "b", "c", "d"].map(work));
     expect(acknowledged.size).toBe(999);
@@ -179,8 +181,9 @@ describe("dead letters", () => {
     const world = await withDeadLetters(2);
     const [one, two] = await json(world, "GET kv/q/?keys");
     expect(await world.text(`PUT queue/retry/${one}`)).toBe("1");
-    for (const line of ["PUT queue/retry", "DELETE queue/dead"])
+    for (const line of ["PUT queue/retry", "DELETE queue/dead"]) {
       expect(await world.text(`${line}/${one}`)).toBe("0");
+    }
     expect(await world.text(`DELETE queue/dead/${two}`)).toBe("1");
     expect(await claim(world)).toMatchObject({ Key: one, Attempts: 1 });
     expect(await json(world, "GET kv/q/?keys")).toEqual([one]);
@@ -219,14 +222,16 @@ describe("dead letters", () => {
     const world = await withDeadLetters(1);
     const token = 'key "q/" { policy = "write" }';
     const lister = 'key_prefix "" { policy = "list" } key_prefix "q/0" { policy = "deny" }';
-    for (const path of ["dead/q/", "status/q/", "status/?recurse"])
+    for (const path of ["dead/q/", "status/q/", "status/?recurse"]) {
       expect(await world.text(`GET queue/${path}`, "", lister)).toBe("[]");
+    }
     for (const line of [
       "PUT queue/retry/q/?recurse",
       "DELETE queue/dead/q/?recurse",
       "DELETE queue/settings/q/",
-    ])
+    ]) {
       expect(await world.text(line, "", token)).toStartWith("403");
+    }
   });
 });
 
@@ -352,13 +357,15 @@ test("a busy queue displaces no version under a rule with MaxBytes, or in a name
   await world.text("PUT kv-history/limits", { Rules: [{ Prefix: "", MaxVersions: 5, MaxBytes: 2_000_000 }] });
   for (const ns of ["default", "team"]) {
     for (const text of ["1", "2", "3"]) await world.text(`PUT kv/config?ns=${ns}`, text);
-    for (let at = 0; at < 30; at += 1)
+    for (let at = 0; at < 30; at += 1) {
       await world.text(`DELETE kv/${await push(world, "x".repeat(100_000), `&ns=${ns}`)}?ns=${ns}`);
+    }
   }
   const team = world.store.in("team");
   expect(exceedsHistoryAllowance(team)).toBe(true);
   completeWork(shrinkHistories(team, world.context.consensus.status().lastIndex));
   expect(kvHistoryLog.read(team).transientBytes).toBeWithin(1, 150_001);
-  for (const ns of ["default", "team"])
+  for (const ns of ["default", "team"]) {
     expect(await json(world, `GET kv/config?versions&ns=${ns}`)).toHaveLength(3);
+  }
 });

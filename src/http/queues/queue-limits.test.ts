@@ -65,8 +65,9 @@ test.each([
 test("a report of the metrics scans few queues if their prefixes are long, whatever their bytes", async () => {
   const world = await World.open();
   const prefixes = ["\0", "\u0001", "\u0001\u0002"].map((part) => part.repeat(70_000 / part.length));
-  for (const Key of [...prefixes, "a".repeat(70_000), "z/"])
+  for (const Key of [...prefixes, "a".repeat(70_000), "z/"]) {
     await json(world, "PUT txn", [{ KV: { Verb: "sequence", Key } }]);
+  }
   const totals: number[] = [];
   const gauge = (name: string, value: number): void => void (name === "state.queues" && totals.push(value));
   const reporter = new QueueMetrics({ ...world.context, metrics: { ...world.context.metrics, gauge } });
@@ -79,8 +80,9 @@ test("a report of the metrics scans few queues if their prefixes are long, whate
 test("large items trim their own history, without a compaction of the other keys", async () => {
   const world = await World.open();
   for (let at = 0; at < 30; at += 1) await world.text("PUT kv/config", `${at}`);
-  for (let at = 0; at < 10; at += 1)
+  for (let at = 0; at < 10; at += 1) {
     await world.text(`DELETE kv/${await json(world, "PUT kv/q/?sequence", "v".repeat(500_000))}`);
+  }
   const history = kvHistoryLog.read(world.store);
   expect(history.transientBytes).toBeLessThan(4 * 1024 * 1024);
   expect(history.toArray().filter(({ Key }) => Key === "config")).toHaveLength(30);

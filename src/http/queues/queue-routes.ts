@@ -46,8 +46,9 @@ const noSlashWarning =
 function warningOfSlash(handle: Handler, { mayRecurse = false } = {}): Handler {
   return async (request, context) => {
     const response = await handle(request, context);
-    if ((mayRecurse && request.query.has("recurse")) || !/[\dA-Za-z]$/u.test(decodePath(request.rest)))
+    if ((mayRecurse && request.query.has("recurse")) || !/[\dA-Za-z]$/u.test(decodePath(request.rest))) {
       return response;
+    }
     return { ...response, headers: { ...response.headers, "X-Proconsul-Warning": noSlashWarning } };
   };
 }
@@ -107,8 +108,9 @@ function parseSettings(request: RoutedRequest, context: HttpContext): Partial<Qu
     Backoff: parseDelayNs(query, "backoff"),
     MaxBackoff: parseDelayNs(query, "max-backoff"),
   };
-  if (Object.values(settings).every((value) => value === null))
+  if (Object.values(settings).every((value) => value === null)) {
     throw new HttpError(400, "Missing ?max-attempts, ?max-stalls, ?backoff or ?max-backoff");
+  }
   return { Op: "configure", Key, ...settings };
 }
 

@@ -28,8 +28,9 @@ describe("a counter", () => {
     const world = await World.open();
     await world.text("PUT kv/k", "text");
     expect(await world.text("PUT kv/k?add=1")).toStartWith("409");
-    for (const query of ["add", "add=1.5", "add=1&cas=0", "add=1&sequence", "add=1&queue=1s", "renew"])
+    for (const query of ["add", "add=1.5", "add=1&cas=0", "add=1&sequence", "add=1&queue=1s", "renew"]) {
       expect(await world.text(`PUT kv/k?${query}`)).toStartWith("400");
+    }
     expect(await world.text("PUT kv/k?add=1", "5")).toBe("400 ?add takes no request body");
     expect(await world.text("GET kv/k?raw")).toBe("text");
   });
@@ -40,13 +41,15 @@ test("a sequence key sorts after deleted and imported ones, and needs the whole 
   const first = await push(world);
   await world.text("DELETE kv/q/?recurse");
   expect((await push(world)) > first).toBe(true);
-  for (const key of ["00000000099999990000", "00000000099999990000/result", "notes"])
+  for (const key of ["00000000099999990000", "00000000099999990000/result", "notes"]) {
     await world.text(`PUT kv/q/${key}`);
+  }
   expect((await push(world)) > "q/00000000099999990000/result").toBe(true);
   await world.text(`PUT kv/q/000${"9".repeat(17)}`);
   expect(await world.text("PUT kv/q/?sequence")).toStartWith("409 failed to extend sequence");
-  for (const target of ["kv/q/?sequence", "queue/claim/q/?session=a"])
+  for (const target of ["kv/q/?sequence", "queue/claim/q/?session=a"]) {
     expect(await world.text(`PUT ${target}`, "", 'key "q/" { policy = "write" }')).toStartWith("403");
+  }
 });
 
 describe("an imported queue", () => {
@@ -201,8 +204,10 @@ test("a prefix without a separator names a queue of its own, with a warning", as
   await world.text("PUT kv/jobs?sequence");
   expect(await world.text("PUT queue/claim/jobs/?session=a")).toBe("[]");
   expect(await world.text("PUT queue/claim/jobs?session=a")).toContain('"Key":"jobs000');
-  for (const line of ["PUT queue/claim/jobs?session=a", "GET queue/status/jobs", "GET queue/dead/jobs"])
+  for (const line of ["PUT queue/claim/jobs?session=a", "GET queue/status/jobs", "GET queue/dead/jobs"]) {
     expect(await warningOf(line)).toContain("no trailing slash");
-  for (const prefix of ["jobs/", "job-", "jobs?recurse"])
+  }
+  for (const prefix of ["jobs/", "job-", "jobs?recurse"]) {
     expect(await warningOf(`GET queue/status/${prefix}`)).toBeUndefined();
+  }
 });

@@ -22,8 +22,9 @@ export class Variant {
   readonly #headers: { readonly name: string; readonly value: string | undefined }[] = [];
 
   add(name: string, value: string | undefined): void {
-    if (!keyHeaders.includes(name) && !this.#headers.some((one) => one.name === name))
+    if (!keyHeaders.includes(name) && !this.#headers.some((one) => one.name === name)) {
       this.#headers.push({ name, value });
+    }
   }
 
   /** Requires a request with the same key. */

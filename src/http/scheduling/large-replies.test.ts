@@ -10,8 +10,9 @@ import { HttpWorld } from "../testing/world.ts";
 function worldWith(count: number, valueBytes: number): HttpWorld {
   const world = new HttpWorld();
   const Value = new Uint8Array(valueBytes);
-  for (let at = 0; at < count; at += 1)
+  for (let at = 0; at < count; at += 1) {
     kvSet(world.store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`), Value }));
+  }
   world.store.commit();
   return world;
 }
@@ -104,10 +105,12 @@ const setKey = { KV: { Verb: "set", Key: "k" } };
 test("the results of a write wait only for a minute without their client", async () => {
   const world = worldWith(5, 300_000);
   // Stalled holders take a tenth of the share each.
-  for (let count = 0; count < 10; count += 1)
+  for (let count = 0; count < 10; count += 1) {
     world.clock.slicer.startJob("10.1.2.3", authorizerOf("").accessor).hold(Infinity);
-  for (const signal of [undefined, AbortSignal.abort()])
+  }
+  for (const signal of [undefined, AbortSignal.abort()]) {
     void clientOf(world.rpc, signal)("PUT txn", [setKey, getTree]);
+  }
   await world.clock.pass(59_000);
   expect(world.clock.slicer.budgets().transfers.waitingCount).toBe(2);
   await world.clock.pass(1_000);

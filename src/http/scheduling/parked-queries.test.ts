@@ -182,11 +182,12 @@ test.each(["server", "agent"])("a stopping %s answers all", async (kind) => {
 
 test("each caller gets a whole stream", async () => {
   const world = await CoordinationWorld.open();
-  for (let batch = 0; batch < 100; batch += 1)
+  for (let batch = 0; batch < 100; batch += 1) {
     await world.text(
       "PUT txn",
       times(50, 0).map((_, at) => ({ KV: { Verb: "set", Key: `k/${batch}/${at}` } })),
     );
+  }
   const { clock, seen, park, write } = await open(world);
   await park(6, "recurse");
   expect(seen.calls).toBe(3);

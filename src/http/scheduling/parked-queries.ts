@@ -85,8 +85,9 @@ export class ParkedQueries {
     if (times === undefined) return handle();
     const arrivedMs = this.#deps.clock.monotonicMs();
     const joiner = { request, handle, job, arrivedMs };
-    if (shared === undefined)
+    if (shared === undefined) {
       return unshared.test(request.search) ? handle() : this.#open(joiner, group, times);
+    }
     if (!shared.query.isOpen || !shared.vary.matches(request)) return handle();
     if (shared.namespace !== undefined) request.namespace = shared.namespace;
     const { query } = shared;
@@ -102,8 +103,9 @@ export class ParkedQueries {
     const { request, handle, arrivedMs } = joiner;
     const recording: Recording = this.#intercept(async (method, args, signal) => {
       const call = blockingCall(method, args, times);
-      if (call === undefined || (group.shared !== undefined && !group.shared.vary.matches(request)))
+      if (call === undefined || (group.shared !== undefined && !group.shared.vary.matches(request))) {
         return this.#deps.rpc.call(method, args, signal);
+      }
       const { query } = (group.shared ??= {
         query: new SharedQuery(this.#deps, call),
         vary: recording.vary,
@@ -137,8 +139,9 @@ export class ParkedQueries {
     const response = await joiner.handle({ ...recording, waitedMs });
     const { body } = response;
     const isSmall = (typeof body === "string" || body instanceof Uint8Array) && body.length <= copiedBytesMax;
-    if (outcome !== undefined && isSmall && recording.callCount() === 1)
+    if (outcome !== undefined && isSmall && recording.callCount() === 1) {
       this.#copies.set(outcome, { response, vary, measurements });
+    }
     return response;
   }
 

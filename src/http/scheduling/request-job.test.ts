@@ -16,8 +16,9 @@ test("unread lists hold their caller's room until they are read or their client 
   const leaving = new AbortController();
   const noisy = clientOf(rpc, leaving.signal);
   const bodies: unknown[] = [];
-  for (let count = 0; count < 40; count += 1)
+  for (let count = 0; count < 40; count += 1) {
     void noisy("GET kv/t/?keys").then(({ text }) => bodies.push(text));
+  }
   await clock.pass(10);
   expect(bodies).toHaveLength(31);
   expect((await noisy("GET kv/t/1")).status).toBe(200);

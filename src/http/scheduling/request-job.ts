@@ -57,8 +57,9 @@ export class RequestJob {
 
   /** Returns a promise if large bytes that needed no rendering, such as a raw value, wait for memory and a turn. */
   admit({ body }: HttpResponse): Promise<void> | undefined {
-    if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.holdsMemory)
+    if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.holdsMemory) {
       return undefined;
+    }
     // A permit's time is running. A client that has only closed its sending side still gets the bytes.
     if (this.#request.repeat?.permit !== undefined) return undefined;
     return admitLarge(this.job, body.length).catch(() => this.job.release());

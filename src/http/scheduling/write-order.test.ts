@@ -55,7 +55,7 @@ async function run(requests: readonly Request[], { isHeld }: { isHeld: boolean }
 }
 
 test.each(Object.keys(held))("a held %s changes the outcome of no two later writes", async (name) => {
-  for (const second of later)
+  for (const second of later) {
     for (const third of later) {
       const requests = [held[name]!, second, third];
       const lines = [second[0], third[0]];
@@ -63,6 +63,7 @@ test.each(Object.keys(held))("a held %s changes the outcome of no two later writ
       expect(expected.statuses.filter((status) => status !== 200 && status !== 409)).toEqual([]);
       expect([lines, await run(requests, { isHeld: true })]).toEqual([lines, expected]);
     }
+  }
 });
 
 test("a batch without its sender is dropped only if it has waited for a slot", async () => {
@@ -104,11 +105,12 @@ test.each([
   const rule = `key "k" { policy = "${row.policy}" }`;
   const token = `${rule} namespace_prefix "" { ${rule} }`;
   if (row.waitsFor === "memory") fill(world, token);
-  else
+  else {
     Object.assign(context.access!, {
       authorizerNow: () => undefined,
       authorizer: () => new Promise(() => {}),
     });
+  }
   void send(`PUT kv/k?ttl=2s${row.query}`, large, token);
   await clock.pass(0);
   await clock.pass(5_000);

@@ -102,8 +102,9 @@ class Client implements AsyncDisposable {
       if (done === true) return undefined;
       const full = typeof value === "string" ? value : new TextDecoder().decode(value);
       const text = full.replaceAll(/(?<=^id: \d+)~[0-9a-f]{16}/gmu, "");
-      if (text !== "")
+      if (text !== "") {
         return text.replaceAll(/data: (.*)/g, (_, json: string) => `data: ${short(json)}`).trim();
+      }
     }
   }
   async [Symbol.asyncDispose](): Promise<void> {

@@ -50,8 +50,9 @@ export function createStreamRoutes(agent: Agent): readonly Route[] {
 async function stream(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const all = request.query.all("topic").filter((topic) => topic !== "");
   if (all.length === 0) throw new HttpError(codes.missingTopic.status, codes.missingTopic.text);
-  if (all.some((topic) => pathsOfTopic(topic).some((path) => context.isBlocked?.(path) === true)))
+  if (all.some((topic) => pathsOfTopic(topic).some((path) => context.isBlocked?.(path) === true))) {
     throw new HttpError(403, blockedText);
+  }
   const names = all.filter(isEvents).map((topic) => topic.slice("events:".length));
   const topics = all.filter((topic) => !isEvents(topic)).map(utf8ByteString);
   const changesOnly = request.query.has("changes");
@@ -121,7 +122,8 @@ function startOf(request: RoutedRequest): StreamPosition | undefined {
 
 function refusal(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
-  if (isUnknownMethod(error))
+  if (isUnknownMethod(error)) {
     return new HttpError(501, "Streaming requires Proconsul servers: the server that was queried is not one");
+  }
   return withStatus(error, [codes.missingTopic, codes.unknownTopic, codes.tooManyTopics]);
 }

@@ -242,8 +242,9 @@ export class StreamSubscriber {
     let failure: unknown = "the snapshot was interrupted too often";
     try {
       if (yield* this.#snapshot(first, this.#begun || this.#deps.start !== undefined)) return;
-      for (let count = 0; count < restartsMax && first.rest !== undefined; count += 1)
+      for (let count = 0; count < restartsMax && first.rest !== undefined; count += 1) {
         if (yield* this.#snapshot(await first.rest.restart(), true)) return;
+      }
     } catch (error) {
       failure = error;
     }

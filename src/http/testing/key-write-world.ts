@@ -67,8 +67,9 @@ export class KeyWriteWorld {
   /** Starts with the sessions `a` and `delaying`, the key `m/old`, and two versions of the key `unrelated`. */
   static async open(namespace: string): Promise<KeyWriteWorld> {
     const world = new KeyWriteWorld(namespace);
-    for (const Name of ["team", "other"])
+    for (const Name of ["team", "other"]) {
       await world.#admin("PUT namespace", { Name, Quota: { Keys: 100_000 } });
+    }
     await world.#admin("PUT catalog/register", { Node: "n", Address: "127.0.0.1" });
     for (const [id, LockDelay] of Object.entries({ a: "0s", delaying: "5s" })) {
       world.#nextId = id;

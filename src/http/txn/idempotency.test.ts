@@ -46,10 +46,12 @@ test("a repetition joins a write that is not committed yet", async () => {
 test("refuses another request, an invalid key, and a token without permission", async () => {
   const world = await World.open();
   await world.text(add);
-  for (const other of [add.replace("=1", "=2"), add.replace("/k", "/j"), add.replace("100h", "1h")])
+  for (const other of [add.replace("=1", "=2"), add.replace("/k", "/j"), add.replace("100h", "1h")]) {
     expect(await world.text(other)).toStartWith("422");
-  for (const invalid of [add.slice(0, -1), add + "a".repeat(128)])
+  }
+  for (const invalid of [add.slice(0, -1), add + "a".repeat(128)]) {
     expect(await world.text(invalid)).toStartWith("400");
+  }
   expect(await world.text(add, "", 'key "k" { policy = "read" }')).toStartWith("403");
   expect(await world.text(add, "", 'key "k" { policy = "write" }')).toBe("1");
 });
@@ -104,8 +106,9 @@ test("refuses a plain write that differs only in one parameter", async () => {
   const put = (params: string) => world.text(`PUT kv/k?idempotency-key=a&${params}`, "v");
   expect(await put("ttl=1h")).toBe("true");
   const entry = await world.entry();
-  for (const other of ["", "ttl=2h", "ttl=1h&flags=1", "ttl=1h&cas=0"])
+  for (const other of ["", "ttl=2h", "ttl=1h&flags=1", "ttl=1h&cas=0"]) {
     expect(await put(other)).toStartWith("422");
+  }
   expect(await world.entry()).toEqual(entry);
 });
 

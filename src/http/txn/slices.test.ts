@@ -67,8 +67,9 @@ test("a long tree is filtered and rendered like a short one, also beside a write
 
 test("many reads of a long tree take turns, and a read of a short one overtakes them", async () => {
   const world = new HttpWorld();
-  for (let at = 0; at < 5_000; at += 1)
+  for (let at = 0; at < 5_000; at += 1) {
     kvSet(world.store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`) }));
+  }
   world.store.commit();
   await world.clock.slicer.checkpoint("queries");
   world.clock.spend(10);

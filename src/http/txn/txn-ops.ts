@@ -101,19 +101,21 @@ export function checkOpCount(
   { length }: readonly unknown[],
   { txnOpsMax = defaultTxnOpsMax }: TxnSettings,
 ): void {
-  if (length > txnOpsMax)
+  if (length > txnOpsMax) {
     throw new HttpError(
       codes.tooManyOperations.status,
       `${codes.tooManyOperations.text} (${length} > ${txnOpsMax})`,
     );
+  }
 }
 
 /** The first field that is set determines the operation's type. */
 function txnOp(given: JsonObject, settings: TxnSettings): TxnOp | undefined {
   const { KV, Node: node, Service, Check } = ApiTxnOp.fromJson(given, "", "input");
   // A literal, because `make` costs as much as decoding the operation.
-  if (KV !== null)
+  if (KV !== null) {
     return { Intention: null, KV: kvOp(KV, settings), Node: null, Service: null, Check: null, Session: null };
+  }
   if (node !== null) return TxnOp.make({ Node: nodeOp(node, settings) });
   if (Service !== null) return TxnOp.make({ Service: serviceOp(Service) });
   if (Check === null) return undefined;
@@ -127,10 +129,11 @@ function kvOp(
 ): NonNullable<TxnOp["KV"]> {
   checkKvOp({ Verb, Key, Value }, settings);
   const size = Value?.length ?? 0;
-  if (Verb === "add" ? !Number.isSafeInteger(Delta) || size > 0 : Delta !== null)
+  if (Verb === "add" ? !Number.isSafeInteger(Delta) || size > 0 : Delta !== null) {
     throw new DecodeError(
       'only the verb "add" takes a Delta: an integer of at most 53 bits, in place of a Value',
     );
+  }
   const DirEnt = {
     LockIndex: 0,
     Key,
@@ -200,8 +203,9 @@ function member(of: JsonValue, name: string): JsonValue {
   const object = asObject(of, "", "api.TxnOp");
   if (Object.hasOwn(object, name)) return object[name] ?? null;
   for (const given in object) {
-    if (given.length === name.length && given.toLowerCase() === name.toLowerCase())
+    if (given.length === name.length && given.toLowerCase() === name.toLowerCase()) {
       return object[given] ?? null;
+    }
   }
   return null;
 }

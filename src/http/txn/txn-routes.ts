@@ -136,8 +136,9 @@ function respond<Reply extends TxnResponse>(
   const rows = reply.Results ?? [];
   const hasFailed = (reply.Errors ?? []).length > 0;
   if (hasFailed) return { ...jsonResponse(request, json(reply), headers), status: 409 };
-  if (rows.length < piecedRowsMin && rows.reduce((sum, row) => sum + resultBytes(row), 0) <= bytesPerYield)
+  if (rows.length < piecedRowsMin && rows.reduce((sum, row) => sum + resultBytes(row), 0) <= bytesPerYield) {
     return jsonResponse(request, json(reply), headers);
+  }
   const after = json({ ...reply, Results: [] }).slice(`${beforeResults}[]`.length);
   const enclosure = { before: beforeResults, after };
   const cursorOf = ({ KV }: TxnResult): string => KV?.Key ?? "";

@@ -62,11 +62,12 @@ test.each([
   await world.text("PUT kv/text", "x");
   const If = [op("check-exists", "k"), op("check-value", key, { Compare, Value: btoa(value) })];
   const [taken, other] = Succeeded ? ["then", "else"] : ["else", "then"];
-  for (const verb of ["set", "get"])
+  for (const verb of ["set", "get"]) {
     expect(await run(world, { If, Then: [op(verb, "then")], Else: [op(verb, "else")] })).toMatchObject({
       Succeeded,
       Results: [{ KV: { Key: taken } }],
     });
+  }
   expect(await world.entry(other)).toBeUndefined();
 });
 
@@ -100,8 +101,9 @@ test("a branch can write the catalog", async () => {
     op("set", "k"),
   ];
   const body = { If: [op("check-exists", "k")], Then: create("then"), Else: create("else") };
-  for (const Node of ["else", "then"])
+  for (const Node of ["else", "then"]) {
     expect(await run(world, body)).toMatchObject({ Results: [{ Node: { Node } }, { KV: { Key: "k" } }] });
+  }
 });
 
 test.each([

@@ -115,13 +115,14 @@ async function renderLarge(
     collectSliced(all, (one) => (isLarge(one) ? one : undefined)),
   );
   const rendered = new Map<NodeInfo, Uint8Array>();
-  for (const row of large)
+  for (const row of large) {
     rendered.set(
       row,
       await renderOnce(context, [all, `node ${isShort} ${row.PeerName}/${row.Node}`], () =>
         nodeJson(row, isShort),
       ),
     );
+  }
   return rendered;
 }
 
@@ -229,8 +230,9 @@ async function topology(request: RoutedRequest, context: HttpContext): Promise<H
   const ServiceName = requiredPathName(request, "Missing service name");
   if (!request.query.has("kind")) throw new HttpError(400, "Missing service kind");
   const ServiceKind = request.query.get("kind");
-  if (!shownKinds.includes(ServiceKind))
+  if (!shownKinds.includes(ServiceKind)) {
     throw new HttpError(400, `Unsupported service kind ${quoteGo(ServiceKind)}`);
+  }
   const args = ServiceSpecificRequest.make({ ...params, ServiceName, ServiceKind });
   const reply = await read(request, context, { method: internalServiceTopology, args });
   const found = reply.ServiceTopology ?? ServiceTopology.zero;

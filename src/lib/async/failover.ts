@@ -26,8 +26,9 @@ export function failover<Value>(
       const attempt = waiting.shift();
       if (attempt === undefined) return runningCount === 0 ? resolve(undefined) : undefined;
       runningCount += 1;
-      if (attempt.headStartMs !== undefined && waiting.length > 0)
+      if (attempt.headStartMs !== undefined && waiting.length > 0) {
         timer = clock.after(attempt.headStartMs, startNext);
+      }
       attempt.run().then(
         (value) => {
           runningCount -= 1;

@@ -93,7 +93,8 @@ function badBase64At(text: string): number {
 
 function binary(bytes: Uint8Array): string {
   let text = "";
-  for (let at = 0; at < bytes.length; at += 8192)
+  for (let at = 0; at < bytes.length; at += 8192) {
     text += String.fromCharCode(...bytes.subarray(at, at + 8192));
+  }
   return text;
 }

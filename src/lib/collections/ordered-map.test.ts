@@ -24,9 +24,11 @@ test("a prefix is counted in a deep tree, after a load, writes and a clone", () 
   const written = loaded.clone();
   for (const one of keys) if (Number(one) % 3 === 0 || one.startsWith("12")) written.delete(one);
   for (const one of keys) if (Number(one) % 2 === 0) written.set(`${one}\uffff`, one);
-  for (const map of [loaded, written, new OrderedMap<string>()])
-    for (const prefix of ["", "x", "\uffff", "2\uffff", ...keys.filter((one) => one.length < 4)])
+  for (const map of [loaded, written, new OrderedMap<string>()]) {
+    for (const prefix of ["", "x", "\uffff", "2\uffff", ...keys.filter((one) => one.length < 4)]) {
       expect(map.countWithPrefix(prefix)).toBe(map.valuesWithPrefix(prefix).length);
+    }
+  }
 });
 
 test("clones and clones of clones stay independent, whichever is written first", () => {

@@ -44,8 +44,9 @@ export class PeakMap {
   /** The entry with the greatest key up to and including `key`. O(log n). */
   atOrBefore(key: string): readonly [string, number] | undefined {
     let found: Tree;
-    for (let at = this.#root; at !== undefined; at = at.key <= key ? at.right : at.left)
+    for (let at = this.#root; at !== undefined; at = at.key <= key ? at.right : at.left) {
       if (at.key <= key) found = at;
+    }
     return found && [found.key, found.value];
   }
 
@@ -94,14 +95,16 @@ function rebalance(left: Tree, entry: Entry, right: Tree): Branch {
   const lean = heightOf(left) - heightOf(right);
   if (lean > 1 && left !== undefined) {
     const { left: outer, right: inner } = left;
-    if (heightOf(outer) >= heightOf(inner) || inner === undefined)
+    if (heightOf(outer) >= heightOf(inner) || inner === undefined) {
       return branch(outer, left, branch(inner, entry, right));
+    }
     return branch(branch(outer, left, inner.left), inner, branch(inner.right, entry, right));
   }
   if (lean < -1 && right !== undefined) {
     const { left: inner, right: outer } = right;
-    if (heightOf(outer) >= heightOf(inner) || inner === undefined)
+    if (heightOf(outer) >= heightOf(inner) || inner === undefined) {
       return branch(branch(left, entry, inner), right, outer);
+    }
     return branch(branch(left, entry, inner.left), inner, branch(inner.right, right, outer));
   }
   return branch(left, entry, right);
@@ -117,10 +120,12 @@ function withEntry(tree: Tree, entry: Entry): Branch {
 
 /** Joins two subtrees of any heights with an entry between them. */
 function joined(left: Tree, entry: Entry, right: Tree): Branch {
-  if (left !== undefined && left.height > heightOf(right) + 1)
+  if (left !== undefined && left.height > heightOf(right) + 1) {
     return rebalance(left.left, left, joined(left.right, entry, right));
-  if (right !== undefined && right.height > heightOf(left) + 1)
+  }
+  if (right !== undefined && right.height > heightOf(left) + 1) {
     return rebalance(joined(left, entry, right.left), right, right.right);
+  }
   return branch(left, entry, right);
 }
 

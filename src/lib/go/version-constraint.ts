@@ -17,8 +17,9 @@ const conditionForm = /^\s*(=|!=|>|<|>=|<=|~>|)\s*v?(\d+(?:\.\d+)*)(?:[-+][\w.~+
 export function parseVersionConstraint(text: string): readonly Condition[] {
   return text.split(",").map((part) => {
     const [, operator, version] = conditionForm.exec(part) ?? [];
-    if (operator === undefined || version === undefined)
+    if (operator === undefined || version === undefined) {
       throw new DecodeError(`Malformed constraint: ${part}`);
+    }
     return { operator, version: version.split(".").map(Number) };
   });
 }

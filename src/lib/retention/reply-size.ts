@@ -28,9 +28,10 @@ function estimate(value: unknown, omitsShared: boolean): number {
   }
   const count = Math.min(value.length, samplesMax);
   let bytes = valueBytes;
-  for (let sample = 0; sample < count; sample += 1)
+  for (let sample = 0; sample < count; sample += 1) {
     bytes += Math.ceil(
       (estimate(value[Math.floor((sample * value.length) / count)], omitsShared) * value.length) / count,
     );
+  }
   return bytes;
 }

@@ -67,8 +67,9 @@ test("idle entries end after three sweeps", () => {
 test("two requests that share a slot are both admitted", () => {
   const recurrence = new Recurrence();
   const waiting = new Set([5, 5 + 2 ** 20]);
-  for (let round = 0; round < 20; round += 1)
+  for (let round = 0; round < 20; round += 1) {
     for (const hash of waiting) if (recurrence.admits(hash)) waiting.delete(hash);
+  }
   expect(waiting.size).toBe(0);
 });
 

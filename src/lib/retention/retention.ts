@@ -214,8 +214,9 @@ export class Retention {
 
   #sourceOf(object: object): Source {
     let source = this.#sources.get(object);
-    if (source === undefined)
+    if (source === undefined) {
       this.#sources.set(object, (source = { owner: undefined, derived: undefined, paired: undefined }));
+    }
     return source;
   }
 
@@ -246,8 +247,9 @@ export class Retention {
     if (part instanceof Map || part instanceof Set) return part.size * elementBytes;
     const members = Object.values(part);
     let bytes = members.length * elementBytes;
-    if (depth < adoptedDepthMax && members.length <= adoptedMembersMax)
+    if (depth < adoptedDepthMax && members.length <= adoptedMembersMax) {
       for (const member of members) bytes += this.#adopt(owner, member, depth + 1);
+    }
     return bytes;
   }
 

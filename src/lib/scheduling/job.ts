@@ -81,8 +81,9 @@ export class ScheduledJob implements Job {
       if (this.spentMs > smallReadMsMax && this.reserve() !== undefined) await this.#admission;
       await this.checkpoint(queue);
       // Other consumers may continue the work, so it is not closed.
-      if (this.#reader?.signal?.aborted === true && this.#reader.mayStillRead !== true)
+      if (this.#reader?.signal?.aborted === true && this.#reader.mayStillRead !== true) {
         throw new AbandonedError();
+      }
       const step = this.trace?.step(runTurn) ?? runTurn();
       if (step.done === true) return step.value;
     }

@@ -73,8 +73,9 @@ test.each(["queries", "renderings"] as const)(
   async (queue) => {
     const { clock, work, runSlices } = eventLoop();
     let passed = 0;
-    for (let count = 0; count < 5_000; count += 1)
+    for (let count = 0; count < 5_000; count += 1) {
       void clock.slicer.checkpoint(queue).then(() => (passed += 1));
+    }
     const passedMeanwhile = Promise.resolve(clock.slicer.run(work(20))).then(() => passed);
     await runSlices(40);
     expect(await passedMeanwhile).toBeWithin(1_000, 2_000);

@@ -8,10 +8,12 @@ const curves: readonly string[] = [postQuantumCurve, "X25519", "P-256", "P-384",
 /** Validates a list of curves against the minimum TLS version, such as "TLSv1_2". */
 export function* curveProblems(given: readonly string[], minVersion: string): Iterable<string> {
   for (const [at, curve] of given.entries()) {
-    if (!curves.includes(curve))
+    if (!curves.includes(curve)) {
       yield `no matching ECDH curve found for ${JSON.stringify(curve)}, please specify one of [${curves.join(", ")}]`;
+    }
     if (given.indexOf(curve) < at) yield `ECDH curve ${curve} is listed more than once`;
   }
-  if (given.length > 0 && (minVersion === "TLSv1_0" || minVersion === "TLSv1_1"))
+  if (given.length > 0 && (minVersion === "TLSv1_0" || minVersion === "TLSv1_1")) {
     yield `ECDH curves require a minimum version of TLSv1_2 or later, not ${minVersion}`;
+  }
 }

@@ -22,8 +22,9 @@ export class CheckCertificates {
   /** The current material. Without a configured CA, checks trust the system's. */
   get material(): TlsMaterial {
     const { given } = this.#tls;
-    if (this.#cached?.given !== given)
+    if (this.#cached?.given !== given) {
       this.#cached = { given, material: combine(this.#config, this.#files, given) };
+    }
     return this.#cached.material;
   }
 

@@ -71,8 +71,9 @@ export class OwnCertificates {
   verdicts(nowMs: number): readonly StanzaVerdict[] {
     const given = this.#tls?.given;
     const cached = this.#cached;
-    if (cached !== undefined && cached.given === given && cached.atMs <= nowMs && nowMs < cached.untilMs)
+    if (cached !== undefined && cached.given === given && cached.atMs <= nowMs && nowMs < cached.untilMs) {
       return cached.verdicts;
+    }
     const verdicts = this.#files.map((one) => this.#check(one, nowMs));
     const changes = verdicts.flatMap(({ lifetimes }) =>
       lifetimes.flatMap((one) => [one.beginsMs, one.endsMs]),
@@ -106,8 +107,9 @@ export class OwnCertificates {
   }
 
   #check({ stanza, use, set, isRenewed }: StanzaFiles, nowMs: number): StanzaVerdict {
-    if (set instanceof TlsSetupError)
+    if (set instanceof TlsSetupError) {
       return { stanza, problems: [problem("unreadable", set.message)], lifetimes: [] };
+    }
     const issued = stanza === "tls.internal_rpc" ? this.#tls?.given.issued : undefined;
     const ca = [...(set.ca ?? []), ...(issued?.serverAuthorities ?? [])];
     const isIssued = set.cert === undefined && issued !== undefined;

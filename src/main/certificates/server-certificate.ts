@@ -135,8 +135,9 @@ function renewalReason(
   const leaf = new X509Certificate(current.cert);
   const [fromMs, toMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
   if (nowMs < fromMs) return "the last one is not yet valid";
-  if (nowMs >= fromMs + (toMs - fromMs) * renewalShare)
+  if (nowMs >= fromMs + (toMs - fromMs) * renewalShare) {
     return "the last one is past two thirds of its lifetime";
+  }
   if (!isSignedBy(leaf, ca)) return "the CA has changed";
   const sent = splitCertificates(current.cert).map((pem) =>
     parsed(() => new X509Certificate(pem).toString()),

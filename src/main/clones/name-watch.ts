@@ -85,12 +85,13 @@ export class NameWatch implements Disposable {
     this.#owner = owner;
     this.#pollCount = 0;
     agent.suspendSync(owner !== undefined);
-    if (owner === undefined)
+    if (owner === undefined) {
       log.warn("No other live node has this agent's name: catalog writes resume. Gossip needs a restart");
-    else
+    } else {
       log.error("Another live node has this agent's name: catalog writes are suspended", {
         address: owner,
         suggested_action: lostNameRemedy,
       });
+    }
   }
 }

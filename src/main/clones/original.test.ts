@@ -72,8 +72,9 @@ test.each(["-bind", "an edited file", "the old address"])(
       /earlier attempt.*"cluster join" here with -bind=127.0.0.2 and its former/su,
     );
     if (way === "-bind") clone.flags.bind = "127.0.0.2";
-    if (way === "an edited file")
+    if (way === "an edited file") {
       clone.write(nodeFile, clone.read(nodeFile).replace('"127.0.0.1"', '"127.0.0.2"'));
+    }
     expect(await check(clone, way === "the old address" ? "127.0.0.1" : "127.0.0.2")).toBe("");
     expect(clone.has(record)).toBe(false);
   },

@@ -29,8 +29,9 @@ export async function openKeyring({
     path === undefined ? undefined : await readKeyringFile(path, { mayDoWithout: key !== undefined, log });
   if (stored !== undefined) {
     // Keys legitimately differ after a rotation, but warn in case the operator expects the configured key to apply.
-    if (key !== undefined && !stored.has(key))
+    if (key !== undefined && !stored.has(key)) {
       log.warn("keyring doesn't include key provided with -encrypt, using keyring", { keyring: pool });
+    }
     return stored;
   }
   if (key === undefined) return undefined;

@@ -64,8 +64,9 @@ export class LanSources implements Disposable {
     if (
       this.#remembered?.isOver === true &&
       (this.#remembered.found ?? this.#remembered.unfamiliar[0]) === undefined
-    )
+    ) {
       this.#remembered = undefined;
+    }
     const [first, second] = isMember
       ? [searchRemembered, searchConfigured]
       : [searchConfigured, searchRemembered];

@@ -45,8 +45,9 @@ test("a server admits only to its datacenter, and other servers only with its CA
 test("only a known agent token reveals more than public facts", async () => {
   const verify = (AgentToken: string) => verifyMember(deps, VerifyRequest.make({ AgentToken }));
   expect(await verify(rootSecret)).toMatchObject({ HasAgentToken: true, ExternalLog: "etcd" });
-  for (const token of ["anonymous", crypto.randomUUID()])
+  for (const token of ["anonymous", crypto.randomUUID()]) {
     expect(await verify(token)).toEqual(VerifyReply.zero);
+  }
 });
 
 test("a failed lookup does not report a token as missing", async () => {

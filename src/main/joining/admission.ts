@@ -49,8 +49,9 @@ export function joiningHost({
     },
     attachAudit: (audit) => void (attached = audit),
     auditLog: () => {
-      if (attached === undefined && (config.audit?.length ?? 0) > 0)
+      if (attached === undefined && (config.audit?.length ?? 0) > 0) {
         throw new RpcError("the leader has not opened its audit log yet");
+      }
       return attached;
     },
   };
@@ -73,12 +74,14 @@ export async function admitMachine(
 ): Promise<JoinReply> {
   const { datacenter, acl } = config;
   // The call would be forwarded, and another datacenter's invitation would release this one's keys.
-  if (request.Datacenter !== datacenter)
+  if (request.Datacenter !== datacenter) {
     throw joinRefusal(`this server is in the datacenter "${datacenter}"`);
+  }
   validateJoin(request);
   const CAKey = request.Role === "server" ? tls.signingAuthority()?.keyPem : "";
-  if (CAKey === undefined)
+  if (CAKey === undefined) {
     throw new RpcError("this server has no CA key; set tls.internal_rpc.ca_key_file on it");
+  }
   const tokens = await rpc.call({ ...invitationRedeem, ...(job && { job }) }, request);
   return {
     ...tokens,

@@ -49,10 +49,11 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
             : [],
         );
     const stale = machine.userFiles.find((file) => unknownIn(file.tree).length > 0);
-    if (stale !== undefined)
+    if (stale !== undefined) {
       throw new SetupError(
         `it lacks the agent or DNS token in ${stale.name}, which may have been revoked. Remove that setting`,
       );
+    }
     const token = managementToken === undefined ? undefined : findTokenBySecret(store, managementToken);
     return {
       archive,

@@ -65,9 +65,11 @@ async function createTokens(machine: Machine, request: TokenRequest): Promise<vo
       ...machineLabels("DNS", NodeName),
       TemplatedPolicies: [{ TemplateName: "builtin/dns" }],
     },
-  ])
-    if (json.SecretID !== undefined && !(await isKnown(machine, request, json.SecretID)))
+  ]) {
+    if (json.SecretID !== undefined && !(await isKnown(machine, request, json.SecretID))) {
       await api.client.send({ ...apiRoute("PUT /v1/acl/token"), json, signal });
+    }
+  }
 }
 
 async function restore(machine: Machine, request: TokenRequest, backup: Backup): Promise<void> {
@@ -88,8 +90,9 @@ async function restore(machine: Machine, request: TokenRequest, backup: Backup):
   );
   const warning = raise && overflowWarning(raise);
   if (warning !== undefined) machine.out(`Warning: ${warning}`);
-  if (!backup.hasManagementToken)
+  if (!backup.hasManagementToken) {
     await writeDataFile(machine, "acl-bootstrap-reset", `${backup.aclResetIndex}`);
+  }
 }
 
 /** Makes room for a new log, which is marked before it exists. */
@@ -98,8 +101,9 @@ async function replaceLog(machine: Machine, marker: RestoreMarker): Promise<void
   // Stored tokens would override those in the configuration, which are the ones that get created.
   await setDataAside(machine, ["acl-tokens.json", "raft"]);
   await writeRestoreMarker(dataDir, marker, account);
-  for (const name of ["known-voters", "server_metadata.json", "acl-bootstrap-reset"])
+  for (const name of ["known-voters", "server_metadata.json", "acl-bootstrap-reset"]) {
     await host.files.remove(join(dataDir, name));
+  }
 }
 
 interface BootstrapPlan {
@@ -149,13 +153,15 @@ export async function bootstrap(
   const ensureTokens = (): Promise<string | undefined> =>
     poll(machine, (signal) => createTokens(machine, { at, managementToken, signal }), stop.signal);
   let problem = await ensureTokens();
-  if (backup !== undefined)
+  if (backup !== undefined) {
     problem ??= await restore(machine, { at, managementToken, signal: stop.signal }, backup).then(
       ensureTokens,
       messageOf,
     );
-  if (problem !== undefined)
+  }
+  if (problem !== undefined) {
     throw new SetupError(
       `the bootstrap did not finish: ${problem}\nRepeat the command to resume. The agent's log ends with:\n${log}`,
     );
+  }
 }

@@ -25,8 +25,9 @@ async function run({ user = {}, previous, https, isFree = true, ...plan }: Run =
   };
   const defaults = await nodeDefaults(machine, { isServer: false, ...plan }, { bind_addr: "10.0.0.1" });
   let tree: SettingTree = {};
-  for (const [key, value] of Object.entries(defaults))
+  for (const [key, value] of Object.entries(defaults)) {
     if (value !== undefined) tree = withSetting(tree, key, value);
+  }
   return new Settings(tree);
 }
 
@@ -99,7 +100,7 @@ test("the audit log has every write and every failure once, and no successful po
   const filters = audit.map((sink) => new AuditFilter(sink));
   const count = (method: string, path: string, status: string): number =>
     filters.filter((one) => one.wants(method, path) && one.wantsStatus(status)).length;
-  for (const [path, operations] of areas.flatMap(({ paths }) => Object.entries(paths)))
+  for (const [path, operations] of areas.flatMap(({ paths }) => Object.entries(paths))) {
     for (const method of Object.keys(operations)) {
       const isPoll = method === "GET" && /^\/v1\/(?:health|catalog|status)\/(?!floor\/)/u.test(path);
       expect([path, count(method, path, "200"), count(method, path, "403")]).toEqual([
@@ -108,5 +109,6 @@ test("the audit log has every write and every failure once, and no successful po
         1,
       ]);
     }
+  }
   expect(count("Join", "/Cluster.Join", "200")).toBe(1);
 });

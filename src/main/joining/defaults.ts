@@ -61,11 +61,12 @@ export async function canListen(host: string, port: number): Promise<boolean> {
 async function grpcDefaults(machine: DefaultsInput): Promise<Defaults> {
   const { user, previous, probe = canListen } = machine;
   const isClaimed = Object.values(user.at("ports") ?? {}).includes(ports.grpc);
-  if (!isNew(machine))
+  if (!isNew(machine)) {
     return {
       "addresses.grpc": previous.text("addresses.grpc"),
       "ports.grpc": isClaimed ? undefined : previous.number("ports.grpc"),
     };
+  }
   const isConfigured =
     (user.at("ports.grpc") ?? user.at("ports.grpc_tls") ?? user.at("addresses.grpc")) !== undefined;
   // Agents that share a host differ in their HTTP port or loopback address, and the others may not run yet.
@@ -77,8 +78,9 @@ async function grpcDefaults(machine: DefaultsInput): Promise<Defaults> {
 }
 
 function httpsDefaults({ flags, user, previous }: DefaultsInput, node: Defaults): Defaults {
-  if (flags.https === true && (user.number("ports.https") ?? ports.https) <= 0)
+  if (flags.https === true && (user.number("ports.https") ?? ports.https) <= 0) {
     throw new SetupError("a configuration file disables ports.https: remove that setting, or -https");
+  }
   const settings = {
     "addresses.https": node["bind_addr"],
     "ports.https": ports.https,

@@ -78,13 +78,15 @@ async function verifyServer(
   const call = { method: clusterDescribe, request: {}, timeoutMs, signal: new AbortController().signal };
   const { CAs, TimeMs } = await callOnce(await openJoinChannel(server, "unverified"), clock, call);
   const authority = authoritiesByHash((CAs ?? []).join("\n")).get(caHash);
-  if (authority === undefined)
+  if (authority === undefined) {
     throw new SetupError("it does not have the invitation's CA, so it belongs to another cluster");
+  }
   const skewMs = clock.wallMs() - TimeMs;
-  if (Math.abs(skewMs) > skewMaxMs)
+  if (Math.abs(skewMs) > skewMaxMs) {
     throw new SetupError(
       `this machine's clock is ${Math.round(Math.abs(skewMs) / 1_000)} seconds ${skewMs > 0 ? "ahead of" : "behind"} the server's: synchronize them`,
     );
+  }
   const trust = { authority, serverName: serverNameOf(datacenter, domain) };
   const connection = await openJoinChannel(server, trust);
   const sourceAddress = connection.local.host;

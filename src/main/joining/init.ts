@@ -60,10 +60,11 @@ async function createSecrets(
 ): Promise<Record<string, string>> {
   const { host, user, configDir } = machine;
   const nowMs = host.clock.wallMs();
-  if (nowMs < Date.parse(host.build.buildDate) - 24 * hourMs)
+  if (nowMs < Date.parse(host.build.buildDate) - 24 * hourMs) {
     throw new SetupError(
       `the clock shows ${new Date(nowMs).toISOString()}, which is before this release: set it first`,
     );
+  }
   const Datacenter = (datacenter ?? user.text("datacenter") ?? (backup?.datacenter || "dc1")).toLowerCase();
   const recoveryToken = randomUUID();
   const settings = securitySettings(machine, {
@@ -134,10 +135,11 @@ async function createCluster(
   if ((await inspectLog(machine)).kind !== log.kind) return converge(machine, options);
   assert(!isRebuild || log.kind !== "usable", "a rebuild replaces no usable log");
   await requireFreePorts(config);
-  if (backup !== undefined && backup.datacenter !== config.datacenter)
+  if (backup !== undefined && backup.datacenter !== config.datacenter) {
     out(
       `Warning: restoring a snapshot of ${backup.datacenter || "an unknown datacenter"} as ${config.datacenter}. Node identities are valid only in the datacenter that they name.`,
     );
+  }
 
   // The record precedes the configuration, which alone would look like that of a lost cluster.
   const [caHash = ""] = authoritiesByHash(secrets[fileNames.ca] ?? (await read(fileNames.ca)) ?? "").keys();
@@ -161,10 +163,11 @@ async function createCluster(
   );
   if (isRebuild) out("Keep any other old server stopped until you have moved its data aside.");
   const address = hostPort({ host: config.addresses.advertiseLan, port: config.ports.server });
-  if (isRebuild && backup?.servers.includes(address) === false)
+  if (isRebuild && backup?.servers.includes(address) === false) {
     out(
       `The clients do not know this address. Once the agent runs, join one running client:\n  ${programOf(machine)} join -token-file=${shellWord(join(configDir, fileNames.managementToken))}${httpFlag(machine)} CLIENT_ADDRESS`,
     );
+  }
   return true;
 }
 
@@ -174,8 +177,9 @@ async function keepCluster(
   membership: Membership | undefined,
   hasOtherVoters: boolean,
 ): Promise<boolean> {
-  if (membership?.kind === "stale")
+  if (membership?.kind === "stale") {
     throw new SetupError(`the cluster already exists. ${rejoinAdvice(machine, membership.cause)}`);
+  }
   if (membership !== undefined) machine.out("The cluster already exists.");
   const hasChanged = await updateNode(
     machine,
@@ -191,13 +195,15 @@ async function keepCluster(
 async function keepUnrecorded(machine: Machine, log: LocalLog, hasOtherVoters: boolean): Promise<boolean> {
   if (!log.identity?.ClusterID) throw foreignData(machine, log);
   const membership = await checkMembership(machine, log, []);
-  if (membership.kind !== "valid" && (await readProgress(machine)) !== undefined)
+  if (membership.kind !== "valid" && (await readProgress(machine)) !== undefined) {
     throw foreignData(machine, log);
+  }
   // Other voters refuse a foreign log, but a sole voter would serve it.
-  if (membership.kind === "unknown" && !hasOtherVoters)
+  if (membership.kind === "unknown" && !hasOtherVoters) {
     throw new SetupError(
       `cannot tell whether the log in ${machine.dataDir} belongs to this configuration. If it does, start the agent, and repeat the command`,
     );
+  }
   return keepCluster(machine, membership, hasOtherVoters);
 }
 
@@ -236,8 +242,9 @@ async function printNextCommands(
     out(`The management token is in ${tokenPath}.`);
     const program = programOf(machine);
     out(`Next, invite two more servers:\n  ${program} cluster invite -server -uses=2${flags}${addressFlag}`);
-    if (restore !== undefined)
+    if (restore !== undefined) {
       out("For a server that keeps its former name, replace -uses=2 with -node=NAME.");
+    }
   }
 }
 
@@ -277,10 +284,11 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     case "verify-log":
       return keepUnrecorded(machine, log, hasOtherVoters);
     case "refuse-usable":
-      if (await host.files.exists(markerPath(dataDir)))
+      if (await host.files.exists(markerPath(dataDir))) {
         throw new SetupError(
           `this server keeps its log in etcd, and -${flag} rebuilds only a Raft log. A running cluster takes a backup with "${host.programName} snapshot restore FILE"`,
         );
+      }
       throw new SetupError(
         `${dataDir} holds a usable log, which -${flag} never replaces. To start this server, repeat the command without -${flag}. A running cluster takes a backup with "${host.programName} snapshot restore FILE".\n` +
           `To rebuild it instead, stop every server, move the log aside, and repeat the command:\n${moveAsideCommand(machine, dataDir, ["raft"])}`,
@@ -302,17 +310,19 @@ export async function initCluster(context: SetupContext, options: InitOptions): 
   await refuseClone(machine);
   const { previous, configDir, securityText, flags } = machine;
   if (securityText !== undefined) {
-    if (previous.bool("server") === false)
+    if (previous.bool("server") === false) {
       throw new SetupError(`${configDir} configures a client of an existing cluster`);
+    }
     for (const [key, given] of [
       ["datacenter", options.datacenter?.toLowerCase()],
       ["node_name", flags.node ?? machine.user.text("node_name")],
     ] as const) {
       const stored = previous.text(key) ?? given;
-      if (given !== undefined && given !== stored)
+      if (given !== undefined && given !== stored) {
         throw new SetupError(
           `${configDir} belongs to an existing cluster, with ${key} = "${stored}", which cannot change`,
         );
+      }
     }
   }
   const hasChanged = await converge(machine, options);

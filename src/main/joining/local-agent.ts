@@ -41,10 +41,11 @@ async function systemctl({ host }: Machine, ...words: readonly string[]): Promis
 /** Stops the package's unit, which may also be between two restarts. Rejects if any other agent is running. */
 export async function stopAgent(machine: Machine): Promise<void> {
   if (machine.hasUnit) await systemctl(machine, "stop");
-  if (isAgentRunning(machine))
+  if (isAgentRunning(machine)) {
     throw new SetupError(
       `an agent is running on ${machine.dataDir}: stop it first. A killed "cluster init" leaves one with the flag -bootstrap`,
     );
+  }
 }
 
 /** Returns a listener's address as `-http-addr` takes it. */
@@ -101,16 +102,18 @@ async function requireHealthy(machine: Machine, client: HttpClient, signal: Abor
   const { nodeName: node, addresses } = loadWrittenConfig(machine).config;
   const query = { filter: 'CheckID == "serfHealth" and Status == "passing"' };
   const checks = await client.json({ ...apiRoute("GET /v1/health/node/{node}", { node }), query, signal });
-  if (!Array.isArray(checks) || checks.length === 0)
+  if (!Array.isArray(checks) || checks.length === 0) {
     throw new SetupError("the catalog does not list it as alive");
+  }
   // On a clone, that check is the original's.
   const entry = await client.json({ ...apiRoute("GET /v1/catalog/node/{node}", { node }), signal });
   const listed = (entry as { Node?: { Address?: string } } | null)?.Node?.Address ?? "no address";
   // The agent's flags may override its files.
-  if (listed !== addresses.advertiseLan && listed !== (await advertisedAddress(machine)))
+  if (listed !== addresses.advertiseLan && listed !== (await advertisedAddress(machine))) {
     throw new SetupError(
       `the catalog lists ${node} at ${listed}, and this machine is at ${addresses.advertiseLan}. If both run an agent, one is a clone`,
     );
+  }
 }
 
 /** Uses the running agent's API with its recovery token. Returns `undefined` after a failure. */
@@ -135,8 +138,9 @@ export async function tryLocalRequests(
   requests: readonly Parameters<HttpClient["send"]>[0][],
 ): Promise<boolean> {
   const hasSucceeded = await tryLocalApi(machine, async (client) => {
-    for (const request of requests)
+    for (const request of requests) {
       await client.send({ ...request, signal: AbortSignal.timeout(requestTimeoutMs) });
+    }
     return true;
   });
   return hasSucceeded ?? false;
@@ -191,12 +195,14 @@ async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<vo
     if (tokens.dns) await readOwnToken(dns.client, { signal });
   };
   const problem = await poll(machine, check, hasUnit ? undefined : AbortSignal.timeout(runningTimeoutMs));
-  if (problem !== undefined)
+  if (problem !== undefined) {
     throw new SetupError(
       `the node is not healthy yet: ${problem}\nThe agent keeps trying. See ${hasUnit ? '"journalctl -u proconsul"' : "its log"}, and check the firewall in both directions. If its address or files have changed, restart it. Repeat this command to wait again.`,
     );
-  if (!awaitsRestore)
+  }
+  if (!awaitsRestore) {
     out(`${config.nodeName} is a healthy ${config.server ? "server" : "client"} of ${config.datacenter}.`);
+  }
 }
 
 /** Starts the unit, or else prints the agent's command. Waits until a running agent is healthy. */

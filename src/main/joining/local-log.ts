@@ -72,8 +72,9 @@ export async function inspectLog(machine: Machine): Promise<LocalLog> {
   const raft = join(dataDir, "raft");
   checkDataFormat(dataDir);
   if (await host.files.exists(markerPath(dataDir))) {
-    if ((await readProgress(machine))?.completedBy)
+    if ((await readProgress(machine))?.completedBy) {
       return { kind: "usable", identity: { ClusterID: "", LastIndex: 0 } };
+    }
     throw new SetupError(
       `${markerPath(dataDir)} shows that this server keeps its log in etcd, and this command sets up only Raft. Edit the files in ${machine.configDir} instead, and restart the agent`,
     );
@@ -86,11 +87,12 @@ export async function inspectLog(machine: Machine): Promise<LocalLog> {
     return await withFileErrors(() =>
       withCopiedStores(dataDir, async (stores): Promise<LocalLog> => {
         const { lastIndex: LastIndex } = await storedLogOf(stores);
-        if (LastIndex > 0)
+        if (LastIndex > 0) {
           return {
             kind: "usable",
             identity: { ClusterID: stores.store.hardState.clusterId ?? "", LastIndex },
           };
+        }
         const wasDamaged = awaitsRepair(stores) && (await host.files.exists(join(raft, "damaged")));
         return { kind: wasDamaged ? "damaged" : "none" };
       }),
@@ -136,10 +138,11 @@ export function describeIdentities(local?: LogIdentity, inviting?: LogIdentity):
 }
 
 export function foreignData(machine: Machine, log: LocalLog, inviting?: LogIdentity): SetupError {
-  if (log.kind === "usable" && log.identity === undefined)
+  if (log.kind === "usable" && log.identity === undefined) {
     return new SetupError(
       `an agent is running on ${machine.dataDir}: stop it first, since it does not report its log`,
     );
+  }
   return new SetupError(
     [
       `${machine.dataDir} holds another cluster's data, which may be its only copy.`,

@@ -79,8 +79,9 @@ export async function readManagementToken(machine: Machine): Promise<string | un
 async function packageAccount({ host }: SetupContext, configDir: string): Promise<Account | undefined> {
   const unit = "/usr/lib/systemd/system/proconsul.service";
   if (configDir !== packageConfigDir || !(await host.files.exists(unit))) return undefined;
-  if (process.getuid?.() !== 0)
+  if (process.getuid?.() !== 0) {
     throw new SetupError(`only root can write ${configDir}: use sudo, or give -config-dir and -data-dir`);
+  }
   const [, , uid, gid] = (await host.outputOf(["getent", "passwd", "proconsul"])).split(":");
   return { uid: Number(uid), gid: Number(gid) };
 }
@@ -88,13 +89,15 @@ async function packageAccount({ host }: SetupContext, configDir: string): Promis
 /** Drops the placeholders of the package's `agent.hcl`. That file stays, since an upgrade would put it back. */
 function parseFile(source: ConfigSource): UserFile {
   let { tree } = parseSource(source);
-  if (resolve(source.name) === join(packageConfigDir, "agent.hcl"))
+  if (resolve(source.name) === join(packageConfigDir, "agent.hcl")) {
     for (const [key, value] of Object.entries({
       server: true,
       bind_addr: "127.0.0.1",
       data_dir: packageDataDir,
-    }))
+    })) {
       if (settingAt(tree, key) === value) tree = withoutSetting(tree, key);
+    }
+  }
   return { ...source, tree };
 }
 
@@ -182,8 +185,10 @@ export async function moveGeneratedAside({
   const secrets = generatedSecrets.filter(
     (name) => securityText === undefined || name !== fileNames.recoveryToken,
   );
-  for (const name of [...secrets, ...generated])
-    if (await host.files.exists(join(configDir, name)))
+  for (const name of [...secrets, ...generated]) {
+    if (await host.files.exists(join(configDir, name))) {
       await host.files.rename(join(configDir, name), join(target, name));
+    }
+  }
   out(`Moved the package's generated files to ${target}.`);
 }

@@ -40,10 +40,12 @@ export function rejoinAdvice({ host, previous }: Machine, cause: string): string
 
 function membershipOf(reply: Response, signsFor: SignerCheck): Membership {
   const { HasAgentToken, HasDNSToken, HasGossipKey, CAs } = reply;
-  if (HasAgentToken && !signsFor(CAs ?? []))
+  if (HasAgentToken && !signsFor(CAs ?? [])) {
     return { kind: "stale", cause: "the cluster does not trust its CA key" };
-  if (HasAgentToken && !HasGossipKey)
+  }
+  if (HasAgentToken && !HasGossipKey) {
     return { kind: "stale", cause: "its keyring does not use the cluster's gossip key" };
+  }
   if (HasDNSToken) return { kind: "valid", reply };
   return {
     kind: "stale",
@@ -74,8 +76,9 @@ export async function checkMembership(
   const keyFile = config.settings.text("tls.internal_rpc.ca_key_file");
   const key = keyFile ? ((await readOptional(machine, keyFile)) ?? "") : undefined;
   const signsFor: SignerCheck = (trusted) => key === undefined || isTrustedSigner(key, authority, trusted);
-  if (!signsFor([authority]))
+  if (!signsFor([authority])) {
     return { kind: "stale", cause: `${keyFile} is missing, or matches no CA in its CA file` };
+  }
   const trust = { authority, serverName: serverNameOf(config.datacenter, config.dns.domain) };
   const tokens = await effectiveTokens(machine);
   const request = {
@@ -108,10 +111,12 @@ export async function checkMembership(
   const replies = (await Promise.all(others.map(verify))).flat();
   // A server that is cut off still accepts its own credentials, so it comes last.
   const distrust = failures.find((text) => text.includes("x509"));
-  if (replies.length === 0 && distrust !== undefined)
+  if (replies.length === 0 && distrust !== undefined) {
     return { kind: "stale", cause: `its CA file does not verify the server at ${distrust}` };
-  if (replies.length === 0 && config.server && isAgentRunning(machine))
+  }
+  if (replies.length === 0 && config.server && isAgentRunning(machine)) {
     replies.push(...(await verify(config.addresses.rpcAdvertise)));
+  }
   const id = log.identity?.ClusterID ?? "";
   const ofCluster = replies.filter(({ ClusterID }) => id === "" || [id, ""].includes(ClusterID));
   if (ofCluster.length === 0 && replies.length > 0) throw foreignData(machine, log, replies[0]);

@@ -62,10 +62,11 @@ export async function requireLocalAddress({
 
 /** Rejects if a configured server would start with Raft, while its cluster's log is in `engine`. */
 export async function requireEngine({ host, user, configDir, dataDir }: Machine, engine = ""): Promise<void> {
-  if (engine !== "" && user.text("consensus") !== engine && !(await host.files.exists(markerPath(dataDir))))
+  if (engine !== "" && user.text("consensus") !== engine && !(await host.files.exists(markerPath(dataDir)))) {
     throw new SetupError(
       `this server cannot join yet: the cluster keeps its log in ${engine}. Put the other servers' "consensus" and "${engine}" settings in a file in ${configDir}, and repeat the command`,
     );
+  }
 }
 
 /** Only a warning, because a drop-in may already allow the directory. */
@@ -83,8 +84,9 @@ async function hasGossiped(machine: Machine): Promise<boolean> {
   const addresses = new Set(Array.from(members.matchAll(/^alive: .* (\S+)$/gmu), ([, address]) => address));
   if (addresses.size > 1) return true;
   // These would override the new gossip key and tokens.
-  for (const name of ["serf/local.keyring", "serf/remote.keyring", "acl-tokens.json"])
+  for (const name of ["serf/local.keyring", "serf/remote.keyring", "acl-tokens.json"]) {
     if (await host.files.exists(join(dataDir, name))) return true;
+  }
   return false;
 }
 

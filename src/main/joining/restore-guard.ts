@@ -29,10 +29,11 @@ export async function requireNoOtherLog(deps: RestoreGuardDeps, addresses: reado
     (address) => address !== hostPort(deps.config.addresses.rpcAdvertise),
   );
   const obstacles = (await Promise.all(others.map((address) => findObstacles(deps, address)))).flat();
-  if (obstacles.length > 0)
+  if (obstacles.length > 0) {
     throw new RpcError(
       `the snapshot's cluster may still run: ${obstacles.join("; ")}. Nothing was restored.\n${survivorRemedy(deps.config.nodeName)}`,
     );
+  }
 }
 
 async function findObstacles(
@@ -51,8 +52,9 @@ async function findObstacles(
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     // Only the dial fails with this class.
-    if (error instanceof NetworkError)
+    if (error instanceof NetworkError) {
       return localErrors.has(error.errno) ? [`this host cannot dial ${address} (${error.message})`] : [];
+    }
     // Its certificate names no server of this datacenter.
     if (error instanceof TlsHandshakeError && error.certificate !== undefined) return [];
     return [`${address} accepts connections, but does not say whether it has a log (${error.message})`];

@@ -53,10 +53,11 @@ export function nodeName({ flags, user, previous }: Machine): string {
     user.text("node_name") ??
     previous.text("node_name") ??
     hostname().replace(/\..*/u, "").toLowerCase();
-  if (!/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/u.test(name) || name === "localhost")
+  if (!/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/u.test(name) || name === "localhost") {
     throw new SetupError(
       `${JSON.stringify(name)} cannot be a node name: give -node a unique name of at most 63 lowercase letters, digits and inner hyphens`,
     );
+  }
   return name;
 }
 
@@ -99,8 +100,9 @@ function chooseAddresses(
     flags.advertise ?? user.text("advertise_addr"),
   ];
   const bind = givenBind ?? previousBind ?? plan.detectedAddress;
-  if (bind === undefined)
+  if (bind === undefined) {
     throw new SetupError("cannot tell which address the other machines reach: give it with -bind");
+  }
   const isWildcard = bind === "0.0.0.0";
   const advertise = givenAdvertise ?? previousAdvertise ?? (isWildcard ? plan.detectedAddress : undefined);
   const [address = "", given, kept] = isWildcard
@@ -110,8 +112,9 @@ function chooseAddresses(
     given !== undefined ||
     givenAdvertise === address ||
     (kept !== undefined && nodeText.includes(givenAddressNote))
-  )
+  ) {
     return { bind, advertise, note: givenAddressNote };
+  }
   const isDetected = kept === undefined || kept === notedAddress(nodeText);
   return { bind, advertise, note: isDetected ? detectedAddressNote(host.network, address) : undefined };
 }
@@ -176,8 +179,9 @@ export function renderSecurityFile(settings: FlatSettings): string {
 
 function renderFile(title: string, settings: FlatSettings): string {
   let tree: SettingTree = {};
-  for (const [key, value] of Object.entries(settings))
+  for (const [key, value] of Object.entries(settings)) {
     if (value !== undefined) tree = withSetting(tree, key, value);
+  }
   const header = `# ${title}, from "cluster init" or "cluster join". Put your own in another file.`;
   return [header, ...renderBlock(tree), ""].join("\n");
 }
@@ -228,12 +232,13 @@ export function findConflicts(
 
 export function requireNoConflicts(machine: Machine, wanted: FlatSettings): void {
   const lines = findConflicts(machine, wanted).map((line) => `  ${line}`);
-  if (lines.length > 0)
+  if (lines.length > 0) {
     throw new SetupError(
       ["these settings conflict with the cluster's. Remove them, and run the command again:", ...lines].join(
         "\n",
       ),
     );
+  }
 }
 
 /** Loads the configuration that the agent would have with the `planned` files. Throws `ConfigError`. */

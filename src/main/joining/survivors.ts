@@ -41,11 +41,13 @@ export async function requireNoSurvivor(
       if (error instanceof NetworkError) return [];
       throw error;
     });
-    for (const to of ips.map((ip) => ({ host: ip, port })))
-      if (!own.includes(hostPort(to)) && (await host.canConnect(to, probeTimeoutMs)))
+    for (const to of ips.map((ip) => ({ host: ip, port }))) {
+      if (!own.includes(hostPort(to)) && (await host.canConnect(to, probeTimeoutMs))) {
         throw new SetupError(
           `the agent at ${hostPort(to)}, from ${source}, is running. No file has changed.\n${survivorRemedy(nodeName)}`,
         );
+      }
+    }
   };
   await Promise.all(
     Object.entries(sources).flatMap(([source, list]) =>

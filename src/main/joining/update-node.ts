@@ -64,8 +64,9 @@ export async function updateNode(
   // A user's file that sorts later would override a flag.
   const { bind: bind_addr, advertise: advertise_addr } = machine.flags;
   const hasUserAddress = (machine.user.at("bind_addr") ?? machine.user.at("advertise_addr")) !== undefined;
-  if ((bind_addr ?? advertise_addr) !== undefined && hasUserAddress)
+  if ((bind_addr ?? advertise_addr) !== undefined && hasUserAddress) {
     requireNoConflicts(machine, { bind_addr, advertise_addr });
+  }
   const text = await renderNodeFile(machine, plan);
   const { config } = previewConfig(machine, { [fileNames.node]: text, [fileNames.security]: securityText });
   await requireLocalAddress(config);

@@ -107,10 +107,12 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
     plaintext?.close();
   };
   try {
-    for (const address of isShared ? [] : grpc)
+    for (const address of isShared ? [] : grpc) {
       listeners.push(...(await listen(deps, { address, sessions, clients })));
-    for (const address of grpcTls)
+    }
+    for (const address of grpcTls) {
       listeners.push(...(await listen(deps, { address, sessions, others, clients, certificate, plaintext })));
+    }
   } catch (error) {
     await close();
     throw error;
@@ -149,8 +151,9 @@ function openSharedPlaintext({ config, log }: GrpcListenerDeps, sessions: GrpcSe
       isRefused = refusesGrpcPlaintext(config, next);
       if (!isRefused) return;
       sessions.close();
-      if (next.addresses.grpc.length > 0)
+      if (next.addresses.grpc.length > 0) {
         log.warn("ports.grpc refuses plaintext only until the agent restarts", { reason });
+      }
     },
     close: () => sessions.close(),
   };

@@ -12,8 +12,9 @@ export function openHttpThreads(
 ): HttpThreads | undefined {
   const { threadsMax, isOnDemand } = threadBudget(config);
   if (threadsMax === 0) return undefined;
-  if (!isOnDemand && !canHandOffSockets())
+  if (!isOnDemand && !canHandOffSockets()) {
     log.warn("http_config.threads has no effect: HTTP threads need the Bun runtime on Linux");
+  }
   const crashed = (error: string): void =>
     log.named("http").error("an HTTP thread failed, and its connections were closed", { error });
   return new HttpThreads({ ...options, threadsMax, isOnDemand, crashed });

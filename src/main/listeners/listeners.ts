@@ -113,8 +113,9 @@ async function openGrpc(
 ): Promise<GrpcListeners> {
   const { config, core, log, metrics } = deps;
   const { grpc, grpcTls } = config.addresses;
-  if (grpc.length + grpcTls.length === 0)
+  if (grpc.length + grpcTls.length === 0) {
     return { prepareReload: () => () => undefined, close: async () => undefined };
+  }
   const { openGrpcListeners } = await import("./grpc.ts");
   return openGrpcListeners({
     ...certificateDeps(deps),

@@ -72,8 +72,9 @@ async function authorize(
       lists: settings.map("auto_config.authorization.static.list_claim_mappings"),
     });
     for (const text of settings.strings("auto_config.authorization.static.claim_assertions")) {
-      if (!compileAssertion(text, node)(selected))
+      if (!compileAssertion(text, node)(selected)) {
         throw new PermissionDeniedError("Failed JWT claim assertion");
+      }
     }
   } catch (error) {
     if (error instanceof AssertionError) throw new RpcError(error.message, { cause: error });

@@ -58,8 +58,9 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   };
   if (host !== undefined) return start(host.stores);
   const { dataDir } = config;
-  if (dataDir === undefined)
+  if (dataDir === undefined) {
     return start({ store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) });
+  }
   const raft = join(dataDir, "raft");
   refuseEtcdMarker(dataDir);
   refuseForeignLog(raft);

@@ -133,9 +133,11 @@ async function untilAvailable<T>(
     if (errors.every(({ failure }) => failure !== "unavailable")) throw new EtcdError("setup", reasons);
     if (round === 1) log.warn("waiting for etcd", { error: reasons });
     await pause(clock, roundPauseMs, stopping.signal);
-    if (stopping.signal.aborted)
+    if (stopping.signal.aborted) {
       throw new EtcdError("unavailable", `stopped while waiting for etcd: ${reasons}`);
-    if (clock.monotonicMs() >= endMs)
+    }
+    if (clock.monotonicMs() >= endMs) {
       throw new EtcdError("unavailable", `etcd was not available within etcd.startup_timeout: ${reasons}`);
+    }
   }
 }

@@ -60,19 +60,21 @@ export function bootstrapAfterFormerCluster(
         await consensus.bootstrap?.([{ id, address: hostPort(config.addresses.rpcAdvertise), voter: true }]);
         return consensus.campaignIfAlone?.();
       }
-      if (round === 0 && silent.length > 0)
+      if (round === 0 && silent.length > 0) {
         log.warn(
           `not bootstrapping yet: servers of the former cluster may have its data. ${skippedBootstrapRemedy}`,
           { servers: silent.join(",") },
         );
+      }
       await pause(clock, retryMs, stopping.signal);
     }
   };
   const { clusterId, servers } = consensus.status();
   // Without a cluster ID, only the tag keeps two bootstrapped logs apart.
   if (clusterId !== undefined && servers.some((one) => one.id !== id)) dropBootstrapTag(deps);
-  if (config.bootstrap && voters.length > 0)
+  if (config.bootstrap && voters.length > 0) {
     run().catch((error: unknown) => log.error("Failed to bootstrap cluster", { error: messageOf(error) }));
+  }
   return { [Symbol.dispose]: () => stopping.abort() };
 }
 
@@ -124,10 +126,11 @@ async function findServerWithLog(
     over.abort();
   };
   for (let round = 0; round < searchRounds && found.length === 0; round += 1) {
-    for (const address of [...shuffled(addresses, (limit) => deps.rng.below(limit))].slice(0, previewsMax))
+    for (const address of [...shuffled(addresses, (limit) => deps.rng.below(limit))].slice(0, previewsMax)) {
       void lan.preview(address, (pool) => {
         if ("alive" in pool) for (const member of pool.alive) void query(member);
       });
+    }
     await pause(deps.clock, retryMs, over.signal);
   }
   over.abort();

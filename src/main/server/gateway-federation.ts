@@ -121,8 +121,9 @@ function findGateways({ config, clock, log }: FederationDeps, locator: GatewayLo
       await pause(clock, config.join.primaryGatewaysIntervalMs, signal);
     }
   };
-  if (configured.some(isCloudQuery))
+  if (configured.some(isCloudQuery)) {
     find().catch((error: unknown) => log.error("failed to find mesh gateways", { error: String(error) }));
+  }
   return { [Symbol.dispose]: () => ending.abort() };
 }
 

@@ -44,8 +44,9 @@ export function insecureRpcService(deps: JoiningDeps, introduce: AutoConfigHandl
 }
 
 async function sign({ config, rpc, tls }: JoiningDeps, request: CaSignRequest): Promise<SignedResponse> {
-  if (config.settings.bool("auto_encrypt.allow_tls") !== true)
+  if (config.settings.bool("auto_encrypt.allow_tls") !== true) {
     throw new RpcError(`AutoEncrypt.AllowTLS ${codes.featureOff.text}`);
+  }
   const { datacenter } = config;
   if (request.Datacenter !== datacenter) {
     throw new RpcError(

@@ -208,8 +208,9 @@ export function openAclMaintenance(
   const log = all.named("leader.acl");
   const initialManagement = (): string => tokens.of("initial_management");
   const { primary, aclReplication: report } = context;
-  if (primary === undefined || report === undefined)
+  if (primary === undefined || report === undefined) {
     return new AclMaintenance({ context, log, initialManagement });
+  }
   const copy = new AclReplicator({
     context,
     log: log.named("replication"),

@@ -88,8 +88,9 @@ export function withCommitWatch(
 
 /** Lets other servers check this one's snapshots. The subscription ends when the node closes. */
 export function publishTermStarts(deps: ServerDeps, consensus: Consensus, store: StateStore): void {
-  if (raftFolderOf(deps) !== undefined)
+  if (raftFolderOf(deps) !== undefined) {
     recordTermStarts({ consensus, store, log: deps.log.named("server.raft") });
+  }
 }
 
 /** Returns a function that lists the saved archives, and never rejects. */

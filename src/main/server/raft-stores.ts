@@ -54,8 +54,9 @@ export async function withRepairedStores<T>(
     if (!isDamage(damage)) throw damage;
     const voters = readKnownVoters(dataDir);
     // A pending recovery means that the others have no copy.
-    if (voters === undefined || voters.length === 0 || hasPeersFile(raft))
+    if (voters === undefined || voters.length === 0 || hasPeersFile(raft)) {
       throw refusal(damage, dataDir, voters === undefined);
+    }
     const end = readEndMarker(logFolderOf(raft))?.end;
     const repair = end !== undefined && end.index > 0 ? end : firstEntry;
     const path = await setFoldersAside(raft, ["snapshots", "log"]);

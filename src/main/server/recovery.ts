@@ -116,11 +116,12 @@ export function withoutLostServers(
       const marker = readRecoveryMarker(store);
       const isSuspect =
         marker?.Lost?.includes(id) === true && !consensus.status().servers.some((one) => one.id === id);
-      if (isSuspect && predatesRecovery(marker, id, await lastIndexOf(id)))
+      if (isSuspect && predatesRecovery(marker, id, await lastIndexOf(id))) {
         throw new RaftDataError(
           `the server at ${address} was declared lost in the recovery of ${marker.Time} and still has its old log: ` +
             "stop it, move its raft directory away and start it again",
         );
+      }
       return autopilot.addServer(server);
     },
   };

@@ -80,8 +80,9 @@ export function openRpcPort(
       connectionsPerClientMax: clientConnectionsMax(config),
     },
   );
-  if (config.etcd === undefined)
+  if (config.etcd === undefined) {
     rpcListener.register(raftLeadingByte, transport.accept, { isForServers: true });
+  }
   rpcListener.register(rpcType.grpc, grpcAcceptor(deps, { service, limiter, access, store }));
   return rpcListener;
 }

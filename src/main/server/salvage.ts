@@ -40,8 +40,9 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
       }),
     );
     const retainedIndex = (salvaged.entries.at(-1) ?? snapshot)?.index;
-    if (retainedIndex === undefined)
+    if (retainedIndex === undefined) {
       throw new DataDirError(`${damage}, and nothing precedes the damage: restore a backup`);
+    }
     const write = (path: string): Promise<void> => writeLog(path, snapshot, salvaged);
     return {
       damage,
@@ -98,10 +99,11 @@ async function writeLog(
     await store.commit({
       changes: [{ ...unchanged, restartAfter: snapshot?.index ?? logIndex(0), entries: [] }],
     });
-    for (let at = 0; at < salvaged.entries.length; at += batchCount)
+    for (let at = 0; at < salvaged.entries.length; at += batchCount) {
       await store.commit({
         changes: [{ ...unchanged, entries: salvaged.entries.slice(at, at + batchCount) }],
       });
+    }
   } finally {
     await store.close();
   }

@@ -17,8 +17,9 @@ export function watchStorage(
   let hasFailed = false;
   /** Neither a new server's first log nor the salvaged log of an only voter waits for a repair. */
   let isRepairing = (recorded ?? "") !== "" && consensus.status().repairFromIndex !== undefined;
-  if (isRepairing)
+  if (isRepairing) {
     log.warn("this server has lost all or part of its log, and withholds its vote until it has caught up");
+  }
   const record = async (voters: readonly string[]): Promise<void> => {
     try {
       await writeKnownVoters(dataDir, voters);

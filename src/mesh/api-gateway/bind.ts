@@ -110,14 +110,16 @@ class Binding {
     const compatible = named.filter(({ Protocol }) => fitsRoute(Protocol, protocolOf(route)));
     const fitting = compatible.filter((one) => route.Kind === "tcp-route" || hostsOn(route, one).length > 0);
     if (named.length === 0) return `${start} with listener '${SectionName}'`;
-    if (compatible.length === 0)
+    if (compatible.length === 0) {
       return SectionName === ""
         ? `${start}: it has no ${protocolOf(route)} listener`
         : `${start}: listener ${SectionName} is not a ${protocolOf(route)} listener`;
+    }
     if (fitting.length === 0) return `${start}: no listener has hostnames that match the route`;
     const sourceless = fitting.find((one) => routeCertificate(route, one, this.gateway)?.ClusterName === "");
-    if (sourceless !== undefined)
+    if (sourceless !== undefined) {
       return `${start}: neither the route, listener ${sourceless.Name} nor the gateway sets TLS.SDS.ClusterName`;
+    }
     const open = fitting.filter(({ Port }) => !this.#closedPorts.has(Port));
     if (open.length === 0) return `${start}: the certificates for port ${fitting[0]?.Port} were not found`;
     const routeRef = ResourceReference.make({ Kind: route.Kind, Name: route.Name });
@@ -154,8 +156,9 @@ class Binding {
 
   #referenceFinding(listener: APIGatewayListener, listenerRef: ResourceReference): UntimedCondition {
     const [certificate] = this.#missing(listener);
-    if (certificate !== undefined)
+    if (certificate !== undefined) {
       return found.certificateMissing(`certificate ${quoteGo(certificate.Name)} not found`, listenerRef);
+    }
     const problem = missingProviderText(providersOfListener(listener), this.#known);
     return problem === undefined
       ? found.certificatesThere("resolved refs", listenerRef)
@@ -214,8 +217,9 @@ function routeFindings(
 
 function acceptanceOf(route: GatewayRoute, chainProblem: string | undefined): UntimedCondition {
   if (chainProblem !== undefined) return found.routeRefused(chainProblem);
-  if (servicesOfRoute(route).length === 0)
+  if (servicesOfRoute(route).length === 0) {
     return found.routeNowhere("route must target at least one upstream service");
+  }
   const unsupported = envoyProblem(route);
   return unsupported === undefined
     ? found.routeAccepted("route is valid")
@@ -231,8 +235,9 @@ export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOption
   const ofKind = <K extends (typeof bindingKinds)[number]>(kind: K): readonly EntryOf<K>[] =>
     (byKind.get(kind) ?? []) as EntryOf<K>[];
   const known = { certificates: new Set<string>(), jwtProviders: new Map<string, string | undefined>() };
-  for (const kind of certificateKinds)
+  for (const kind of certificateKinds) {
     yield* forEachSliced(ofKind(kind), ({ Name }) => known.certificates.add(certificateKey(kind, Name)));
+  }
   yield* forEachSliced(ofKind("jwt-provider"), (one) =>
     known.jwtProviders.set(one.Name, unusableProviderReason(one)),
   );

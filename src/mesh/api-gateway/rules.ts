@@ -23,8 +23,9 @@ export function rulesByHost(
       matchesOf(rule).map((match) => ({ id: `${route.Name}/${at}`, rule, match })),
     );
     // Envoy ignores the letter case, and rejects two virtual hosts for one domain.
-    for (const host of new Set(hostsOn(route, listener).map((one) => one.toLowerCase())))
+    for (const host of new Set(hostsOn(route, listener).map((one) => one.toLowerCase()))) {
       if (textProblem(host) === undefined) byHost.set(host, [...(byHost.get(host) ?? []), ...rules]);
+    }
   }
   return new Map([...byHost].map(([host, rules]) => [host, rules.toSorted(bySpecificity)]));
 }

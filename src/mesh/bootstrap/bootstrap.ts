@@ -46,8 +46,9 @@ function extrasOf(settings: BootstrapSettings, { facts, env, warn }: BootstrapRe
     adminListenerResources(adminListener, facts.admin),
   );
   const clusters = [...parseUserJson(settings.Clusters, "envoy_extra_static_clusters_json")];
-  for (const { cluster } of adminListeners)
+  for (const { cluster } of adminListeners) {
     if (!clusters.some(({ name }) => name === cluster["name"])) clusters.push(cluster);
+  }
   const sinks = [
     ...statsdSinks(settings, env),
     ...parseUserJson(settings.StatsSinks, "envoy_extra_stats_sinks_json"),

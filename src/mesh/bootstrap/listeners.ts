@@ -24,10 +24,11 @@ export function adminListenerResources(
   admin: NetAddress,
 ): { readonly cluster: Message; readonly listener: Message } {
   const at = parseHostPort(adminListener.at);
-  if (at === undefined)
+  if (at === undefined) {
     throw new BootstrapError(
       `invalid ${adminListener.name} bind address: ${JSON.stringify(adminListener.at)} is not HOST:PORT`,
     );
+  }
   const { name = selfCluster, port = admin.port } = adminListener.backend ?? {};
   return {
     cluster: staticCluster(name, snakeAddress({ host: admin.host, port })),

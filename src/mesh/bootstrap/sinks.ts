@@ -25,15 +25,17 @@ function expanded(text: string, env: Environment): string {
 
 function sinkAddress(text: string, sink: string): Message {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined)
+  if (url === undefined) {
     throw new BootstrapError(`failed to parse ${sink} sink address ${JSON.stringify(text)}`);
+  }
   if (url.protocol === "unix:") return { pipe: { path: decodeURIComponent(url.pathname) } };
   if (url.protocol !== "udp:") {
     const scheme = JSON.stringify(url.protocol.slice(0, -1));
     throw new BootstrapError(`unsupported address protocol ${scheme} for ${sink} sink`);
   }
-  if (url.port === "")
+  if (url.port === "") {
     throw new BootstrapError(`the address ${JSON.stringify(text)} for ${sink} has no port`);
+  }
   return {
     socket_address: { address: url.hostname.replaceAll(/[[\]]/gu, ""), port_value: Number(url.port) },
   };

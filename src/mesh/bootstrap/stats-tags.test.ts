@@ -16,8 +16,9 @@ const parts = {
 /** Builds the unoptimized regex for one segment, as the oracle for the optimized one. */
 function plain(label: string, start: string): RegExp {
   const texts = Object.entries(parts).map(([name, text]) => {
-    if (name === "routing_type" && ["partition", "datacenter"].includes(label))
+    if (name === "routing_type" && ["partition", "datacenter"].includes(label)) {
       return String.raw`internal[^.]*\.`;
+    }
     return text.replace("@", name === label ? "([^.]+)" : "[^.]+");
   });
   return new RegExp(String.raw`^cluster\.${start}(${texts.join("")}\.consul\.)`, "u");
@@ -69,11 +70,12 @@ test.each(Object.entries(upstreamRules))(
       "db",
     ];
     const listeners = ["tcp.upstream", "http.upstream", "http.upstream_peered", "http.public_listener"];
-    for (const listener of listeners)
+    for (const listener of listeners) {
       for (const upstreamName of upstreamNames) {
         const metric = `${listener}.${upstreamName}.downstream_rq_total`;
         expect([metric, ...groups(found, metric)]).toEqual([metric, ...groups(wanted, metric)]);
       }
+    }
   },
 );
 
@@ -86,8 +88,9 @@ test("tags match the unoptimized regexes for all name forms", () => {
         label,
         ...groups(plain(label, "(?:passthrough~)?"), metric),
       ]);
-      if (label !== "partition")
+      if (label !== "partition") {
         expect([label, ...groups(before, metric)]).toEqual([label, ...groups(plain(label, ""), metric)]);
+      }
     }
   }
   const targets = ["target", "full_target"].map(

@@ -43,10 +43,12 @@ export function* chainProblems(given: Change): Iterable<string> {
   }
   // Proxy defaults, intentions and gateways cannot change a chain's targets.
   const { role } = rowOfKind(entry.Kind).chain;
-  if (role === "defaults" || role === "routing")
+  if (role === "defaults" || role === "routing") {
     yield* [...exportedChainProblems(change, after, changed)].filter((one) => one !== undefined);
-  for (const gateway of change.listed("ingress-gateway"))
+  }
+  for (const gateway of change.listed("ingress-gateway")) {
     yield* listenerProblems(gateway, (name) => chains.get(fold(name)), gateway === entry);
+  }
   for (const [service, { Protocol: protocol }] of chains) {
     const intentions = after("service-intentions", service);
     if (intentions !== undefined) yield* l7ProtocolProblems(intentions, protocol);

@@ -122,8 +122,9 @@ describe("a discovery chain", () => {
           const others = found[at]?.shares ?? {};
           expect(Object.keys(others).sort()).toEqual(Object.keys(shares).sort());
           // Each splitter on the path rounds to hundredths.
-          for (const [id, share] of Object.entries(shares))
+          for (const [id, share] of Object.entries(shares)) {
             expect(Math.abs(share - (others[id] ?? 0))).toBeLessThan(0.3);
+          }
         }
       }),
       { numRuns: 75 },

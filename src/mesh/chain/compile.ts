@@ -164,10 +164,11 @@ class Compiler {
     // Add a placeholder first, since a successor may lead back here.
     this.#add(empty);
     this.#splittersDeep += 1;
-    if (this.#splittersDeep > splittersMax)
+    if (this.#splittersDeep > splittersMax) {
       throw new ChainError(
         `discovery chain ${quoteGo(this.#request.service)} splits more than ${splittersMax} times in a row`,
       );
+    }
     const Splits = (entry.Splits ?? []).map((Definition): DiscoverySplit => {
       const { Service, ServiceSubset, Weight } = Definition;
       const isOther = Service !== "" && Service !== service && ServiceSubset === "";
@@ -186,8 +187,9 @@ class Compiler {
   #hashing(splits: readonly DiscoverySplit[]): DiscoveryGraphNode["LoadBalancer"] {
     for (const { NextNode } of splits) {
       const { Type, LoadBalancer = null } = this.#nodes.get(NextNode) ?? {};
-      if (Type === "resolver" && ["maglev", "ring_hash"].includes(LoadBalancer?.Policy ?? ""))
+      if (Type === "resolver" && ["maglev", "ring_hash"].includes(LoadBalancer?.Policy ?? "")) {
         return LoadBalancer;
+      }
     }
     return null;
   }

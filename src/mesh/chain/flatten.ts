@@ -21,8 +21,9 @@ export function flattenSplitters(
     const splits: DiscoverySplit[] = [];
     for (const split of node.Splits ?? []) {
       const inner = splitsOf(split.NextNode);
-      if (splits.length + (inner?.length ?? 1) > splitsMax)
+      if (splits.length + (inner?.length ?? 1) > splitsMax) {
         throw new ChainError(`splitter ${node.Name} has more than ${splitsMax} splits after flattening`);
+      }
       if (inner === undefined) splits.push(split);
       else for (const one of inner) splits.push(joined(split, one));
     }

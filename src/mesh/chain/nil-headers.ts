@@ -21,8 +21,9 @@ export function findNilHeaderMerge(
   };
   const reachable = (starts: readonly ServiceSplitter[]): ReadonlySet<ServiceSplitter> => {
     const found = new Set(starts);
-    for (const one of found)
+    for (const one of found) {
       for (const split of one.Splits ?? []) for (const next of nested(one, split)) found.add(next);
+    }
     return found;
   };
   // Consul compiles every chain that contains the written entry.

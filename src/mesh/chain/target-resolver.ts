@@ -72,8 +72,9 @@ export class TargetResolver {
     for (let targetKey = from; ;) {
       const id = idOf(targetKey);
       if (targetKey.Peer === "") this.recordProtocol(serviceOfTarget(targetKey));
-      if (seen.has(id))
+      if (seen.has(id)) {
         throw new ChainError(`detected circular resolver redirect: [${[...seen, id].join(" -> ")}]`);
+      }
       seen.add(id);
       const entry = this.#find("service-resolver", this.#configuredAs(targetKey));
       const next = this.#redirected(targetKey, entry);
@@ -109,10 +110,11 @@ export class TargetResolver {
     const Service = this.#configuredAs(targetKey);
     const subsets = entry?.Subsets ?? {};
     const Subset = Object.hasOwn(subsets, ServiceSubset) ? subsets[ServiceSubset] : undefined;
-    if (ServiceSubset !== "" && Subset === undefined)
+    if (ServiceSubset !== "" && Subset === undefined) {
       throw new ChainError(
         `service ${quoteGo(Service)} does not have a subset named ${quoteGo(ServiceSubset)}`,
       );
+    }
     const serviceDefaults = this.#find("service-defaults", Service);
     const proxyDefaults = this.#find("proxy-defaults", "global");
     const externalName = serviceDefaults?.ExternalSNI ?? "";
@@ -185,8 +187,9 @@ export class TargetResolver {
 function failoverTargets(failover: ServiceResolverFailover): readonly Redirect[] {
   const { Service, ServiceSubset, Datacenters, Targets } = failover;
   const one = { Service, ServiceSubset };
-  if ((Datacenters ?? []).length > 0)
+  if ((Datacenters ?? []).length > 0) {
     return (Datacenters ?? []).map((Datacenter) => ({ ...one, Datacenter }));
+  }
   return (Targets ?? []).length > 0 ? (Targets ?? []) : [one];
 }
 

@@ -26,10 +26,11 @@ function problemsOf(entry: ConfigEntry): Problems {
   if (entry.Kind === "http-route") return httpRouteProblems(entry);
   if (entry.Kind === "service-router") return inEach("Route", entry.Routes, routeProblems);
   if (entry.Kind === "service-splitter") return inEach("Splits", entry.Splits, changeProblems);
-  if (entry.Kind === "ingress-gateway")
+  if (entry.Kind === "ingress-gateway") {
     return inEach("Listeners", entry.Listeners, ({ Services }) =>
       inEach("Services", Services, changeProblems),
     );
+  }
   if (entry.Kind !== "service-intentions") return [];
   return inEach("Sources", entry.Sources, (source) =>
     inEach("Permissions", source.Permissions, ({ HTTP }) => conditionProblems(HTTP)),
@@ -58,8 +59,9 @@ function* routeProblems({ Match, Destination }: ServiceRoute): Problems {
 }
 
 function* httpRouteProblems({ Hostnames, Rules }: HTTPRoute): Problems {
-  if ((Hostnames ?? []).some((host) => textProblem(host) !== undefined))
+  if ((Hostnames ?? []).some((host) => textProblem(host) !== undefined)) {
     yield "a hostname has a control character";
+  }
   yield* inEach("Rule", Rules, ruleProblems);
 }
 

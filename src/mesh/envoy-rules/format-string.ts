@@ -61,8 +61,9 @@ export function formatProblem(value: string): string | undefined {
   for (const [text, command, argument = ""] of value.matchAll(directive)) {
     if (text === "%%" || plainCommands.has(command ?? "")) continue;
     if (command === undefined) return 'has a lone "%", which starts a variable in Envoy: write "%%"';
-    if (!applied.has(command))
+    if (!applied.has(command)) {
       return `has ${quoteGo(`%${command}%`)}, which is no variable of Envoy: write "%%" for a percent sign`;
+    }
     if (argument === "") return `has the variable ${command} without its argument`;
   }
   return undefined;

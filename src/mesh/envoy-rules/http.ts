@@ -26,8 +26,9 @@ export function textProblem(text: string, bytesMax = Infinity): string | undefin
 /** Returns the reason why the header cannot be set to `value`, or removed if there is none. */
 export function headerChangeProblem(name: string, value = ""): string | undefined {
   const header = `the header ${quoteGo(name.slice(0, 100))}`;
-  if (name === "" || name.startsWith(":") || name.toLowerCase() === "host")
+  if (name === "" || name.startsWith(":") || name.toLowerCase() === "host") {
     return `${header} cannot be changed`;
+  }
   const ofName = textProblem(name, headerBytesMax);
   if (ofName !== undefined) return `the name of ${header} ${ofName}`;
   const ofValue = textProblem(value, headerBytesMax) ?? formatProblem(value);
@@ -66,8 +67,10 @@ export function* conditionProblems(conditions: Conditions | null | undefined): P
     const problem = pattern === "" ? undefined : GoRegexp.syntaxProblem(pattern);
     if (problem !== undefined) yield `a regular expression is not in RE2 syntax: ${problem}`;
   }
-  if (headers.some(({ Name }) => textProblem(Name) !== undefined))
+  if (headers.some(({ Name }) => textProblem(Name) !== undefined)) {
     yield "a header name has a control character";
-  if (parameters.some(({ Name }) => Buffer.byteLength(Name) > queryNameBytesMax))
+  }
+  if (parameters.some(({ Name }) => Buffer.byteLength(Name) > queryNameBytesMax)) {
     yield `the name of a query parameter is longer than ${queryNameBytesMax} bytes`;
+  }
 }

@@ -32,31 +32,35 @@ export function* jwtProviderProblems(provider: JWTProvider): Problems {
   const { Local: local = null, Remote: remote = null } = provider.JSONWebKeySet ?? {};
   if (local !== null && local.JWKS !== "") {
     const keys = keysIn(local.JWKS);
-    if (keys === undefined)
+    if (keys === undefined) {
       yield 'JWKS must be a JSON object with the list "keys", in Base64; a PEM key is not';
-    else if (keys.length > 0 && !keys.some(isSigningKey))
+    } else if (keys.length > 0 && !keys.some(isSigningKey)) {
       yield "JWKS has no complete signing key of the type RSA, EC, OKP or oct";
+    }
   }
   if (remote !== null) yield* remoteProblems(remote);
   const headers = (provider.Locations ?? []).flatMap(({ Header }) => Header ?? []);
   const texts = headers.flatMap(({ Name, ValuePrefix }) => [Name, ValuePrefix]);
-  if ([...texts, provider.Forwarding?.HeaderName ?? ""].some((text) => textProblem(text) !== undefined))
+  if ([...texts, provider.Forwarding?.HeaderName ?? ""].some((text) => textProblem(text) !== undefined)) {
     yield "a header of Locations or Forwarding has a control character";
+  }
   const counts = {
     ClockSkewSeconds: Math.max(0, provider.ClockSkewSeconds),
     "CacheConfig.Size": provider.CacheConfig?.Size ?? 0,
     NumRetries: remote?.RetryPolicy?.NumRetries ?? 0,
     RequestTimeoutMs: Math.max(0, remote?.RequestTimeoutMs ?? 0),
   };
-  for (const [name, count] of Object.entries(counts))
+  for (const [name, count] of Object.entries(counts)) {
     if (count < 0 || count > uint32Max) yield `${name} must be between 0 and ${uint32Max}`;
+  }
 }
 
 function* remoteProblems({ URI, CacheDuration, RetryPolicy }: RemoteJWKS): Problems {
   if (!URL.canParse(URI) || new URL(URI).hostname === "") yield "Remote JWKS URI must have a host";
   if (CacheDuration > 0 && CacheDuration < millisecondNs) yield "CacheDuration must be at least 1ms";
-  if ((RetryPolicy?.RetryPolicyBackOff?.BaseInterval ?? 1) <= 0)
+  if ((RetryPolicy?.RetryPolicyBackOff?.BaseInterval ?? 1) <= 0) {
     yield "RetryPolicyBackOff.BaseInterval must be positive";
+  }
 }
 
 const memberOf = (value: unknown, name: string): unknown =>

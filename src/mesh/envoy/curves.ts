@@ -28,11 +28,13 @@ function resolve(tls: DirectionalTls, { envoyVersion, warn }: Receiver): Directi
   if (
     envoyVersion === undefined ||
     satisfiesConstraint(parseVersionConstraint(postQuantumEnvoys), envoyVersion)
-  )
+  ) {
     return { ...tls, TLSMaxVersion, ECDHCurves: given.length === 0 ? tls13Curves : given };
+  }
   const classic = given.filter((curve) => curve !== postQuantumCurve);
-  if (classic.length < given.length)
+  if (classic.length < given.length) {
     warn(`the curve ${postQuantumCurve} requires Envoy ${postQuantumEnvoys}`);
+  }
   // An empty list would enable groups that the operator has excluded.
   return { ...tls, TLSMaxVersion, ECDHCurves: classic.length === 0 ? given : classic };
 }

@@ -46,8 +46,9 @@ export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): Env
     for (const message of messages) {
       const name = textOf(message, member);
       if (name !== "") named.set(name, message);
-      else
+      else {
         receiver.warn("a cluster or listener in the proxy configuration is ignored, because it has no name");
+      }
     }
     return named;
   };
@@ -108,11 +109,14 @@ function callerSecrets(state: ProxyState, memo: Memo): readonly Message[] {
     if (name !== undefined && peers.length > 0) found.set(name, peers);
   };
   if (state.kind === "connect-proxy") add(inboundCallers, state.inboundPeers);
-  if (state.kind === "terminating-gateway")
+  if (state.kind === "terminating-gateway") {
     for (const { inboundPeers } of state.services) add(callersOf(inboundPeers), inboundPeers);
-  if (state.kind === "mesh-gateway")
-    for (const { peers, chain } of state.exports)
+  }
+  if (state.kind === "mesh-gateway") {
+    for (const { peers, chain } of state.exports) {
       if (isL7Protocol(chain.Protocol)) add(callersOf(peers), peers);
+    }
+  }
   return [...found].map(([name, peers]) =>
     memo.get(name, [state.roots, ...peers], () => callersSecret(name, { roots: state.roots, peers })),
   );

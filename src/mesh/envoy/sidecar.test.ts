@@ -289,6 +289,10 @@ goldenTest("sidecar-exported-own-listener", () =>
 
 test("a proxy trusts the old root beside the active one", () => {
   const { roots } = sidecarState();
-  for (const secret of [rootsSecret(roots), callersSecret("callers", { roots, peers: [peerBundle("east")] })])
+  for (const secret of [
+    rootsSecret(roots),
+    callersSecret("callers", { roots, peers: [peerBundle("east")] }),
+  ]) {
     expect(JSON.stringify(secret)).toContain(JSON.stringify("OLD ROOT\nROOT\n"));
+  }
 });

@@ -71,8 +71,9 @@ export function planOf(state: UpstreamState, context: ProxyContext): UpstreamPla
   const isOfPeer = upstream.DestinationPeer !== "";
   const override = (text: string, type: "cluster" | "listener"): Message | undefined => {
     const setting = `envoy_${type}_json`;
-    if (text === "" || chain === undefined || chain.Default)
+    if (text === "" || chain === undefined || chain.Default) {
       return parseEscapeHatch(text, { setting, type }, { ...context, warn });
+    }
     warn(`${setting} is ignored, because config entries define the service's discovery chain`);
     return undefined;
   };
@@ -116,11 +117,12 @@ function metricsOf(
   chain: CompiledDiscoveryChain | undefined,
 ): Pick<UpstreamPlan, "label" | "scope"> {
   const { DestinationName: name, DestinationPeer: peer } = upstream;
-  if (peer !== "")
+  if (peer !== "") {
     return {
       label: `${name}.${spelledNamespace(upstreamService(upstream))}.${peer}`,
       scope: "upstream_peered.",
     };
+  }
   const port = upstream.DestinationPort === "" ? "" : `.${upstream.DestinationPort}`;
   return { label: chain === undefined ? upstreamId(upstream) : chainLabel(chain) + port, scope: "upstream." };
 }

@@ -54,8 +54,9 @@ export class DuplexRelay {
 
   /** Pipes all remaining client data to the server. */
   async sendAll(): Promise<void> {
-    for (let bytes = await this.take(); bytes !== undefined; bytes = await this.take())
+    for (let bytes = await this.take(); bytes !== undefined; bytes = await this.take()) {
       await this.send(bytes);
+    }
     this.end();
   }
 

@@ -42,8 +42,9 @@ export async function relayRequests(
       await duplex.send(bytesOf((text + headEnd) as ByteString));
       await passBody(duplex, fields.framing);
       // After an upgrade, the connection belongs to this caller alone.
-      if (fields.has("upgrade") && byteString(await duplex.nextResponse()).startsWith(switching))
+      if (fields.has("upgrade") && byteString(await duplex.nextResponse()).startsWith(switching)) {
         return await duplex.sendAll();
+      }
     }
   } catch (error) {
     duplex.destroy();

@@ -37,8 +37,9 @@ export function byPrecedence(a: Intention, b: Intention): number {
     "SourceName",
     "DestinationNS",
     "DestinationName",
-  ] as const)
+  ] as const) {
     if (a[name] !== b[name]) return a[name] < b[name] ? -1 : 1;
+  }
   return 0;
 }
 

@@ -123,8 +123,9 @@ function upstreamSettings(
   };
   const protocol = defaultProtocol(proxyDefaults);
   const named = new Map((query.UpstreamServiceNames ?? []).map((one) => [nameOf(one), one]));
-  for (const [name, { Name, Peer }] of overrides)
+  for (const [name, { Name, Peer }] of overrides) {
     named.set(name, { ServiceName: splitQualified(Name), Peer });
+  }
   const found = [...named].map(([name, Upstream]): UpstreamSettings => {
     const written =
       Upstream.Peer === "" ? find("service-defaults", joinName(Upstream.ServiceName)) : undefined;

@@ -134,8 +134,9 @@ export class RaftCore {
   /** Returns the violated structural invariants, for `checkInvariants`. */
   problems(): readonly string[] {
     const found = [...this.#state.log.problems(), ...(this.#leading?.problems() ?? [])];
-    if (this.#leading !== undefined && this.#election !== undefined)
+    if (this.#leading !== undefined && this.#election !== undefined) {
       found.push("a server must not be both leader and candidate");
+    }
     return found;
   }
 
@@ -167,8 +168,9 @@ export class RaftCore {
       case "restoreFailed":
         return this.#leading?.abandonRestore(input.proposalId);
       case "bootstrap":
-        if (bootstrap(this.#state, input) && this.#state.options.soleVoterCampaignsAtOnce)
+        if (bootstrap(this.#state, input) && this.#state.options.soleVoterCampaignsAtOnce) {
           this.campaignIfAlone();
+        }
         return;
       case "written":
         return this.#written(input.token);
@@ -198,8 +200,9 @@ export class RaftCore {
     const { inboundId, message, from } = input;
     const { outbox } = this.#state;
     const version = message.header.protocolVersion;
-    if (version > protocolVersion || version < protocolVersion - 1)
+    if (version > protocolVersion || version < protocolVersion - 1) {
       return outbox.replyError(inboundId, versionError);
+    }
     const problem = requestProblem(this.#state, message);
     if (problem !== undefined) return outbox.refuseRequest(inboundId, { message, from, problem });
     switch (message.kind) {
@@ -216,8 +219,9 @@ export class RaftCore {
           this.#leading === undefined &&
           !this.#state.isDiskStuck &&
           this.#state.membership.isVoter(this.#state.id)
-        )
+        ) {
           this.#campaign("vote", true);
+        }
         return;
       default:
         return unreachable(message);
@@ -282,8 +286,9 @@ export class RaftCore {
     assert(this.#leading === undefined, "a term must not have two leaders");
     this.#stopCampaign();
     const id = message.header.id ?? state.membership.findByAddress(message.leader)?.id;
-    if (state.leader?.id !== id || state.leader?.address !== message.leader)
+    if (state.leader?.id !== id || state.leader?.address !== message.leader) {
       state.leader = { id, address: message.leader };
+    }
     this.#timer.recordContact(message.kind === "appendEntries" ? message.leaseMs : undefined);
   }
 
@@ -295,21 +300,24 @@ export class RaftCore {
       return this.#failed(requestId, undefined);
     }
     if (message.kind === "requestPreVoteResponse") return this.#handlePreVoteResponse(requestId, message);
-    if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term))
+    if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term)) {
       return this.#enterTerm(message.term);
+    }
     if (message.kind !== "requestVoteResponse") return this.#leading?.receive(requestId, message);
     const voter = this.#voteRequests.get(requestId);
     if (voter === undefined || this.#state.membership.isMisdirected(voter, message.header)) return;
-    if ((message.granted || message.provisional) && message.term === this.#state.term)
+    if ((message.granted || message.provisional) && message.term === this.#state.term) {
       this.#recordVote(voter, !message.granted);
+    }
   }
 
   #handlePreVoteResponse(requestId: number, message: RequestPreVoteResponse): void {
     const voter = this.#voteRequests.get(requestId) ?? this.#previousPreVotes.get(requestId);
     if (voter !== undefined && this.#state.membership.isMisdirected(voter, message.header)) return;
     if (message.granted || message.provisional) {
-      if (voter !== undefined && this.#election?.kind === "preVote")
+      if (voter !== undefined && this.#election?.kind === "preVote") {
         this.#recordVote(voter, !message.granted);
+      }
     } else if (message.term > this.#state.term + 1) {
       // A rejection may echo the proposed term. Only a higher one is certainly the peer's current term.
       this.#enterTerm(message.term);
@@ -359,8 +367,9 @@ export class RaftCore {
   #campaign(kind: ElectionKind, leadershipTransfer: boolean): void {
     const state = this.#state;
     state.leader = undefined;
-    if (state.term >= termMax || hasShortLog(state))
+    if (state.term >= termMax || hasShortLog(state)) {
       return this.#timer.restart(state.options.electionTimeoutMs);
+    }
     const election = new Election(kind, leadershipTransfer, this.#timer.earlyLeaseMs);
     this.#previousPreVotes =
       kind === "preVote" && this.#election?.kind === "preVote" ? this.#voteRequests : new Map();
@@ -442,8 +451,9 @@ export class RaftCore {
 
   #takeLeadership(): Leadership | undefined {
     const { role, term, leader } = this.#reported;
-    if (role === this.#role() && term === this.#state.term && leader === this.#state.followedLeader)
+    if (role === this.#role() && term === this.#state.term && leader === this.#state.followedLeader) {
       return undefined;
+    }
     this.#reported = this.#leadership();
     return this.#reported;
   }

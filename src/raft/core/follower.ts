@@ -39,9 +39,9 @@ export function acceptEntries(state: RaftState, inboundId: number, message: Appe
   if (acksEntries && !state.isDiskStuck) state.adoptClusterId(message.header.clusterId);
   if ((acksEntries && state.rules.replyWaitsForDisk()) || state.hardStateIsDirty) {
     // Fail now. Responses are ordered, so holding this one would block the leader's connection.
-    if (state.isDiskStuck)
+    if (state.isDiskStuck) {
       state.outbox.replyError(inboundId, state.isDiskFull ? diskFullError : diskHangsError);
-    else state.outbox.replyAfterWrite(inboundId, reply);
+    } else state.outbox.replyAfterWrite(inboundId, reply);
   } else {
     state.outbox.reply(inboundId, reply);
   }

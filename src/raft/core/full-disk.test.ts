@@ -89,8 +89,9 @@ describe("short of space", () => {
   function report(server: TestServer, ...lacking: readonly string[]): TestServer {
     expect(server.propose()).toMatchObject({ kind: "proposed" });
     server.sync();
-    for (const { requestId, to } of server.takeRequests())
+    for (const { requestId, to } of server.takeRequests()) {
       server.respond(requestId, { to, success: true, lacksRoom: lacking.includes(to) });
+    }
     return server;
   }
 
@@ -118,9 +119,10 @@ describe("short of space", () => {
     expect(report(server, "n2", "n3").core.lacksRoom).toBe(true);
     expect(report(server).core.lacksRoom).toBe(false);
     server.propose();
-    for (const { requestId, to } of server.takeRequests())
+    for (const { requestId, to } of server.takeRequests()) {
       if (to === "n2") server.respond(requestId, { to, success: true, lacksRoom: true });
       else server.step({ kind: "failed", requestId });
+    }
     expect(server.core.lacksRoom).toBe(true);
   });
 

@@ -109,11 +109,13 @@ export class LeaderState {
     const { log, commitIndex, options, outbox, term } = this.#state;
     const refusal = this.#refusalReason();
     if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
-    if (entries[0]?.type === entryType.noop && !this.#state.lacksClusterId)
+    if (entries[0]?.type === entryType.noop && !this.#state.lacksClusterId) {
       return outbox.refuse(proposalId, "changeInvalid");
+    }
     const uncommitted = log.lastIndex - commitIndex;
-    if (uncommitted + entries.length > options.uncommittedEntriesMax)
+    if (uncommitted + entries.length > options.uncommittedEntriesMax) {
       return outbox.refuse(proposalId, "overloaded");
+    }
     const firstIndex = logIndex(log.lastIndex + 1);
     for (const entry of entries) {
       assert(entry.type !== entryType.configuration, "configuration changes must use their own input");
@@ -130,10 +132,12 @@ export class LeaderState {
     const { membership, outbox, codec, log, term } = this.#state;
     const { latest } = membership;
     const refusal = this.#refusalReason();
-    if (refusal !== undefined)
+    if (refusal !== undefined) {
       return outbox.refuse(o.proposalId, refusal === "restoreInProgress" ? "changePending" : refusal);
-    if (o.prevIndex !== undefined && o.prevIndex !== latest.index)
+    }
+    if (o.prevIndex !== undefined && o.prevIndex !== latest.index) {
       return outbox.refuse(o.proposalId, "changeInvalid");
+    }
     if (!this.#mayChangeConfiguration()) return outbox.refuse(o.proposalId, "changePending");
     const next = changedConfiguration(latest.configuration, o.change);
     if (next === undefined) return outbox.refuse(o.proposalId, "changeInvalid");
@@ -176,8 +180,9 @@ export class LeaderState {
     if (index > restoreIndexMax) return outbox.refuse(proposalId, "changeInvalid");
     const { latest, committed } = membership;
     // The snapshot's configuration must be committed, because it can never be rolled back.
-    if (latest.index !== committed.index || commitIndex < this.#termStart)
+    if (latest.index !== committed.index || commitIndex < this.#termStart) {
       return outbox.refuse(proposalId, "changePending");
+    }
     const metadata = {
       index: logIndex(Math.max(log.lastIndex, index) + 1),
       term,
@@ -303,8 +308,9 @@ export class LeaderState {
   problems(): readonly string[] {
     const found = [...this.#replicator.problems()];
     const { nowMs, lastHeardMs, options } = this.#state;
-    if (lastHeardMs - reachedByMajority(this.#contacts(nowMs)) > options.electionTimeoutMs)
+    if (lastHeardMs - reachedByMajority(this.#contacts(nowMs)) > options.electionTimeoutMs) {
       found.push("the leader has lost its quorum");
+    }
     return found;
   }
 
@@ -324,8 +330,9 @@ export class LeaderState {
     const { configuration, index: configurationIndex } = membership.latest;
     if (!this.#mayBeRecovered || configurationIndex !== recoveredConfigurationIndex) return;
     if (this.#refusalReason() !== undefined) return;
-    if (this.#mayChangeConfiguration())
+    if (this.#mayChangeConfiguration()) {
       this.#append({ type: entryType.configuration, data: codec.encode(configuration) });
+    }
   }
 
   #mayChangeConfiguration(): boolean {
@@ -379,8 +386,9 @@ export class LeaderState {
    */
   #adoptLoggedClusterId(): void {
     const { loggedClusterId: logged, commitIndex } = this.#state;
-    if (logged !== undefined && commitIndex >= Math.max(logged.index, this.#termStart))
+    if (logged !== undefined && commitIndex >= Math.max(logged.index, this.#termStart)) {
       this.#state.adoptClusterId(logged.clusterId);
+    }
   }
 
   /** Releases the current round's reads once a quorum has acknowledged it and this term's no-op is committed (R8). */

@@ -126,9 +126,9 @@ export class LeadershipTransfer {
     const transfer = this.#transfer;
     if (transfer?.proposalId === undefined) return;
     this.#transfer = undefined;
-    if (newerTerm && transfer.requestId !== undefined)
+    if (newerTerm && transfer.requestId !== undefined) {
       this.#state.outbox.outcome({ kind: "transferred", proposalId: transfer.proposalId });
-    else this.#state.outbox.refuse(transfer.proposalId, "leadershipLost");
+    } else this.#state.outbox.refuse(transfer.proposalId, "leadershipLost");
   }
 
   #start(proposalId: number | undefined, target: ServerId): void {

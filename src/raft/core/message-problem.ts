@@ -96,8 +96,9 @@ function snapshotConflictProblem(state: RaftState, message: InstallSnapshotReque
   const { lastLogIndex, lastLogTerm } = message;
   if (lastLogIndex > state.commitIndex) {
     const committedTerm = state.log.termAt(state.commitIndex) ?? 0;
-    if (lastLogTerm < committedTerm)
+    if (lastLogTerm < committedTerm) {
       return `a snapshot through ${lastLogIndex} of term ${lastLogTerm}, behind a committed entry of term ${committedTerm}`;
+    }
   } else if (contradicts(state, lastLogIndex, lastLogTerm)) {
     return describeContradiction(`a snapshot through ${lastLogIndex}`);
   }
@@ -142,8 +143,9 @@ function orderProblem(message: AppendEntriesRequest): string | undefined {
   let term: number = Math.max(1, message.prevLogTerm);
   for (const entry of message.entries) {
     if (entry.index !== index + 1 || entry.index > indexMax) return `entry ${entry.index} after ${index}`;
-    if (entry.term < term || entry.term > message.term)
+    if (entry.term < term || entry.term > message.term) {
       return `entry ${entry.index} of term ${entry.term}, after term ${term}, from a leader of term ${message.term}`;
+    }
     ({ index, term } = entry);
   }
   return undefined;
@@ -188,8 +190,9 @@ function snapshotShapeProblem(message: InstallSnapshotRequest): string | undefin
   const { lastLogIndex, lastLogTerm, configurationIndex, term } = message;
   if (lastLogIndex === 0) return "an empty snapshot";
   if (lastLogTerm > term) return `a snapshot of term ${lastLogTerm} from a leader of term ${term}`;
-  if (configurationIndex > lastLogIndex)
+  if (configurationIndex > lastLogIndex) {
     return `a snapshot through ${lastLogIndex} with a configuration of ${configurationIndex}`;
+  }
   return logPositionProblem(lastLogIndex, lastLogTerm) ?? configurationProblem(message.configuration);
 }
 
@@ -198,8 +201,9 @@ function leaderProblem(state: RaftState, message: LeaderRequest): string | undef
   if (message.leader === "") return "a leader without an address";
   const { leader } = state;
   if (message.term !== state.term || leader === undefined) return undefined;
-  if (leader.id === state.id)
+  if (leader.id === state.id) {
     return `another leader of term ${state.term}, in which this server is the leader`;
+  }
   const { id } = message.header;
   const isSame = leader.address === message.leader || (id !== undefined && leader.id === id);
   return isSame ? undefined : `a second leader of term ${state.term} beside ${leader.address}`;
@@ -209,8 +213,9 @@ function logProblem(state: RaftState, message: AppendEntriesRequest): string | u
   const { prevLogIndex, prevLogTerm } = message;
   // A configuration is known to be committed once a later one follows it, even if `commitIndex` lags.
   const through = Math.max(state.commitIndex, state.membership.committed.index);
-  if (prevLogIndex > 0 && prevLogIndex <= through && contradicts(state, prevLogIndex, prevLogTerm))
+  if (prevLogIndex > 0 && prevLogIndex <= through && contradicts(state, prevLogIndex, prevLogTerm)) {
     return describeContradiction(`entries after ${prevLogIndex}`);
+  }
   for (const { index, term } of message.entries) {
     if (index > through) break;
     if (contradicts(state, index, term)) return describeContradiction(`entry ${index}`);

@@ -30,8 +30,9 @@ test.each([
     server.elect();
     server.sync();
     server.acknowledge("n2");
-    for (const { requestId, to } of server.takeRequests())
+    for (const { requestId, to } of server.takeRequests()) {
       if (to === "n3") server.respond(requestId, { to: responder, success: true });
+    }
     expect<number>(server.core.status().commitIndex).toBe(commitIndex);
   },
 );

@@ -99,8 +99,9 @@ export class Progress {
 
   /** Flow control: reports whether another AppendEntries may be sent now. */
   maySend(nowMs: MonotonicMs, inflightMax: number): boolean {
-    if (this.#mode === "snapshot" || this.unconfirmedAfter !== undefined || nowMs < this.#pausedUntilMs)
+    if (this.#mode === "snapshot" || this.unconfirmedAfter !== undefined || nowMs < this.#pausedUntilMs) {
       return false;
+    }
     return this.#inflight < (this.#mode === "probe" ? 1 : inflightMax);
   }
 

@@ -87,8 +87,9 @@ export class RaftLog {
    * consistency check of the first entry needs.
    */
   termAt(index: LogIndex): Term | undefined {
-    if (index >= this.#tailFirst)
+    if (index >= this.#tailFirst) {
       return this.#tail[index - this.#tailFirst]?.term ?? this.#snapshotTermAt(index);
+    }
     if (index >= this.#firstIndex) return this.#view.termAt(index) ?? this.#snapshotTermAt(index);
     return this.#snapshotTermAt(index);
   }

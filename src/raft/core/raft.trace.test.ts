@@ -129,8 +129,9 @@ class TraceCluster {
         `${server.id} ${leadership.role} term=${leadership.term} leader=${leadership.leader?.id ?? "none"}`,
       );
     }
-    for (const entry of server.applied.splice(0))
+    for (const entry of server.applied.splice(0)) {
       this.#lines.push(`${server.id} applies ${entry.index}/t${entry.term}`);
+    }
     for (const outcome of server.outcomes.splice(0)) {
       const { kind, proposalId: _, ...rest } = outcome;
       this.#lines.push(
@@ -142,8 +143,9 @@ class TraceCluster {
     const { lostFrom, compactThrough, installSnapshot } = server.effects;
     if (lostFrom !== undefined) this.#lines.push(`${server.id} may lose from ${lostFrom}`);
     if (compactThrough !== undefined) this.#lines.push(`${server.id} compacts through ${compactThrough}`);
-    if (installSnapshot !== undefined)
+    if (installSnapshot !== undefined) {
       this.#lines.push(`${server.id} installs snapshot ${installSnapshot.index}`);
+    }
     server.effects = {
       ...server.effects,
       leadership: undefined,
@@ -194,12 +196,13 @@ class TraceCluster {
     if (to.effects.receiveSnapshot.length > 0) to.step({ kind: "snapshotReceived", inboundId, ok: true });
     this.#settle(to);
     const response = to.replyTo(inboundId);
-    if (isTraced)
+    if (isTraced) {
       this.#lines.splice(
         at,
         0,
         `${line}: ${response === undefined ? "waits for the disk" : describeResponse(response)}`,
       );
+    }
     if (response === undefined) from.step({ kind: "failed", requestId });
     else if (typeof response === "string") from.step({ kind: "failed", requestId, remoteError: response });
     else from.step({ kind: "response", requestId, message: response });

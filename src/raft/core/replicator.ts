@@ -160,8 +160,9 @@ export class Replicator {
   /** Sends each follower as many requests as flow control allows. */
   sendEntries(round: number): void {
     for (const [id, progress] of this.#progress) {
-      if (progress.unconfirmedAfter !== undefined && this.#isConfirmedSince(progress.unconfirmedAfter))
+      if (progress.unconfirmedAfter !== undefined && this.#isConfirmedSince(progress.unconfirmedAfter)) {
         progress.unconfirmedAfter = undefined;
+      }
       try {
         for (let bytes = 0; bytes < stepBytesMax;) {
           const entries = this.#sendNext(id, progress, round);
@@ -183,8 +184,9 @@ export class Replicator {
     for (const progress of this.#progress.values()) {
       wake = Math.min(wake, progress.heartbeatDueMs);
       if (progress.pausedUntilMs > nowMs) wake = Math.min(wake, progress.pausedUntilMs);
-      if (progress.nextIndex <= log.lastIndex || !progress.maySend(nowMs, options.appendInflightMax))
+      if (progress.nextIndex <= log.lastIndex || !progress.maySend(nowMs, options.appendInflightMax)) {
         continue;
+      }
       wake = Math.min(
         wake,
         progress.sentCommit < commitIndex ? progress.commitDueMs : progress.reminderDueMs,
@@ -206,10 +208,12 @@ export class Replicator {
   problems(): readonly string[] {
     const found: string[] = [];
     for (const [id, progress] of this.#progress) {
-      if (progress.matchIndex > this.#state.log.lastIndex)
+      if (progress.matchIndex > this.#state.log.lastIndex) {
         found.push(`${id} matches beyond the leader's log`);
-      if (progress.inflight > this.#state.options.appendInflightMax)
+      }
+      if (progress.inflight > this.#state.options.appendInflightMax) {
         found.push(`${id} has too many requests in flight`);
+      }
     }
     return found;
   }
@@ -234,8 +238,9 @@ export class Replicator {
   }
 
   #isHeartbeatDue(): boolean {
-    for (const { heartbeatDueMs } of this.#progress.values())
+    for (const { heartbeatDueMs } of this.#progress.values()) {
       if (heartbeatDueMs <= this.#state.nowMs) return true;
+    }
     return false;
   }
 
@@ -268,8 +273,9 @@ export class Replicator {
     const { nowMs } = this.#state;
     // A response from another term does not acknowledge this leader, whatever its result.
     if (message.term !== this.#state.term) return this.#failed(sent);
-    if (message.repairId !== undefined && message.repairId !== progress.repairId)
+    if (message.repairId !== undefined && message.repairId !== progress.repairId) {
       return this.#startRepair(sent, message.repairId);
+    }
     if (requestId > progress.ackedRequestId) progress.lacksRoom = message.lacksRoom === true;
     progress.ackedRequestId = Math.max(progress.ackedRequestId, requestId);
     if (progress.unconfirmedAfter !== undefined) return;
@@ -345,8 +351,9 @@ export class Replicator {
     const hasNewCommit = progress.sentCommit < commitIndex;
     const isUpdateDue = nowMs >= (hasNewCommit ? progress.commitDueMs : progress.reminderDueMs);
     if (isEmpty && !mustFindMatch && !isUpdateDue) return undefined;
-    if (log.termAt(previous) === undefined || progress.nextIndex < log.firstIndex)
+    if (log.termAt(previous) === undefined || progress.nextIndex < log.firstIndex) {
       return this.#sendSnapshot(id, progress);
+    }
     const through = logIndex(Math.min(log.lastIndex, previous + options.appendEntriesMax));
     const entries = isEmpty ? [] : log.entries(progress.nextIndex, through, options.appendBytesMax);
     const requestId = this.#state.outbox.request({

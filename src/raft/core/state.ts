@@ -186,8 +186,9 @@ export class RaftState {
 
   /** Takes a committed cluster ID, unless this server has one (R21). Persisted with the next write. */
   adoptClusterId(clusterId: string | undefined): void {
-    if (clusterId === undefined || this.#header.clusterId !== undefined || !this.rules.adoptsClusterId())
+    if (clusterId === undefined || this.#header.clusterId !== undefined || !this.rules.adoptsClusterId()) {
       return;
+    }
     this.#header = { ...this.#header, clusterId };
     this.#hardStateIsDirty = true;
   }
@@ -283,8 +284,9 @@ export class RaftState {
   /** Records an entry's configuration or cluster ID. */
   #track(entry: Entry): void {
     const { index, type, data } = entry;
-    if (type === entryType.configuration)
+    if (type === entryType.configuration) {
       this.membership.append({ configuration: this.codec.decode(data), index });
+    }
     const clusterId = clusterIdIn(entry);
     if (clusterId !== undefined) this.#assignment = { index, term: entry.term, clusterId };
   }

@@ -33,8 +33,9 @@ export class AppendEncoder {
     const bytes = encodeRequest(message);
     this.#window.push({ message, bytes });
     this.#windowBytes += bytes.length;
-    while (this.#window.length > windowRequestsMax || this.#windowBytes > windowBytesMax)
+    while (this.#window.length > windowRequestsMax || this.#windowBytes > windowBytesMax) {
       this.#windowBytes -= this.#window.shift()?.bytes.length ?? 0;
+    }
     return bytes;
   }
 }

@@ -201,8 +201,9 @@ export class Applier {
     try {
       let outcome: unknown;
       if (paused !== undefined) outcome = paused.command.resume();
-      else if (entry.type === entryType.command)
+      else if (entry.type === entryType.command) {
         outcome = this.#command(entry, settle?.decoded ?? this.#deps.commands.take(entry));
+      }
       if (outcome instanceof PausedCommand) {
         this.#metadata = before;
         this.#paused = { command: outcome, settle };
@@ -224,8 +225,9 @@ export class Applier {
   }
 
   #metadataAt({ index, term, type, data }: Entry): SnapshotMetadata {
-    if (type === entryType.configuration)
+    if (type === entryType.configuration) {
       return { index, term, configuration: configurationCodec.decode(data), configurationIndex: index };
+    }
     // Avoid object spread, which would cost more than the rest of the per-entry work here.
     const { configuration, configurationIndex } = this.#metadata;
     return { index, term, configuration, configurationIndex };
@@ -257,11 +259,12 @@ export class Applier {
     if (this.#captures.length === 0 || !this.#assembler.isEmpty || this.#paused !== undefined) return;
     for (const waiter of this.#captures.splice(0)) {
       if (this.#metadata.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
-      else
+      else {
         waiter.resolve({
           metadata: { ...this.#metadata, checksums: this.#chains.stored() },
           chunks: prime(this.#deps.machine.snapshot()),
         });
+      }
     }
   }
 

@@ -95,8 +95,9 @@ export function decodeChunkInfo(bytes: Uint8Array): ChunkInfo {
       at += Number(value);
     } else throw new DecodeError("raft: unknown field in chunk info");
   }
-  if (count === 0n || count > BigInt(chunkCountMax) || sequence >= count)
+  if (count === 0n || count > BigInt(chunkCountMax) || sequence >= count) {
     throw new DecodeError("raft: chunk out of range");
+  }
   return { opNum, sequence: Number(sequence), count: Number(count), next };
 }
 
@@ -137,8 +138,9 @@ export class ChunkAssembler {
       held = { count: info.count, pieces: new Map(), next: none };
       this.#partial.set(info.opNum, held);
     }
-    if (held.count !== info.count)
+    if (held.count !== info.count) {
       throw new DecodeError("raft: chunks of one command disagree on the chunk count");
+    }
     held.pieces.set(info.sequence, entry.data);
     if (info.next.length > 0) held.next = info.next;
     if (held.pieces.size < held.count) return undefined;

@@ -243,11 +243,13 @@ export class CommitQueue {
 
 /** Only a plain append is divided: each prefix of it is a valid log, whereas other changes must be atomic. */
 function firstPartLength({ hardState, restartAfter, truncateFrom, entries }: LogWrite): number {
-  if (hardState !== undefined || restartAfter !== undefined || truncateFrom !== undefined)
+  if (hardState !== undefined || restartAfter !== undefined || truncateFrom !== undefined) {
     return entries.length;
+  }
   let count = 0;
-  for (let bytes = 0; count < entries.length && bytes < appendBytesMax; count += 1)
+  for (let bytes = 0; count < entries.length && bytes < appendBytesMax; count += 1) {
     bytes += entries[count]?.data.length ?? 0;
+  }
   return count;
 }
 

@@ -72,9 +72,11 @@ export class CommitWatchingStore implements LogStore {
 
   commit(commit: LogCommit): Promise<void> {
     this.#schedule();
-    for (const { truncateFrom } of commit.changes)
-      if (truncateFrom !== undefined && this.#isCommitted(truncateFrom))
+    for (const { truncateFrom } of commit.changes) {
+      if (truncateFrom !== undefined && this.#isCommitted(truncateFrom)) {
         return this.#saveAndCommit(truncateFrom, commit);
+      }
+    }
     return this.#store.commit(commit);
   }
 

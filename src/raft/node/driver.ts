@@ -248,10 +248,11 @@ export class Driver {
   /** Like `input`, but a lone server steps at once if its disk is idle and a proposal has waited for `batchMsMax`. */
   propose(proposal: Extract<Input, { kind: "propose" }>, nowMs: MonotonicMs): void {
     // A batch that is about to leave takes all further proposals along.
-    if (!this.#deps.core.isAlone)
+    if (!this.#deps.core.isAlone) {
       return this.#inputs.at(-1)?.kind === "propose"
         ? this.input(proposal)
         : this.#nextBatch.add(proposal, this.#uncommittedCount);
+    }
     this.input(proposal);
     this.#batchStartMs ??= nowMs;
     if (nowMs - this.#batchStartMs < batchMsMax || this.#commits.isRunning) return;
@@ -343,8 +344,9 @@ export class Driver {
   #diskFull(error: Error | undefined): void {
     const { log } = this.#deps;
     if (error === undefined) log.info("disk space is available again: resuming writes");
-    else
+    else {
       log.error("the disk is full: writes are suspended until space is available", { error: error.message });
+    }
     this.input({ kind: "diskFull", isFull: error !== undefined });
   }
 
@@ -378,8 +380,9 @@ export class Driver {
   }
 
   #executeEffects(effects: Effects): void {
-    for (const { message, from, problem } of effects.refused)
+    for (const { message, from, problem } of effects.refused) {
       this.#violations.add({ from, header: message.header, message: message.kind, problem });
+    }
     this.#sendAll(effects.send);
     if (effects.write !== undefined) {
       this.#commits.push(effects.write);
@@ -403,10 +406,11 @@ export class Driver {
     // Register the waiters before applying, so that each result finds its proposal.
     for (const outcome of effects.outcomes) this.pending.settle(outcome);
     if (effects.lostFrom !== undefined) this.pending.lostFrom(effects.lostFrom);
-    if (effects.stuckFrom !== undefined)
+    if (effects.stuckFrom !== undefined) {
       this.pending.lostFrom(effects.stuckFrom, () =>
         this.#isDiskHung ? new DiskStalledPendingError() : new DiskFullPendingError(),
       );
+    }
     if (effects.leadership !== undefined) {
       this.#isLeading = effects.leadership.role === "leader";
       this.#deps.leadershipChanged(effects.leadership);

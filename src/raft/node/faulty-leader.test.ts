@@ -215,8 +215,9 @@ test("the number of tracked peers is bounded", () => {
   let lineCount = 0;
   const log = { ...silentLog, error: () => void (lineCount += 1) };
   const violations = new ViolationReporter({ clock, log, metrics: noMetrics });
-  for (let at = 0; at < 5_000; at += 1)
+  for (let at = 0; at < 5_000; at += 1) {
     violations.add({ from: `peer ${at}`, message: "requestVote", problem: "term 0" });
+  }
   expect(lineCount).toBe(1_024);
   clock.advance(1_000);
   violations.add({ from: "peer 4999", message: "requestVote", problem: "term 0" });

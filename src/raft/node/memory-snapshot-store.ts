@@ -48,8 +48,9 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   removeBefore(end: { readonly index: number; readonly term: number }): Promise<void> {
-    if (this.#snapshots.some(({ meta }) => meta.index === end.index && meta.term === end.term))
+    if (this.#snapshots.some(({ meta }) => meta.index === end.index && meta.term === end.term)) {
       this.#snapshots = this.#snapshots.filter(({ meta }) => meta.index >= end.index);
+    }
     return Promise.resolve();
   }
 

@@ -49,8 +49,9 @@ function parsePeers(json: JsonValue): readonly Peer[] {
   const misspelled = (isJsonArray(json) ? json : [])
     .flatMap((peer) => Object.keys(peer ?? {}))
     .find((key) => /^non[- ]?voter$/iu.test(key));
-  if (misspelled !== undefined)
+  if (misspelled !== undefined) {
     throw new DecodeError(`unknown key ${quoteGo(misspelled)}: write "non_voter"`);
+  }
   return peers.map(({ ID, Address, NonVoter }) => ({
     ID: normalizeId(ID),
     Address: Address.trim(),
@@ -83,15 +84,17 @@ function problemOf(peers: readonly Peer[]): string | undefined {
     if (peer.ID === "") return `empty ID in configuration: ${renderAll(peers)}`;
     if (peer.Address === "") return `empty address in configuration: ${render(peer)}`;
     if (/[^!-~]/u.test(peer.ID)) return `invalid ID ${quoteGo(peer.ID)} in configuration`;
-    if (/[^!-~]/u.test(peer.Address) || parseHostPort(peer.Address) === undefined)
+    if (/[^!-~]/u.test(peer.Address) || parseHostPort(peer.Address) === undefined) {
       return `invalid address ${quoteGo(peer.Address)} in configuration: expected host:port`;
+    }
     if (ids.has(peer.ID)) return `found duplicate ID in configuration: ${peer.ID}`;
     ids.add(peer.ID);
     if (addresses.has(peer.Address)) return `found duplicate address in configuration: ${peer.Address}`;
     addresses.add(peer.Address);
   }
-  if (peers.every(({ NonVoter }) => NonVoter))
+  if (peers.every(({ NonVoter }) => NonVoter)) {
     return `need at least one voter in configuration: ${renderAll(peers)}`;
+  }
   return undefined;
 }
 

@@ -33,9 +33,9 @@ function propose(node: RaftNode, ledger: Ledger, command: string): void {
       () => ledger.acknowledged.push(command),
       (error: unknown) => {
         // These errors guarantee that nothing was appended. After lost leadership or shutdown the outcome is unknown.
-        if (error instanceof NotLeaderError || error instanceof RaftRefusedError)
+        if (error instanceof NotLeaderError || error instanceof RaftRefusedError) {
           ledger.refused.push(command);
-        else if (!(error instanceof LeadershipLostError || error instanceof RaftShutdownError)) throw error;
+        } else if (!(error instanceof LeadershipLostError || error instanceof RaftShutdownError)) throw error;
       },
     )
     .finally(() => (ledger.waiting -= 1));

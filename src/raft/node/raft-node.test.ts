@@ -201,8 +201,9 @@ describe("three servers", () => {
       () => cluster.members.every(({ machine }) => machine.items.length === 200),
       "all applied",
     );
-    for (const { machine } of cluster.members)
+    for (const { machine } of cluster.members) {
       expect(machine.items).toEqual(cluster.members[0]!.machine.items);
+    }
     const follower = cluster.others(leader)[0]!.node!;
     expect(follower.status()).toMatchObject({ role: "follower", leaderId: cluster.member(leader).id });
     expect(await rejection(follower.propose(text("x")))).toThrow(NotLeaderError);

@@ -196,8 +196,9 @@ export class RaftNode implements Consensus {
   }
 
   propose(command: Uint8Array, decoded?: unknown): Promise<unknown> {
-    if (command.length <= chunkBytes)
+    if (command.length <= chunkBytes) {
       return this.#propose([{ type: entryType.command, data: command }], decoded);
+    }
     return this.#propose(this.#pieces(command), decoded);
   }
 
@@ -275,8 +276,9 @@ export class RaftNode implements Consensus {
     if (this.#driver.isStopped) throw new RaftShutdownError();
     const meta = await this.#driver.snapshotter.take();
     await using snapshot = await this.#deps.snapshots.open(meta);
-    if (snapshot === undefined)
+    if (snapshot === undefined) {
       throw new StorageError("failed", `snapshot ${meta.id} was replaced while it was read`);
+    }
     const metadata = toConsensusMetadata(meta);
     const packed = pack?.(metadata, { sizeBytes: snapshot.meta.sizeBytes, chunks: snapshot.chunks });
     return { ...metadata, state: await (packed ?? readSnapshot(snapshot)) };
@@ -438,8 +440,9 @@ export class RaftNode implements Consensus {
     const { log, metrics } = this.#deps;
     log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
     this.#mayLackWrites = mayHaveLostEntries === true;
-    if (mayHaveLostEntries)
+    if (mayHaveLostEntries) {
       log.error("most voters have lost log entries: writes may be missing, and fencing tokens may repeat");
+    }
     metrics.count(`raft.state.${role}`);
     // Becoming a candidate counts as a heartbeat timeout.
     if (role === "candidate") metrics.count("raft.transition.heartbeat_timeout");

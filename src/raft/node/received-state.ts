@@ -17,8 +17,9 @@ export async function* checkedState(
   sizeBytes: number,
   check: (pieces: readonly Uint8Array[]) => Promise<void>,
 ): AsyncGenerator<Uint8Array> {
-  if (sizeBytes > stateBytesMax)
+  if (sizeBytes > stateBytesMax) {
     throw new StorageError("failed", `a snapshot of ${sizeBytes} bytes is too large`);
+  }
   const pieces: Uint8Array[] = [];
   let seen = 0;
   for await (const chunk of chunks) {
@@ -27,7 +28,8 @@ export async function* checkedState(
     pieces.push(chunk.slice());
     yield chunk;
   }
-  if (seen !== sizeBytes)
+  if (seen !== sizeBytes) {
     throw new StorageError("failed", `received ${seen} bytes of a snapshot of ${sizeBytes}`);
+  }
   await check(pieces);
 }

@@ -88,18 +88,20 @@ function checkOwnEntry(
   const self = servers.find(({ id }) => id === ownId);
   if (self !== undefined) {
     // No error: a host name may lead to the same listener.
-    if (self.address !== ownAddress)
+    if (self.address !== ownAddress) {
       log.warn("peers.json gives this server an address other than the one it advertises", {
         address: self.address,
         advertised: ownAddress,
       });
+    }
     return;
   }
   const sameAddress = servers.find(({ address }) => address === ownAddress);
-  if (sameAddress !== undefined)
+  if (sameAddress !== undefined) {
     throw new RaftDataError(
       `recovery failed: peers.json gives this server (${ownAddress}) the id "${sameAddress.id}", but its node ID is "${ownId}"`,
     );
+  }
   // No error: a server that is left out can be added by the others later.
   log.warn("peers.json does not name this server: it has no vote until a leader adds it", { id: ownId });
 }
@@ -108,23 +110,26 @@ function checkOwnEntry(
 export async function recoverCluster(deps: RecoveryDeps, configuration: Configuration): Promise<void> {
   const { store, snapshots, machine, planned } = deps;
   const voterIds = configuration.servers.flatMap(({ id, suffrage }) => (suffrage === "voter" ? [id] : []));
-  if (planned !== undefined && voterIds.join() !== planned.sourceId)
+  if (planned !== undefined && voterIds.join() !== planned.sourceId) {
     throw new RaftDataError(
       "recovery failed: peers.json does not match recovery.json: apply the plan again, or delete recovery.json",
     );
+  }
   const prepared = await prepareToStart(deps, machine);
   prepared?.install();
   const snapshot = prepared?.metadata;
-  if (snapshot === undefined && store.lastIndex === 0 && store.hardState.term === 0)
+  if (snapshot === undefined && store.lastIndex === 0 && store.hardState.term === 0) {
     throw new RaftDataError(
       "recovery failed: refused to recover cluster with no initial state, this is probably an operator error. " +
         "If another server has the data, delete peers.json on this one, and start all servers that the file names",
     );
+  }
   const last = applyAll(deps, snapshot);
   // A plan replaces the other logs, so its snapshot has no checksums to compare with theirs.
   const end = planned?.end ?? last;
-  if (last.index > end.index || last.term > end.term)
+  if (last.index > end.index || last.term > end.term) {
     throw new RaftDataError("recovery failed: the log is newer than the plan in recovery.json");
+  }
   planned?.record(end.index, configuration);
   await snapshots.write(
     { ...end, configuration, configurationIndex: recoveredConfigurationIndex },

@@ -83,8 +83,9 @@ export class Scrubber {
         bytes = await this.#scrub();
         metrics.count("raft.storage.scrubs");
       } catch (error) {
-        if (!this.#stopping.signal.aborted)
+        if (!this.#stopping.signal.aborted) {
           log.error("failed to verify the stored data", { error: messageOf(error) });
+        }
       }
     }
   }
@@ -114,11 +115,12 @@ export class Scrubber {
     const end = this.#deps.currentSnapshot();
     if (end.index === 0 || this.#repairing !== undefined) return;
     await using snapshot = await this.#deps.snapshots.open(end);
-    if (snapshot === undefined && this.#deps.currentSnapshot().index === end.index)
+    if (snapshot === undefined && this.#deps.currentSnapshot().index === end.index) {
       this.#found(
         "snapshot",
         new StorageError("corrupt", `the snapshot through index ${end.index} is missing`),
       );
+    }
   }
 
   #found(part: "log" | "snapshot", { message }: StorageError): void {
@@ -145,8 +147,9 @@ export class Scrubber {
       } catch (error) {
         if (isDamage(error)) return this.#deps.failed(error);
         for (const part of parts) this.#unrepaired.add(part);
-        if (!this.#stopping.signal.aborted)
+        if (!this.#stopping.signal.aborted) {
           log.error("failed to repair the damaged data", { error: messageOf(error) });
+        }
         await pause(clock, retryMs, signal);
       }
     }
@@ -165,7 +168,8 @@ export class Scrubber {
 
   async #repair(includesLog: boolean): Promise<void> {
     await this.#deps.takeSnapshot();
-    if (includesLog && !this.#stopping.signal.aborted)
+    if (includesLog && !this.#stopping.signal.aborted) {
       await this.#deps.store.integrity?.repair(this.#deps.compact());
+    }
   }
 }

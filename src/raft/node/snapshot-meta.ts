@@ -56,8 +56,9 @@ function renderSnapshotMeta(meta: FileSnapshotMeta): string {
 /** Parses a `meta.json`. Throws `DecodeError`. */
 function parseSnapshotMeta(text: string): FileSnapshotMeta {
   const [, fields, sum] = checkedText.exec(text) ?? [];
-  if (fields !== undefined && crc32(utf8.encode(fields)) !== Number(sum))
+  if (fields !== undefined && crc32(utf8.encode(fields)) !== Number(sum)) {
     throw new DecodeError("its checksum does not match");
+  }
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -67,8 +68,9 @@ function parseSnapshotMeta(text: string): FileSnapshotMeta {
   const value = fromJsonValue(fileMetaStruct, json as Parameters<typeof fileMetaStruct.fromJson>[0]);
   if (value.Version !== metaVersion) throw new DecodeError(`unsupported snapshot version ${value.Version}`);
   if (value.CRC?.length !== 8) throw new DecodeError("meta.json has no checksum of 8 bytes");
-  if (!value.ID.startsWith(`${value.Term}-${value.Index}-`))
+  if (!value.ID.startsWith(`${value.Term}-${value.Index}-`)) {
     throw new DecodeError(`its term and index are not those of the ID ${value.ID}`);
+  }
   return {
     id: value.ID,
     index: logIndex(value.Index),

@@ -65,12 +65,14 @@ export async function readSnapshot(snapshot: OpenSnapshot): Promise<Uint8Array> 
   const state = new Uint8Array(snapshot.meta.sizeBytes);
   let at = 0;
   for await (const chunk of snapshot.chunks) {
-    if (at + chunk.length > state.length)
+    if (at + chunk.length > state.length) {
       throw new StorageError("corrupt", `snapshot ${snapshot.meta.id} is longer than its declared size`);
+    }
     state.set(chunk, at);
     at += chunk.length;
   }
-  if (at !== state.length)
+  if (at !== state.length) {
     throw new StorageError("corrupt", `snapshot ${snapshot.meta.id} is shorter than its declared size`);
+  }
   return state;
 }

@@ -100,8 +100,9 @@ export class Snapshotter {
       log.info("starting snapshot up to", { index: metadata.index });
       const capturedMs = clock.monotonicMs();
       const meta = await store.write(metadata, chunks);
-      for (const name of ["raft.snapshot.persist", "fsm.persist"])
+      for (const name of ["raft.snapshot.persist", "fsm.persist"]) {
         metrics.timer(name, clock.monotonicMs() - capturedMs);
+      }
       this.#record(meta, appliedBytes);
       this.#takenIndex = meta.index;
       const tookMs = clock.monotonicMs() - startMs;
@@ -112,8 +113,9 @@ export class Snapshotter {
         ms: Math.round(tookMs),
       });
       // A newer snapshot may have been installed meanwhile. The core ignores an outdated one.
-      if (!this.#isStopped)
+      if (!this.#isStopped) {
         input({ kind: "snapshotTaken", snapshot: metadataOf(meta), through: this.#deps.discardThrough() });
+      }
       return meta;
     });
     return this.#next;
@@ -210,8 +212,9 @@ export class Snapshotter {
     if (error instanceof DecodeError) {
       const problem = `a snapshot through ${message.lastLogIndex} that cannot be read: ${error.message}`;
       violations.add({ from, header: message.header, message: message.kind, problem });
-    } else if (!this.#isStopped)
+    } else if (!this.#isStopped) {
       log.error("failed to receive snapshot", { index: message.lastLogIndex, error: String(error) });
+    }
   }
 
   /** Cancels incoming transfers and waits for the snapshot in progress. */

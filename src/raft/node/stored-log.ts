@@ -90,8 +90,9 @@ export async function storedLogOf(stores: Stores): Promise<StoredLog> {
 export async function lastConfiguration(stores: Stores): Promise<Configuration | undefined> {
   const { snapshot } = await chooseSnapshot(stores);
   let last = snapshot?.configuration;
-  for (const entry of entriesAfter(stores.store, snapshot))
+  for (const entry of entriesAfter(stores.store, snapshot)) {
     if (entry.type === entryType.configuration) last = configurationCodec.decode(entry.data);
+  }
   return last;
 }
 

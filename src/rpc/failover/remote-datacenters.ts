@@ -153,10 +153,11 @@ export class RemoteDatacenters {
     const healthy = this.#monitor.healthy(servers);
     const candidates = healthy.length > 0 ? healthy : servers;
     const chosen = candidates[this.#deps.random(Math.max(1, candidates.length))];
-    if (chosen === undefined)
+    if (chosen === undefined) {
       throw new RpcError(
         this.#deps.isKnown(datacenter) ? codes.datacenterDown.text : codes.noPathToDatacenter.text,
       );
+    }
     return chosen;
   }
 }

@@ -171,8 +171,9 @@ export class ServerMonitor {
       other,
       leader: this.#query(other, statusLeader),
     }));
-    for (const { other, leader } of asked)
+    for (const { other, leader } of asked) {
       if (![undefined, "", hostPort(server.rpc)].includes(await leader)) return other;
+    }
     return undefined;
   }
 
@@ -302,8 +303,9 @@ export class ServerMonitor {
     const alternatives = this.#deps.alternatives?.(server);
     if (alternatives?.length === 0) watch.abandon(abandonAfterMsMin.noneAlive);
     if (!isRepeatDue) return;
-    for (const other of alternatives ?? [])
+    for (const other of alternatives ?? []) {
       if (other.name !== server.name) void this.#abandonIfResponds(watch, other);
+    }
   }
 
   async #abandonIfResponds(watch: ServerWatch, other: RpcServer): Promise<void> {

@@ -88,8 +88,9 @@ test("slow readers of equal replies count once toward the budget", async () => {
   const first = startRead(agent, "first");
   await finish([call(first)]);
   expect(first.source?.bytes).toBeWithin(replyBytes, 1.1 * replyBytes);
-  for (let at = 0; at < 40; at += 1)
+  for (let at = 0; at < 40; at += 1) {
     Object.assign(startRead(agent, `host ${at}`), { source: first.source }).hold(1);
+  }
   expect(startRead(agent, "other").reserve()).toBeUndefined();
 });
 

@@ -17,8 +17,9 @@ export function beginTrace(
 export function markFailed(trace: RequestTrace | undefined): void {
   if (trace === undefined) return;
   trace.hasFailed = true;
-  if (trace.call === undefined)
+  if (trace.call === undefined) {
     trace.addCall({ accessor: "", method: trace.source.operation, isForwarded: false });
+  }
 }
 
 /** Counts each confirmation of a ticket as a request of the caller that got it. */

@@ -114,8 +114,9 @@ export class HeldLists {
   complete<R>(call: ListCall, reply: R): R | undefined | Promise<R | undefined> {
     const { header, method, named, query = "", request } = call;
     const list = must(method.list, "only the reader of a list begins a call");
-    if (header !== null)
+    if (header !== null) {
       return (method.job ?? this.#clock.slicer).run(this.#complete(call, { header, list, reply }));
+    }
     if (named === undefined) return reply;
     this.#lists.delete(keyOf(query, request.Token ?? ""));
     if (audienceOf(request, reply) === undefined) this.#lists.delete(query);
@@ -148,8 +149,9 @@ export class HeldLists {
     const key = (call.place.key = keyOf(query, audience));
     const collection = list.get(reply);
     let sent = yield* asSliced(rowsOf(this.#retention, collection));
-    if (header.Base !== null && list.detach !== undefined)
+    if (header.Base !== null && list.detach !== undefined) {
       sent = yield* mapSliced(sent, (row) => list.detach?.(row));
+    }
     let built = this.#known(key, header) ?? (yield* this.#rebuild({ named, list }, header, sent));
     if (built !== undefined && audience !== undefined) built = yield* this.#share(query, list, built);
     // Another call may have stored the list during a pause.
@@ -177,8 +179,9 @@ export class HeldLists {
     const keySum = built.keySum ?? (yield* sumOfKeys(list, built.rows));
     const latest = (): Rows | undefined => this.#similar.latest(groupOf(query, keySum))?.base.rows;
     const first = latest();
-    if (first !== undefined && (yield* isSameRows(first, built.rows)))
+    if (first !== undefined && (yield* isSameRows(first, built.rows))) {
       return { ...built, keySum, rows: first };
+    }
     // Another token may have stored this version during the comparison with the former one.
     const second = latest();
     const isSame = second !== undefined && second !== first && (yield* isSameRows(second, built.rows));
@@ -230,8 +233,9 @@ export class HeldLists {
     let base = this.#bases.retain(rows, cost);
     if (base === undefined) {
       // After a change of servers, the copy from the former one gives way, unless a call uses it.
-      for (const other of this.#siblings)
+      for (const other of this.#siblings) {
         if (other.#lists.get(key)?.base.userCount === 1) other.#lists.delete(key);
+      }
       base = this.#bases.retain(rows, cost);
     }
     if (base === undefined) return this.#lists.delete(key);

@@ -103,8 +103,9 @@ export class ListServers {
       },
       [Symbol.dispose]: () => {
         holding?.[Symbol.dispose]();
-        if (used !== undefined && clock.monotonicMs() - used.repliedAtMs >= unansweredMaxMs)
+        if (used !== undefined && clock.monotonicMs() - used.repliedAtMs >= unansweredMaxMs) {
           pins.delete(key(), used);
+        }
       },
     };
   }

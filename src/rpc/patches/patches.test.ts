@@ -122,8 +122,9 @@ test("tokens that see all rows share one list, and another token has its own", a
     const [all, other] = await reads;
     expect(other).toBe(all ?? null);
   };
-  for (let round = 0; round < 3; round += 1)
+  for (let round = 0; round < 3; round += 1) {
     expect(await formOf(async () => [await read({ Token: "half" }), await read()])).toBe("patch");
+  }
   for (let round = 0; round < 3; round += 1) await readAll();
 });
 
@@ -173,8 +174,9 @@ test("a shared list outlasts the token that has left it, and is still charged", 
 test("a base outlasts a run of large responses under the same budget", async () => {
   const { budgets, read, change } = await start();
   await read().then(change);
-  for (const responses of budgets.map((budget) => budget.map<number, number>()))
+  for (const responses of budgets.map((budget) => budget.map<number, number>())) {
     for (let at = 0; at < 50; at += 1) responses.set(at, at, 1 << 22);
+  }
   expect(await formOf(read)).toBe("patch");
 });
 

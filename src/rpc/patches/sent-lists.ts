@@ -75,8 +75,9 @@ export class SentLists {
     const exclusion = exclusionOf(header, request);
     const { Base: baseId } = header;
     const series = baseId && this.#series.get(baseId.Series);
-    if (baseId === null || series?.method !== method.name)
+    if (baseId === null || series?.method !== method.name) {
       return { method, list, request, exclusion, baseId, base: undefined, holding: undefined };
+    }
     // A peer always names its newest version, and its requests arrive in order.
     this.#releaseBefore(series, baseId.Version);
     const base = this.#bases.use(series.versions.get(baseId.Version));

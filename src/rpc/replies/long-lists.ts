@@ -67,8 +67,9 @@ export async function prepareLongReply(
 ): Promise<LongReply> {
   const message = outline.message.subarray(frameHeaderBytes);
   const lists = outline.lists.map((list) => ({ ...list, at: list.at - frameHeaderBytes }));
-  if (outline.isRead && outline.message.length < smallReplyBytesMax)
+  if (outline.isRead && outline.message.length < smallReplyBytesMax) {
     return encodeShared(retention, job, { message, lists });
+  }
   await job.checkpoint("renderings");
   return new LongReply(outlineParts({ message, lists }), message.length + smallReplyBytesMax);
 }
@@ -80,8 +81,9 @@ async function encodeShared(retention: Retention, job: Job, outline: Outline): P
     outline.lists.some(
       ({ isEmbedded, elements }) => isEmbedded === true && estimateBytes(elements) > 4 * smallReplyBytesMax,
     )
-  )
+  ) {
     await job.reserve();
+  }
   const progress = { bytes: 0 };
   const work = insertLists(retention, outline, progress);
   let parts = await job.run(whileSmall(work, progress), "renderings");

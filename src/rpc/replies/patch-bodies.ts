@@ -24,12 +24,14 @@ export function patchEncoder(retention: Retention, splices: object, codec: Encod
   const last = retention.derive(splices, codec, (): Encoded => ({}));
   return {
     encode: (writer, reply: Fields) => {
-      if (last.bytes !== undefined && hasFields(last.reply, reply) && hasFields(reply, last.reply))
+      if (last.bytes !== undefined && hasFields(last.reply, reply) && hasFields(reply, last.reply)) {
         return writer.raw(last.bytes);
+      }
       const start = writer.length;
       codec.encode(writer, reply);
-      if (writer.length - start <= bytesMax && (writer.omittedLists?.length ?? 0) === 0)
+      if (writer.length - start <= bytesMax && (writer.omittedLists?.length ?? 0) === 0) {
         Object.assign(last, { reply, bytes: writer.view(start).slice() });
+      }
     },
   };
 }

@@ -181,8 +181,9 @@ class SnapshotResponseReader {
   }
 
   abandonIfStalled(): void {
-    if (this.#deps.clock.monotonicMs() - this.#lastProgressMs >= progressMs)
+    if (this.#deps.clock.monotonicMs() - this.#lastProgressMs >= progressMs) {
       this.#fail(new RpcAbandonedError(arrived));
+    }
   }
 
   #data(bytes: Uint8Array): void {
@@ -195,8 +196,9 @@ class SnapshotResponseReader {
       if (value === undefined) return;
       this.#response = decodeMsgpack(SnapshotResponse, value);
       const { Error: text } = this.#response;
-      if (text !== "")
+      if (text !== "") {
         return this.#fail(isDenial(text) ? PermissionDeniedError.relayed(text) : new RpcError(text));
+      }
       this.#archive.push(this.#header.takeRest());
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

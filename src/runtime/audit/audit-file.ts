@@ -220,8 +220,9 @@ export class AuditFile {
     try {
       await this.#rotated.prune(filesMax - newCount);
     } catch (error) {
-      if (errnoOf(error) !== "ENOENT")
+      if (errnoOf(error) !== "ENOENT") {
         this.#deps.log.warn("old audit files cannot be removed", { sink, error: messageOf(error) });
+      }
     }
   }
 

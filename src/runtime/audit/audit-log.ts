@@ -85,13 +85,13 @@ class Trail implements AuditTrail {
     this.#request = request;
     this.#deps = deps;
     const accessor = deps.identify(request.secret);
-    if (accessor instanceof Promise)
+    if (accessor instanceof Promise) {
       this.identified = accessor.then(
         (found) => void (this.#accessor = found),
         // The request handler reports the token error to the caller.
         () => undefined,
       );
-    else this.#accessor = accessor;
+    } else this.#accessor = accessor;
     const started = this.identified?.then(() => this.#start()) ?? this.#start();
     // Only enforced sinks delay the request.
     this.admitted = sinks.some(({ isEnforced }) => isEnforced) ? started : undefined;

@@ -42,8 +42,9 @@ test("reports the reason for a failure", async () => {
   expect(await rejection(http(get(`http://127.0.0.1:${port}/`), ""))).toThrow(
     `dial tcp 127.0.0.1:${port}: connect: connection refused`,
   );
-  for (const url of ["", "x", "file:///etc/passwd", "http://"])
+  for (const url of ["", "x", "file:///etc/passwd", "http://"]) {
     expect(await rejection(http(get(url), ""))).toThrow("invalid address");
+  }
 });
 
 function disposable(server: ReturnType<typeof Bun.serve>): Disposable & { readonly url: string } {

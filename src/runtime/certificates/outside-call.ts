@@ -44,8 +44,9 @@ export async function transferOutside(
 ): Promise<OutsideResponse<Buffer>> {
   const fail = (reason: string, cause?: unknown): NetworkError =>
     new NetworkError(reason, { errno: "", address: undefined, cause });
-  if (!/^https?:\/\/[^/?#]/iu.test(url) || !URL.canParse(url))
+  if (!/^https?:\/\/[^/?#]/iu.test(url) || !URL.canParse(url)) {
     throw fail(`invalid address ${JSON.stringify(url)}`);
+  }
   const request = {
     method,
     url,

@@ -31,15 +31,18 @@ export async function* decompress(
 /** The flush modes keep the readable part of a truncated body. */
 function decoderFor(coding: string, firstByte: number): Transform | undefined {
   const partial = { finishFlush: zlib.constants.Z_SYNC_FLUSH };
-  if (coding === "gzip" || coding === "x-gzip")
+  if (coding === "gzip" || coding === "x-gzip") {
     return firstByte === gzipMagic ? zlib.createGunzip(partial) : undefined;
+  }
   // Servers send "deflate" with and without the zlib wrapper. Source: RFC 9110, section 8.4.1.2.
-  if (coding === "deflate")
+  if (coding === "deflate") {
     return (firstByte & 0x0f) === zlibDeflateMethod
       ? zlib.createInflate(partial)
       : zlib.createInflateRaw(partial);
-  if (coding === "br")
+  }
+  if (coding === "br") {
     return zlib.createBrotliDecompress({ finishFlush: zlib.constants.BROTLI_OPERATION_FLUSH });
+  }
   // Node 20 has no Zstandard.
   const isZstd = coding === "zstd" && firstByte === zstdMagic && "createZstdDecompress" in zlib;
   return isZstd ? zlib.createZstdDecompress() : undefined;

@@ -71,7 +71,8 @@ export function networkErrorMessage(error: unknown, address: string): string {
   const message = messageOf(error);
   if (code === "ECONNRESET") return /hang up|closed/iu.test(message) ? "EOF" : "connection reset by peer";
   // Codes of the runtime's parser, which reads the responses of the Docker daemon.
-  if (code.startsWith("HPE_"))
+  if (code.startsWith("HPE_")) {
     return "net/http: HTTP/1.x transport connection broken: malformed HTTP response";
+  }
   return tlsReasons[code] ?? explainRefusal(message) ?? message;
 }

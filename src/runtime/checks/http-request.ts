@@ -50,8 +50,9 @@ export function buildRequest(
     values.map((value) => headerField(name, value)),
   );
   const fields = given.filter(([name]) => !framingHeaders.has(name.toLowerCase()));
-  if (url.userinfo !== undefined && fieldValue(given, "authorization") === undefined)
+  if (url.userinfo !== undefined && fieldValue(given, "authorization") === undefined) {
     fields.push(["Authorization", `Basic ${btoa(basicCredentials(url.userinfo))}`]);
+  }
   const body = Buffer.from(request.body);
   if (body.length > 0 || bodyMethods.has(method)) fields.push(["Content-Length", String(body.length)]);
   const authority = fieldValue(given, "host") || authorityOf(url);
@@ -66,7 +67,8 @@ export function fieldValue(fields: readonly HeaderField[], name: string): string
 function headerField(name: string, text: string): HeaderField {
   if (!isToken(name)) throw new Error(`net/http: invalid header field name ${quoteGo(name)}`);
   const value = utf8ByteString(text.trim());
-  if (/[^\t -~\u0080-\u00FF]/u.test(value))
+  if (/[^\t -~\u0080-\u00FF]/u.test(value)) {
     throw new Error(`net/http: invalid header field value for ${quoteGo(name)}`);
+  }
   return [name, value];
 }

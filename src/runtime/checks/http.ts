@@ -80,8 +80,9 @@ export async function probeHttp(
 }
 
 function timeoutMessage(response: HttpProbeResponse | undefined): string {
-  if (response === undefined)
+  if (response === undefined) {
     return "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
+  }
   const reason = "context deadline exceeded (Client.Timeout or context cancellation while reading body)";
   return `${reason} after status ${response.status}`;
 }
@@ -106,8 +107,9 @@ function withDefaultHeaders({ method, headers }: HttpProbe): HttpProbe["headers"
 
 /** Returns the request that follows a redirect, or `undefined` for a final response. */
 function redirected(hop: Hop, { status, location }: HttpProbeResponse, origin: ClientUrl): Hop | undefined {
-  if (location === undefined || location === "" || ![301, 302, 303, 307, 308].includes(status))
+  if (location === undefined || location === "" || ![301, 302, 303, 307, 308].includes(status)) {
     return undefined;
+  }
   let url: ClientUrl;
   try {
     url = resolveLocation(hop.url, location);

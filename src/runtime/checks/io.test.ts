@@ -76,8 +76,9 @@ describe("HTTP probes", () => {
     const server = await open("127.0.0.1", { "/here": "/end", "/there": `${urlOf(other)}/end` });
     const headers = { Authorization: ["Bearer x"], Cookie: ["a=b"], "X-A": ["1"] };
     try {
-      for (const path of ["/here", "/there"])
+      for (const path of ["/here", "/there"]) {
         await io.http({ ...probe(urlOf(server) + path), headers }, never);
+      }
     } finally {
       await Promise.all([server, other].map((one) => new Promise((resolve) => one.close(resolve))));
     }

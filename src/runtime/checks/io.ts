@@ -31,8 +31,9 @@ export function systemCheckIo(options: CheckIoOptions = {}): CheckIo {
   let cached: { readonly given: TlsMaterial | undefined; readonly material: TlsMaterial } | undefined;
   const tls = (): TlsMaterial => {
     const given = options.tls?.();
-    if (cached === undefined || cached.given !== given)
+    if (cached === undefined || cached.given !== given) {
       cached = { given, material: withContext(given ?? {}) };
+    }
     return cached.material;
   };
   const env = options.env ?? process.env;

@@ -45,8 +45,9 @@ export function readTlsMaterial(files: TlsFiles): TlsMaterial {
   const paths = caFile === undefined ? [] : [caFile];
   const nested: string[] = [];
   if (caFile === undefined && caPath !== undefined) {
-    if (parsed(() => statSync(caPath))?.isFile() === true)
+    if (parsed(() => statSync(caPath))?.isFile() === true) {
       return readTlsMaterial({ ...files, caFile: caPath });
+    }
     const entries = readdirSync(caPath, typed);
     for (const path of filesIn(caPath, entries)) if (!statSync(path).isDirectory()) paths.push(path);
     const folders = foldersIn(caPath, entries);
@@ -65,8 +66,9 @@ export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
   const paths = caFile === undefined ? [] : [caFile];
   const nested: string[] = [];
   if (caFile === undefined && caPath !== undefined) {
-    if ((await stat(caPath).catch(() => undefined))?.isFile() === true)
+    if ((await stat(caPath).catch(() => undefined))?.isFile() === true) {
       return loadTlsMaterial({ ...files, caFile: caPath });
+    }
     const entries = await readdir(caPath, typed);
     for (const path of filesIn(caPath, entries)) if (!(await stat(path)).isDirectory()) paths.push(path);
     const folders = foldersIn(caPath, entries);
@@ -77,8 +79,9 @@ export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
     }
   }
   const contents = new Map<string, () => Uint8Array>();
-  for (const path of [...paths, ...nested, certFile, keyFile, files.caKeyFile])
+  for (const path of [...paths, ...nested, certFile, keyFile, files.caKeyFile]) {
     if (path !== undefined) contents.set(path, await capture(readFile(path)));
+  }
   return parseMaterial(files, { paths, nested }, (path) => must(contents.get(path), "each file was read")());
 }
 
@@ -87,8 +90,9 @@ export async function preloadTls(stanzas: readonly TlsFiles[]): Promise<TlsReade
   const keyOf = (one: TlsFiles): string =>
     JSON.stringify([one.caFile, one.caPath, one.certFile, one.keyFile, one.caKeyFile]);
   const loaded = new Map<string, () => TlsMaterial>();
-  for (const one of stanzas)
+  for (const one of stanzas) {
     if (!loaded.has(keyOf(one))) loaded.set(keyOf(one), await capture(loadTlsMaterial(one)));
+  }
   return (files) => must(loaded.get(keyOf(files)), "the stanza was preloaded")();
 }
 

@@ -156,8 +156,9 @@ function openCertificate(der: Uint8Array): X509Certificate {
 function readIp(text: string): IpBytes {
   const ip = parseIp(text);
   // Consul writes an empty address, and then fails to parse its own certificate.
-  if (ip === undefined)
+  if (ip === undefined) {
     throw new CertificateError(`failed to parse certificate: invalid IP address ${JSON.stringify(text)}`);
+  }
   return ip;
 }
 

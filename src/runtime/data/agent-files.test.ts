@@ -102,8 +102,9 @@ test("files with other names are loaded once, and stay removed", () =>
       [`services/${hash("web")}.bak`, service("web", 3)],
       [`checks/${hash("c", "md5")}`, '{"Check":{"CheckID":"c"}}'],
       [`checks/state/${hash("c", "md5")}`, '{"CheckID":"c"}'],
-    ] as const)
+    ] as const) {
       await writeFile(join(folder, name), text);
+    }
     const files = open(folder);
     const { services, checks, states } = await readPersisted(files, silentLog);
     expect(new Set(services.map(({ Service }) => Service?.Port))).toEqual(new Set([1, 2]));

@@ -139,8 +139,9 @@ class DataDirFiles implements JournaledAgentFiles {
   async #recover(deps: AgentFilesDeps): Promise<RegistrationJournal> {
     // Before the first write, any temporary file is left over from an earlier run.
     const names = await Promise.all(kinds.map((kind) => this.#namesIn(kind)));
-    for (const name of names.flat().filter(isTempFile))
+    for (const name of names.flat().filter(isTempFile)) {
       await unlink(join(this.#dataDir, name)).catch(ignoreMissing);
+    }
     return openRegistrationJournal({ ...deps, store: (changes) => this.#persist(changes) });
   }
 

@@ -92,19 +92,22 @@ async function filesIn(path: string): Promise<readonly string[] | undefined> {
 /** Lists `paths` and the directories below them. Follows no nested symlink. */
 export async function withSubdirectories(paths: readonly string[]): Promise<readonly string[]> {
   const found = new Set(paths);
-  for (const path of found)
-    for (const entry of await readdir(path, { withFileTypes: true }).catch(() => []))
+  for (const path of found) {
+    for (const entry of await readdir(path, { withFileTypes: true }).catch(() => [])) {
       if (entry.isDirectory()) found.add(join(path, entry.name));
+    }
+  }
   return [...found].sort();
 }
 
 /** Changes when a file is written, replaced, added or removed. Holds one thread of the pool at a time. */
 async function fingerprint(paths: readonly string[]): Promise<string> {
   const stamps: unknown[] = [];
-  for (const path of paths)
+  for (const path of paths) {
     for (const file of (await filesIn(path)) ?? [path]) {
       const found = await stat(file).catch(() => undefined);
       stamps.push([file, found?.ino, found?.size, found?.mtimeMs]);
     }
+  }
   return JSON.stringify(stamps);
 }

@@ -71,8 +71,9 @@ export class RegistrationJournal {
     this.#deps = deps;
     this.#sealed = older.file;
     this.#active = newer.file;
-    for (const [name, text] of [...older.changes, ...newer.changes])
+    for (const [name, text] of [...older.changes, ...newer.changes]) {
       this.#pending.set(name, text ?? undefined);
+    }
     if (this.#hasRecords()) this.#schedule(checkpointMs);
     else this.#active.begin(1);
   }

@@ -35,11 +35,12 @@ export function refuseRaftData(dataDir: string): void {
   const find = (names: readonly string[]): string | undefined =>
     names.map((name) => join(dataDir, "raft", name)).find((path) => existsSync(path));
   const log = find(["log", ...foreignNames]);
-  if (log !== undefined)
+  if (log !== undefined) {
     throw new StorageError(
       "failed",
       `${log} is a Raft log, which -consensus=etcd does not read. ${migration("Raft")}`,
     );
+  }
   const peers = find(["peers.json"]);
   if (peers === undefined) return;
   throw new StorageError(

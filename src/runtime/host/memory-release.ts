@@ -146,8 +146,9 @@ export class MemoryReleaseSchedule {
 
   #due(heapBytes: number): MemoryReleaseStep | undefined {
     const canShrink = this.#shrinks.isOpen && heapBytes <= shrunkHeapBytesMax;
-    if (this.#quietMs >= collectAfterMs && this.#done.length === 0)
+    if (this.#quietMs >= collectAfterMs && this.#done.length === 0) {
       return canShrink && !this.#hasBeenBusy ? "shrink" : "collect";
+    }
     if (this.#quietMs >= shrinkAfterMs && canShrink && !this.#done.includes("shrink")) return "shrink";
     if (this.#quietMs < releaseAfterMs) return undefined;
     const isDue = !this.#done.includes("release") || this.#quietMs >= this.#releasedMs + releaseAgainMs;

@@ -40,8 +40,9 @@ const memoryLines: Readonly<Record<string, string>> = {
 /** Parses `/proc/meminfo` into bytes. Missing values are 0. Reclaimable slab memory counts as cache. */
 export function memoryInfo(text: string): JsonObject {
   const lines = new Map<string, number>();
-  for (const [, name = "", amount = "", unit] of text.matchAll(/^([^:\n]+):\s+(\d+)( kB)?$/gm))
+  for (const [, name = "", amount = "", unit] of text.matchAll(/^([^:\n]+):\s+(\d+)( kB)?$/gm)) {
     lines.set(name, Number(amount) * (unit === undefined ? 1 : kibibyte));
+  }
   const of = (name: string): number => lines.get(name) ?? 0;
   const total = of("MemTotal");
   const cached = of("Cached") + of("SReclaimable");

@@ -10,16 +10,18 @@ const unusedSignals = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGPROF", 
 /** Also keeps Node from opening its debugger's port at SIGUSR1. Children start with the default dispositions. */
 export function ignoreUnusedSignals(): void {
   const isPowerUnused = process.versions["bun"] === undefined && "SIGPWR" in constants.signals;
-  for (const name of [...unusedSignals, ...(isPowerUnused ? ["SIGPWR"] : [])])
+  for (const name of [...unusedSignals, ...(isPowerUnused ? ["SIGPWR"] : [])]) {
     process.on(name, () => undefined);
+  }
 }
 
 /** Ends the process on a signal that no command handles. The kernel does that for all but process 1. */
 export function exitOnUnhandledSignals(): void {
-  for (const name of ["SIGINT", "SIGTERM"] as const)
+  for (const name of ["SIGINT", "SIGTERM"] as const) {
     process.on(name, () => {
       if (process.listenerCount(name) === 1) process.exit(128 + constants.signals[name]);
     });
+  }
 }
 
 const library = cFunctions({ signal: { args: ["i32", "u64"], returns: "u64" } });
@@ -30,8 +32,9 @@ const ignore = 1;
 /** Needs FFI, which takes milliseconds to load, so only long-running commands call it. */
 function ignoreRealTimeSignals(): void {
   if (process.platform !== "linux") return;
-  for (let number: number = realTime.first; number <= realTime.last; number += 1)
+  for (let number: number = realTime.first; number <= realTime.last; number += 1) {
     library()?.signal(number, ignore);
+  }
 }
 
 type Listeners = Readonly<Partial<Record<NodeJS.Signals, () => void>>>;

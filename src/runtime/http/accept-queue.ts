@@ -72,7 +72,8 @@ export class AcceptQueue {
   }
 
   #rejectAll(client: string): void {
-    for (let socket = this.take(client); socket !== undefined; socket = this.take(client))
+    for (let socket = this.take(client); socket !== undefined; socket = this.take(client)) {
       this.#reject(socket);
+    }
   }
 }

@@ -163,9 +163,9 @@ export class RequestBody {
     }
     this.#size += part.length;
     const reading = this.#reading;
-    if (reading !== undefined && this.#size > joinedAtOnceBytesMax)
+    if (reading !== undefined && this.#size > joinedAtOnceBytesMax) {
       (this.#blocks ??= new BodyBlocks()).append(part);
-    else this.#parts.push(part);
+    } else this.#parts.push(part);
     if (reading === undefined) return;
     if (this.#size <= reading.bytesMax) {
       if (this.#size - reading.reportedBytes < progressStepBytes) return;

@@ -175,8 +175,9 @@ export class HttpConnection {
     try {
       while (this.#mayStart()) {
         const text = this.#input.takeHead();
-        if ((text ?? this.#input).length > this.#options.headBytesMax)
+        if ((text ?? this.#input).length > this.#options.headBytesMax) {
           throw new HttpSyntaxError(431, "Request Header Fields Too Large");
+        }
         if (text === undefined) break;
         if (!this.#repeat(text)) this.#begin(text);
       }
@@ -218,8 +219,9 @@ export class HttpConnection {
     request.askForPermit(this.#options.repeats);
     this.#current = request;
     this.#requestCount += 1;
-    if (!request.content.isComplete && this.#input.length > 0)
+    if (!request.content.isComplete && this.#input.length > 0) {
       this.#input.consume(request.content.push(this.#input.pending()));
+    }
     if (this.#hasEnded) this.#cutOff(request);
     const reply = this.#channel.app(request);
     if (reply instanceof Promise) void reply.then((one) => this.#respond(request, one));
@@ -313,8 +315,9 @@ export class HttpConnection {
     const size = typeof body === "string" ? Buffer.byteLength(body) : body.length;
     const head = `${lines}Content-Length: ${size}\r\n\r\n`;
     if (isCommon) last.record(response, encodings, [head, body]);
-    if (request.repeat !== undefined && keeps)
+    if (request.repeat !== undefined && keeps) {
       request.storeRepeat(this.#options.repeats, head.length + size, () => new RepeatedResponse(head, body));
+    }
     if (request.method === "HEAD" || size === 0) this.#write(head);
     else if (size > pieceBytes) {
       this.#write(head);

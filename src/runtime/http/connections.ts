@@ -63,8 +63,9 @@ export class HttpConnections {
       gzip: new Gzip(retention),
       repeats: permitWords && new RepeatCache(retention, permitWords),
     };
-    if (limits.offersHttp2 ?? true)
+    if (limits.offersHttp2 ?? true) {
       this.#http2 = { ...this.#shared, repeats: permitWords && new RepeatCache(retention, permitWords) };
+    }
     const sweep = sweepRules(limits.readTimeouts ?? {}, limits.sweepMs ?? sweepIntervalMs);
     this.#sweepTimer = setInterval(() => {
       this.#shared.repeats?.clear();
@@ -91,8 +92,9 @@ export class HttpConnections {
     let acceptHttp2: Http2Acceptor | undefined;
     const handshakes = (this.#handshakes = new ListenerHandshakes({
       tls: async () => {
-        if (http2 !== undefined)
+        if (http2 !== undefined) {
           acceptHttp2 ??= (await import("./http2/server.ts")).createHttp2Acceptor(http2);
+        }
         return tls();
       },
       refused,

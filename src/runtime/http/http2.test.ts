@@ -115,8 +115,9 @@ test.each([0, 5, 3_000_000])(
   async (size) => {
     const session = (await serve(echo)).open();
     const body = randomBytes(size);
-    for (const headers of [{}, { "content-length": size }])
+    for (const headers of [{}, { "content-length": size }]) {
       expect((await sendHttp2(session, "/", { body, headers })).body.equals(body)).toBe(true);
+    }
   },
 );
 

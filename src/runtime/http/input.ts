@@ -105,8 +105,9 @@ export class HttpInput {
   }
 
   #hasBareLineFeed(from: number): boolean {
-    for (let at = this.#indexOf("\n", from); at >= 0; at = this.#indexOf("\n", at + 1))
+    for (let at = this.#indexOf("\n", from); at >= 0; at = this.#indexOf("\n", at + 1)) {
       if (at === this.#start || this.#buffer[at - 1] !== 0x0d) return true;
+    }
     return false;
   }
 

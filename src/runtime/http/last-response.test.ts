@@ -13,6 +13,7 @@ test("only an equal response in the same encoding gets the recorded bytes, with 
   ).toBe("OK\r\nDate: new\r\n\r\ntrue");
   expect(last.find(response, "gzip")).toBeUndefined();
   const otherHeaders = [{}, { Index: "2" }, { Index: "1", Filtered: "true" }].map((headers) => ({ headers }));
-  for (const other of [{ status: 404 }, { body: "false" }, ...otherHeaders])
+  for (const other of [{ status: 404 }, { body: "false" }, ...otherHeaders]) {
     expect(last.find({ ...response, ...other }, undefined)).toBeUndefined();
+  }
 });

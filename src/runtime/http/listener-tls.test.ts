@@ -36,8 +36,9 @@ async function party(name: string): Promise<Party> {
     ipAddresses: ["127.0.0.1"],
     roles: ["server", "client"],
   });
-  for (const [suffix, text] of Object.entries({ ca: authority.cert, cert: made.cert, key: made.key }))
+  for (const [suffix, text] of Object.entries({ ca: authority.cert, cert: made.cert, key: made.key })) {
     writeFileSync(join(folder, `${name}-${suffix}.pem`), text);
+  }
   return { ca: authority.cert, ...made };
 }
 

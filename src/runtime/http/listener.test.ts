@@ -69,8 +69,9 @@ const app: App = (request) => {
   if (request.path === "/wait") return slowly(request);
   if (request.path === "/progress") return firstProgress(request);
   if (request.path === "/stream") return plain(200, pieces());
-  if (request.path === "/list")
+  if (request.path === "/list") {
     return { status: 200, headers: { "Content-Type": "application/json" }, body: pieces() };
+  }
   if (request.path === "/big") {
     bigCount += 1;
     return plain(200, big);
@@ -502,8 +503,9 @@ test.if(haveLinux())("enables TCP keepalive on idle connections", async () => {
   await one.until(/GET \/a/u);
   // The table may skip or repeat rows while other sockets change, and shows 01 until the response is acknowledged.
   let timer: string | undefined;
-  while ((timer = timerOf(local, one.socket.localPort ?? 0)) === undefined || timer === "01")
+  while ((timer = timerOf(local, one.socket.localPort ?? 0)) === undefined || timer === "01") {
     await Bun.sleep(5);
+  }
   expect(timer).toBe("02");
 });
 

@@ -89,8 +89,9 @@ class HttpListener implements Listener {
     });
     this.#clients = new ClientCounts(options.connectionsPerClientMax);
     this.#handshake = tls && this.#connections.handshakes(tls, () => ({ app }));
-    if (tls !== undefined && options.offersHttp2 !== false)
+    if (tls !== undefined && options.offersHttp2 !== false) {
       this.#queue = new AcceptQueue((socket) => this.#rejectOverLimit(socket));
+    }
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
   }
 
@@ -150,8 +151,9 @@ class HttpListener implements Listener {
   #retryAccept(socket: Socket): void {
     const { threads } = this.#options;
     const isFlooded = this.#retryCount >= retriesMax;
-    if (threads === undefined || threads.threads.size === 0 || isFlooded)
+    if (threads === undefined || threads.threads.size === 0 || isFlooded) {
       return this.#rejectOverLimit(socket);
+    }
     socket.on("error", () => undefined);
     this.#retryCount += 1;
     void threads.sync().then(() => {

@@ -31,8 +31,9 @@ export class SyslogSocket implements Disposable {
     if (this.#connection?.isOpen?.() === true) return true;
     this.#connection?.[Symbol.dispose]();
     this.#connection = undefined;
-    for (const open of [openUnixDatagrams, openStream])
+    for (const open of [openUnixDatagrams, openStream]) {
       for (const path of this.#paths) this.#connection ??= await open(path);
+    }
     if (this.#isClosed) this.#connection?.[Symbol.dispose]();
     return this.#connection !== undefined;
   }

@@ -48,6 +48,7 @@ test("both formats hide the password of a URL", () => {
     message: "m",
     fields,
   } as const;
-  for (const line of [renderText(record), renderJsonLine(record)])
+  for (const line of [renderText(record), renderJsonLine(record)]) {
     expect(line).toContain("user:hidden@a.test");
+  }
 });

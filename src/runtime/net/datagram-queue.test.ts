@@ -24,8 +24,9 @@ class Narrow {
 test("queues datagrams in order while the buffer is full, and skips unsendable ones", () => {
   const system = new Narrow();
   const queue = new DatagramQueue(system);
-  for (const bytes of [[1], [2], [], [3], [4], [], [], [5]])
+  for (const bytes of [[1], [2], [], [3], [4], [], [], [5]]) {
     queue.add(Uint8Array.from(bytes), 9, "127.0.0.1");
+  }
   for (const [room, sent] of [
     [0, []],
     [2, [1, 2]],

@@ -46,8 +46,9 @@ export class DatagramQueue {
       if (sent === 0) break;
       at += sent * fieldsEach;
     }
-    if (at < fields.length)
+    if (at < fields.length) {
       this.#fields = fields.slice(Math.max(at, fields.length - waitingMax * fieldsEach));
+    }
   }
 
   /** Returns the number of datagrams sent or dropped, or 0 if the buffer is full. */

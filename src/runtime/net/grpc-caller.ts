@@ -43,11 +43,12 @@ export function openGrpcCaller(
 ): GrpcCaller {
   const connections = new Map<string, Promise<PooledConnection>>();
   const end = (poolKeys: readonly string[]): void => {
-    for (const poolKey of poolKeys)
+    for (const poolKey of poolKeys) {
       connections.get(poolKey)?.then(
         (pooled) => pooled.close(),
         () => undefined,
       );
+    }
   };
   const connectionTo = (server: Server): Promise<PooledConnection> => {
     const poolKey = `${server.datacenter ?? ""} ${hostPort(server.rpc)}`;

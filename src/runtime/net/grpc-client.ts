@@ -37,8 +37,9 @@ function clientStream({ session, hangUp }: DialedSession, path: string): GrpcCli
       yield* messagesOf(stream, messageBytesMax);
       if (exchange.outcome === undefined) await closed(stream);
       const { outcome, error: cause } = exchange;
-      if (outcome === undefined)
+      if (outcome === undefined) {
         throw new RpcConnectionError("the connection ended", { mayHaveArrived: true, cause });
+      }
       if (outcome.status !== grpcStatus.ok) throw new GrpcError(outcome.status, outcome.text);
     },
     send: async (message) => {

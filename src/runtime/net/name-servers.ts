@@ -52,8 +52,9 @@ export class NameServers {
           if (errnoOf(result.failure) !== "ECONNREFUSED") failure ??= result.failure;
           return undefined;
         }
-        if (result.addresses.length === 0 && Math.min(...pending) < rank)
+        if (result.addresses.length === 0 && Math.min(...pending) < rank) {
           await pause(systemClock, notFoundDelayMs, over.signal);
+        }
         return { server, result };
       },
     }));

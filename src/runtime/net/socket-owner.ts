@@ -44,8 +44,9 @@ function userIdOf(user: string): number {
   });
   const row = table.split("\n").find((line) => line.startsWith(`${user}:`));
   const id = row?.split(":")[2];
-  if (id === undefined)
+  if (id === undefined) {
     throw new SocketOwnerError(`failed to look up user ${user}: user: unknown user ${user}`);
+  }
   return Number(id);
 }
 

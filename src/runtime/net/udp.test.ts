@@ -13,8 +13,9 @@ test("datagrams arrive intact, in order and with their source, and buffers are n
     if (received.length === count) done();
   });
   const from = await systemNet.bindUdp(loopback, () => undefined);
-  for (let index = 0; index < count; index += 1)
+  for (let index = 0; index < count; index += 1) {
     from.send(to.address, new Uint8Array(index % 3 === 0 ? 1_400 : index).fill(index));
+  }
   await all;
   expect(received.every(({ port }) => port === from.address.port)).toBe(true);
   for (const [index, { bytes }] of received.entries()) {

@@ -11,6 +11,7 @@ const library = cFunctions({ mkfifo: { args: ["ptr", "u32"], returns: "i32" } })
 export async function makeFifo(path: string): Promise<void> {
   const calls = library();
   if (calls === undefined) await readOutput({ argv: ["mkfifo", "-m", "600", path], outputBytesMax: 4_096 });
-  else if (calls.mkfifo(Buffer.from(`${path}\0`), ownerOnly) !== 0)
+  else if (calls.mkfifo(Buffer.from(`${path}\0`), ownerOnly) !== 0) {
     throw new FileError(`mkfifo ${path}: the file exists, or ${dirname(path)} is not a writable directory`);
+  }
 }

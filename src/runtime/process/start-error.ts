@@ -87,8 +87,9 @@ function diagnose(path: string, code: string): string | undefined {
 
 function interpreterProblem(interpreter: string, code: string): string {
   if (interpreter === "") return 'the "#!" line names no interpreter';
-  if (interpreter.endsWith("\r"))
+  if (interpreter.endsWith("\r")) {
     return 'the "#!" line ends in CR LF: save the script with Unix line endings';
+  }
   const problem = code === "ENOENT" ? "does not exist" : "cannot be executed";
   return `the interpreter ${JSON.stringify(interpreter)} of the "#!" line ${problem}`;
 }

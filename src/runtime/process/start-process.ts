@@ -131,8 +131,9 @@ function executablePath({ argv: [program], env = process.env }: ProcessSpec): st
   const path = findProgram(program, isWindows ? env : { PATH: env["PATH"] ?? "/usr/bin:/bin" });
   if (path === undefined) throw notFoundError(program);
   // Node would pass such a file to /bin/sh, whatever its language. Bun and Consul report the kernel's error.
-  if (!isWindows && process.versions["bun"] === undefined && lacksInterpreterLine(path))
+  if (!isWindows && process.versions["bun"] === undefined && lacksInterpreterLine(path)) {
     throw startError(path, { code: "ENOEXEC" });
+  }
   return path;
 }
 
@@ -145,8 +146,9 @@ interface Invocation {
 function invocationOf(path: string, spec: ProcessSpec): Invocation {
   const { argv, env = process.env, output } = spec;
   const isDetached = hasOwnGroup(spec);
-  if (!isWindows)
+  if (!isWindows) {
     return { file: path, args: argv.slice(1), options: { argv0: argv[0], detached: isDetached } };
+  }
   const { file, args, isVerbatim } = commandLine(path, argv, env);
   // Binds now, so that the child joins its job without delay.
   kernel();

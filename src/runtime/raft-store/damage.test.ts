@@ -144,8 +144,9 @@ describe("a stopped server's log", () => {
     for (let round = 0; round < rounds; round += 1) {
       using folder = copy();
       damageFile(join(folder.raft, "log", file), kind, rngOf(file, kind, round));
-      if (smallFiles.includes(file))
+      if (smallFiles.includes(file)) {
         expect(salvageLog(join(folder.raft, "log"), metadata, entryCodec).entries).toHaveLength(340);
+      }
       const damage = await damageOf(async () => {
         // Each close writes a checkpoint, which must not destroy anything either.
         for (const through of [640, 650]) {

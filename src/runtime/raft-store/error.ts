@@ -34,7 +34,8 @@ export function toLogStoreError(error: unknown, path: string): StorageError {
   if (error instanceof StorageError) return error;
   const [text, cause] = [messageOf(error), { cause: error }];
   if (isDiskFull(error)) return new StorageError("full", `no space left for the raft log in ${path}`, cause);
-  if (["EROFS", "EACCES", "EPERM"].includes(errnoOf(error)))
+  if (["EROFS", "EACCES", "EPERM"].includes(errnoOf(error))) {
     return new StorageError("read-only", `the raft log in ${path} cannot be written: ${text}`, cause);
+  }
   return new StorageError("failed", `the raft log in ${path} failed: ${text}`, cause);
 }

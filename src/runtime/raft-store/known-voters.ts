@@ -34,6 +34,7 @@ export function requireLog(dataDir: string): void {
   const log = logFolderOf(raft);
   const hasLog = [manifestName, manifestCopyName, tableName].some((name) => existsSync(join(log, name)));
   const hasRest = ["snapshots", "peers.info"].some((name) => existsSync(join(raft, name)));
-  if (hasRest && !hasLog && existsSync(pathOf(dataDir)))
+  if (hasRest && !hasLog && existsSync(pathOf(dataDir))) {
     throw new StorageError("corrupt", `${join(log, manifestName)} is missing`);
+  }
 }

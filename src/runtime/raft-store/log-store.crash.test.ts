@@ -91,8 +91,9 @@ async function run(folder: FaultyFolder, acknowledged: number, turns: number): P
       await store.close();
     }
   } catch (error) {
-    if (errnoOf(error) !== "EIO" && !(error instanceof StorageError && error.reason === "failed"))
+    if (errnoOf(error) !== "EIO" && !(error instanceof StorageError && error.reason === "failed")) {
       throw error;
+    }
   }
   return count;
 }
@@ -206,8 +207,9 @@ test("commits go on during a checkpoint, and entries that they overwrite keep th
   await store.commit({ changes: [change({ entries: someEntries(1, 3) })] });
   await store.commit({ changes: [change({ entries: someEntries(4, 5) })] });
   // The first segment is full. The gate holds up its packing.
-  for (let index = 6; index < 12; index += 1)
+  for (let index = 6; index < 12; index += 1) {
     await store.commit({ changes: [change({ entries: someEntries(index, index) })] });
+  }
   await store.commit({ changes: [change({ truncateFrom: logIndex(3), entries: someEntries(3, 4, 2) })] });
   release();
   await store.close();

@@ -86,8 +86,9 @@ test.each([["manifest"], ["manifest data.mdb"], ["manifest data.mdb log-end"]])(
   async (names) => {
     using tempDir = temporary();
     const store = await open(tempDir.path);
-    for (const index of [1, 2])
+    for (const index of [1, 2]) {
       await store.commit({ changes: [change({ entries: someEntries(index, index) })] });
+    }
     await store.close();
     for (const name of [manifestCopyName, ...names.split(" ")]) rmSync(join(tempDir.path, name));
     const error = await failure(open(tempDir.path));

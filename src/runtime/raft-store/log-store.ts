@@ -42,10 +42,11 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         `another process uses the raft log in ${path}: is an agent running on this data directory?`,
       );
     }
-    if (lock.kind === "unsupported")
+    if (lock.kind === "unsupported") {
       log.warn("this runtime has no file locks: only the pid in proconsul.lock keeps a second agent out", {
         path,
       });
+    }
     const release = lock.kind === "locked" ? lock.release : (): void => undefined;
     try {
       return await openOnDisk(folder, options, release);

@@ -67,8 +67,9 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
     if (manifestDamage !== undefined) await publishFile(folder, manifestCopyName, manifestName);
     const copyDamage = await stored.ensureManifestCopy();
     const problem = (manifestDamage ?? copyDamage)?.message;
-    if (problem !== undefined)
+    if (problem !== undefined) {
       log.error("found damaged data: restoring it from its copy", { error: problem });
+    }
     await removeUnused(folder, listed);
     await ensureStub(folder).catch((error: unknown) => {
       if (!isDiskFull(error)) throw error;
@@ -118,8 +119,9 @@ async function createLog(options: OpenLogOptions): Promise<void> {
     await stageFirstLog(options);
     await ensureStub(folder);
   }
-  if (!folder.list().includes(stagedManifestName))
+  if (!folder.list().includes(stagedManifestName)) {
     throw damageOf("it is missing", join(folder.path, manifestName));
+  }
   // The stub must be durable first, also if a killed process has put it there.
   await folder.sync();
   await folder.rename(stagedManifestName, manifestName);
@@ -167,8 +169,9 @@ async function openOldLog({
     if (
       acknowledged === undefined &&
       [...journalNames, ...segments].every((name) => folder.sizeOf(name) <= blockBytes)
-    )
+    ) {
       return undefined;
+    }
     const name = segments.length > 0 ? manifestName : tableName;
     throw damageOf("it is missing or empty, but the log has been used", join(folder.path, name));
   }

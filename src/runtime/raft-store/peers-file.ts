@@ -83,8 +83,9 @@ export function openPeersFile(folder: string, log: Log): PlannedPeersFile {
     }
   }
   // The plan was withdrawn, or a crash interrupted its removal.
-  if (!existsSync(peers) && existsSync(plan))
+  if (!existsSync(peers) && existsSync(plan)) {
     attempt(`failed to delete ${recoveryFileName}`, () => rmSync(plan));
+  }
   return {
     readPlan: () =>
       existsSync(plan)

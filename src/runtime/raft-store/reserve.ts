@@ -96,8 +96,9 @@ export class Reserve implements DiskSpace {
     if (this.#ticks % trimTicks === 0) await this.#release(this.#heldBytes - this.reserveBytes);
     const missing = this.reserveBytes - this.#heldBytes;
     const bytes = Math.min(missing, this.#availableBytes - 2 * stepBytes, growBytesMax);
-    if (bytes >= mib && this.#snapshot === undefined && this.#ticks >= this.#growsFromTick)
+    if (bytes >= mib && this.#snapshot === undefined && this.#ticks >= this.#growsFromTick) {
       await this.#resize(() => this.#ballast.grow(bytes));
+    }
   }
 
   /** Measures, and releases enough for the next commits and the snapshot in progress. */
@@ -218,11 +219,12 @@ export class Reserve implements DiskSpace {
   }
 
   #warn(error: string): void {
-    if (!this.#hasWarned)
+    if (!this.#hasWarned) {
       this.#log.warn("cannot reserve disk space: a full disk will stop this server's writes and votes", {
         bytes: this.reserveBytes,
         error,
       });
+    }
     this.#hasWarned = true;
   }
 }

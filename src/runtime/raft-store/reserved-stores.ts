@@ -104,8 +104,9 @@ class ReservedLog implements LogStore {
 
   commit(commit: LogCommit): Promise<void> {
     this.#unmeasuredBytes += blockBytes;
-    for (const { entries } of commit.changes)
+    for (const { entries } of commit.changes) {
       for (const { data } of entries) this.#unmeasuredBytes += data.length;
+    }
     if (this.#unmeasuredBytes < measureEveryBytes) return this.#commit(commit);
     this.#unmeasuredBytes = 0;
     return this.#commit(commit).then(() => this.#reserve.makeRoomForLog());

@@ -35,8 +35,9 @@ export function salvageLog(path: string, snapshot: SnapshotEnd | undefined, code
     using log = openReadable(path, codec);
     highestTerm = Math.max(highestTerm, log.state.hardState.term);
     ({ clusterId } = log.state.hardState);
-    if (log.state.firstIndex <= after.index + 1)
+    if (log.state.firstIndex <= after.index + 1) {
       for (const entry of log.entriesFrom(after.index + 1)) entries.push(entry);
+    }
   } catch (error) {
     if (!isDamage(error)) throw error;
   }
@@ -73,8 +74,9 @@ function openReadable(path: string, codec: EntryCodec): ReadableLog {
 function openSegments(folder: LogFolder, codec: EntryCodec): ReadableLog {
   const { manifest } = readManifest(folder);
   const files = new SegmentFiles({ folder, codec, nonce: manifest.nonce, segmentBytes: segmentBytesDefault });
-  for (const segment of listedSegments(manifest))
+  for (const segment of listedSegments(manifest)) {
     if (folder.sizeOf(segmentName(segment)) > 0) files.open(segment, 0);
+  }
   const stored = new SegmentedLog(files, manifest);
   stored.replay(0);
   return {

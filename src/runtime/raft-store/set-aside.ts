@@ -11,8 +11,9 @@ const retainedMax = 3;
 async function createArchiveFolder(raft: string): Promise<string> {
   const root = join(raft, "damaged");
   const earlier = ((await readdir(root).catch(ignoreMissing)) ?? []).sort();
-  for (const name of earlier.slice(0, 1 - retainedMax))
+  for (const name of earlier.slice(0, 1 - retainedMax)) {
     await rm(join(root, name), { recursive: true, force: true });
+  }
   const archiveFolder = join(root, new Date().toISOString().replaceAll(/[-:.]/gu, ""));
   await mkdir(archiveFolder, { recursive: true, mode: 0o700 });
   return archiveFolder;
@@ -30,8 +31,9 @@ export async function setSnapshotAside(folder: string, id: string): Promise<void
 /** Links files of the log in `folder`, before they are replaced. Skips what cannot be linked. */
 export async function setLogFilesAside(folder: string, names: readonly string[]): Promise<void> {
   const archiveFolder = await createArchiveFolder(dirname(folder)).catch(() => undefined);
-  if (archiveFolder !== undefined)
+  if (archiveFolder !== undefined) {
     await Promise.allSettled(names.map((name) => link(join(folder, name), join(archiveFolder, name))));
+  }
 }
 
 /** Moves subdirectories of `raft` durably and in order, and returns their new parent. */

@@ -43,8 +43,9 @@ export class SnapshotMetadataFiles {
         const found = await this.#readFile(folder, name, true);
         if (!isDamage(found)) continue;
         // Earlier releases write no copy.
-        if (name === metaName || !isMissing(found.cause))
+        if (name === metaName || !isMissing(found.cause)) {
           this.#log.error("found damaged data: restoring it from its copy", { error: found.message });
+        }
         await rm(join(folder, name), { force: true });
         await this.#writeFile(join(folder, name), meta);
         await syncDirectory(folder);

@@ -112,11 +112,12 @@ class FileSnapshotStore implements SnapshotStore {
     try {
       await mkdir(temporary, { recursive: true, mode: 0o700 });
       const state = await writeState(join(temporary, "state.bin"), chunks);
-      if (crc !== undefined && !sameBytes(crc, state.crc))
+      if (crc !== undefined && !sameBytes(crc, state.crc)) {
         throw new StorageError(
           "failed",
           `snapshot ${id} was damaged in transit: its checksum does not match`,
         );
+      }
       const meta = { ...metadata, id, ...state };
       await this.#metadata.write(temporary, meta);
       await syncDirectory(temporary);
@@ -293,8 +294,9 @@ async function* readState(
     const chunk = buffer.subarray(0, bytesRead);
     sum.update(chunk);
     at += bytesRead;
-    if (at === sizeBytes && !sameBytes(sum.digest(), crc))
+    if (at === sizeBytes && !sameBytes(sum.digest(), crc)) {
       throw new DecodeError("its checksum does not match");
+    }
     yield chunk;
   }
 }

@@ -17,10 +17,11 @@ import { setFoldersAside } from "./set-aside.ts";
 /** Keeps a server from starting on `dataDir` until disposed. Rejects with `DataDirError` if one is running. */
 export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
   const raft = join(dataDir, "raft");
-  if (existsSync(markerPath(dataDir)))
+  if (existsSync(markerPath(dataDir))) {
     throw new DataDirError(
       "its server keeps the log in etcd and has nothing to recover: repair etcd, and start any server",
     );
+  }
   checkDataFormat(dataDir);
   const hasLog = existsSync(logFolderOf(raft));
   if (!hasLog && !(existsSync(join(raft, "snapshots")) && readKnownVoters(dataDir) !== undefined)) {
@@ -35,8 +36,9 @@ export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
   const pid = existsSync(agentLock) ? liveOwnerPid(agentLock) : undefined;
   const lock =
     pid === undefined && hasLog ? await lockLog(logFolderOf(raft)).catch(unlessReadOnly) : undefined;
-  if (pid !== undefined || lock?.kind === "held")
+  if (pid !== undefined || lock?.kind === "held") {
     throw new DataDirError(`its server is running${pid === undefined ? "" : ` (pid ${pid})`}: stop it first`);
+  }
   return { [Symbol.dispose]: () => (lock?.kind === "locked" ? lock.release() : undefined) };
 }
 
@@ -71,8 +73,9 @@ export async function backUpDirectory(from: string, to: string): Promise<void> {
 
 /** Copies the log and the snapshots, as far as they exist, into the directory `to`. */
 export async function copyStores(raft: string, to: string): Promise<void> {
-  for (const from of [logFolderOf(raft), join(raft, "snapshots")].filter((path) => existsSync(path)))
+  for (const from of [logFolderOf(raft), join(raft, "snapshots")].filter((path) => existsSync(path))) {
     await copyDirectory(from, join(to, basename(from)), false);
+  }
 }
 
 /** Copies a directory to a new path. A durable copy is synced, keeps its owner, and leaves nothing if it fails. */

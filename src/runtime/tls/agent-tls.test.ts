@@ -362,8 +362,9 @@ test("accepts mesh CA certificates only if they identify an agent", async () => 
     closers.push(() => Promise.resolve(pool.close()));
     return send(pool, server1);
   };
-  for (const path of ["ns/default/dc/dc1/svc/web", "gateway/mesh/dc/dc1"])
+  for (const path of ["ns/default/dc/dc1/svc/web", "gateway/mesh/dc/dc1"]) {
     expect(await callAs([`spiffe://x.consul/${path}`])).not.toBe(response);
+  }
   expect(await callAs([])).not.toBe(response);
   expect(await server1.lines.first()).toContain("is for a service of the mesh, not for an agent");
   expect(await callAs(["spiffe://x.consul/agent/client/dc/dc1/id/c1"])).toBe(response);

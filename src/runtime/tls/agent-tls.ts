@@ -196,8 +196,9 @@ export class AgentTls implements RpcTls {
     { node, datacenter, protocol, timeoutMs }: NamedServer,
   ): Promise<Connection> {
     const { calls, domain } = this.#current;
-    if (!this.isMutual)
+    if (!this.isMutual) {
       throw new TlsHandshakeError("cannot dial via a mesh gateway without a certificate and a CA", {});
+    }
     const beganMs = performance.now();
     const connection = await net.connect(gateway, { timeoutMs });
     const name = serverNameOf(datacenter, domain);

@@ -12,8 +12,9 @@ export function keyPairProblem({
   const shown = parsed(() => new X509Certificate(cert));
   if (shown === undefined) return "the certificate file has no certificate in PEM";
   const secret = parsed(() => createPrivateKey(key));
-  if (secret === undefined)
+  if (secret === undefined) {
     return "the key file has no private key in PEM that can be read without a password";
+  }
   return shown.checkPrivateKey(secret) ? undefined : "tls: private key does not match public key";
 }
 

@@ -68,8 +68,9 @@ export function tlsOptions(
   { cert, key, ca }: Pick<TlsMaterial, "cert" | "key" | "ca">,
 ): TlsOptions {
   // The runtime would silently trust nothing.
-  if (ca?.some((text) => !text.includes("CERTIFICATE-----")) === true)
+  if (ca?.some((text) => !text.includes("CERTIFICATE-----")) === true) {
     throw new TlsSetupError("Failed to load the CA certificates: a file has no certificate in PEM");
+  }
   const options: TlsOptions = {
     ...(cert === undefined || key === undefined ? {} : { cert, key }),
     ...(ca === undefined ? {} : { ca: [...ca] }),

@@ -34,8 +34,9 @@ export function findSigningAuthority({ ca = [], caKey }: TlsMaterial): SigningAu
   const [found] = parseCertificates(ca)
     .filter((one) => one.ca && one.checkPrivateKey(key))
     .toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
-  if (found === undefined)
+  if (found === undefined) {
     throw new TlsSetupError("tls.internal_rpc.ca_key_file matches no CA in ca_file or ca_path");
+  }
   return { certificatePem: found.toString(), keyPem: caKey };
 }
 

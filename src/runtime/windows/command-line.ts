@@ -44,13 +44,15 @@ export function commandLine(path: string, argv: readonly string[], env: Environm
     isVerbatim: true,
   });
   if (/\.(?:bat|cmd)$/iu.test(path)) return throughCmd([path, ...args].map(batchWord).join(" "));
-  if (cmdShell.every((word, at) => argv[at] === word))
+  if (cmdShell.every((word, at) => argv[at] === word)) {
     return throughCmd(argv.slice(cmdShell.length).join(" "));
+  }
   return { file: path, args, isVerbatim: false };
 }
 
 function batchWord(word: string): string {
-  if (/["%\r\n]/u.test(word))
+  if (/["%\r\n]/u.test(word)) {
     throw new ChildError("the path and arguments of a batch file cannot contain quotes, % or line breaks");
+  }
   return /^[\w.:/\\@+-]+$/u.test(word) ? word : `"${word}"`;
 }

@@ -39,8 +39,9 @@ export class JobTree implements ProcessTree {
 
   async gone(): Promise<void> {
     const child = this.#child;
-    while ((child.exitCode === null && child.signalCode === null) || !this.#isEmpty())
+    while ((child.exitCode === null && child.signalCode === null) || !this.#isEmpty()) {
       await sleep(pollMs.gone);
+    }
   }
 
   #isEmpty(): boolean {

@@ -28,10 +28,12 @@ export class AgentLink {
 
   /** Throws `TypeError` for settings that the caller's `fetch` would ignore. */
   constructor(address: AgentAddress, options: ConsulOptions) {
-    if (options.fetch !== undefined && (options.tls !== undefined || address.endpoint.kind === "unix"))
+    if (options.fetch !== undefined && (options.tls !== undefined || address.endpoint.kind === "unix")) {
       throw new TypeError("a custom fetch cannot be combined with tls or a unix:// address");
-    if (options.tls !== undefined && !address.endpoint.secure && address.endpoint.kind === "tcp")
+    }
+    if (options.tls !== undefined && !address.endpoint.secure && address.endpoint.kind === "tcp") {
       throw new TypeError(`the tls option needs an https:// address, not ${address.text}`);
+    }
     this.address = address;
     this.budget = budgetOf(address, options);
     this.#options = options;

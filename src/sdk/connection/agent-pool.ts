@@ -141,24 +141,31 @@ export class AgentPool {
     const dc = parameterOf(request.route, "dc");
     const isRepetition = delivery?.mayBeApplied === true;
     const cached = isRepetition ? undefined : agent.probes.get(dc);
-    if (cached !== undefined && atMs - cached.atMs < probeCacheMs && (cached.hasCoordination || !isRequired))
+    if (
+      cached !== undefined &&
+      atMs - cached.atMs < probeCacheMs &&
+      (cached.hasCoordination || !isRequired)
+    ) {
       return cached;
+    }
     const { path } = apiRoute("GET /v1/status/coordination");
     const reply = await this.#exchange(agent, probeOf(request, path, { dc }));
     const bytes = await readAll(reply.body, errorBytesMax);
     const text = new TextDecoder().decode(bytes).trim();
     const isAnswer = [200, 404, 501].includes(reply.status);
     // A proxy or `block_endpoints` may refuse the route, which must not keep a plain write from being sent.
-    if (!isAnswer && (isRequired || isRepetition || isOutageResponse(reply.status, text)))
+    if (!isAnswer && (isRequired || isRepetition || isOutageResponse(reply.status, text))) {
       return { ...reply, body: replay([bytes]) };
+    }
     // A current agent refuses by itself what the servers lack.
     const hasCoordination = reply.status === 501 || text === "true";
     const probe = { atMs, hasCoordination, coverage: coverageOf(reply) };
     agent.probes.set(dc, probe);
-    if (isRequired && !hasCoordination && delivery?.isRecorded !== true)
+    if (isRequired && !hasCoordination && delivery?.isRecorded !== true) {
       throw new UnsupportedError(
         `the agent at ${agent.link.address.host} lacks this feature: it requires a current Proconsul`,
       );
+    }
     return probe;
   }
 
@@ -238,8 +245,9 @@ export class AgentPool {
   /** Leaves an agent that is cut off from the servers. */
   async #checkLeader(agent: Agent, reply: HttpReply): Promise<HttpReply> {
     const bytes = await readAll(reply.body, errorBytesMax);
-    if (hasCode(new TextDecoder().decode(bytes), codes.noLeader, codes.noServers, codes.dialFailed))
+    if (hasCode(new TextDecoder().decode(bytes), codes.noLeader, codes.noServers, codes.dialFailed)) {
       this.#leave(agent);
+    }
     return { ...reply, body: replay([bytes]) };
   }
 

@@ -35,8 +35,9 @@ export function budgetOf({ text, endpoint }: AgentAddress, options: ConsulOption
   const isBrowser = "document" in globalThis && hostProcess?.pid === undefined;
   const { maxConnections = isBrowser && !endpoint.secure ? browserConnections : connectionsDefault } =
     options;
-  if (!Number.isSafeInteger(maxConnections) || maxConnections < connectionsMin)
+  if (!Number.isSafeInteger(maxConnections) || maxConnections < connectionsMin) {
     throw new TypeError(`maxConnections must be an integer of at least ${connectionsMin}`);
+  }
   const create = (): ConnectionBudget => new ConnectionBudget(maxConnections);
   return options.fetch === undefined ? getOrCreate(budgets, `${maxConnections} ${text}`, create) : create();
 }

@@ -143,8 +143,9 @@ test("reads the token file, with the CLI's precedence, and again when it changes
 
 test("verifies the agent's certificate, and presents its own", async () => {
   const cwd = scratch();
-  for (const words of ["ca create", "cert create -server", "cert create -cli"])
+  for (const words of ["ca create", "cert create -server", "cert create -cli"]) {
     execFileSync(program, ["tls", ...words.split(" ")], { cwd });
+  }
   const [caFile, certFile, keyFile] = ["consul-agent-ca", "dc1-cli-consul-0", "dc1-cli-consul-0-key"].map(
     (name) => join(cwd, `${name}.pem`),
   ) as [string, string, string];
@@ -163,8 +164,9 @@ test("verifies the agent's certificate, and presents its own", async () => {
   const put = (tls?: object): Promise<boolean> => new Consul({ address, tls }).kv.put("a", "1");
   expect(await put({ ca, certFile, keyFile, serverName: "server.dc1.consul" })).toBe(true);
   expect(await put({ certFile, keyFile, verify: false })).toBe(true);
-  for (const tls of [{ caFile }, { certFile, keyFile }, { caFile, certFile, keyFile, serverName: "other" }])
+  for (const tls of [{ caFile }, { certFile, keyFile }, { caFile, certFile, keyFile, serverName: "other" }]) {
     expect(await rejection(put(tls))).toThrow(expect.objectContaining({ kind: "silent" }));
+  }
   expect(await rejection(put({ caFile: keyFile }))).toThrow("Error loading CA File");
   setVariable("CONSUL_CACERT", caFile);
   setVariable("CONSUL_CLIENT_CERT", certFile);

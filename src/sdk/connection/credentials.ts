@@ -58,10 +58,11 @@ export class Credentials {
     try {
       token = parseToken(decodeTextFile(readFile(path)), "it");
     } catch (cause) {
-      if (last === undefined)
+      if (last === undefined) {
         throw cause instanceof DecodeError
           ? new ClientUseError(`token file ${path}: ${cause.message}`)
           : cause;
+      }
     }
     if (token === "" && last === undefined) {
       this.#emptyPath = path;

@@ -124,8 +124,9 @@ test("a stream that breaks during a reset starts again without a position", asyn
     return new Response(bodies.shift(), { headers: { "Content-Type": "text/event-stream" } });
   };
   const seen: string[] = [];
-  for await (const { op, id } of new Consul({ fetch, backoff: { initialMs: 1 } }).stream(["kv:"]))
+  for await (const { op, id } of new Consul({ fetch, backoff: { initialMs: 1 } }).stream(["kv:"])) {
     if (seen.push(op + id) === 4) break;
+  }
   expect([seen, positions]).toEqual([
     ["ready7", "reset", "reset", "ready7"],
     [null, "7", null],

@@ -36,8 +36,9 @@ export async function loadSocketOptions({ endpoint }: AgentAddress, tls: TlsOpti
     throw cause instanceof ClientSettingsError ? new ClientUseError(cause.message, { cause }) : cause;
   });
   const { ca = files.authorities, cert = files.certificate, key = files.key, verify = files.verify } = tls;
-  if ((cert === undefined) !== (key === undefined))
+  if ((cert === undefined) !== (key === undefined)) {
     throw new ClientUseError("both client cert and client key must be provided");
+  }
   const fields = { ...socket, ca, cert, key, servername: files.serverName, rejectUnauthorized: verify };
   // As in Go, an intermediate CA can be a trust anchor.
   return {

@@ -25,10 +25,11 @@ const cases: readonly (readonly [string, Error, "unsent" | "broken" | undefined]
   ["an invalid argument", coded("ERR_INVALID_ARG_VALUE"), undefined],
 ];
 
-for (const [name, cause, kind] of cases)
+for (const [name, cause, kind] of cases) {
   test(`classifies ${name}`, () => {
     expect([cause, new TypeError("fetch failed", { cause })].map(isUnsent)).toEqual([
       kind === "unsent",
       kind === "unsent",
     ]);
   });
+}

@@ -41,12 +41,13 @@ function parseWrite({ target, route, traits: { waitsFor } }: ClassifiedRequest):
   if (waitsFor === undefined) return undefined;
   const [givenMs, queueMs] = [durationMs(route, "wait"), durationMs(route, "queue")];
   if ((queueMs ?? givenMs ?? 0) > coordinationWaitMsMax) return undefined;
-  if (waitsFor === "item")
+  if (waitsFor === "item") {
     return {
       totalMs: givenMs ?? 0,
       target: (waitMs) => withDuration(target, "wait", waitMs),
       isPending: hasBody("[]"),
     };
+  }
   const stayMs = queueMs ?? givenMs ?? agentWaitMs;
   const totalMs = Math.min(stayMs, givenMs ?? stayMs);
   return {

@@ -64,7 +64,7 @@ for (const [name, fault] of [
   ["killed", "killed"],
   ["resetting", resetting],
   ["frozen", frozen],
-] as const)
+] as const) {
   test(`no GET fails beside a ${name} instance, which is then skipped`, async () => {
     const { service } = await serve([fault, healthy, healthy], { tryTimeoutMs: 2_000 });
     const texts = await Promise.all(Array.from({ length: 30 }, () => textOf(service.fetch("/"))));
@@ -73,6 +73,7 @@ for (const [name, fault] of [
       Array.from({ length: 6 }, () => service.pick()).filter((one) => one === service.instances[0]),
     ).toEqual([]);
   });
+}
 
 test("a POST moves on only until an instance may have received it", async () => {
   const { service, seen } = await serve(["killed", resetting, healthy]);
@@ -158,8 +159,9 @@ test("the caller's mistakes and aborts count against no instance", async () => {
       "mine",
     );
   }
-  for (const init of [{ maxTries: 0 }, { tryTimeoutMs: NaN }])
+  for (const init of [{ maxTries: 0 }, { tryTimeoutMs: NaN }]) {
     expect(await rejection(service.fetch("/", init))).toThrow("must be");
+  }
   expect([seen, service.pick() === service.pick()]).toEqual([[], false]);
 });
 

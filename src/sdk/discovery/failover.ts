@@ -30,8 +30,9 @@ export function failoverOptions(given: FailoverOptions, defaults: FailoverOption
     retryStatuses = defaults.retryStatuses ?? [],
   } = given;
   if (tryTimeoutMs !== undefined && !(tryTimeoutMs > 0)) throw new TypeError("tryTimeoutMs must be positive");
-  if (maxTries !== undefined && !(maxTries >= 1 && Math.floor(maxTries) === maxTries))
+  if (maxTries !== undefined && !(maxTries >= 1 && Math.floor(maxTries) === maxTries)) {
     throw new TypeError("maxTries must be a positive integer");
+  }
   if (!isListOf(retryMethods, "string")) throw new TypeError('retryMethods must be a list such as ["PUT"]');
   if (!isListOf(retryStatuses, "number")) throw new TypeError("retryStatuses must be a list such as [503]");
   return { tryTimeoutMs, maxTries, retryMethods, retryStatuses };
@@ -62,8 +63,9 @@ export async function fetchWithFailover(
     const nowMs = clock.monotonicMs();
     if (outcome.kind === "response" || outcome.hasResponded) balancer.outliers.recordResponse(url);
     else balancer.outliers.recordFailure(url, nowMs);
-    if (outcome.kind === "response" && !retryStatuses.includes(outcome.response.status))
+    if (outcome.kind === "response" && !retryStatuses.includes(outcome.response.status)) {
       return outcome.response;
+    }
     if (outcome.kind === "timeout") init.signal?.throwIfAborted();
     if (outcome.kind !== "unsent") deliveryCount += 1;
     const isSafe = isRepeatable || deliveryCount === 0;

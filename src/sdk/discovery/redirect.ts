@@ -22,8 +22,9 @@ export async function followRedirect(response: Response, url: string, init: Requ
   const target = new URL(location, url);
   if (!/^https?:$/u.test(target.protocol)) throw new TypeError("fetch: a redirect must lead to an HTTP URL");
   const becomesGet = status === 303 || (status < 303 && init.method?.toUpperCase() === "POST");
-  if (!becomesGet && hasStreamedBody(init))
+  if (!becomesGet && hasStreamedBody(init)) {
     throw new TypeError("fetch: a streamed body cannot follow a redirect");
+  }
   const headers = new Headers(init.headers);
   if (becomesGet) for (const name of bodyHeaders) headers.delete(name);
   if (target.origin !== new URL(url).origin) for (const name of originHeaders) headers.delete(name);

@@ -60,8 +60,9 @@ function isValid(init: RequestInit): boolean {
 export function watchBody(init: RequestInit, onError: () => void): RequestInit {
   const source: unknown = init.body;
   // node-fetch needs a Node stream as it is.
-  if (!hasStreamedBody(init) || typeof source !== "object" || source === null || "pipe" in source)
+  if (!hasStreamedBody(init) || typeof source !== "object" || source === null || "pipe" in source) {
     return { ...init };
+  }
   // Only `Response` tells that a stream has been read. Its remainder must not pass for the whole body.
   if (source instanceof ReadableStream) void new Response(source);
   if (isBunStream(source)) return { ...init };

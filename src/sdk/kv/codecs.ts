@@ -9,10 +9,11 @@ const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 /** Rejects invalid UTF-8, which an update would otherwise corrupt. */
 export const textCodec: KvCodec<string> = {
   encode: (value) => {
-    if (typeof value !== "string")
+    if (typeof value !== "string") {
       throw new TypeError(
         `the value must be a string, not of type ${typeof value}: use kv.json() or kv.bytes()`,
       );
+    }
     return encoder.encode(value);
   },
   decode: (bytes) => strictDecoder.decode(bytes),

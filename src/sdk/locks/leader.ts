@@ -29,8 +29,9 @@ export async function* watchLeader(
     return { value: found, index, identity: leader ? `${leader.session} ${toBase64(leader.bytes)}` : "" };
   };
   const name = `watchLeader ${key}`;
-  for await (const pair of exchange.changes({ name, key: name, topic: `key:${key}`, read }, options))
+  for await (const pair of exchange.changes({ name, key: name, topic: `key:${key}`, read }, options)) {
     yield toLeader(pair);
+  }
 }
 
 /** A released key keeps the value of its last holder. */

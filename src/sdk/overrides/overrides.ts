@@ -35,10 +35,11 @@ export function openOverrides(exchange: Exchange): Overrides {
     const local = exchange.localInstances.has(target) ? { datacenter: "" } : undefined;
     const { value } = await exchange.request(call, { ...scopedTo(target, options), ...local });
     // Consul without its UI responds with an empty 404.
-    if (value === undefined)
+    if (value === undefined) {
       throw new ConsulError("overrides: the agent must run Proconsul 0.5 or newer", {
         code: "NOT_SUPPORTED",
       });
+    }
     return value as Override[];
   };
   return {
@@ -62,16 +63,18 @@ export function openOverrides(exchange: Exchange): Overrides {
 
 /** Directs a call to an instance's namespace and datacenter. Throws `TypeError` if it would reach a namesake. */
 function scopedTo(target: Target, options: CallOptions): CallOptions {
-  if (target.peer)
+  if (target.peer) {
     throw new TypeError(
       `overrides: ${target.id} is imported from the peer ${target.peer}; call that cluster instead`,
     );
+  }
   const scoped = { ...options };
   for (const name of ["namespace", "datacenter"] as const) {
     const [actual, requested] = [target[name], options[name]];
     if (!actual) continue;
-    if (requested && requested.toLowerCase() !== actual.toLowerCase())
+    if (requested && requested.toLowerCase() !== actual.toLowerCase()) {
       throw new TypeError(`overrides: ${target.id} is in the ${name} ${actual}, not ${requested}`);
+    }
     scoped[name] = actual;
   }
   return scoped;
@@ -88,17 +91,21 @@ function routeOf(
   terms: RouteCall["parameters"] = {},
 ): Route {
   checkFields(target, { ...selectorFieldsOf(target), all: true }, "overrides: unknown target field");
-  for (const name of ["node", "id", "service", "filter"] as const)
+  for (const name of ["node", "id", "service", "filter"] as const) {
     if (name in target && !target[name]) throw new TypeError(`overrides: ${name} must not be empty`);
-  if (target.all !== true)
+  }
+  if (target.all !== true) {
     return { target, path: paths[kind].instances, parameters: { ...queryOf(target), ...terms } };
-  if ((target.id ?? target.service ?? target.filter) !== undefined)
+  }
+  if ((target.id ?? target.service ?? target.filter) !== undefined) {
     throw new TypeError("overrides: all cannot be combined with id, service or filter");
+  }
   return { target, path: paths[kind].node, parameters: { node: target.node, ...terms } };
 }
 
 function termsOf({ reason, durationMs }: OverrideOptions): RouteCall["parameters"] {
-  if (durationMs !== undefined && !(Number.isFinite(durationMs) && durationMs > 0))
+  if (durationMs !== undefined && !(Number.isFinite(durationMs) && durationMs > 0)) {
     throw new TypeError("overrides: durationMs must be a positive number");
+  }
   return { reason, for: durationParameter(durationMs) };
 }

@@ -70,10 +70,12 @@ function describe(thrown: unknown): string {
 }
 
 function checkArguments(handler: unknown, { concurrency = 1, jobTimeoutMs }: WorkOptions): void {
-  if (jobTimeoutMs !== undefined && !(jobTimeoutMs > 0))
+  if (jobTimeoutMs !== undefined && !(jobTimeoutMs > 0)) {
     throw new TypeError("queue.work: jobTimeoutMs must be positive");
-  if (!Number.isSafeInteger(concurrency) || concurrency < 1)
+  }
+  if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
     throw new TypeError("queue.work: concurrency must be a positive integer");
+  }
   // Otherwise every item would fail.
   if (typeof handler !== "function") throw new TypeError("queue.work: the handler must be a function");
 }
@@ -170,7 +172,8 @@ function abortReason(
   { cause, signal, item }: Job,
   { call, jobTimeoutMs = 0 }: { readonly call: Call; readonly jobTimeoutMs: number | undefined },
 ): Error | undefined {
-  if (cause === "overdue")
+  if (cause === "overdue") {
     return new ConsulError(`${item.Key}: ${overdueReason(jobTimeoutMs)}`, { code: "TIMEOUT" });
+  }
   return cause === "lost" ? lostError(call, signal.reason as Error) : undefined;
 }

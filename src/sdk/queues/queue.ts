@@ -21,8 +21,9 @@ export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>
     async (target, options = {}) => {
       // A missing key must not select all dead letters, nor a stray one those of another queue.
       const isKey = typeof target === "string";
-      if (isKey ? !target.startsWith(prefix) : (target as { all?: unknown } | undefined)?.all !== true)
+      if (isKey ? !target.startsWith(prefix) : (target as { all?: unknown } | undefined)?.all !== true) {
         throw new TypeError(`queue.${verb}: expected a key that begins with ${prefix}, or { all: true }`);
+      }
       return exchange.write(`queue.${verb} ${prefix}`, options, (client) =>
         send(client, isKey ? { key: target } : { prefix }),
       );
@@ -89,10 +90,11 @@ async function claimItem<T>(
       throw new ConsulError(`queue.ack ${item.Key}: the claim has ended`, { code: "LOCK_LOST" });
     },
     release: async (failure) => {
-      if (failure && !held.signal.aborted)
+      if (failure && !held.signal.aborted) {
         await claim.fail(failure).catch((error: unknown) => {
           throw toConsulError(error, exchange.call(`queue.release ${item.Key}`));
         });
+      }
       await held.release();
     },
   };
@@ -103,8 +105,9 @@ async function readStatus<T>({ exchange, prefix }: QueueDeps<T>, options: CallOp
   const status = await exchange.query(name, options, (client, reading) =>
     queues.readQueue(client, prefix, reading),
   );
-  if (status === undefined)
+  if (status === undefined) {
     throw new ConsulError(`${name}: the token may not read the items`, { code: "PERMISSION_DENIED" });
+  }
   const { Ready: ready, Claimed: claimed, Delayed: delayed, Dead: dead, OldestAt, Settings } = status;
   return {
     ready,

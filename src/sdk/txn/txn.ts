@@ -40,8 +40,9 @@ export async function runTxn(
 /** A misnamed branch, such as the HTTP API's `then`, would otherwise succeed without its writes. */
 function checkBranches(txn: object): void {
   if (Array.isArray(txn)) return;
-  if (!("when" in txn) || Object.keys(txn).some((name) => !["when", "success", "failure"].includes(name)))
+  if (!("when" in txn) || Object.keys(txn).some((name) => !["when", "success", "failure"].includes(name))) {
     throw new TypeError("txn: expected a list of operations, or { when, success, failure }");
+  }
 }
 
 interface AnyOperation extends Pick<TxnOperation, "verb" | "key" | "namespace"> {
@@ -56,8 +57,9 @@ interface AnyOperation extends Pick<TxnOperation, "verb" | "key" | "namespace"> 
 function toWire(operation: AnyOperation): object {
   const { verb, key, namespace, value = "", index, session, compare, delta, ttlMs } = operation;
   const Key = toKey(key);
-  if (verb === "delete-tree" && Key === "")
+  if (verb === "delete-tree" && Key === "") {
     throw new TypeError("txn: an empty prefix would delete every key");
+  }
   const Value = toBase64(typeof value === "object" ? value : new TextEncoder().encode(String(value)));
   const TTL = durationParameter(ttlMs === undefined ? undefined : Math.max(1, ttlMs));
   return {

@@ -97,8 +97,9 @@ export class SharedStreams {
     state.subscriberCount += 1;
     return {
       changedSince: async (version, signal) => {
-        if (state.version <= version)
+        if (state.version <= version) {
           await pauseOrChange(onChange, { clock, delayMs: requestWaitMsMax, signal });
+        }
         return state.version > version ? state.index : 0;
       },
       [Symbol.dispose]: () => {
@@ -130,11 +131,13 @@ export class SharedStreams {
     const { topics } = stream;
     const { size } = topics;
     stream.update = undefined;
-    if ([...topics.values()].every(({ subscriberCount }) => subscriberCount === 0))
+    if ([...topics.values()].every(({ subscriberCount }) => subscriberCount === 0)) {
       return this.#close(stream);
+    }
     const expiredMs = this.#clock.monotonicMs() - lingerMs;
-    for (const [name, { subscriberCount, releasedAtMs }] of topics)
+    for (const [name, { subscriberCount, releasedAtMs }] of topics) {
       if (subscriberCount === 0 && releasedAtMs <= expiredMs) topics.delete(name);
+    }
     if (stream.hasNewTopics || topics.size < size) void this.#connect(stream);
   }
 

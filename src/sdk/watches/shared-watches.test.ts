@@ -144,8 +144,9 @@ test("topics fill streams up to their limits, and a change announces only its ow
   await clock.pass(100);
   await Promise.all(all.map((one) => one.changedSince(0, signal)));
   const woken: number[] = [];
-  for (const [at, one] of all.entries())
+  for (const [at, one] of all.entries()) {
     void one.changedSince(streams.version, signal).then(() => woken.push(at));
+  }
   for (const key of ["ü20", "ü299"]) await agent.consul.kv.put(key, "");
   await until("two changes", () => woken.length >= 2);
   expect([new Set(woken), sent("/v1/stream").length]).toEqual([new Set([20, 299]), 2]);

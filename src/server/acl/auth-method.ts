@@ -68,12 +68,14 @@ async function set(
   given: AclAuthMethod,
 ): Promise<AclAuthMethod> {
   if (given.Name === "") throw refused("no Name is set");
-  if (!isAuthMethodName(given.Name))
+  if (!isAuthMethodName(given.Name)) {
     throw refused("invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
+  }
   const existing = aclAuthMethods.get(scope, given.Name);
   const method = { ...given, Type: given.Type === "" ? (existing?.Type ?? "") : given.Type };
-  if (existing !== undefined && existing.Type !== method.Type)
+  if (existing !== undefined && existing.Type !== method.Type) {
     throw new RpcError("the Type field of an Auth Method is immutable");
+  }
   if (method.MaxTokenTTL !== 0 && method.MaxTokenTTL < ttlNsMin) {
     const [given, least] = [method.MaxTokenTTL, ttlNsMin].map(renderDuration);
     throw new RpcError(`MaxTokenTTL ${given} cannot be less than ${least}`);
@@ -88,8 +90,9 @@ async function set(
   try {
     const validator = known.open(server, method);
     if (selectsNamespaces(method)) {
-      if (scope.namespace !== "")
+      if (scope.namespace !== "") {
         throw new RpcError("NamespaceRules and MapNamespaces are allowed only in the default namespace");
+      }
       server.consensus.gate.require(features.namespaceRules);
     }
     checkNamespaceRules(method, validator.bindingSchema);
@@ -104,10 +107,12 @@ async function set(
 }
 
 function checkLocality(server: ServerContext, { TokenLocality: locality }: AclAuthMethod): void {
-  if (!["", "local", "global"].includes(locality))
+  if (!["", "local", "global"].includes(locality)) {
     throw refused("TokenLocality should be one of 'local' or 'global'");
-  if (locality === "global" && !isPrimary(server))
+  }
+  if (locality === "global" && !isPrimary(server)) {
     throw refused("TokenLocality 'global' can only be used in the primary datacenter");
+  }
 }
 
 function refused(reason: string): RpcError {
@@ -140,8 +145,9 @@ export function authMethodEndpoints(known: MethodValidators): readonly AnyEndpoi
       handle: async (server, { AuthMethodName: name }, caller) => {
         // It went with its namespace. Terraform removes the two in either order.
         if (getNamespace(caller.scope, caller.scope.namespace) === undefined) return true;
-        if (aclAuthMethods.get(caller.scope, name) === undefined)
+        if (aclAuthMethods.get(caller.scope, name) === undefined) {
           throw aclNotFound("auth method does not exist");
+        }
         await timed(server, "authmethod.delete", async () => {
           const body = { AuthMethodNames: [name] };
           const refusal = await proposeAcl(server.consensus, aclWrites.deleteAuthMethods, body);

@@ -20,8 +20,9 @@ import { features } from "../../wire/gossip/features.ts";
 
 /** Looks up a rule. Throws `RpcError` for a malformed ID. */
 function ruleById(scope: Scope, id: string): AclBindingRule | undefined {
-  if (id.length !== 36)
+  if (id.length !== 36) {
     throw new RpcError("failed acl binding rule lookup: index error: UUID must be 36 characters");
+  }
   return aclBindingRules.get(scope, id);
 }
 
@@ -84,8 +85,9 @@ function completed({ server, scope }: ScopedContext, given: AclBindingRule): Acl
   if (!isUuid(given.ID)) throw new RpcError("Binding Rule ID invalid UUID");
   const existing = aclBindingRules.get(scope, given.ID);
   if (existing === undefined) throw new RpcError(`cannot find binding rule ${given.ID}`);
-  if (given.AuthMethod !== "" && given.AuthMethod !== existing.AuthMethod)
+  if (given.AuthMethod !== "" && given.AuthMethod !== existing.AuthMethod) {
     throw new RpcError("the AuthMethod field of an Binding Rule is immutable");
+  }
   return { ...given, AuthMethod: existing.AuthMethod };
 }
 
@@ -101,17 +103,20 @@ async function setRule(
   );
   if (rule.AuthMethod === "") throw new RpcError("Invalid Binding Rule: no AuthMethod is set");
   const method = aclAuthMethods.get(scope, rule.AuthMethod);
-  if (method === undefined)
+  if (method === undefined) {
     throw new RpcError(`cannot find auth method with name ${quoteGo(rule.AuthMethod)}`);
+  }
   checkBindingRuleLimits(scope, rule, () => rulesOf(scope, rule.AuthMethod));
   checkBindingRule(rule, known.of({ server, scope }, method).bindingSchema);
-  if (rule.BindType === "node" && scope.namespace !== "")
+  if (rule.BindType === "node" && scope.namespace !== "") {
     throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");
-  if (addedBindTypes.has(rule.BindType))
+  }
+  if (addedBindTypes.has(rule.BindType)) {
     server.consensus.gate.require({
       ...features.addedValues,
       text: `The BindType ${quoteGo(rule.BindType)}`,
     });
+  }
   const refusal = await proposeAcl(server.consensus, aclWrites.setBindingRules, { BindingRules: [rule] });
   unlessRefused(refusal, "Failed to apply binding rule upsert request: ");
   return aclBindingRules.get(scope, rule.ID) ?? rule;

@@ -44,8 +44,9 @@ const bootstrap = endpoint({
   method: aclBootstrap,
   handle: async (server, { BootstrapSecret }, { scope }) => {
     requireAcls(server);
-    if (!isPrimary(server))
+    if (!isPrimary(server)) {
       throw new RpcError(`${codes.aclDisabled.text}: only the primary datacenter can be bootstrapped`);
+    }
     const { consensus, log } = server;
     const ResetIndex = await resetIndex({ server, scope });
     const isTaken = (id: string): boolean => isInUse(scope, id);
@@ -72,8 +73,9 @@ async function resetIndex({ server, scope }: ScopedContext): Promise<number> {
   const text = await bootstrapReset?.read();
   const given = parseIndex(text);
   if (given === done) return done;
-  if (given !== 0)
+  if (given !== 0) {
     throw new RpcError(`Invalid bootstrap reset index (specified ${given}, reset index: ${done})`);
+  }
   if (text !== undefined) log.error("the ACL bootstrap reset file contains no index");
   throw new RpcError(`${codes.bootstrapDone.text} (reset index: ${done})`);
 }
@@ -106,8 +108,9 @@ export function removeUsedReset(
 function checkedSecret(scope: Scope, secret: string): string {
   if (secret.length !== 36) throw new RpcError("uuid string is wrong length");
   if (!isUuid(secret)) throw new RpcError("uuid is improperly formatted");
-  if (isInUse(scope, secret))
+  if (isInUse(scope, secret)) {
     throw new RpcError("Provided token cannot be used because a token with that secret already exists.");
+  }
   return secret;
 }
 

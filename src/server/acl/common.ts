@@ -75,10 +75,11 @@ export async function timed<T>(server: ServerContext, name: string, run: () => P
 export function requireCurrentDatacenters(server: ServerContext, subject: string): void {
   server.consensus.gate.require({ ...features.namespaceRules, text: subject });
   const older = server.consensus.gate.findOlder(features.namespacedAgents, server.wideAreaMembers?.() ?? []);
-  if (older !== undefined)
+  if (older !== undefined) {
     throw new RpcError(
       `${subject} requires the servers of all datacenters to run a current Proconsul: ${older} does not`,
     );
+  }
 }
 
 /** Returns an endpoint's `forward`, which sends a request to the primary datacenter unless this one serves it. */

@@ -24,8 +24,9 @@ export function normalizeServiceIdentities(
   const found = new Map<string, readonly string[] | null>();
   for (const one of given ?? []) {
     const { ServiceName = "", Datacenters = null } = one ?? {};
-    if (ServiceName === "")
+    if (ServiceName === "") {
       throw new RpcError(`Service identity is missing the service name field on this ${what}`);
+    }
     if (isLocal && (Datacenters ?? []).length > 0) {
       const problem = "cannot specify a list of datacenters on a local token";
       throw new RpcError(`Service identity ${quoteGo(ServiceName)} ${problem}`);
@@ -51,10 +52,12 @@ export function normalizeNodeIdentities(
   for (const one of given ?? []) {
     const { NodeName = "", Datacenter = "" } = one ?? {};
     if (NodeName === "") throw new RpcError(`Node identity is missing the node name field on this ${what}`);
-    if (Datacenter === "")
+    if (Datacenter === "") {
       throw new RpcError(`Node identity is missing the datacenter field on this ${what}`);
-    if (!isIdentityName(NodeName))
+    }
+    if (!isIdentityName(NodeName)) {
       throw new RpcError(`Node identity has an invalid name. ${identityNameCharacters}`);
+    }
     found.set(`${Datacenter}/${NodeName}`, { NodeName, Datacenter });
   }
   return found.size === 0 ? null : [...found.values()];
@@ -65,9 +68,11 @@ export function checkGrantsFit(scope: Scope, holder: GrantHolder): void {
   if (scope.namespace === "") return;
   checkHolderSize(scope.namespace, holder, linkedRows(scope));
   // A service identity always fits.
-  for (const { rules, description } of syntheticPoliciesOf({ ...holder, ServiceIdentities: null }))
-    if (!parseStoredRules(rules).rules.every(fitsNamespace))
+  for (const { rules, description } of syntheticPoliciesOf({ ...holder, ServiceIdentities: null })) {
+    if (!parseStoredRules(rules).rules.every(fitsNamespace)) {
       throw new RpcError(
         `The ${description} has permissions on the whole cluster, so it is allowed only in the default namespace`,
       );
+    }
+  }
 }

@@ -147,8 +147,9 @@ export class LocalAccess implements Access {
       defaults: namespaceDefaults(scope),
     };
     const source = { secret, token, watch };
-    if (urgency === "urgent" || !hasLongRules(token, rows))
+    if (urgency === "urgent" || !hasLongRules(token, rows)) {
       return this.#cache(source, completeWork(tokenAuthorizer(token, rows, this.#authorizerDeps)));
+    }
     if (!this.#compiling.has(secret)) this.#compileSliced(source, rows);
     return "compiling";
   }

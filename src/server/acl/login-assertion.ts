@@ -24,8 +24,9 @@ export class AssertionSigner {
   /** Throws `LoginError` for an invalid key. */
   constructor(clientId: string, { audience, pemKey }: ClientAssertion) {
     const key = parseKey(pemKey);
-    if (key?.asymmetricKeyType !== "rsa")
+    if (key?.asymmetricKeyType !== "rsa") {
       throw new LoginError("'OIDCClientAssertion.PrivateKey.PemKey' must be an RSA private key in PEM form");
+    }
     this.#clientId = clientId;
     this.#audience = audience;
     this.#key = key;

@@ -60,8 +60,9 @@ export class AwsValidator implements Validator {
         const reply = await this.#deps.http({ method: "POST", url, headers, body }, "");
         if (isLast || (reply.status < 500 && reply.status !== 429)) return responseText(reply);
       } catch (error) {
-        if (isLast && error instanceof NetworkError)
+        if (isLast && error instanceof NetworkError) {
           throw new LoginError(`error making request: ${error.message}`, { cause: error });
+        }
         if (isLast || !(error instanceof NetworkError)) throw error;
       }
       await pause(this.#deps.clock, backoffMs(backoff, attempt));

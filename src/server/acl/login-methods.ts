@@ -84,9 +84,11 @@ export class MethodValidators {
   /** Drops the validators of methods that went without `forget`: with a namespace, a restore or another leader. */
   #sweep(scope: Scope): void {
     const cluster = scope.unwatched("no reply depends on the other methods").cluster;
-    for (const [key, { method }] of this.#known)
-      if (aclAuthMethods.get(cluster.in(namespaceOf(method)), method.Name) === undefined)
+    for (const [key, { method }] of this.#known) {
+      if (aclAuthMethods.get(cluster.in(namespaceOf(method)), method.Name) === undefined) {
         this.#known.delete(key);
+      }
+    }
     this.#sweepAtSize = 2 * this.#known.size;
   }
 }

@@ -80,10 +80,12 @@ export class OidcValidator implements Validator {
   async begin({ redirectUri, clientNonce, meta }: LoginBeginning): Promise<string> {
     const { OIDCClientID, OIDCClientUsePKCE, OIDCScopes, OIDCACRValues } = this.#settings;
     if (redirectUri === "") throw new LoginError("missing redirect_uri");
-    if (!isAllowedRedirect(redirectUri, this.#settings))
+    if (!isAllowedRedirect(redirectUri, this.#settings)) {
       throw new LoginError(`unauthorized redirect_uri: ${redirectUri}`);
-    if (JSON.stringify(meta).length > metaLengthMax)
+    }
+    if (JSON.stringify(meta).length > metaLengthMax) {
       throw new LoginError(`Meta is longer than ${metaLengthMax} characters`);
+    }
     const { authorizationUrl } = await this.#provider.facts();
     if (!URL.canParse(authorizationUrl)) throw new LoginError("the provider has no authorization_endpoint");
     const [nonce, verifier] = [freshNonce(), freshNonce()];
@@ -113,8 +115,9 @@ export class OidcValidator implements Validator {
       method: this.#name,
       nowMs: this.#deps.clock.wallMs(),
     });
-    if (state === undefined || state.clientNonce !== end.clientNonce)
+    if (state === undefined || state.clientNonce !== end.clientNonce) {
       throw failed("Expired or missing OAuth state.");
+    }
     let tokens: JsonObject;
     try {
       tokens = await this.#exchange(end.code, state);
@@ -183,12 +186,14 @@ export class OidcValidator implements Validator {
     const token = tokens["id_token"];
     if (typeof token !== "string") throw new JwtError("No id_token found in response.");
     const claims = await this.#provider.claimsOf(token, [OIDCClientID]);
-    if (BoundAudiences.length > 0 && !BoundAudiences.some((one) => audiencesOf(claims).includes(one)))
+    if (BoundAudiences.length > 0 && !BoundAudiences.some((one) => audiencesOf(claims).includes(one))) {
       throw new JwtError("error validating claims: aud claim does not match any bound audience");
+    }
     if (claims["nonce"] !== nonce) throw new JwtError("Invalid ID token nonce.");
     const all = { ...claims, ...(await this.#userInfo(tokens["access_token"], claims["sub"])) };
-    if (this.#settings.VerboseOIDCLogging)
+    if (this.#settings.VerboseOIDCLogging) {
       this.#deps.log.debug("OIDC provider response", { method: this.#name, claims: any.json(all) });
+    }
     return this.#identities.of(selectClaims(all, { values: ClaimMappings, lists: ListClaimMappings }));
   }
 

@@ -33,6 +33,7 @@ export function isCertificatePem(pem: string): boolean {
 
 /** Throws `LoginError` for an invalid CA certificate. "" selects the system roots. */
 export function checkCaCert(pem: string, setting: string): void {
-  if (pem !== "" && !isCertificatePem(pem))
+  if (pem !== "" && !isCertificatePem(pem)) {
     throw new LoginError(`error checking ${setting}: could not parse CA PEM value successfully`);
+  }
 }

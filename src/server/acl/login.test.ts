@@ -114,8 +114,9 @@ test("a binding rule belongs to one auth method, which cannot change", async () 
     [{ ID, AuthMethod: "p" }, "the AuthMethod field of an Binding Rule is immutable"],
     [{ ID: id }, `cannot find binding rule ${id}`],
     [{ ID: "x" }, "Binding Rule ID invalid UUID"],
-  ] as const)
+  ] as const) {
     expect(await rejection(set(given))).toThrow(text);
+  }
   const list = await server.call(methods.aclBindingRuleList, { AuthMethod: "p" });
   expect(list.BindingRules).toEqual([]);
 });

@@ -130,8 +130,9 @@ function checked({ server, scope }: ScopedContext, given: AclPolicy, parsed?: Ru
     Rules === before?.Rules
       ? before.HasBlocks
       : (parsed ?? parseRules(Rules, scope.namespace)).blocks !== undefined;
-  if (HasBlocks && before?.HasBlocks !== true && scope.namespace === "")
+  if (HasBlocks && before?.HasBlocks !== true && scope.namespace === "") {
     requireCurrentDatacenters(server, "A namespace or partition block");
+  }
   // The state machine compares ids as text.
   if (before !== undefined) return { ...given, HasBlocks, ID: before.ID };
   return { ...given, HasBlocks, ID: freshId(server, (id) => aclPolicies.get(scope, id) !== undefined) };
@@ -142,14 +143,17 @@ function checkChange(scope: Scope, given: AclPolicy, sameName: AclPolicy | undef
   if (!isUuid(ID)) throw new RpcError("Policy ID invalid UUID");
   const before = aclPolicies.get(scope, ID);
   if (before === undefined) throw new RpcError(`cannot find policy ${ID}`);
-  if (before.Name !== Name && sameName !== undefined && sameName.ID !== before.ID)
+  if (before.Name !== Name && sameName !== undefined && sameName.ID !== before.ID) {
     throw new RpcError(`Invalid Policy: A policy with name ${quoteGo(Name)} already exists`);
+  }
   const builtIn = builtInOf(ID);
   if (builtIn === undefined) return;
-  if (Datacenters !== null)
+  if (Datacenters !== null) {
     throw new RpcError(`Changing the Datacenters of the ${builtIn.name} policy is not permitted`);
-  if (Rules !== before.Rules)
+  }
+  if (Rules !== before.Rules) {
     throw new RpcError(`Changing the Rules for the builtin ${builtIn.name} policy is not permitted`);
+  }
 }
 
 const remove = endpoint({
@@ -159,8 +163,9 @@ const remove = endpoint({
     const policy = byId(caller.scope, request.PolicyID);
     if (policy === undefined) throw aclNotFound("policy does not exist");
     const builtIn = builtInOf(policy.ID);
-    if (builtIn !== undefined)
+    if (builtIn !== undefined) {
       throw new RpcError(`Delete operation not permitted on the builtin ${builtIn.name} policy`);
+    }
     return timed(server, "policy.delete", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.deletePolicies, {
         PolicyIDs: [policy.ID],

@@ -127,8 +127,9 @@ function checked({ server, scope }: ScopedContext, given: AclRole): AclRole {
 }
 
 function newId({ server, scope }: ScopedContext, name: string): string {
-  if (aclRoles.named(scope, name) !== undefined)
+  if (aclRoles.named(scope, name) !== undefined) {
     throw new RpcError(`Invalid Role: A Role with Name ${quoteGo(name)} already exists`);
+  }
   return freshId(server, (id) => aclRoles.get(scope, id) !== undefined);
 }
 
@@ -137,8 +138,9 @@ function presentId(scope: Scope, { ID, Name }: AclRole): string {
   const before = aclRoles.get(scope, ID);
   if (before === undefined) throw new RpcError(`cannot find role ${ID}`);
   const sameName = before.Name === Name ? undefined : aclRoles.named(scope, Name);
-  if (sameName !== undefined && sameName.ID !== before.ID)
+  if (sameName !== undefined && sameName.ID !== before.ID) {
     throw new RpcError(`Invalid Role: A role with name ${quoteGo(Name)} already exists`);
+  }
   // The state machine compares ids as text.
   return before.ID;
 }

@@ -30,8 +30,9 @@ async function ownInfo(server: ServerContext, caller: Caller): Promise<OwnInfo> 
   }
   const token = findTokenBySecret(caller.scope, normalizeSecret(secret));
   // The server management token, and the anonymous token before it is stored, have no policies.
-  if (token === undefined || authorizer.accessor !== token.AccessorID)
+  if (token === undefined || authorizer.accessor !== token.AccessorID) {
     return { ...ExpandedTokenInfo.zero, Token: null };
+  }
   return { ...expandedInfo(server, token, caller.scope), Token: token };
 }
 

@@ -33,10 +33,11 @@ export function normalizeTemplatedPolicies(
       TemplateVariables: nameVariable(one) === "" ? null : one.TemplateVariables,
       Datacenters: uniteDatacenters((found.get(key) ?? one).Datacenters, one.Datacenters),
     });
-    if (found.size > Math.max(countMax, retained.size))
+    if (found.size > Math.max(countMax, retained.size)) {
       throw new RpcError(
         `${codes.invalidTemplatedPolicy.text}: a token or role can have at most ${countMax}`,
       );
+    }
   }
   return found.size === 0 ? null : [...found.values()];
 }

@@ -152,8 +152,9 @@ const set = endpoint({
     (server, { ACLToken }) => isPrimary(server) || ACLToken.Local,
   ),
   validate: (server) => {
-    if (!hasLocalTokens(server))
+    if (!hasLocalTokens(server)) {
       throw new RpcError("Local tokens are disabled: a secondary datacenter needs enable_token_replication");
+    }
   },
   handle: async (server, request, caller) => {
     const { ACLToken: token, Create } = request;
@@ -174,8 +175,9 @@ const clone = endpoint({
     const model = byAccessor(caller.scope, AccessorID);
     if (model === undefined) throw aclNotFound("token does not exist");
     if (isExpired(model, server.clock.wallMs())) throw aclNotFound("token is expired");
-    if (!isPrimary(server) && !model.Local)
+    if (!isPrimary(server) && !model.Local) {
       return callPrimary({ server, caller }, methods.aclTokenClone, request);
+    }
     if (model.AuthMethod !== "") throw new RpcError("Cannot clone a token created from an auth method");
     const { Policies, Roles } = withTokenLinkNames(caller.scope, model);
     const { ServiceIdentities, NodeIdentities, TemplatedPolicies, Local, ExpirationTime } = model;
@@ -206,8 +208,9 @@ const remove = endpoint({
     const token = aclTokens.get(caller.scope, TokenID);
     if (!isUuid(TokenID)) throw new RpcError("Accessor ID is missing or an invalid UUID");
     if (TokenID === anonymousId) throw new RpcError("Delete operation not permitted on the anonymous token");
-    if (token !== undefined && token.SecretID === request.Token)
+    if (token !== undefined && token.SecretID === request.Token) {
       throw new RpcError("Deletion of the request's authorization token is not permitted");
+    }
     if (token !== undefined && isHeld({ server, scope: caller.scope }, token)) {
       // A local token can delete only this datacenter's copy.
       const isLocalCaller = findLocalToken({ server, scope: caller.scope }, request.Token) !== undefined;

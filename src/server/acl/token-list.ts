@@ -52,11 +52,13 @@ function testOf({ Policy, Role, AuthMethod, AuthMethodNamespace, ServiceName }: 
   const isOfMethodNamespace = (token: AclToken): boolean =>
     AuthMethodNamespace === "" ||
     foldNamespace(AuthMethodNamespace) === foldNamespace(token.AuthMethodNamespace);
-  if (AuthMethod !== "")
+  if (AuthMethod !== "") {
     tests.push((token) => isSame(token.AuthMethod, AuthMethod) && isOfMethodNamespace(token));
+  }
   if (ServiceName !== "") tests.push((token) => servicesOf(token).some((name) => isSame(name, ServiceName)));
-  if (tests.length > 1)
+  if (tests.length > 1) {
     throw new RpcError("can only filter by one of policy, role, serviceName, or methodName at a time");
+  }
   const problem = [Policy, Role].map((id) => (id === "" ? undefined : uuidProblem(id))).find(Boolean);
   if (problem !== undefined) throw new RpcError(`failed acl token lookup: ${problem}`);
   return tests[0] ?? (() => true);

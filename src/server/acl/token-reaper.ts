@@ -99,8 +99,9 @@ export class TokenReaper {
       try {
         await proposeAcl(context.consensus, aclWrites.deleteTokens, { TokenIDs });
       } catch (error) {
-        if (generation === this.#generation)
+        if (generation === this.#generation) {
           log.error(`error reaping expired ${locality} ACL tokens`, { error: messageOf(error) });
+        }
       }
     }
     this.#isBusy = false;

@@ -52,8 +52,9 @@ export async function createToken(
   const CreateTime = exactOfMs(nowMs);
   const ExpirationTime = expirationTimeOf(given, nowMs);
   if (isLogin && given.AuthMethod === "") throw new RpcError("AuthMethod field is required during login");
-  if (!isLogin && given.AuthMethod !== "")
+  if (!isLogin && given.AuthMethod !== "") {
     throw new RpcError("AuthMethod field is disallowed outside of login");
+  }
   return write(
     { server, scope },
     {
@@ -76,17 +77,21 @@ export async function updateToken({ server, scope }: ScopedContext, given: AclTo
   if (!isUuid(AccessorID)) throw new RpcError("AccessorID is not a valid UUID");
   if (rootNames.includes(given.SecretID)) throw new PermissionDeniedError("Cannot modify root ACL");
   const before = aclTokens.get(scope, AccessorID);
-  if (before === undefined || isExpired(before, server.clock.wallMs()))
+  if (before === undefined || isExpired(before, server.clock.wallMs())) {
     throw new RpcError(`Cannot find token ${quoteGo(AccessorID)}`);
+  }
   const isOther = (now: string, then: string): boolean => now !== "" && now !== then;
-  if (isOther(given.SecretID, before.SecretID))
+  if (isOther(given.SecretID, before.SecretID)) {
     throw new RpcError("Changing a token's SecretID is not permitted");
+  }
   if (given.Local !== before.Local) throw new RpcError(`Cannot toggle local mode of ${AccessorID}`);
-  if (isOther(given.AuthMethod, before.AuthMethod))
+  if (isOther(given.AuthMethod, before.AuthMethod)) {
     throw new RpcError(`Cannot change AuthMethod of ${AccessorID}`);
+  }
   const hasOtherEnd = given.ExpirationTime !== null && given.ExpirationTime !== before.ExpirationTime;
-  if (given.ExpirationTTL !== 0 || hasOtherEnd)
+  if (given.ExpirationTTL !== 0 || hasOtherEnd) {
     throw new RpcError(`Cannot change expiration time of ${AccessorID}`);
+  }
   const { SecretID, AuthMethod, AuthMethodNamespace, ExpirationTime, CreateTime } = before;
   const immutableFields = {
     AccessorID: before.AccessorID,
@@ -128,8 +133,9 @@ function expirationTimeOf(token: AclToken, nowMs: number): bigint | null {
   const { ExpirationTTL: ttlNs, ExpirationTime } = token;
   const given = tokenExpirationMs(token);
   if (ttlNs < 0) throw new RpcError(`Token Expiration TTL '${renderDuration(ttlNs)}' should be > 0`);
-  if (ttlNs > 0 && given !== null)
+  if (ttlNs > 0 && given !== null) {
     throw new RpcError("Token Expiration TTL and Expiration Time cannot both be set");
+  }
   const lifeMs = ttlNs > 0 ? ttlNs / millisecondNs : given === null ? undefined : given - nowMs;
   if (lifeMs === undefined) return null;
   if (lifeMs < 0) throw new RpcError("ExpirationTime cannot be before CreateTime");
@@ -148,8 +154,9 @@ async function write(
 ): Promise<AclToken> {
   const holder = { what: "token", isLocal: given.Local } as const;
   const stored = aclTokens.get(scope, given.AccessorID) ?? original;
-  if (given.Name.length > tokenNameLengthMax && given.Name !== stored?.Name)
+  if (given.Name.length > tokenNameLengthMax && given.Name !== stored?.Name) {
     throw new RpcError(`Invalid Token: Name must not be longer than ${tokenNameLengthMax} characters`);
+  }
   // Bounds the links before they are resolved.
   checkHolderSize(scope.namespace, given, linkedRows(scope));
   const Roles = resolveLinks(scope, given.Roles, { table: aclRoles, what: "role" });

@@ -84,11 +84,13 @@ async function count(
     if (timeMs === 0) return;
     const Time = timeMs - (timeMs % stepMs);
     // Neighboring events mostly share their count, which saves building the key.
-    if (last?.Time !== Time || last.Kind !== Kind || last.Operation !== Operation)
+    if (last?.Time !== Time || last.Kind !== Kind || last.Operation !== Operation) {
       last = getOrCreate(counts, `${Time} ${Kind} ${Operation}`, () => ({ Time, Kind, Operation, Count: 0 }));
+    }
     last.Count += 1;
-    if (counts.size > countsMax)
+    if (counts.size > countsMax) {
       throw invalidQuery(`a response has at most ${countsMax} counts: use a longer step or a shorter time`);
+    }
   });
   return { Counts: [...counts.values()].sort((a, b) => a.Time - b.Time), ...meta };
 }

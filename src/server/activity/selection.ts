@@ -43,17 +43,19 @@ export async function selectActivity(
 
 function parseKinds(given: readonly string[]): readonly string[] {
   const known: readonly string[] = activityKinds;
-  if (!given.every((kind) => known.includes(kind)))
+  if (!given.every((kind) => known.includes(kind))) {
     throw invalidQuery(`kind must be one of ${known.join(", ")}`);
+  }
   return given.length === 0 ? known : [...new Set(given)];
 }
 
 function parseSearch(search: string): (event: Activity) => boolean {
   const words = search.length > searchLimits.length ? undefined : (search.toLowerCase().match(/\S+/gu) ?? []);
-  if (words === undefined || words.length > searchLimits.words)
+  if (words === undefined || words.length > searchLimits.words) {
     throw invalidQuery(
       `a search has at most ${searchLimits.words} words and ${searchLimits.length} characters`,
     );
+  }
   if (words.length === 0) return () => true;
   return ({ Name, Operation, Node, ServiceName, ServiceID, CheckID, ConfigKind, Author, Output }) => {
     const text =

@@ -32,11 +32,12 @@ function mayReadEntry(
   authorizer: Authorizer,
   { Kind, ConfigKind, Name, Node }: Pick<Activity, "Kind" | "ConfigKind" | "Name" | "Node">,
 ): boolean {
-  if (Kind === "config")
+  if (Kind === "config") {
     return (
       isConfigKind(ConfigKind) &&
       mayRead(authorizer, emptyEntry(ConfigKind, qualify(authorizer.namespace, Name)))
     );
+  }
   return mayReadCheck(authorizer, { Node, ServiceName: Kind === "service" ? Name : "" });
 }
 
@@ -52,7 +53,8 @@ export function mayReadKind(authorizer: Authorizer, kind: string): boolean {
 export function mayReadWholeKind(authorizer: Authorizer, kind: string): boolean {
   const mayAll = (permission: Permission): boolean => authorizer.mayAll(permission, "");
   if (kind === "key") return mayAll("key:read") && mayAll("key:list");
-  if (kind === "config")
+  if (kind === "config") {
     return mayAll("service:read") && mayAll("intention:read") && authorizer.may("mesh:read");
+  }
   return mayAll("node:read") && (kind === "node" || kind === "leader" || mayAll("service:read"));
 }

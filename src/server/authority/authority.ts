@@ -161,8 +161,9 @@ export class CaManager {
       await this.#renew(generation);
       await this.#change(generation, () => this.#pruneRoots());
     } catch (error) {
-      if (generation === this.#generation)
+      if (generation === this.#generation) {
         log.error("error renewing intermediate certs", { error: messageOf(error) });
+      }
     }
     if (generation === this.#generation) this.#scheduleMaintenance(generation);
   }
@@ -200,8 +201,9 @@ export class CaManager {
     const { leafTtlMs } = commonSettings({ ...caStore.config()?.Config, SkipValidate: true });
     const living = retainedRoots(roots, { leafTtlMs, nowMs: clock.wallMs() });
     if (living.length === roots.length) return;
-    for (const { ID: id } of roots.filter((root) => !living.includes(root)))
+    for (const { ID: id } of roots.filter((root) => !living.includes(root))) {
       log.info("pruning old unused root CA", { id });
+    }
     await caStore.setRoots(living, index);
   }
 

@@ -33,8 +33,9 @@ export function checkUpdate(wanted: CaConfiguration, current: CaConfiguration): 
     CaConfiguration.json(CaConfiguration.make({ State }));
   const isGiven = Object.keys(wanted.State ?? {}).length > 0;
   if (isGiven && stateOf(wanted) !== stateOf(current)) throw new CaError(codes.readOnlyState.text);
-  if (wanted.ModifyIndex !== 0 && wanted.ModifyIndex !== current.ModifyIndex)
+  if (wanted.ModifyIndex !== 0 && wanted.ModifyIndex !== current.ModifyIndex) {
     throw new CaError("ModifyIndex did not match existing");
+  }
 }
 
 /** Compares the provider and its settings. */

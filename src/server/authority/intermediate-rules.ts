@@ -34,16 +34,20 @@ export function checkIntermediate(
     throw new CaError(reason);
   };
   if (!facts.maySign) refuse("intermediate is not a CA certificate");
-  if (facts.uris.length !== 1)
+  if (facts.uris.length !== 1) {
     refuse(`incoming intermediate cert has unexpected number of URIs: ${facts.uris.length}`);
+  }
   const [uri = ""] = facts.uris;
-  if (uri !== given.uri)
+  if (uri !== given.uri) {
     refuse(
       `incoming cert URI ${JSON.stringify(uri)} does not match current URI: ${JSON.stringify(given.uri)}`,
     );
+  }
   const signed = readSigned(certificateBytes(given.intermediate));
-  if (signed === undefined || !tools.hasSigned(readCertificate(given.root).publicKey, signed))
+  if (signed === undefined || !tools.hasSigned(readCertificate(given.root).publicKey, signed)) {
     refuse("could not verify intermediate cert against root: x509: certificate signed by unknown authority");
-  if (Buffer.compare(facts.publicKey, given.publicKey) !== 0)
+  }
+  if (Buffer.compare(facts.publicKey, given.publicKey) !== 0) {
     refuse("intermediate cert is for a different private key");
+  }
 }

@@ -39,8 +39,9 @@ export function checkLeafNames(
   };
   // A server certificate requires `acl:write`, which can grant every other permission.
   if (id.kind === "server") return;
-  if (id.kind !== "agent" && ipAddresses.length > 0)
+  if (id.kind !== "agent" && ipAddresses.length > 0) {
     throw new CaError("CSR SAN contains an IP address, which only agents may ask for");
+  }
   for (const given of dnsNames) {
     const name = normalized(given);
     const hosts = hostsInZone(name, rules);
@@ -55,8 +56,9 @@ export function checkLeafNames(
           ![isOwnName, isIngressHost, isApiGatewayHost].some((isAllowed) =>
             isAllowed(qualify(id.namespace, id.service), name, rules),
           )
-        )
+        ) {
           refuse(given, `is not a name of the service ${quoteGo(id.service)}`);
+        }
         break;
       case "mesh-gateway":
         return refuse(given, "is not a name of a mesh gateway");
@@ -104,8 +106,9 @@ function authorizeForAgent(node: string, host: string, caller: Authorizer): void
   if (lookup === undefined) return;
   const { kind, subject } = lookup;
   // Agents commonly serve HTTPS as `consul.service.consul`.
-  if (kind === "node" ? subject === node.toLowerCase() : kind === "service" && subject === consulService)
+  if (kind === "node" ? subject === node.toLowerCase() : kind === "service" && subject === consulService) {
     return;
+  }
   const resource = kind === "node" || kind === "query" ? kind : "service";
   const permission = `${resource}:write` as const;
   if (!subject.includes("*")) return requirePermission(authorizer, permission, subject);

@@ -29,22 +29,26 @@ export function checkLeafRequest(
   if (uris.length !== 1) throw new CaError(`CSR SAN contains an invalid number of URIs: ${uris.length}`);
   if (emailAddresses.length > 0) throw new CaError("CSR SAN does not allow specifying email addresses");
   const id = parseSpiffeId(uri);
-  if (id.kind === "signing")
+  if (id.kind === "signing") {
     throw new CaError("SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID");
+  }
   authorizeLeaf(rules.authorizer, id);
-  if (signed === undefined || !rules.tools.hasSigned(publicKey, signed))
+  if (signed === undefined || !rules.tools.hasSigned(publicKey, signed)) {
     throw new CaError("the signature of the CSR does not match its public key");
+  }
   // An agent that has not fetched the roots yet cannot know the trust domain.
   if (id.kind === "agent") {
     const localId = { ...id, host: rules.trustDomain };
     return { id: localId, request: { ...request, uris: [renderSpiffeId(localId)] } };
   }
-  if (id.datacenter !== rules.datacenter)
+  if (id.datacenter !== rules.datacenter) {
     throw new CaError(
       `SPIFFE ID in CSR from a different datacenter: ${id.datacenter}, we are ${rules.datacenter}`,
     );
-  if (id.host.toLowerCase() !== rules.trustDomain)
+  }
+  if (id.host.toLowerCase() !== rules.trustDomain) {
     throw new CaError(`${codes.otherTrustDomain.text}: ${id.host}, we are ${rules.trustDomain}`);
+  }
   // Intentions match the text of the URI, so another spelling would escape those that deny.
   if (id.kind === "service" && id.namespace !== "default") {
     const canonical = renderSpiffeId({

@@ -50,8 +50,9 @@ export class PrimaryCa implements CaRole {
     const next = await this.#describe(provider, config);
     const active = caStore.activeRoot();
     if (active !== undefined && (await isSigner(provider, active))) {
-      if (active.ID !== next.ID)
+      if (active.ID !== next.ID) {
         throw new CaError(`stored CA root "${next.ID}" is not the active root (${active.ID})`);
+      }
       log.info("initialized primary datacenter CA from existing CARoot with provider", {
         provider: config.Provider,
       });
@@ -163,8 +164,9 @@ export class PrimaryCa implements CaRole {
     const next = rotatedRoots(roots, root, clock.wallMs());
     await caStore.setRootsAndConfig({ roots: next, index, config: { ...config, ModifyIndex } });
     // The FSM silently ignores the write if the roots changed concurrently.
-    if (caStore.activeRoot()?.ID !== root.ID)
+    if (caStore.activeRoot()?.ID !== root.ID) {
       throw new CaError("could not atomically update roots and config");
+    }
   }
 
   /** Cleans up an unused provider. `config` is the active configuration. */

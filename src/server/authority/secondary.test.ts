@@ -38,8 +38,9 @@ test.if(hasOpenssl)("leaf certificates of every datacenter and root chain to the
   const root = primary.caStore.activeRoot();
   await until("the expected state", () => other.caStore.activeRoot()?.ID === root?.ID);
   const after = [await primary.leaf("web"), await other.leaf("web")] as const;
-  for (const trusted of [old, root?.RootCert ?? ""])
+  for (const trusted of [old, root?.RootCert ?? ""]) {
     expect(after.map((leaf) => verify(trusted, leaf))).toEqual(["leaf.pem: OK", "leaf.pem: OK"]);
+  }
   primary.authority.stop();
   other.authority.stop();
 });

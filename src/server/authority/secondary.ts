@@ -65,8 +65,9 @@ export class SecondaryCa implements CaRole {
     const config = caStore.config();
     if (config === undefined) return undefined;
     // A new leader follows a primary that has another trust domain.
-    if (provider === this.#unconfirmed && roots.TrustDomain !== trustDomainOf(config.ClusterID))
+    if (provider === this.#unconfirmed && roots.TrustDomain !== trustDomainOf(config.ClusterID)) {
       return this.#connect(config);
+    }
     this.#unconfirmed = undefined;
     const isDue = isSignerDue(await provider.signingCertificate(), clock.wallMs());
     const next = await this.#adopt(provider, { roots, config, isDue });
@@ -84,8 +85,9 @@ export class SecondaryCa implements CaRole {
   async #resume(config: CaConfiguration): Promise<Signing | undefined> {
     const root = this.#deps.caStore.activeRoot();
     const nowMs = this.#deps.clock.wallMs();
-    if (root === undefined || config.ClusterID === "" || !isSignerValid(chainOf(root, nowMs), nowMs))
+    if (root === undefined || config.ClusterID === "" || !isSignerValid(chainOf(root, nowMs), nowMs)) {
       return undefined;
+    }
     const provider = await this.#open(config, config.ClusterID);
     if (!(await stopOnFailure(provider, signsFor(provider, root)))) {
       provider.stop();
@@ -122,8 +124,9 @@ export class SecondaryCa implements CaRole {
   ): Promise<Signing> {
     const { caStore } = this.#deps;
     const next = (o.roots.Roots ?? []).find(({ Active }) => Active);
-    if (next === undefined)
+    if (next === undefined) {
       throw new CaError("primary datacenter does not have an active root CA for Connect");
+    }
     this.#seenIndex = o.roots.Index;
     const active = caStore.activeRoot();
     const isCurrent = active?.ID === next.ID && (await signsFor(provider, active));

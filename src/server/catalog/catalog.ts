@@ -172,8 +172,9 @@ const serviceNodes = endpoint({
   method: methods.catalogServiceNodes,
   readsPeers: true,
   handle: async (server, request, caller) => {
-    if (request.ServiceName === "" && request.ServiceAddress === "")
+    if (request.ServiceName === "" && request.ServiceAddress === "") {
       throw new RpcError("Must provide service name");
+    }
     const filter = rowFilter({ server, caller }, request, ServiceNode);
     const found = (scope: Scope): ReadResult<PendingNodes> =>
       request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(scope, request);
@@ -188,8 +189,9 @@ const serviceNodes = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
     const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
-    if (request.Connect && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
+    if (request.Connect && !permits(scopedAuthorizer, serviceRead, request.ServiceName)) {
       return { ServiceNodes: [], ...meta };
+    }
     const aclFilter = new AclFilter(caller, request.PeerName);
     const unfiltered = withoutSelectors(request);
     const visible = await caller.job.run(

@@ -92,17 +92,19 @@ describe.each(["", "team"])("in the namespace %p", (namespace) => {
   test("a report needs the node's token, and a stored check of the same service", async () => {
     const { fail, index } = await leader(namespace);
     const before = index();
-    for (const Node of ["n2", "N1"])
+    for (const Node of ["n2", "N1"]) {
       expect(await rejection(fail({ Node: "N1", Token: `node "${Node}" { policy = "write" }` }))).toThrow(
         "Permission denied",
       );
+    }
     for (const other of [
       { CheckID: "new" },
       { ServiceID: "" },
       { ServiceName: "db" },
       { CheckID: "serfHealth", ServiceID: "" },
-    ])
+    ]) {
       await fail(other);
+    }
     expect(index()).toBe(before);
   });
 

@@ -28,8 +28,9 @@ export const failCheckEndpoint = endpoint({
   handle: async (server, request, caller) => {
     const { authorizer, scope } = caller;
     requirePermission(authorizer, "node:write", storedNodeName(scope, request.Node));
-    if (request.Status !== "critical" && request.Status !== "warning")
+    if (request.Status !== "critical" && request.Status !== "warning") {
       throw new RpcError("The status of a failure must be 'warning' or 'critical'");
+    }
     const leader = { server: { ...server, consensus: inSequence(server, caller) }, scope };
     for (let attempt = 1; ; attempt += 1) {
       const failed = failedCheck(scope, request);

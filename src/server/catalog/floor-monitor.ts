@@ -55,11 +55,12 @@ export class FloorMonitor {
     const { clock } = this.#context;
     const found = servicesWithFloor(scope).flatMap((service) => flooredService(scope, service) ?? []);
     const floors = new Map<string, HealthFloor>();
-    for (const { instances, rule } of await clock.slicer.run(allSliced(found)))
+    for (const { instances, rule } of await clock.slicer.run(allSliced(found))) {
       floors.set(
         scope.namespace === "" ? rule.Service : `${scope.namespace}/${rule.Service}`,
         await clock.slicer.run(applyFloor(instances, rule)),
       );
+    }
     return floors;
   }
 
@@ -73,8 +74,9 @@ export class FloorMonitor {
   }
 
   #logChange(service: string, floor: HealthFloor | null): void {
-    if (!isActive(floor))
+    if (!isActive(floor)) {
       return this.#log.info("minimum healthy share keeps no more failing instances", { service });
+    }
     this.#log.warn("service is below its minimum healthy share, keeping failing instances in discovery", {
       service,
       passing: floor.Passing,

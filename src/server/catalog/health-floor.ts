@@ -34,11 +34,12 @@ export function flooredService(scope: Scope, name: string): SlicedWork<Floored> 
     tags: undefined,
     meta: null,
   });
-  if (health === undefined)
+  if (health === undefined) {
     return asSliced<Floored>({
       instances: [],
       rule: { Service: foldName(name), MinHealthyPercent, drained: new Set() },
     });
+  }
   return asSliced(
     afterWork(joinWork(health.result), ({ nodes, rule }) => ({
       instances: nodes,

@@ -75,14 +75,17 @@ async function setFloor(
   // The share covers every spelling of the name.
   const registered = await job.run(spellingsOf({ authorizer, scope }, Service));
   const storedOwner = floorOwner(scope, Service);
-  for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered]))
+  for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered])) {
     enforce(authorizer, serviceWrite, name);
-  if (Service === "" || Service.length > nameLengthMax)
+  }
+  if (Service === "" || Service.length > nameLengthMax) {
     throw new RpcError(
       `${codes.invalidFloor.text}: the service name must have 1 to ${nameLengthMax} characters`,
     );
-  if (MinHealthyPercent > 100)
+  }
+  if (MinHealthyPercent > 100) {
     throw new RpcError(`${codes.invalidFloor.text}: MinHealthyPercent must be from 0 to 100`);
+  }
   const isNew = floorPercent(scope, Service) === 0;
   if (MinHealthyPercent > 0) server.consensus.gate.require(features.healthFloors);
   else if (isNew) return true;
@@ -121,10 +124,11 @@ type WriteEntry = (op: "upsert" | "delete", key: string, value?: string) => Prom
 async function admitFloor(scope: Scope, write: WriteEntry): Promise<void> {
   const limit = quotaOf(scope)?.Objects ?? 0;
   if (limit === 0) return;
-  if (servicesWithFloor(scope).length >= limit)
+  if (servicesWithFloor(scope).length >= limit) {
     throw new RpcError(
       `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${limit} minimum healthy ${limit === 1 ? "share" : "shares"}`,
     );
+  }
   const removed = servicesWithRemovedFloor(scope);
   if (removed.length < limit) return;
   await write("upsert", floorKey(""), "0");

@@ -21,8 +21,9 @@ export function healthRecording(context: RootContext, log: Log): LeaderRoutine {
       scope.dependOn(catalogTopics.nodesOf("consul"));
       const older = context.consensus.gate.findOlder(features.healthHistory);
       if (isRecordingHealth(store) === (older === undefined)) return;
-      if (older !== undefined)
+      if (older !== undefined) {
         log.warn("discarding the health history, because a Raft peer does not keep it", { server: older });
+      }
       const Entry = SystemMetadataEntry.make({ Key: healthHistoryKey, Value: "true" });
       const Op = older === undefined ? "upsert" : "delete";
       await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op, Entry }));

@@ -111,8 +111,9 @@ const serviceNodes = endpoint({
     if (request.ServiceName === "") throw new RpcError("Must provide service name");
     // Proxies have their own names, so check the requested service explicitly.
     const authorizer = peerAuthorizer(caller.authorizer, request.PeerName);
-    if ((request.Connect || request.Ingress) && !permits(authorizer, serviceRead, request.ServiceName))
+    if ((request.Connect || request.Ingress) && !permits(authorizer, serviceRead, request.ServiceName)) {
       throw new PermissionDeniedError();
+    }
     const query = new InstancesQuery(server, request, caller);
     // The index of gateways and of merged instances depends on the query's earlier runs.
     const isShared = request.MinQueryIndex > 0 && !request.Ingress && !request.MergeCentralConfig;

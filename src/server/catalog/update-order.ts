@@ -21,8 +21,9 @@ export class UpdateOrder {
     const { Sender: sender, Run: run, Number: number } = sequence;
     if (sender.length > senderLengthMax) throw new RpcError("Invalid sender ID in the sequence number");
     const latest = this.#latest.get(sender);
-    if (latest !== undefined && (run - latest.Run || number - latest.Number) < 0)
+    if (latest !== undefined && (run - latest.Run || number - latest.Number) < 0) {
       throw new RpcError(codes.supersededUpdate.text);
+    }
     this.#latest.delete(sender);
     this.#latest.set(sender, sequence);
     for (const oldest of this.#latest.keys()) {

@@ -73,8 +73,9 @@ export class DataVerifier implements Disposable {
         ignoresToken: () => true,
         handle: async ({ access }, { StateIndex, Token }) => {
           const { store, settings } = this.#deps;
-          if (access !== undefined && (Token === "" || Token !== serverSecret(store)))
+          if (access !== undefined && (Token === "" || Token !== serverSecret(store))) {
             return ServerChecksums.make({ ID: settings.nodeId, OtherToken: this.#tokenSpan() });
+          }
           if (StateIndex > 0) await this.#deps.checkpoints.checksumsAt(StateIndex);
           return this.#own();
         },
@@ -174,14 +175,16 @@ export class DataVerifier implements Disposable {
   ): Promise<ServerChecksums> {
     const { clock, store, call } = this.#deps;
     if (server === undefined) throw new RpcError("it is not alive in gossip");
-    if (featureLevelOf(server.member) < features.checksums.level)
+    if (featureLevelOf(server.member) < features.checksums.level) {
       throw new RpcError("it runs Consul or an older release");
+    }
     const request = { StateIndex: stateIndex, Token: serverSecret(store) };
     const reply = await withTimeout(clock, timeoutMs, () =>
       call(server.info, { method: statusChecksums, request, timeoutMs }),
     );
-    if (reply.ID !== server.info.id)
+    if (reply.ID !== server.info.id) {
       throw new RpcError(`its address belongs to the server with the ID ${reply.ID}`);
+    }
     return reply;
   }
 
@@ -203,12 +206,13 @@ export class DataVerifier implements Disposable {
       known === undefined ||
       (known.LogDiffersFrom === 0 && comparison.LogDiffersFrom > 0) ||
       known.StateIndex < comparison.StateIndex
-    )
+    ) {
       log.error("data mismatch: this server and a peer hold different data", {
         peer,
         difference,
         remedy: "proconsul operator diagnose",
       });
+    }
     this.#mismatches.set(ID, comparison);
     return comparison;
   }

@@ -7,9 +7,11 @@ import { describeMismatch } from "./compare.ts";
 /** Returns one finding, which names each pair of servers once. */
 export function mismatchFindings({ responding }: ClusterFacts): readonly QuorumFinding[] {
   const pairs = new Map<string, string>();
-  for (const { Name, Report } of responding)
-    for (const other of Report.Mismatches ?? [])
+  for (const { Name, Report } of responding) {
+    for (const other of Report.Mismatches ?? []) {
       pairs.set([Name, other.Name].toSorted().join(" and "), describeMismatch(other));
+    }
+  }
   if (pairs.size === 0) return [];
   const facts = [...pairs].map(([names, difference]) => `${names}: ${difference}.`);
   return [

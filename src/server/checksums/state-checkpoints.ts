@@ -42,12 +42,15 @@ export class StateCheckpoints implements CheckpointListener, Disposable {
   async checksumsAt(index: number): Promise<StateChecksums> {
     const endMs = this.#clock.monotonicMs() + applyWaitMs;
     while (this.#index < index && this.#clock.monotonicMs() < endMs) await pause(this.#clock, applyPollMs);
-    if (this.#index < index)
+    if (this.#index < index) {
       throw new RpcError(`it has not applied index ${index} within ${applyWaitMs / 1000}s`);
-    if (this.#index === index && this.#records !== undefined)
+    }
+    if (this.#index === index && this.#records !== undefined) {
       this.#result = this.#compute(index, this.#records);
-    if (this.#index > index || this.#result === undefined)
+    }
+    if (this.#index > index || this.#result === undefined) {
       throw new RpcError(`it has released its state of index ${index}`);
+    }
     return this.#result;
   }
 

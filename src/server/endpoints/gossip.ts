@@ -75,8 +75,9 @@ export function gossipEndpoints({ events, keyrings }: GossipDependencies): reado
 function parseOperation(request: KeyringOperationRequest): KeyOperationKind {
   const operation = operations.get(request.Operation);
   if (operation === undefined) throw new RpcError("Invalid keyring operation");
-  if (request.LocalOnly && operation !== "list")
+  if (request.LocalOnly && operation !== "list") {
     throw new RpcError("argument error: LocalOnly can only be used for List operations");
+  }
   return operation;
 }
 
@@ -88,8 +89,9 @@ async function operate(
   const operation = parseOperation(request);
   const { datacenter } = server.settings;
   const target = { operation, request, datacenter };
-  if (request.LocalOnly || request.Forwarded || pools.wan === undefined)
+  if (request.LocalOnly || request.Forwarded || pools.wan === undefined) {
     return KeyringResponses.make({ Responses: [await queryPool(pools.lan, { ...target, wan: false })] });
+  }
   // Sequential, so that responses are in Consul's order.
   const wan = await queryPool(pools.wan, { ...target, wan: true });
   const lan = await queryPool(pools.lan, { ...target, wan: false });
@@ -161,8 +163,9 @@ function authorizeEvent(
   if (authorizer.mayAll("node:write", "")) return;
   const Node = event && nodeOfFilter(event.NodeFilter);
   const removal = event && unlessThrown(DecodeError, () => decodeRemoval(event.Payload));
-  if (Node === undefined || removal === undefined)
+  if (Node === undefined || removal === undefined) {
     throw permissionDenied(authorizer, "node:write", "all nodes");
+  }
   const { Namespace = "" } = removal;
   authorizeDeregistration(scope.in(Namespace), authorizer.in(Namespace), { ...removal, Node });
 }

@@ -87,10 +87,12 @@ const transferLeader = endpoint({
       throw new RpcError(`Could not find address for server id ${id}`);
     }
     if (id === settings.nodeId) throw new RpcError("cannot transfer leadership to itself");
-    if (servers.some((one) => one.id === id && !one.voter))
+    if (servers.some((one) => one.id === id && !one.voter)) {
       throw new RpcError(`cannot transfer leadership to server ${id}: it is not a voter`);
-    if (!servers.some((one) => one.voter && one.id !== settings.nodeId))
+    }
+    if (!servers.some((one) => one.voter && one.id !== settings.nodeId)) {
       throw new RpcError("cannot find peer");
+    }
     await consensus.transferLeadership(id === "" ? undefined : id);
     return { Success: true };
   },
@@ -147,8 +149,9 @@ export function countUsage(scope: Scope): ServiceUsage {
   for (const one of namespaceScopes(scope)) {
     names += countsByName.read(one).size;
     instances += services.scan(one).size;
-    for (const [kind, count] of countsByKind.read(one).entries())
+    for (const [kind, count] of countsByKind.read(one).entries()) {
       kinds.set(kind, (kinds.get(kind) ?? 0) + count);
+    }
   }
   const { "": billable = 0, ...mesh } = Object.fromEntries(kinds);
   return {

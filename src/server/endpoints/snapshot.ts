@@ -173,8 +173,9 @@ export class Snapshots {
       const local = await plan;
       if (local === undefined) return await leader?.restore(archive, target, onReport);
       const raise = await this.#install(local, check).catch((error: unknown) => {
-        for (const warning of local.warnings)
+        for (const warning of local.warnings) {
           this.#options.log?.warn("the restore has failed, but may still take effect", { warning });
+        }
         throw error;
       });
       this.#report(local, onReport);
@@ -210,8 +211,9 @@ export class Snapshots {
     if (absent.length + warnings.length === 0) return;
     const { log } = this.#options;
     for (const warning of warnings) log?.warn(warning);
-    if (absent.length > 0)
+    if (absent.length > 0) {
       log?.warn("restored tokens of machines that are not members", { nodes: absent.join(",") });
+    }
     const more = absent.length > namesShownMax ? ["and more in the leader's log"] : [];
     onReport?.({
       absent: [...absent.slice(0, namesShownMax), ...more].join(", "),
@@ -274,8 +276,9 @@ function requireAppliedLog({
   appliedIndex,
   repairFromIndex,
 }: ConsensusStatus): void {
-  if (repairFromIndex !== undefined)
+  if (repairFromIndex !== undefined) {
     throw new RpcError("this server has no complete log yet: save the snapshot on another server");
+  }
   // A restarted server learns only from a leader which of its entries are committed.
   if (lastContactMs !== undefined || appliedIndex >= lastIndex) return;
   throw new RpcError(

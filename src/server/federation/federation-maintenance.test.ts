@@ -65,8 +65,9 @@ test("each datacenter knows the mesh gateways of all", async () => {
 test("a datacenter that returns while another is pruned keeps its state", async () => {
   const [store, clock] = [new StateStore(), new ManualClock()];
   const consensus = new RacingConsensus(stateMachine(store));
-  for (const Datacenter of ["dc2", "dc3"])
+  for (const Datacenter of ["dc2", "dc3"]) {
     await proposeFederationState(consensus, { Op: "upsert", State: FederationState.make({ Datacenter }) });
+  }
   const known: string[] = [];
   const otherDatacenters = { byDistance: (): readonly string[] => known } as NonNullable<
     RootContext["otherDatacenters"]

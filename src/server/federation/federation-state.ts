@@ -15,8 +15,9 @@ const apply = endpoint({
   forward: toPrimaryUnless(methods.federationStateApply, ({ primary }) => primary === undefined),
   handle: async ({ consensus, clock }, request) => {
     const { Op, State } = request;
-    if (State === null || State.Datacenter === "")
+    if (State === null || State.Datacenter === "") {
       throw new RpcError("invalid request: missing federation state datacenter");
+    }
     if (Op !== "upsert" && Op !== "delete") throw new RpcError(`Invalid federation state operation: ${Op}`);
     const dated = State.UpdatedAt === null ? { ...State, UpdatedAt: clock.wallMs() } : State;
     await proposeFederationState(consensus, { Op, State: dated });

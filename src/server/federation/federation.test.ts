@@ -77,8 +77,9 @@ test("packets are reassembled however the stream is fragmented", () => {
         const stream = Buffer.concat(packets.map(framedPacket));
         const frames = new PacketFrames();
         const found: Uint8Array[] = [];
-        for (let at = 0; at < stream.length; at += size)
+        for (let at = 0; at < stream.length; at += size) {
           found.push(...(frames.push(stream.subarray(at, at + size)) ?? []));
+        }
         expect(found.map((one) => [...one])).toEqual(packets.map((one) => [...one]));
       },
     ),

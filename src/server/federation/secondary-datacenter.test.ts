@@ -145,8 +145,9 @@ describe("without token replication", () => {
   test("a local token of the primary datacenter is refused", async () => {
     const world = await Datacenters.open({ downPolicy: "allow" });
     const { SecretID } = await world.main.token({ Local: true, Policies: (await world.user()).Policies });
-    for (const access of [world.context.access as LocalAccess, world.client])
+    for (const access of [world.context.access as LocalAccess, world.client]) {
       expect(await rejection(access.authorizer(SecretID))).toThrow('local token in datacenter "dc1"');
+    }
   });
 
   test("Consul's client agents get the policies and roles of their tokens, and no others", async () => {
@@ -298,8 +299,9 @@ test("replication converges after policies swapped names and a token got another
     { ...a, Name: "c" },
     { ...b, Name: "a" },
     { ...a, Name: "b" },
-  ])
+  ]) {
     await main.policy(policy);
+  }
   await main.server.call(acl.aclTokenDelete, { TokenID: AccessorID, Datacenter: "dc1", Token: rootSecret });
   const { SecretID } = await main.token({ AccessorID }, { isNew: true });
   await world.replicate();

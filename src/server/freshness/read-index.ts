@@ -65,8 +65,9 @@ export class ReadIndex {
   #isUsable(): boolean {
     const { clock, consensus, freshness } = this.#context;
     const status = consensus.status();
-    if (status.role === "leader" || status.term === this.#unsupportedTerm || !serversFormQuorum(status))
+    if (status.role === "leader" || status.term === this.#unsupportedTerm || !serversFormQuorum(status)) {
       return false;
+    }
     return freshness.assess(status, clock.monotonicMs()) === "current";
   }
 

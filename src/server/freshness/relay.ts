@@ -124,10 +124,11 @@ export class ReadRelay implements Disposable {
     const leader = otherLeader(status);
     const isIgnored = leader !== undefined && hasContact(status) && !this.#forwarder.reaches(leader);
     this.#unreachableMs = isIgnored ? this.#unreachableMs + tickMs : 0;
-    if (this.#unreachableMs === unreachableAfterMs)
+    if (this.#unreachableMs === unreachableAfterMs) {
       this.#context.log.warn("this server hears the leader, but cannot reach its RPC port", {
         leader: leader?.address,
       });
+    }
     tracker.isLeaderUnreachable = this.#unreachableMs >= unreachableAfterMs;
     const freshness = tracker.assess(status, nowMs);
     metrics.gauge("server.current", freshness === "current" ? 1 : 0);
@@ -137,8 +138,9 @@ export class ReadRelay implements Disposable {
     // During an election, the destination still has the newer data.
     if (freshness === "current" || (leader === undefined && hasReachedFloor)) this.#use(undefined);
     if (this.#destination !== undefined && !this.#forwarder.reaches(this.#destination)) this.#use(undefined);
-    if (this.#destination === undefined && (hasReachedFloor || nowMs >= this.#floorUntilMs))
+    if (this.#destination === undefined && (hasReachedFloor || nowMs >= this.#floorUntilMs)) {
       this.#floorIndex = 0;
+    }
     if (this.#needsDestination(freshness, status) && nowMs >= this.#surveyAtMs) void this.#survey(status);
   }
 
@@ -158,8 +160,9 @@ export class ReadRelay implements Disposable {
     const freshness = tracker.assess(status, clock.monotonicMs());
     if (this.#timer === undefined || !this.#needsDestination(freshness, status)) return;
     // A restarted server holds stale reads until it has heard a leader.
-    if (reports[others.findIndex(({ id }) => id === this.#destination?.id)]?.LastContact === "never")
+    if (reports[others.findIndex(({ id }) => id === this.#destination?.id)]?.LastContact === "never") {
       this.#use(undefined);
+    }
     const current = others.flatMap((server, at) => {
       const stats = reports[at];
       if (stats === undefined || freshnessOf(stats) !== "current") return [];

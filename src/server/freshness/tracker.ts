@@ -51,8 +51,9 @@ export class FreshnessTracker {
     const contactMs = nowMs - silentMs;
     const { appliedIndex, commitIndex, leaderCommitIndex = 0 } = status;
     const pending = this.#pending;
-    while (pending[0] !== undefined && pending[0].index <= appliedIndex)
+    while (pending[0] !== undefined && pending[0].index <= appliedIndex) {
       this.#confirmedMs = pending.shift()?.contactMs;
+    }
     if (knowsLeader(status) && !hasUnconfirmedSnapshot(status)) {
       // A leader applies its own writes before it acknowledges them, so only its backlog as a follower counts.
       const index =

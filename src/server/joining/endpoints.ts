@@ -32,10 +32,12 @@ const create = endpoint({
   method: invitationCreate,
   handle: async (server, { Server, Node, Uses, TTL, Ephemeral }, caller) => {
     const ttlMs = TTL === 0 ? hourMs : Math.floor(TTL / millisecondNs);
-    if (ttlMs < 1 || ttlMs > invitationLimits.ttlHours * hourMs)
+    if (ttlMs < 1 || ttlMs > invitationLimits.ttlHours * hourMs) {
       throw invalid(`the TTL must be from 1ms to ${invitationLimits.ttlHours}h`);
-    if (Uses < 0 || Uses > invitationLimits.uses)
+    }
+    if (Uses < 0 || Uses > invitationLimits.uses) {
       throw invalid(`the uses must be from 1 to ${invitationLimits.uses}`);
+    }
     if (Node !== "" && Uses > 1) throw invalid("an invitation for a node name has one use");
     if (Server && Ephemeral) throw invalid("only clients can be ephemeral");
     const problem = Node === "" ? undefined : nodeNameProblem(Node);
@@ -74,17 +76,20 @@ const create = endpoint({
 function newInvitationText(server: ServerContext, role: JoinRole): InvitationText {
   const { access, joining, settings } = server;
   if (access === undefined) throw invalid("ACLs are disabled; set acl.enabled on all servers");
-  if (!hasLocalTokens(server))
+  if (!hasLocalTokens(server)) {
     throw invalid("this datacenter cannot create tokens; set acl.enable_token_replication");
+  }
   const caHash = joining?.caHash();
-  if (joining === undefined || caHash === undefined)
+  if (joining === undefined || caHash === undefined) {
     throw invalid(
       `the leader ${settings.nodeName} has no CA key; set up TLS with tls.internal_rpc.ca_key_file on all servers`,
     );
-  if (role === "client" && !joining.signsClients)
+  }
+  if (role === "client" && !joining.signsClients) {
     throw invalid(
       "a client would get no certificate; set auto_encrypt.allow_tls and connect.enabled on all servers",
     );
+  }
   const id = randomHex(server).slice(0, 12);
   const secret = randomHex(server);
   return { role, datacenter: settings.datacenter, domain: joining.domain, caHash, id, secret };

@@ -28,8 +28,9 @@ export async function findMissingTokens(
       tokenUnknownTag in tags || Object.keys(getNode(store, name)?.TaggedAddresses ?? {}).length === 0,
   );
   const names = ((await readable?.(lacking.map(({ name }) => name))) ?? []).toSorted();
-  if (names.length < lacking.length)
+  if (names.length < lacking.length) {
     names.push(`${lacking.length - names.length} that your token may not read`);
+  }
   return finding(isCutOff ? "warning" : "info", "machine-tokens", {
     fact: `These live members lack their tokens from "cluster init" or "cluster join": ${names.join(", ")}.`,
     remedy:

@@ -269,8 +269,9 @@ test("a snapshot that has all tokens, or is truncated, stays as it is", async ()
   await join("web");
   gossip("web", "alive");
   const complete = save().state;
-  for (const state of [complete, complete.subarray(0, -1)])
+  for (const state of [complete, complete.subarray(0, -1)]) {
     expect(completeWork(withLaterMachines(context, { state, index: 0 }, {})).state).toBe(state);
+  }
 });
 
 test("a restore skips the records that are not tokens", async () => {

@@ -15,9 +15,11 @@ export function invitationReaper(context: RootContext, log: Log): LeaderRoutine 
   return leaderController(context, {
     intervalMs: 60_000,
     settle: async (scope, signal) => {
-      for (const { ID, ExpiresAt } of invitations.all(scope))
-        if (ExpiresAt <= context.clock.wallMs() && !signal.aborted)
+      for (const { ID, ExpiresAt } of invitations.all(scope)) {
+        if (ExpiresAt <= context.clock.wallMs() && !signal.aborted) {
           await propose(context.consensus, invitationCommand, InvitationCommand.make({ Op: "delete", ID }));
+        }
+      }
     },
     failed: (error) => log.warn("failed to delete expired invitations", { error: messageOf(error) }),
   });

@@ -65,10 +65,12 @@ export const redeemEndpoint: AnyEndpoint = endpoint({
 
 /** Bounds every field, so that malformed ones are never forwarded, hashed or audited. Throws `RpcError`. */
 export function validateJoin({ ID, Secret, Role, Node, NodeID, MachineKey }: JoinRequest): void {
-  if (!/^[\da-f]{12}$/u.test(ID) || Secret.length > 64 || !["client", "server"].includes(Role))
+  if (!/^[\da-f]{12}$/u.test(ID) || Secret.length > 64 || !["client", "server"].includes(Role)) {
     throw joinRefusal(unknownInvitationText);
-  if (MachineKey.length < 32 || MachineKey.length > 256)
+  }
+  if (MachineKey.length < 32 || MachineKey.length > 256) {
     throw joinRefusal("the machine's key must have 32 to 256 characters");
+  }
   if (NodeID.length > 36) throw joinRefusal("the node ID must be a UUID");
   const problem = nodeNameProblem(Node);
   if (problem !== undefined) throw joinRefusal(problem);
@@ -152,8 +154,9 @@ async function redeem(context: ScopedContext, request: JoinRequest): Promise<Nod
 function authenticate({ server, scope }: ScopedContext, { ID, Secret, Role }: JoinRequest): StoredInvitation {
   const invitation = invitations.get(scope, ID);
   const hash = hashSecret(Secret);
-  if (invitation?.Datacenter !== server.settings.datacenter || !isSameSecret(hash, invitation.SecretHash))
+  if (invitation?.Datacenter !== server.settings.datacenter || !isSameSecret(hash, invitation.SecretHash)) {
     throw joinRefusal(unknownInvitationText);
+  }
   if (server.clock.wallMs() >= invitation.ExpiresAt) throw joinRefusal("the invitation has expired");
   if (Role !== invitation.Role) throw joinRefusal(`the invitation is for a ${invitation.Role}`);
   return invitation;
@@ -165,8 +168,9 @@ function memberProblem(
   { Node, NodeID }: JoinRequest,
 ): string | undefined {
   const owner = isUuid(NodeID) ? getNodeById(scope, NodeID) : undefined;
-  if (owner !== undefined && foldName(owner.Node) !== foldName(Node))
+  if (owner !== undefined && foldName(owner.Node) !== foldName(Node)) {
     return "another node has this node ID; use an empty data directory";
+  }
   const isMember = server.pool
     .members()
     .some(({ name, status }) => status !== "left" && foldName(name) === foldName(Node));

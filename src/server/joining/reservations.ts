@@ -39,14 +39,16 @@ export async function markRegistrations(
     (use) => isReserving(use, nowMs) && (isMarked(context.store, use) || isRegistered(scope, use)),
   );
   await syncMarkers(context, prefix, new Map(uses.map((use) => [prefix + use.Node, use.AgentAccessorID])));
-  if (all.length >= pacing.uses)
+  if (all.length >= pacing.uses) {
     await pause(context.clock, Math.floor(all.length / pacing.uses) * pacing.pauseMs, signal);
+  }
 }
 
 /** Returns the `AgentAccessorID` of a use whose reservation the attempt may override, or "". */
 export function endedReservation({ server, scope }: ScopedContext, { Node, Time }: JoinAttempt): string {
   const use = invitationUses.get(scope, Node);
-  if (use === undefined || !isReserving(use, Time) || !server.consensus.gate.has(features.nameReuse))
+  if (use === undefined || !isReserving(use, Time) || !server.consensus.gate.has(features.nameReuse)) {
     return "";
+  }
   return isMarked(scope, use) || !aclTokens.table.has(scope, use.AgentAccessorID) ? use.AgentAccessorID : "";
 }

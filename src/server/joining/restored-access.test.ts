@@ -50,8 +50,9 @@ async function restore(
 
 test.each(["record", "tokens"])("a cluster with the %s of init keeps the caller's token", async (sign) => {
   const world = await AclWorld.open();
-  if (sign === "tokens")
+  if (sign === "tokens") {
     await world.token({ ...machineLabels("DNS", "a"), TemplatedPolicies: [templated("dns")] });
+  }
   const other = await world.token({});
   expect(await restore(world, sign === "record" ? fromInit : {})).toContain("has closed it");
   expect(world.store.maxIndex(bootstrapIndex)).toBeGreaterThan(0);

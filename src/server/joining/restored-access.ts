@@ -23,8 +23,9 @@ const policyRecord = aclWrites.setPolicies.type;
 export function* findEndedInvitations(store: Scope, state: Uint8Array, nowMs: number): SlicedWork<string[]> {
   const all = [...invitations.all(store)];
   yield* visitRecords(state, (type, start, end) => {
-    if (type === invitationRecords.invitation)
+    if (type === invitationRecords.invitation) {
       all.push(decodeMsgpack(StoredInvitation, state.subarray(start + 1, end)));
+    }
   });
   return all.some(({ ExpiresAt }) => ExpiresAt > nowMs)
     ? [

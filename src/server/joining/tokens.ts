@@ -46,11 +46,12 @@ export async function revokeTokens(
   tokens: readonly MachineToken[],
 ): Promise<string[]> {
   const TokenIDs = tokens.map(({ token }) => token.AccessorID);
-  if (TokenIDs.length > 0)
+  if (TokenIDs.length > 0) {
     unlessRefused(
       await proposeAcl(server.consensus, aclWrites.deleteTokens, { TokenIDs }),
       "Failed to revoke tokens: ",
     );
+  }
   return TokenIDs;
 }
 

@@ -17,8 +17,9 @@ test("cached keys stay in use while the key set is unavailable", async () => {
     return isUp ? Promise.resolve(set) : Promise.reject(new JwtError("down"));
   });
   // Without cached keys, every request retries.
-  for (let attempt = 0; attempt < 2; attempt += 1)
+  for (let attempt = 0; attempt < 2; attempt += 1) {
     expect(await rejection(source.current(false))).toThrow("down");
+  }
   isUp = true;
   const [keys] = await Promise.all([source.current(false), source.current(false)]);
   expect(readCount).toBe(3);

@@ -88,13 +88,15 @@ export interface ProviderMetadata {
 export async function discover(provider: string, read: ReadText): Promise<ProviderMetadata> {
   const found = jsonObject(await read(`${provider.replace(/\/$/u, "")}/.well-known/openid-configuration`));
   // Otherwise one provider could impersonate another.
-  if (found["issuer"] !== provider)
+  if (found["issuer"] !== provider) {
     throw new JwtError(`the provider at ${provider} reports a different issuer`);
+  }
   const address = (name: string): string => {
     const url = found[name] ?? "";
     if (typeof url !== "string") throw new JwtError(`the provider at ${provider} has no ${name}`);
-    if (provider.startsWith("https:") && url !== "" && !url.startsWith("https:"))
+    if (provider.startsWith("https:") && url !== "" && !url.startsWith("https:")) {
       throw new JwtError(`the provider at ${provider} has a ${name} without TLS`);
+    }
     return url;
   };
   const authMethods = found["token_endpoint_auth_methods_supported"];

@@ -59,8 +59,9 @@ export class ExpiryExtensions {
   /** Returns the entry's deadline by the waits. */
   afterWaitsMs(entry: DirEntry): number {
     let longestMs = 0;
-    for (const wait of this.#waits.values())
+    for (const wait of this.#waits.values()) {
       if (covers(wait, entry)) longestMs = Math.max(longestMs, lengthOf(wait));
+    }
     return entry.ExpiresAt + longestMs;
   }
 

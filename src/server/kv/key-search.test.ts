@@ -114,8 +114,9 @@ describe("a key search", () => {
           const limits = { ...bounds, valueBytesMax: 1 };
           const { names } = pagesOf(many, { prefix, separator, words, limit }, { authorizer, limits });
           expect(names.toSorted()).toEqual(expected.toSorted());
-          if (words.length === 0)
+          if (words.length === 0) {
             expect(pagesOf(many, { prefix, separator, limit }, { authorizer }).total).toBe(expected.length);
+          }
         },
       ),
       { numRuns: 125 },

@@ -122,8 +122,9 @@ function reportRefusedRenewal<Body extends LeaderFields, Result>(
 ): void {
   for (const touch of keys.touches(body)) {
     const { name: key, renewal } = touch;
-    if (renewal !== undefined)
+    if (renewal !== undefined) {
       server.writeWaits.recordRefusal({ namespace: namedScope(scope, touch).namespace, key, renewal });
+    }
   }
 }
 
@@ -143,7 +144,8 @@ function keyStamp<Body extends LeaderFields, Result>(
     author.kind === "caller" &&
     (largeBytes !== undefined ||
       command.keys.touches(body).some(({ name }) => parentOfSequenceKey(name) !== undefined));
-  if (mayWriteItem && server.consensus.gate.has(features.queueStalls))
+  if (mayWriteItem && server.consensus.gate.has(features.queueStalls)) {
     stamp = { ...stamp, KeepsAttempts: true };
+  }
   return cause === undefined ? stamp : { ...stamp, Cause: cause };
 }

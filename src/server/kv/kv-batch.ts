@@ -79,12 +79,14 @@ function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
   const keys = new Set<string>();
   let writes = false;
   for (const { Verb, Key } of ops) {
-    if (!kvVerb(Verb).fitsBatch)
+    if (!kvVerb(Verb).fitsBatch) {
       throw new RpcError(
         `${codes.invalidRequest.text}: the verb ${quoteGo(Verb)} is not one of ${listKvVerbs(({ fitsBatch }) => fitsBatch)}`,
       );
-    if (keys.has(Key))
+    }
+    if (keys.has(Key)) {
       throw new RpcError(`${codes.invalidRequest.text}: the key ${quoteGoBytes(Key)} has two operations`);
+    }
     keys.add(Key);
     writes ||= kvVerb(Verb).writes;
     if (keys.size % stepsPerYield === 0) yield;

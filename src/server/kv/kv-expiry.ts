@@ -242,8 +242,9 @@ export class KvExpiry {
     const due: DirEntry[] = [];
     for (const entry of this.#held) if (!isDue(entry) || due.push(entry) >= batchMax) break;
     this.#held.splice(0, due.length);
-    if (due.length > 0)
+    if (due.length > 0) {
       return due.filter((entry) => kvs.get(store, entry.Key) === entry && !this.#skips(entry, nowMs));
+    }
     kvScanExpiries(store, this.#cursor, (entry) => {
       if (entry.ExpiresAt > nowMs) return false;
       if (!isDue(entry)) this.#held.push(entry);

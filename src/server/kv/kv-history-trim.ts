@@ -22,10 +22,11 @@ export function kvHistoryTrim(context: RootContext, log: Log): LeaderRoutine {
       scope.dependOn(undatedChangesTopic);
       const Time = expiryClock.nowMs(clock);
       // Without a KV write, an older peer that is upgraded would otherwise be the only one without the history.
-      if (announceDiscard(context, store))
+      if (announceDiscard(context, store)) {
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "discard" }));
-      else if (await clock.slicer.run(needsTrim(kvHistoryLog.read(store), Time)))
+      } else if (await clock.slicer.run(needsTrim(kvHistoryLog.read(store), Time))) {
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "trim", Time }));
+      }
     },
     failed: (error) => log.warn("failed to trim the key history", { error: messageOf(error) }),
   });

@@ -119,8 +119,9 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   admitKeyWrite(leader, { ...write, body: KVSRequest.make({ Op: "set", DirEnt: entry }) });
   const { value: known } = await caller.job.run(kvVersions(caller.scope, Key));
   const wanted = known.find((one) => one.Version === Version);
-  if (wanted === undefined)
+  if (wanted === undefined) {
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
+  }
   const { Deleted, Value, Flags } = wanted;
   requireDiskSpace(server.consensus, () => !Deleted);
   const isItem = !Deleted && parentOfSequenceKey(Key) !== undefined;

@@ -42,8 +42,9 @@ async function readRange(
 }
 
 function checkIndex({ consensus }: ServerContext, scope: Scope, index: number): void {
-  if (index > Math.max(latestRevision(scope), consensus.status().appliedIndex))
+  if (index > Math.max(latestRevision(scope), consensus.status().appliedIndex)) {
     throw new RpcError(`${codes.notReached.text}: this server has not applied index ${index}`);
+  }
   const problem = revisionProblem(scope, index);
   if (problem !== undefined) throw new RpcError(`${codes.outOfReach.text}: ${problem}`);
 }
@@ -91,10 +92,11 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
     if (!existed || !aclFilter.keeps(Key, mayRead)) continue;
     if (names.length >= limit || bytes >= rangeBytesMax) break;
     // The name of a deleted key is part of its history, and is gone with it.
-    if (entry === undefined && !(isNames && isLive))
+    if (entry === undefined && !(isNames && isLive)) {
       throw new RpcError(
         `${codes.outOfReach.text}: the history lacks ${quoteGoBytes(Key)} at index ${index}`,
       );
+    }
     const row = rowExtent(request, Key);
     cursor.skip(row);
     names.push(row.start);

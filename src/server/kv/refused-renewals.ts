@@ -23,8 +23,9 @@ export class RefusedRenewals {
   record(entry: DirEntry, renewal: Renewal): boolean {
     const { Key, ModifyIndex, Session, ExpiresAt } = entry;
     const isHeldByOther = Session !== "" && (renewal.Session ?? Session) !== Session;
-    if (ExpiresAt === 0 || isHeldByOther || (renewal.ModifyIndex ?? ModifyIndex) !== ModifyIndex)
+    if (ExpiresAt === 0 || isHeldByOther || (renewal.ModifyIndex ?? ModifyIndex) !== ModifyIndex) {
       return false;
+    }
     const untilMs = this.#clock.monotonicMs() + renewal.ttlNs / millisecondNs + graceMs;
     this.#byKey.set(Key, { ModifyIndex, untilMs });
     if (this.#byKey.size > 2 * this.#prunedSize) this.#prune();

@@ -95,7 +95,8 @@ export class WriteWaits {
     this.#failures = undefined;
     const lengthMs = Math.ceil(nowMs - (failingSinceMs ?? sinceMs));
     if (lengthMs < waitMsMin) return;
-    for (const listener of this.#listeners)
+    for (const listener of this.#listeners) {
       listener({ kind: failingSinceMs === undefined ? "slow" : "failed", lengthMs });
+    }
   }
 }

@@ -62,8 +62,9 @@ export function leaderlessReason({ configuration, present, names, expect, extern
   if (voters.length === 0) {
     const here = present.map(({ name }) => name).join(", ");
     if (expect > 1) return `${present.length} of ${expect} expected servers are present: ${here}`;
-    if (expect === 1)
+    if (expect === 1) {
       return `this server did not bootstrap, because its former cluster may have data. ${skippedBootstrapRemedy}`;
+    }
     return "this server is new and has not joined a cluster: it needs -retry-join, or -bootstrap-expect for a new cluster";
   }
   const missing = voters.filter(({ id }) => !present.some((one) => one.id === id));

@@ -57,8 +57,9 @@ export function decideBootstrap(view: BootstrapView): BootstrapDecision {
       continue;
     }
     if (member.status !== "alive" && alive.some((one) => areSamePeer(one, server))) continue;
-    if (server.expect !== 0 && server.expect !== view.expect)
+    if (server.expect !== 0 && server.expect !== view.expect) {
       return { kind: "wait", reason: "conflictingExpect", member: member.name, strangers };
+    }
     if (server.bootstrap) return { kind: "wait", reason: "bootstrapMode", member: member.name, strangers };
     servers.push(server);
   }
@@ -85,8 +86,9 @@ function findObstacle(
   { servers, empty, silencesMs }: Round,
   { expect, wasMember }: Pick<BootstrapDeps, "expect" | "wasMember">,
 ): string | undefined {
-  if (wasMember === true && silencesMs.length > 0)
+  if (wasMember === true && silencesMs.length > 0) {
     return 'a silent server may have the data: start it, or run "force-leave -prune" on it';
+  }
 
   // A server also responds for a dead member whose address it has taken, until gossip shows that as failed.
   const duplicate = servers.find((a) => servers.some((b) => a !== b && areSamePeer(a, b)));
@@ -186,8 +188,9 @@ export class BootstrapExpect implements Disposable {
       lastIndex: Math.max(lastIndex, repairFromIndex),
     });
     if (decision.kind !== "stop") {
-      for (const member of decision.strangers)
+      for (const member of decision.strangers) {
         log.warn("Member has a conflicting datacenter, ignoring", { member });
+      }
     }
     switch (decision.kind) {
       case "stop":

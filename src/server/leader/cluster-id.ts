@@ -25,10 +25,11 @@ export function clusterIdAssignment(
   };
   return new LeaderRoutine(async (signal) => {
     while (!signal.aborted && serversFormQuorum(consensus.status()) && lacksId()) {
-      if (consensus.gate.has(features.clusterId))
+      if (consensus.gate.has(features.clusterId)) {
         await assign().catch((error: unknown) =>
           log.warn("failed to assign a cluster ID", { error: messageOf(error) }),
         );
+      }
       await pause(clock, retryMs, signal);
     }
   });

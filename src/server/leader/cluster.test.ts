@@ -604,8 +604,9 @@ describe("going back to an older server", () => {
     ask(leader);
     const usedIndex = lastUseIndex(leader.store, 0);
     await cluster.until(() => featuresInLog(leader.store).length === 0, "the marker is cleared");
-    for (const { consensus } of cluster.servers)
+    for (const { consensus } of cluster.servers) {
       expect(consensus.status().compactedIndex).toBeGreaterThan(usedIndex);
+    }
     await settled(cluster.clock, leader.consensus.transferLeadership(follower.id));
     await expectJoinWithoutReplay(await cluster.add("n4"));
   });

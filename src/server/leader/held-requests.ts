@@ -39,8 +39,9 @@ export class HeldRequests {
 
   /** Throws the request's last failure if its hold timeout has passed. */
   throwIfOver(hold: HoldTime, failure: unknown): void {
-    if (hold.isOver && !this.#isSuspended)
+    if (hold.isOver && !this.#isSuspended) {
       throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
+    }
   }
 
   /** Repeats a snapshot save until a leader serves it, the caller cancels it, or the hold timeout has passed. */

@@ -45,8 +45,9 @@ async function leave(consensus: Member, over: Partial<LeaveDeps> = {}, removed =
     leaveWan: async () => void steps.push("wan"),
     leaveLan: async () => {
       steps.push("lan");
-      if (removed && consensus.role === "follower")
+      if (removed && consensus.role === "follower") {
         clock.after(6_000, () => void consensus.removeServer("a"));
+      }
     },
     refuseRequests: () => steps.push("refuse"),
     drainMs: 5_000,

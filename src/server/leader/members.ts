@@ -86,8 +86,9 @@ export interface UnknownNode {
  */
 export function unknownNodeActions(facts: UnknownNode): readonly MemberAction[] {
   const { node, gossipCheck: known, datacenter, nowMs, rememberMs } = facts;
-  if (known.Status !== "critical")
+  if (known.Status !== "critical") {
     return [failure(node, { datacenter, because: "member unknown to gossip, marking health critical" })];
+  }
   if (nowMs - known.LastTransition < rememberMs) return [];
   const request = DeregisterRequest.make({ Datacenter: datacenter, Node: node.Node });
   return [{ kind: "deregister", request, because: "reaped" }];

@@ -19,8 +19,9 @@ export class ReadLease {
 
   holds(): boolean {
     const nowMs = this.#deps.clock.monotonicMs();
-    if (nowMs >= this.#untilMs)
+    if (nowMs >= this.#untilMs) {
       this.#untilMs = nowMs + Math.min(reuseMsMax, this.#deps.consensus.status().leaseMs ?? Infinity);
+    }
     return nowMs < this.#untilMs;
   }
 }

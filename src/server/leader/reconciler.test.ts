@@ -44,7 +44,7 @@ const nodeAt = (Address: string) => ({
   TaggedAddresses: { lan_ipv4: Address },
 });
 
-for (const moment of ["during the Raft change", "ahead in the log"])
+for (const moment of ["during the Raft change", "ahead in the log"]) {
   test.each([
     ["moved", nodeAt("10.0.0.9")],
     ["replaced", { ...nodeAt("10.0.0.9"), ID: "11111111-0000-4000-8000-000000000009" }],
@@ -60,6 +60,7 @@ for (const moment of ["during the Raft change", "ahead in the log"])
     expect(getNode(store, server.name)).toMatchObject(nodeAt(server.address));
     expect(getCheck(store, server.name, "serfHealth")?.Status).toBe("passing");
   });
+}
 
 test("an update that loses to another write is retried on the new row", async () => {
   const { store, consensus, register, reconcile } = leader();

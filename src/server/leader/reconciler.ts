@@ -236,10 +236,11 @@ export class Reconciler {
 
   async #updateNode(node: Node): Promise<void> {
     const { consensus, store, pool, datacenter } = this.#deps;
-    if (findConsulBefore({ pool, settings: { datacenter } }, nodeIndexesMinor) !== undefined)
+    if (findConsulBefore({ pool, settings: { datacenter } }, nodeIndexesMinor) !== undefined) {
       return this.#register(
         RegisterRequest.make({ ...node, NodeMeta: node.Meta, CreateIndex: 0, ModifyIndex: 0 }),
       );
+    }
     const txn = catalogTxn([TxnOp.make({ Node: { Verb: "cas", Node: node } })]);
     const { Errors } = await withExactWrites(store, txn, (exact) =>
       propose(consensus, catalogTxnCommand, exact),

@@ -142,8 +142,9 @@ export class RoundGauges {
     return {
       [Symbol.dispose]: () => {
         collector?.[Symbol.dispose]();
-        for (const name of ["status", "index"])
+        for (const name of ["status", "index"]) {
           this.#metrics.removeGauge?.(`leader.replication.${this.#kind}.${name}`, []);
+        }
       },
     };
   }

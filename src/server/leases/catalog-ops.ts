@@ -147,10 +147,12 @@ function findConflict(
   if (getCheck(scope, node, gossipCheckId) !== undefined) return agentNodeText(node);
   const stored = getService(scope, node, service.ID);
   const subject = `service ID ${quoteGo(service.ID)} on node ${quoteGo(node)}`;
-  if (stored !== undefined && findLease(scope, node, service.ID) === undefined)
+  if (stored !== undefined && findLease(scope, node, service.ID) === undefined) {
     return `${subject} is registered without a lease; deregister it first`;
-  if (stored !== undefined && (stored.Service !== service.Service || stored.ID !== service.ID))
+  }
+  if (stored !== undefined && (stored.Service !== service.Service || stored.ID !== service.ID)) {
     return `${subject} belongs to another service`;
+  }
   const taken = [lease, ...probes].find(
     ({ CheckID }) => (getCheck(scope, node, CheckID)?.ServiceID ?? service.ID) !== service.ID,
   );

@@ -39,8 +39,9 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
   const node = parseNode(given, datacenter);
   const service = parseService(given);
   // Clients and the router normalize such a path, so the lease could not be renewed.
-  if ([node.Node, ...service.ID.split("/")].some((segment) => /^\.{0,2}$/u.test(segment)))
+  if ([node.Node, ...service.ID.split("/")].some((segment) => /^\.{0,2}$/u.test(segment))) {
     refuse('Node and Service.ID form a URL path, so no segment may be empty, "." or ".."');
+  }
   const owner = {
     Node: node.Node,
     ServiceID: service.ID,
@@ -71,8 +72,9 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
       Name: type.Name || `Service '${service.Service}' check`,
     }),
   );
-  if (new Set(probes.map(({ CheckID }) => foldName(CheckID))).size < probes.length)
+  if (new Set(probes.map(({ CheckID }) => foldName(CheckID))).size < probes.length) {
     refuse("two checks have the same ID");
+  }
   return { node, service, lease, probes };
 }
 
@@ -117,8 +119,9 @@ function parseService({ Service: definition, Address }: LeaseRegistration): Node
   if (definition.Name === "") refuse("Service.Name is missing");
   if (foldName(definition.Name) === consulService) refuse(`the service name "${consulService}" is reserved`);
   if (isAnyAddress(definition.Address)) refuse("Service.Address must be the address of the service");
-  if ((definition.Connect?.SidecarService ?? null) !== null)
+  if ((definition.Connect?.SidecarService ?? null) !== null) {
     refuse("Connect.SidecarService requires an agent; register the proxy with a lease of its own");
+  }
   refuseIf(inputProblem(definition), "Service.");
   const service = toNodeService({ ...definition, Address: definition.Address || Address });
   if (/\p{Cc}/u.test(service.ID)) refuse("Service.ID must not contain a control character");
@@ -137,8 +140,9 @@ function parseCheck(type: CheckType): Partial<HealthCheck> {
   if (typeof probe === "string") refuse(probe);
   refuseIf(checkProblem(type), "");
   requireStatus(type.Status);
-  if (type.SuccessBeforePassing > 0 || type.FailuresBeforeWarning > 0 || type.FailuresBeforeCritical > 0)
+  if (type.SuccessBeforePassing > 0 || type.FailuresBeforeWarning > 0 || type.FailuresBeforeCritical > 0) {
     refuse("the catalog stores no thresholds; set them in the agents' external_checks");
+  }
   if (type.Damping !== null) refuse("Damping requires an agent; external checks are not damped");
   const Timeout = type.Timeout === 0 ? "" : renderDuration(type.Timeout);
   const Interval = renderDuration(type.Interval);
@@ -146,8 +150,9 @@ function parseCheck(type: CheckType): Partial<HealthCheck> {
 }
 
 function requireStatus(status: string): void {
-  if (status !== "" && !checkStatuses.includes(status))
+  if (status !== "" && !checkStatuses.includes(status)) {
     refuse(`Status must be passing, warning or critical, not ${quoteGo(status)}`);
+  }
 }
 
 function inRange(name: string, ns: number): number {

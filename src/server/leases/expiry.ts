@@ -51,8 +51,9 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
       const beforeMs = clock.monotonicMs();
       await pause(clock, tickMs, signal);
       const nowMs = clock.monotonicMs();
-      if (nowMs - beforeMs > tickMs + lateMs || (renewals.size > 0 && !acceptsRenewals(server)))
+      if (nowMs - beforeMs > tickMs + lateMs || (renewals.size > 0 && !acceptsRenewals(server))) {
         renewals.discount(beforeMs, nowMs);
+      }
     }
   });
 }
@@ -72,11 +73,12 @@ function* sweep({ store, clock }: RootContext, renewals: Renewals): SlicedWork<r
   yield* renewals.forgetAll(
     ({ Node, ServiceID, Namespace = "" }) => findLease(store.in(Namespace), Node, ServiceID) === undefined,
   );
-  for (const scope of namespaceScopes(store))
+  for (const scope of namespaceScopes(store)) {
     yield* forEachSliced(checks.walkGroup(scope, "leases", ""), ({ Node, ServiceID }) => {
       const check = findLease(scope, Node, ServiceID);
       if (check !== undefined && !renewals.has(check)) renewals.adopt(check, clock.monotonicMs() + graceMs);
     });
+  }
   return yield* collectSliced(nodes.walk(store), (node) =>
     hasMeta(node, leasedNodeMeta) && emptyNodeOps(store, node.Node).length > 0 ? node.Node : undefined,
   );

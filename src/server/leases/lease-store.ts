@@ -66,10 +66,12 @@ export class LeaseStore {
         () => {
           const ops = registrationOps(store, authorizer, rows);
           // The leader may not have added a new agent to the catalog yet.
-          if (pool.members().some(({ name, status }) => status === "alive" && isSameName(name, lease.Node)))
+          if (pool.members().some(({ name, status }) => status === "alive" && isSameName(name, lease.Node))) {
             throw leaseConflict(agentNodeText(lease.Node));
-          if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
+          }
+          if (this.renewals.size >= leasesMax && !this.renewals.has(lease)) {
             throw new RpcError(`${codes.leaseLimit.text}: a datacenter holds at most ${leasesMax}`);
+          }
           requireDiskSpace(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
           return ops;
         },

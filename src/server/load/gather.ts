@@ -26,8 +26,9 @@ export async function gatherLoad(
   const query = async ({ member, info }: ServerMember): Promise<void> => {
     const fail = (text: string): void =>
       void missing.push(AgentLoad.make({ Name: member.name, Error: text }));
-    if (!(Number(member.tags[proconsulFeatureTag]) >= features.load.level))
+    if (!(Number(member.tags[proconsulFeatureTag]) >= features.load.level)) {
       return fail("runs Consul or an earlier release");
+    }
     try {
       const { Reports } = await withTimeout(deps.clock, loadTimeoutMs, () => deps.call(info, call));
       reports.push(...(Reports ?? []));
@@ -37,8 +38,9 @@ export async function gatherLoad(
     }
   };
   await Promise.all(servers.map(query));
-  if (reports.length > 0)
+  if (reports.length > 0) {
     return { Reports: [...reports, ...missing.map((one) => LoadReport.make({ Agents: [one] }))] };
+  }
   if (servers.length === 0) throw new RpcError(codes.noServers.text);
   const failure = errors.find((error) => error instanceof PermissionDeniedError) ?? errors[0];
   if (failure !== undefined) throw failure;

@@ -47,8 +47,9 @@ export function identify(caller: TokenCaller, call: Call): void {
 /** The anonymous token stands in only where a permission is checked. Agents poll each other without any token. */
 function usesToken({ secret }: TokenCaller, { method, request }: Call): boolean {
   if (secret !== "") return true;
-  if (method.name === aclTokenRead.name)
+  if (method.name === aclTokenRead.name) {
     return (request as { readonly TokenIDType: string }).TokenIDType === "accessor";
+  }
   return method.access.open === undefined;
 }
 

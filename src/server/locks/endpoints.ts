@@ -79,14 +79,17 @@ function requestProblem({
 }: CoordinationRequest): string | undefined {
   if (Key === "") return "missing key";
   if (Session === "") return "missing session";
-  if (WaitMs > coordinationWaitMsMax)
+  if (WaitMs > coordinationWaitMsMax) {
     return `a request can wait for at most ${renderGoDurationMs(coordinationWaitMsMax)}`;
+  }
   if (Limit > lockSessionsMax) return `at most ${lockSessionsMax} sessions can share a key`;
-  if ((Value?.length ?? 0) > queuedValueBytesMax)
+  if ((Value?.length ?? 0) > queuedValueBytesMax) {
     return `the value of a queued lock can have at most ${queuedValueBytesMax} bytes`;
+  }
   if (Op === "acquire") return Mode === "exclusive" || Mode === "shared" ? undefined : "unknown mode";
-  if (Op === "arrive")
+  if (Op === "arrive") {
     return Mode === "barrier" && Limit > 0 && Round > 0 ? undefined : "missing count or round";
+  }
   return ["pause", "claim", "ack", "release"].includes(Op) ? undefined : "unknown operation";
 }
 

@@ -61,8 +61,9 @@ const lastIndex = (scope: Scope): number =>
 function readKey(scope: Scope, { Key, Session }: LockListRequest): ReadResult<Page> {
   // A holder that monitors its lock depends on its own row only.
   const found = Session === "" ? undefined : getContender(scope, { Key, Session });
-  if (found !== undefined && found.State !== "paused")
+  if (found !== undefined && found.State !== "paused") {
     return { index: found.ModifyIndex, value: { locks: [[Key, [found]]], next: noKey } };
+  }
   const rows = rowsOf(scope, Key, new AcquisitionTimes(scope)).filter(
     (row) => Session === "" || row.Session.toLowerCase() === Session.toLowerCase(),
   );
@@ -76,8 +77,9 @@ function readPrefix(
   aclFilter: AclFilter,
 ): ReadResult<Page> {
   const keys = new Set(lockedKeys(scope, prefix));
-  for (const { Key, State } of contenders.all(scope, escapeKey(prefix)))
+  for (const { Key, State } of contenders.all(scope, escapeKey(prefix))) {
     if (State !== "paused") keys.add(Key);
+  }
   aclFilter.pinPermissions();
   const readable = [...keys].filter((key) =>
     aclFilter.keeps(key, (authorizer) => permits(authorizer, keyRead, key)),

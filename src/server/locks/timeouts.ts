@@ -37,9 +37,9 @@ export function contenderTimeouts(context: RootContext, log: Log): LeaderRoutine
       for (const row of rows) {
         const deadlineMs = deadlines.get(row) ?? nowMs + row.TimeoutMs;
         deadlines.set(row, deadlineMs);
-        if (deadlineMs > nowMs && !revoked.has(row))
+        if (deadlineMs > nowMs && !revoked.has(row)) {
           delayMs = Math.min(delayMs ?? pollMs, deadlineMs - nowMs);
-        else if (expiring.length < batchMax) expiring.push(expire(context, store, row));
+        } else if (expiring.length < batchMax) expiring.push(expire(context, store, row));
       }
       if (expiring.length > 0) {
         const failed = (await Promise.allSettled(expiring)).find((one) => one.status === "rejected");
@@ -66,8 +66,9 @@ export async function pauseWaiters(context: RootContext, keys: readonly string[]
   const { store, clock } = context;
   const waitersOf = (key: string): Contender[] => activeContenders(store, key).filter(isWaiting);
   const waiters = await clock.slicer.run(flatMapSliced(keys, waitersOf));
-  for (let at = 0; at < waiters.length; at += batchMax)
+  for (let at = 0; at < waiters.length; at += batchMax) {
     await Promise.all(waiters.slice(at, at + batchMax).map((row) => expire(context, store, row)));
+  }
 }
 
 function expire(

@@ -23,8 +23,9 @@ test("a gateway maps to its named services, and with * to all reachable ones", a
     ensureService(store, 2, "n1", NodeService.make({ ID, Service: ID, ...more }));
   service("db");
   service("web");
-  for (const name of ["meshed", "raw"])
+  for (const name of ["meshed", "raw"]) {
     service(name, { Connect: { Native: true, SidecarService: null, PeerMeta: null } });
+  }
   service("shop-proxy", {
     Kind: "connect-proxy",
     Proxy: { ...NodeService.zero.Proxy, DestinationServiceName: "shop" },

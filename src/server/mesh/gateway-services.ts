@@ -128,9 +128,9 @@ function viewForWildcards(scope: Scope, rows: readonly GatewayService[]): Scope 
   if (sizes.reduce((sum, size) => sum + size, 0) < stepsPerYield) return undefined;
   for (const row of rows) {
     const catalog = scope.in(namespaceOf(row.Service));
-    if (row.GatewayKind === "terminating-gateway")
+    if (row.GatewayKind === "terminating-gateway") {
       catalog.dependOn(isAny(row) ? services.topic : catalogTopics.serviceNames);
-    else if (isAny(row)) catalog.dependOn(catalogTopics.meshServices);
+    } else if (isAny(row)) catalog.dependOn(catalogTopics.meshServices);
   }
   return scope
     .coveredBy(configEntries.topic)
@@ -154,8 +154,9 @@ export function tenantGatewayIndex(scope: Scope, gateway: LocalName): number | u
   const served = linkingKinds
     .flatMap((kind) => readConfigEntry(scope, { kind, name }) ?? [])
     .flatMap(namedServices);
-  if (scope.namespace === "" || served.some(({ Service }) => namespaceOf(Service) !== scope.namespace))
+  if (scope.namespace === "" || served.some(({ Service }) => namespaceOf(Service) !== scope.namespace)) {
     return undefined;
+  }
   if (served.length === 0) return ownEntriesIndex(scope);
   return Math.max(ownEntriesIndex(scope), scope.maxIndex(servicesIndex), globalEntryChange.read(scope).index);
 }
@@ -193,8 +194,9 @@ function* servicesBehind(scope: Scope, entry: Gateway): SlicedWork<readonly Gate
       found.push({ ...row, Service: splitQualified(name), FromWildcard: true });
     });
     yield* forEachSliced(isIngress ? [] : destinationNames(scope), (name) => {
-      if (namespacePart(name) !== namespace || known.has(rowKey(name, row)) || isRegistered(scope, name))
+      if (namespacePart(name) !== namespace || known.has(rowKey(name, row)) || isRegistered(scope, name)) {
         return;
+      }
       found.push({ ...row, Service: splitQualified(name), FromWildcard: true, ServiceKind: "destination" });
     });
     yield;
@@ -247,8 +249,9 @@ export function servicesOfGateway(scope: Scope, gateway: QualifiedName): MaybeSl
 export function servicesOfAnyGateway(scope: Scope, gateway: QualifiedName): MaybeSliced<Links> {
   const linked = servicesOfGateway(scope, gateway);
   if (hasNoGateway(scopeOfName(scope, gateway))) return linked;
-  if (linkingKinds.some((kind) => readConfigEntry(scope, { kind, name: gateway }) !== undefined))
+  if (linkingKinds.some((kind) => readConfigEntry(scope, { kind, name: gateway }) !== undefined)) {
     return linked;
+  }
   const rows = apiGatewayServices(scope, gateway);
   const entriesIndex = configEntriesIndex(scope);
   return afterWork(linked, ({ index }) => ({

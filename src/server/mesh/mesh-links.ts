@@ -77,11 +77,13 @@ function* linksIn(scope: Scope): SlicedWork<ReadonlyMap<string, ReadonlySet<stri
     const known = links.get(foldName(upstream)) ?? new Set();
     links.set(foldName(upstream), known.add(user));
   };
-  for (const one of namespaceScopes(scope))
+  for (const one of namespaceScopes(scope)) {
     yield* forEachSliced(services.scan(one).values(), ({ row }) => {
-      if (row.Kind === "connect-proxy")
+      if (row.Kind === "connect-proxy") {
         for (const upstream of upstreamsOf(row)) add(upstream, identityOf(row));
+      }
     });
+  }
   const { value } = yield* asSliced(collectGatewayServices(scope));
   yield* forEachSliced(value, ({ GatewayKind, Gateway, Service }) => {
     if (GatewayKind === "ingress-gateway") add(joinName(Service), joinName(Gateway));
@@ -97,8 +99,9 @@ export function leadingTo(
   const names = new Map([[foldName(service), service]]);
   // The iteration also visits names added during it.
   for (const name of names.keys()) {
-    for (const leading of servicesRoutingTo(scope, name))
+    for (const leading of servicesRoutingTo(scope, name)) {
       if (!names.has(foldName(leading))) names.set(foldName(leading), leading);
+    }
   }
   const isPlain = routingKinds.every((kind) => readConfigEntry(scope, { kind, name: service }) === undefined);
   if (names.size === 1 && isPlain) return [service];

@@ -28,8 +28,9 @@ import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 const store = new StateStore();
 const context = testContext(store, new InstantConsensus(stateMachine(store)));
 ensureNode(store, 1, Node.make({ Node: "n1", Address: "10.0.0.1" }));
-for (const name of ["web", "db", "web-proxy"])
+for (const name of ["web", "db", "web-proxy"]) {
   ensureService(store, 1, "n1", NodeService.make({ ID: name, Service: name }));
+}
 store.commit();
 const request = DCSpecificRequest.make({ Datacenter: "dc1", Token: "t" });
 

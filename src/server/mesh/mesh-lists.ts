@@ -67,8 +67,9 @@ const exportedToAll = endpoint({
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
     const shown: (readonly [string, Names])[] = [];
-    for (const { peer, names } of value)
+    for (const { peer, names } of value) {
       shown.push([peer, await caller.job.run(visibleNames(names, aclFilter))]);
+    }
     return {
       Services: Object.fromEntries(shown.filter(([, names]) => names.length > 0)),
       ...aclFilter.markFiltered(meta),

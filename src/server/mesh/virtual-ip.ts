@@ -15,14 +15,16 @@ const assign = endpoint({
   method: internalManualVirtualIps,
   handle: async (server, { Service: name, ManualVIPs: addresses }, { scope }) => {
     const { consensus } = server.unbound ?? server;
-    if ((addresses ?? []).length > addressesMax)
+    if ((addresses ?? []).length > addressesMax) {
       throw new RpcError(
         `cannot associate more than ${addressesMax} manual virtual IPs with the same service`,
       );
+    }
     for (const address of addresses ?? []) {
       const ip = parseIp(address);
-      if (ip === undefined || !isIpv4(ip))
+      if (ip === undefined || !isIpv4(ip)) {
         throw new RpcError(`${quoteGo(address)} is not a valid IPv4 address`);
+      }
     }
     const Service = { Peer: "", ServiceName: splitQualified(qualify(scope.namespace, name)), Name: "" };
     return propose(consensus, manualVirtualIps, ServiceVirtualIp.make({ Service, ManualIPs: addresses }));

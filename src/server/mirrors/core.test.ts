@@ -104,9 +104,10 @@ test("the keys show only states of the source, in order, and converge, whatever 
             one.changes.map(([name, flags]) => [key(name), flags === null ? null : entry(flags)]),
           );
           entries.set(key("version"), entry(index));
-          for (const [name, value] of entries)
+          for (const [name, value] of entries) {
             if (value === null) source.delete(name);
             else source.set(name, value);
+          }
           history.push(render(source));
           const position = { index, position: String(index) };
           driver.receive(
@@ -145,8 +146,9 @@ test("comparisons and plans that interleave at their pauses show only states of 
   const property = fc.property(fc.infiniteStream(fc.nat(3)), (turns) => {
     const driver = new Driver(0);
     const reading = (function* (): SlicedWork<void> {
-      for (let index = 0; index <= last; index += 1)
+      for (let index = 0; index <= last; index += 1) {
         yield* driver.receiving({ kind: "state", entries: stateOf(index), index, position: String(index) });
+      }
     })();
     const writing = (function* (): SlicedWork<void> {
       for (; ; yield) {
@@ -158,8 +160,9 @@ test("comparisons and plans that interleave at their pauses show only states of 
         driver.core.settle();
       }
     })();
-    while (reading.next().done !== true || driver.core.pendingCount > 0)
+    while (reading.next().done !== true || driver.core.pendingCount > 0) {
       for (let count = turns.next().value; count > 0; count -= 1) writing.next();
+    }
     expect(driver.text).toBe(render(stateOf(last)));
   });
   fc.assert(property, { numRuns: 5 });

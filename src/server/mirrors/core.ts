@@ -124,12 +124,14 @@ export class MirrorCore {
       else if (isSame(wanted)) state.delete(key);
     };
     yield* forEachSliced(local.withPrefix(this.#mirror.TargetPrefix), ([, entry]) => {
-      if (!queued.has(entry.Key) && coversKey(this.#mirror, entry.Key))
+      if (!queued.has(entry.Key) && coversKey(this.#mirror, entry.Key)) {
         compare(entry.Key, (wanted) => isStored(entry, wanted));
+      }
     });
     yield* forEachSliced(queued, ([key, entry]) => {
-      if (entry !== null)
+      if (entry !== null) {
         compare(key, ({ value, flags }) => flags === entry.flags && sameBytes(value, entry.value));
+      }
     });
   }
 

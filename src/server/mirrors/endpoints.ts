@@ -71,8 +71,9 @@ async function write(server: ServerContext, request: MirrorWriteRequest, caller:
     );
   }
   const Mirror = toStoredMirror(request.Mirror, existing);
-  for (const { TargetPrefix } of [Mirror, existing ?? Mirror])
+  for (const { TargetPrefix } of [Mirror, existing ?? Mirror]) {
     enforce(caller.authorizer, treeWrite, TargetPrefix);
+  }
   requireDiskSpace(server.consensus, () => true);
   const problem = loopProblem(caller.scope, Mirror, copiedFeeds(Mirror, await askFeeds(server, Mirror)));
   if (problem !== undefined) throw conflict(problem);

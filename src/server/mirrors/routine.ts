@@ -68,7 +68,8 @@ function reportMetrics({ store, clock, metrics, mirrorStatuses }: RootContext): 
     const labels = mirrorLabels(store.namespace, mirror.Name);
     metrics.gauge("mirror.lag", Lag / secondNs, labels);
     metrics.gauge("mirror.keys", Keys, labels);
-    for (const value of mirrorStates)
+    for (const value of mirrorStates) {
       metrics.gauge("mirror.state", Number(value === State), [...labels, { name: "state", value }]);
+    }
   }
 }

@@ -167,8 +167,9 @@ export class MirrorRun {
     using source = this.#open(address);
     await this.#checkFeeds(source, signal);
     const unmatched: ByteString[] = [];
-    for (const one of chosenExclusions(this.mirror))
+    for (const one of chosenExclusions(this.mirror)) {
       if (await source.lacksKeys(one, signal)) unmatched.push(one);
+    }
     this.#unmatched = unmatched;
     const position = this.#needsState ? "" : (this.#held ?? this.#core).position;
     for await (const event of source.follow(position, signal)) {
@@ -176,14 +177,16 @@ export class MirrorRun {
       if (event.kind === "state" && this.#address !== "") await this.#checkFeeds(source, signal);
       await this.#receive(source, event, signal);
       if (signal.aborted) return;
-      if (this.#failures.read !== undefined)
+      if (this.#failures.read !== undefined) {
         this.#log.info("a mirror has reached its source", { mirror: this.mirror.Name, address });
+      }
       [this.#address, this.#contactMs, this.#failures.read] = [address, clock.monotonicMs(), undefined];
       [this.#hasHadContact, this.#needsState] = [true, false];
-      if (clock.monotonicMs() - this.#feedsCheckedMs > feedsIntervalMs)
+      if (clock.monotonicMs() - this.#feedsCheckedMs > feedsIntervalMs) {
         await (event.position === ""
           ? this.#checkFeeds(source, signal)
           : this.#checkBesideStream(address, signal));
+      }
     }
   }
 
@@ -208,11 +211,13 @@ export class MirrorRun {
     const step = await this.#sliced(this.#core.toStep(event, kvs.scan(this.#context.store)));
     const missing = step.isComparison ? await this.#sliced(missingKeys(this.mirror, step)) : [];
     const hidesKeys = missing.length > 0 && (await source.hidesAny(missing, signal));
-    if (this.#unmatched.length > 0)
+    if (this.#unmatched.length > 0) {
       this.#unmatched = await this.#sliced(stillUnmatched(this.#unmatched, event));
+    }
     if (this.#held !== undefined) return this.#watch(this.#held, { ...step, hidesKeys }, signal);
-    if (!(await this.#sliced(this.#core.enqueue({ ...step, hidesKeys }, this.#now()))))
+    if (!(await this.#sliced(this.#core.enqueue({ ...step, hidesKeys }, this.#now())))) {
       throw new RpcError("too many changes wait to be applied");
+    }
     this.#wake?.();
   }
 
@@ -225,8 +230,9 @@ export class MirrorRun {
     const command = await this.#sliced(held.plan(this.mirror, kvs.scan(store)));
     if (command === undefined || signal.aborted) return;
     await this.#propose(command);
-    if (command.Deletion === null)
+    if (command.Deletion === null) {
       this.#log.info("a stopped mirror continues, since nothing would be deleted", this.#logFields());
+    }
   }
 
   /** Throws `RpcError` for a loop. Asks again after a change, so that two new mirrors cannot miss each other. */
@@ -245,8 +251,9 @@ export class MirrorRun {
       const isStored = isRestored && this.#context.consensus.gate.has(features.sourceRestores);
       const Time = isStored ? clock.wallMs() : 0;
       await this.#propose(MirrorCommand.make({ Op: "feeds", Name, ModifyIndex, Feeds, Time }));
-      if (isRestored)
+      if (isRestored) {
         this.#log.warn("the source of a mirror was restored from a snapshot", this.#logFields());
+      }
     }
     [this.#feedsError, this.#feedsCheckedMs] = ["", clock.monotonicMs()];
   }
@@ -294,12 +301,13 @@ export class MirrorRun {
     this.#core.settle();
     this.#failures.write = undefined;
     metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
-    if (Deletion !== null)
+    if (Deletion !== null) {
       this.#log.warn("a mirror has stopped until an operator confirms a deletion", {
         ...this.#logFields(),
         reason: Deletion.Reason,
         keys: Deletion.Count,
       });
+    }
   }
 
   /** Stores the last sync once per outage, so that the next leader knows the lag. An idle source stores none (MR3). */
@@ -308,8 +316,9 @@ export class MirrorRun {
       this.#failures.read !== undefined && this.#now().monotonicMs - this.#contactMs > sourceHeartbeatMsMax;
     const SyncedAt = Math.floor(this.#core.applied.receivedAt);
     // An `advance` would use up a confirmation, and end the guard of the first copy.
-    if (!isOutage || Confirmed !== "" || Progress.SyncedAt === 0 || SyncedAt <= Progress.SyncedAt)
+    if (!isOutage || Confirmed !== "" || Progress.SyncedAt === 0 || SyncedAt <= Progress.SyncedAt) {
       return undefined;
+    }
     return MirrorCommand.make({ Op: "advance", Name, ModifyIndex, Progress: { ...Progress, SyncedAt } });
   }
 
@@ -345,8 +354,9 @@ export class MirrorRun {
   #fail(side: "read" | "write", error: unknown): void {
     const { clock, metrics } = this.#context;
     const text = this.#textOf(error);
-    if (this.#failures[side] === undefined)
+    if (this.#failures[side] === undefined) {
       this.#log.warn("a mirror is failing", { ...this.#logFields(), error: text });
+    }
     this.#failures[side] = { text, wallMs: clock.wallMs() };
     metrics.count("mirror.errors", 1, this.#labels);
   }

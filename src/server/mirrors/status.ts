@@ -40,8 +40,9 @@ interface Reporter {
 function countReadyItems(scope: Scope, mirror: StoredMirror): number {
   const [head, start] = [queueGroup("ready", ""), queueGroup("ready", mirror.TargetPrefix)];
   let total = 0;
-  for (const [group, count] of kvs.counts(scope).withPrefix(start))
+  for (const [group, count] of kvs.counts(scope).withPrefix(start)) {
     if (coversKey(mirror, sequencePrefix(unescapeKey(group.slice(head.length))))) total += count;
+  }
   return total;
 }
 
@@ -87,17 +88,20 @@ function* warningsOf(
   { State, Keys, Pending, UpstreamState, SourceRestoredAt }: MirrorStatus,
   { wallMs, unmatched }: { readonly wallMs: number; readonly unmatched: readonly ByteString[] },
 ): Generator<string> {
-  if (UpstreamState !== "")
+  if (UpstreamState !== "") {
     yield `the source is itself a copy, and a mirror that feeds it is ${UpstreamState}`;
+  }
   if (SourceRestoredAt !== 0 && wallMs - SourceRestoredAt < restoreWarningMs) {
     const time = new Date(SourceRestoredAt).toISOString().replace(/\.\d+/u, "");
     yield `the source was restored from a snapshot, so keys may have returned to earlier values (noticed at ${time})`;
   }
   if (isWithinRecords(mirror)) yield `the keys under ${recordsRoot} belong to one site, and are never copied`;
-  else if (State === "following" && Keys === 0 && Pending === 0)
+  else if (State === "following" && Keys === 0 && Pending === 0) {
     yield `the prefix ${quoteGoBytes((mirror.Prefix || "/") as ByteString)} matches no key to copy at the source`;
-  for (const one of unmatched)
+  }
+  for (const one of unmatched) {
     yield `the exclusion ${quoteGoBytes(one)} matches no key at the source${/[*?,]/u.test(one) ? ": it is one prefix, without wildcards" : ""}`;
+  }
 }
 
 export class MirrorStatuses {

@@ -156,10 +156,12 @@ export class NamespaceDispatcher {
  */
 function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boolean {
   const authorizer = caller.latestAuthorizer();
-  if (authorizer === undefined || endpoint.servesStrangers === true || caller.scope.peerName !== "")
+  if (authorizer === undefined || endpoint.servesStrangers === true || caller.scope.peerName !== "") {
     return false;
-  if (endpoint.method.kind !== "write")
+  }
+  if (endpoint.method.kind !== "write") {
     return !authorizer.isUnlimited && authorizer.tokenNamespace !== namespace;
+  }
   // The other namespaces get cluster-wide permissions only through their default policies.
   const isConfined =
     authorizer.tokenNamespace !== "" &&
@@ -174,8 +176,9 @@ function resolveNamespace({ endpoint, caller }: TokenCall, given: string): strin
   const { tenancy, ignoresNamespace } = endpoint.method;
   if (ignoresNamespace === true) return "";
   // As in Consul, a token's namespace says nothing about those of a peer.
-  if (given === tokenNamespace)
+  if (given === tokenNamespace) {
     return tenancy === "cluster" || caller.scope.peerName !== "" ? "" : caller.tokenNamespace;
+  }
   const namespace = foldNamespace(given);
   if (tenancy === "cluster" && namespace !== "") throw new RpcError(codes.namespaceRefused.text);
   return namespace;

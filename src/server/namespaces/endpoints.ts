@@ -63,8 +63,9 @@ async function write(
   if (server.primary !== undefined) return callPrimary({ server, caller }, namespaceWrite, request);
   const { authorizer, scope } = caller;
   const row = { ...request.Namespace, Name: validName(request.Namespace.Name) };
-  if (!authorizer.in(foldNamespace(row.Name)).mayNamespace("write"))
+  if (!authorizer.in(foldNamespace(row.Name)).mayNamespace("write")) {
     throw permissionDenied(authorizer, "operator:write");
+  }
   const stored = getNamespace(scope, row.Name);
   const changesQuota = row.Quota !== null && !isSameValue(row.Quota, stored?.Quota ?? NamespaceQuota.zero);
   if (changesQuota) requirePermission(authorizer, "operator:write");
@@ -96,10 +97,12 @@ function validName(given: string): string {
 }
 
 function definitionProblem({ Name, Description, Meta, Quota }: Namespace): string | undefined {
-  if (Description.length > descriptionLengthMax)
+  if (Description.length > descriptionLengthMax) {
     return `the description may have at most ${descriptionLengthMax} characters`;
-  if (Name === defaultNamespace && Quota !== null && !NamespaceQuota.isEmpty(Quota))
+  }
+  if (Name === defaultNamespace && Quota !== null && !NamespaceQuota.isEmpty(Quota)) {
     return "the default namespace cannot have a quota";
+  }
 
   return metaProblem(Meta, () => true);
 }
@@ -118,22 +121,26 @@ const remove = endpoint({
     const { consensus, clock, primary } = server;
     const { scope } = caller;
     const Name = validName(request.Name);
-    if (Name === defaultNamespace)
+    if (Name === defaultNamespace) {
       throw new RpcError(`${codes.invalidNamespace.text}: the default namespace cannot be deleted`);
+    }
     // A namespace from before this datacenter became a secondary one is its own.
-    if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0)
+    if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0) {
       return callPrimary({ server, caller }, namespaceDelete, request);
+    }
     const route = findRouteInto(scope.in(Name));
-    if (route !== undefined)
+    if (route !== undefined) {
       throw new RpcError(
         `${codes.invalidNamespace.text}: ${route.kind} ${quoteGo(route.name)} routes to "${Name}". Change that entry first`,
       );
-    if (namespaces.has(scope, Name))
+    }
+    if (namespaces.has(scope, Name)) {
       await propose(consensus, namespaceCommand, {
         Op: "mark",
         Policy: null,
         Namespace: Namespace.make({ Name, DeletedAt: clock.wallMs() }),
       });
+    }
     return true;
   },
 });
@@ -150,11 +157,12 @@ function readNamespaces(
     const namespace = foldNamespace(row.Name);
     const bound = authorizer.in(namespace);
     if (!bound.mayNamespace("read")) return [];
-    if (row.ACLs !== null)
+    if (row.ACLs !== null) {
       index = Math.max(
         index,
         indexWithLinks(scope.unwatched("only changed content wakes the reader"), "roles"),
       );
+    }
     if (!WithUsage || !mayCount(bound)) return row;
     const tenant = scope.in(namespace);
     const withObjects = bound.may("operator:read") || bound.may("acl:read");
@@ -180,8 +188,9 @@ const list = endpoint({
     if (
       request.Name !== "" &&
       !caller.authorizer.in(foldNamespace(validName(request.Name))).mayNamespace("read")
-    )
+    ) {
       throw permissionDenied(caller.authorizer, "operator:read");
+    }
     const read = withStableIndex((scope) => readNamespaces(scope, caller.authorizer, request), {
       statesOf: (rows) => mapSliced(rows, (row) => JSON.stringify(row)),
     });

@@ -38,8 +38,9 @@ export function checkEntryLimits(anyScope: Scope, after: ConfigEntry): void {
   const growth = sizeOf(after) - sizeOf(before);
   const kibibytesMax = objects * perObject.kibibytes;
   const grows = growth > 0 || growsLargeField(before, after);
-  if (grows && objects < Infinity && storedSize(scope) + growth > kibibytesMax * 1024)
+  if (grows && objects < Infinity && storedSize(scope) + growth > kibibytesMax * 1024) {
     throw limitError("all config entries", `${kibibytesMax} KiB`);
+  }
   if (hasChain(after.Kind)) checkChains(scope, qualifiedEntry(after), objects * perObject.branches);
 }
 
@@ -57,10 +58,12 @@ function checkChains(scope: Scope, changed: ConfigEntry, totalMax: number): void
   if (after.oversized === 0 && after.total <= totalMax) return;
   const before = measureChains(scope);
   const unit = "routes, splits and targets";
-  if (after.oversized > before.oversized)
+  if (after.oversized > before.oversized) {
     throw limitError("a discovery chain", `${chainBranchesMax} ${unit}`);
-  if (after.total > Math.max(totalMax, before.total))
+  }
+  if (after.total > Math.max(totalMax, before.total)) {
     throw limitError("all discovery chains", `${totalMax} ${unit}`);
+  }
 }
 
 type FindEntries = (service: string) => readonly ConfigEntry[];
@@ -101,8 +104,9 @@ function countBranches(find: FindEntries, service: string): number {
       if (!isReached || isRepeated || count > chainBranchesMax) continue;
       seen.add(entry);
       count += branchesOf(entry);
-      for (const next of routingTargets(entry))
+      for (const next of routingTargets(entry)) {
         visit(foldName(next), isSplitter ? [...splitters, entry] : []);
+      }
     }
   };
   visit(service, []);
@@ -112,10 +116,11 @@ function countBranches(find: FindEntries, service: string): number {
 function branchesOf(entry: ConfigEntry): number {
   if (entry.Kind === "service-router") return entry.Routes?.length ?? 0;
   if (entry.Kind === "service-splitter") return entry.Splits?.length ?? 0;
-  if (entry.Kind === "ingress-gateway")
+  if (entry.Kind === "ingress-gateway") {
     return (entry.Listeners ?? [])
       .flatMap(({ Services }) => Services ?? [])
       .reduce((sum, { Name }) => sum + (Name.endsWith("*") ? wildcardBranches : 1), 0);
+  }
   if (entry.Kind !== "service-resolver") return 0;
   const subsets = Object.keys(entry.Subsets ?? {}).length;
   return Object.entries(entry.Failover ?? {}).reduce(

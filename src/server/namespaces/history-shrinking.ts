@@ -13,8 +13,9 @@ import { features } from "../../wire/gossip/features.ts";
 export function historyShrinking(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
     settle: async (scope) => {
-      if (exceedsHistoryAllowance(scope) && context.consensus.gate.has(features.historyAllowance))
+      if (exceedsHistoryAllowance(scope) && context.consensus.gate.has(features.historyAllowance)) {
         await propose(context.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "shrink" }));
+      }
     },
     failed: (error) => log.warn("failed to shrink the histories of a namespace", { error: messageOf(error) }),
   });

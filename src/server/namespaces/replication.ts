@@ -92,9 +92,11 @@ async function replicate(
     if (local?.SourceIndex === row.SourceIndex && definitionOf(local) === definitionOf(row)) continue;
     await run("upsert", { ...row, Quota: row.Quota ?? NamespaceQuota.zero });
     // The other loops skip the rows of a namespace until it exists here and follows the primary.
-    if (local?.SourceIndex !== row.SourceIndex)
-      for (const kind of ["policies", "roles", "tokens", "entries"] as const)
+    if (local?.SourceIndex !== row.SourceIndex) {
+      for (const kind of ["policies", "roles", "tokens", "entries"] as const) {
         void roundRequests?.[kind].request();
+      }
+    }
   }
   return there.Index;
 }

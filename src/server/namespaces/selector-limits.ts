@@ -20,8 +20,9 @@ export function checkBindingRuleLimits(
   checkRowSize(scope, "a binding rule", { before, after });
   const length = expandedLength(after);
   if (length <= (before === undefined ? 0 : expandedLength(before))) return;
-  if (rules.reduce((sum, rule) => sum + (rule === before ? 0 : expandedLength(rule)), length) > lengthMax)
+  if (rules.reduce((sum, rule) => sum + (rule === before ? 0 : expandedLength(rule)), length) > lengthMax) {
     throw limitError("the selectors of an auth method", `${lengthMax} characters, with expanded patterns`);
+  }
 }
 
 function expandedLength({ Selector }: AclBindingRule): number {

@@ -18,8 +18,9 @@ const operationBytes = 128;
 /** Lists a tree up to one key beyond the limit. Lists nothing if the limit does not apply. */
 export function limitedEntries(caller: Caller, prefix: string): readonly DirEntry[] {
   const entries: DirEntry[] = [];
-  if (quotaOf(caller.scope) !== undefined && !caller.authorizer.isUnlimited)
+  if (quotaOf(caller.scope) !== undefined && !caller.authorizer.isUnlimited) {
     kvs.scan(caller.scope).scanPrefix(prefix, prefix, (entry) => entries.push(entry) <= atomicKeysMax);
+  }
   return entries;
 }
 

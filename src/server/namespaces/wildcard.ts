@@ -31,10 +31,11 @@ export function acrossNamespaces(endpoint: AnyRead): AnyRead {
         if (
           endpoint.joinsAllNodes === true &&
           scopes.length * nodes.scan(scope.unwatched("the count only limits the cost")).size > joinedNodesMax
-        )
+        ) {
           throw new RpcError(
             `${codes.wildcardRefused.text} in a cluster of this size: read one namespace at a time`,
           );
+        }
         // An endpoint reads before its first `await`, so all replies show one state.
         const reads = scopes.map(async (one) =>
           endpoint.handle(server, immediate, new BoundCaller(caller, one)),
@@ -61,9 +62,14 @@ function visibleScopes({ authorizer }: Caller, scope: Scope, node: string | unde
 /** Skips the namespaces that deny the read, unless all do. */
 function allowedReplies(outcomes: readonly PromiseSettledResult<unknown>[]): readonly ReadMeta[] {
   const replies = outcomes.flatMap((one) => (one.status === "fulfilled" ? (one.value as ReadMeta) : []));
-  for (const one of outcomes)
-    if (one.status === "rejected" && (replies.length === 0 || !(one.reason instanceof PermissionDeniedError)))
+  for (const one of outcomes) {
+    if (
+      one.status === "rejected" &&
+      (replies.length === 0 || !(one.reason instanceof PermissionDeniedError))
+    ) {
       throw one.reason;
+    }
+  }
   return replies;
 }
 

@@ -47,8 +47,9 @@ const applyToInstances = endpoint({
   exemptionKey: ({ Node, ServiceID }) => ownerKey(Node, ServiceID),
   handle: async (server, request, caller) => {
     validate(request);
-    if (request.ServiceName === "" && (request.Node === "" || request.ServiceID === ""))
+    if (request.ServiceName === "" && (request.Node === "" || request.ServiceID === "")) {
       throw invalidOverride("select a service, or a node and a service ID");
+    }
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const view = await currentView(server, caller);
     const targets = await caller.job.run(
@@ -82,8 +83,9 @@ async function currentView({ consensus }: ServerContext, { scope }: Caller): Pro
 function startsDrain(request: OverrideRequest, scope: Scope, caller: Pick<Caller, "authorizer">): boolean {
   const { Op, Node, ServiceID, Filter, Duration } = request;
   const service = Op === "drain" && ServiceID !== "" ? getService(scope, Node, ServiceID) : undefined;
-  if (service === undefined || Filter !== "" || !matchesSelector(request, instanceTarget(Node, service)))
+  if (service === undefined || Filter !== "" || !matchesSelector(request, instanceTarget(Node, service))) {
     return false;
+  }
   // A request that will be denied must not hold the instance's exemption.
   if (!permits(caller.authorizer, serviceWrite, service.Service)) return false;
   const isLasting = Duration === 0 || Duration >= unmeteredDurationNsMin;
@@ -92,13 +94,15 @@ function startsDrain(request: OverrideRequest, scope: Scope, caller: Pick<Caller
 
 function validate({ Op, Weight, Reason, Duration }: OverrideRequest): void {
   if (!isOverrideOp(Op)) throw invalidOverride("unknown operation");
-  if (Op === "weight" && (Weight < 1 || Weight > overrideLimits.weight))
+  if (Op === "weight" && (Weight < 1 || Weight > overrideLimits.weight)) {
     throw invalidOverride(
       `the weight must be from 1 to ${overrideLimits.weight}; drain an instance to stop its traffic`,
     );
+  }
   if (Duration < 0) throw invalidOverride("the duration must not be negative");
-  if (utf8ByteString(Reason).length > overrideLimits.reasonBytes)
+  if (utf8ByteString(Reason).length > overrideLimits.reasonBytes) {
     throw invalidOverride(`the reason has at most ${overrideLimits.reasonBytes} bytes`);
+  }
   if (/\p{Cc}/u.test(Reason)) throw invalidOverride("the reason must not contain control characters");
 }
 
@@ -112,8 +116,9 @@ async function change(
   if (Targets.length === 0) return unchanged(Op);
   const bytes = await job.run(measureTargets(Op, Targets));
   // The state machine decides. This only keeps a drain that is bound to fail out of the log.
-  if (Op === "drain" && !Force)
+  if (Op === "drain" && !Force) {
     refuseEndangered(authorizer, await job.run(endangeredServices(view, Targets)));
+  }
   const isLarge = bytes > smallTargetsBytesMax;
   // The request does not tell this size. Targets carry their authorized names, so they stay valid during the wait.
   using claim = isLarge ? job.claimProposal() : undefined;
@@ -156,8 +161,9 @@ function refuseEndangered(authorizer: Authorizer, endangered: readonly Endangere
   const names: string[] = [];
   for (const { namespace, name } of endangered) {
     if (names.length === namedMax) break;
-    if (authorizer.in(namespace).may("service:read", name))
+    if (authorizer.in(namespace).may("service:read", name)) {
       names.push(quoteGo(name) + (namespace === "" ? "" : ` in namespace ${quoteGo(namespace)}`));
+    }
   }
   const subject =
     names.length === 0

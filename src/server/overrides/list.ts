@@ -78,13 +78,15 @@ function* listRecords(
     if (
       matchesSelector(nodeTarget(selector.Node), record) &&
       (!selectsInstances(selector) || hostsSelected(record.Node))
-    )
+    ) {
       rows.push(shownOverride(scope.partition, record));
+    }
     yield;
   }
   for (const record of candidateRecords(scope, selector)) {
-    if (record.ServiceID !== "" && hasSettings(record) && matchesSelector(selector, record))
+    if (record.ServiceID !== "" && hasSettings(record) && matchesSelector(selector, record)) {
       rows.push(shownOverride(scope, record));
+    }
     yield;
   }
   return rows;

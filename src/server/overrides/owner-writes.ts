@@ -21,9 +21,11 @@ export function refuseDrainCheck(scope: Scope, check: HealthCheck): void {
   if (isDrainCheck(check)) throw new RpcError(drainCheckText(check));
   // The maintenance check of the instance `ID:drain` has no other ID to take.
   if (!hasOverrides(scope) || check.CheckID === serviceMaintenancePrefix + check.ServiceID) return;
-  for (const owner of [scope, scopeOfCheck(scope, check)])
-    if (drainedBy(owner, getOwnCheck(owner, check.Node, check.CheckID)) !== undefined)
+  for (const owner of [scope, scopeOfCheck(scope, check)]) {
+    if (drainedBy(owner, getOwnCheck(owner, check.Node, check.CheckID)) !== undefined) {
       throw new RpcError(drainCheckText(check));
+    }
+  }
 }
 
 export function removesDrainCheck(scope: Scope, { Node, ServiceID, CheckID }: DeregisterRequest): boolean {

@@ -47,8 +47,9 @@ export function* candidateInstances(
     return;
   }
   const group = foldName(ServiceName) + (Node === "" ? "" : keySeparator + foldName(Node));
-  for (const { node, row } of services.walkGroup(scope, "byName", group))
+  for (const { node, row } of services.walkGroup(scope, "byName", group)) {
     yield instanceTarget(spelled(node), row);
+  }
 }
 
 interface Selecting {
@@ -97,15 +98,17 @@ const targetOverheadBytes = 36;
 /** Estimates the size of targets in a log entry. Throws `RpcError` for a selection above the limits. */
 export function* measureTargets(op: string, targets: readonly OverrideTarget[]): SlicedWork<number> {
   const { instances, selectionBytes } = overrideLimits;
-  if (startsOverride(op) && targets.length > instances)
+  if (startsOverride(op) && targets.length > instances) {
     throw invalidOverride(`a request selects at most ${instances} instances`);
+  }
   let bytes = 0;
   for (const { Node, ServiceID, ServiceName } of targets) {
     bytes += targetOverheadBytes + utf8ByteString(Node + ServiceID + ServiceName).length;
-    if (bytes > selectionBytes && targets.length > 1)
+    if (bytes > selectionBytes && targets.length > 1) {
       throw invalidOverride(
         `the selected names and IDs exceed ${selectionBytes} bytes; select fewer instances`,
       );
+    }
     yield;
   }
   return bytes;

@@ -35,12 +35,15 @@ export class StreamAcceptor {
     if (!this.#streams.isLeading) throw notLeader(notHereText, consensus.status().leaderAddress ?? "");
     const messages = line.messages()[Symbol.asyncIterator]();
     const first = await this.#withTimeout(messages.next());
-    if (first === undefined)
+    if (first === undefined) {
       throw new GrpcError("deadlineExceeded", "timed out waiting for the stream's first message");
-    if (first.done === true)
+    }
+    if (first.done === true) {
       throw new GrpcError("invalidArgument", "the stream ended before its first message");
-    if (first.value.length > openBytesMax)
+    }
+    if (first.value.length > openBytesMax) {
       throw new GrpcError("resourceExhausted", "the stream's first message is too large");
+    }
     const { Open: open } = replicationMessage.decode(first.value);
     await this.#serve({ ...line, messages: () => ({ [Symbol.asyncIterator]: () => messages }) }, open);
   }
@@ -49,8 +52,9 @@ export class StreamAcceptor {
   async #serve(line: GrpcStream, open: ReplicationMessage["Open"], silent?: RunningStream): Promise<void> {
     const admission = admit(this.#context.store, open);
     if (admission.kind === "refused") {
-      if (admission.shouldNotifyPeer)
+      if (admission.shouldNotifyPeer) {
         await line.send(replicationMessage.encode(ReplicationMessage.make({ Terminated: {} })));
+      }
       throw admission.error;
     }
     const { peering, promoted } = admission;

@@ -9,8 +9,9 @@ const ID = "11111111-0000-4000-8000-000000000001";
 const store = new StateStore();
 const add = (peering: Partial<Peering>, Stream: PeeringSecrets["Stream"] = null): void => {
   peerings.put(store, 0, Peering.make(peering));
-  if (Stream !== null)
+  if (Stream !== null) {
     peeringSecrets.put(store, 0, PeeringSecrets.make({ PeerID: peering.ID ?? "", Stream }));
+  }
 };
 const secrets = { ActiveSecretID: "active", PendingSecretID: "pending" };
 add({ ID, Name: "west" }, secrets);

@@ -26,24 +26,28 @@ export type Admission =
 
 /** Validates the first message of a stream. */
 export function admit(scope: Scope, open: Open | null): Admission {
-  if (open === null)
+  if (open === null) {
     return refused("invalidArgument", "first message when initiating a peering must be: Open");
+  }
   const { PeerID: id, StreamSecretID: shown } = open;
   if (id === "") return refused("invalidArgument", "initial subscription request must specify a PeerID");
   const peering = getPeeringById(scope, id).value;
-  if (peering === undefined)
+  if (peering === undefined) {
     return refused("invalidArgument", `initial subscription for unknown PeerID: ${id}`);
+  }
   if (!isPeeringLive(peering)) {
     const shouldNotifyPeer = peering.State !== peeringState.terminated;
     return refused("aborted", `peering is marked as deleted: ${id}`, shouldNotifyPeer);
   }
   const secrets = getPeeringSecrets(scope, id);
-  if (secrets === undefined)
+  if (secrets === undefined) {
     return refused("internal", "unable to authorize connection, peering must be re-established");
+  }
   const { ActiveSecretID: active = "", PendingSecretID: pending = "" } = secrets.Stream ?? {};
   const isActive = active !== "" && isSameSecret(active, shown);
-  if (!isActive && (pending === "" || !isSameSecret(pending, shown)))
+  if (!isActive && (pending === "" || !isSameSecret(pending, shown))) {
     return refused("permissionDenied", "invalid peering stream secret");
+  }
   if (peering.PeerID !== "") {
     const wrongEnd = "expected PeerID to be empty; the wrong end of peering is being dialed";
     return refused("invalidArgument", wrongEnd);

@@ -74,8 +74,9 @@ export class GrpcPeerDialer implements PeerDialer {
           // Even the last attempt gets the full timeout: the secret is consumed whether or not the response arrives.
           return await this.#send(dialed.connection, message, exchangeMs);
         } catch (error) {
-          if (error instanceof GrpcError && error.status === grpcStatus.permissionDenied)
+          if (error instanceof GrpcError && error.status === grpcStatus.permissionDenied) {
             throw PermissionDeniedError.relayed(`a new peering token must be generated: ${error.message}`);
+          }
           onFailure(dialed.address, error);
           order = [...dialed.others, dialed.address];
         }

@@ -41,11 +41,13 @@ function stream({ west, east, toEast, toWest }: PeeredClusters, refusals: string
   const exports = openPeerExports({ store, clock, log: silentLog, settings });
   const imports = openPeerImports({ log: silentLog, store: east.store, consensus: east.consensus, clock });
   imports.begin(toWest);
-  for (const url of [resourceUrl.serviceList, resourceUrl.service])
+  for (const url of [resourceUrl.serviceList, resourceUrl.service]) {
     void (async () => {
-      for await (const resource of exports.follow(toEast, url, end.signal))
+      for await (const resource of exports.follow(toEast, url, end.signal)) {
         imports.put(toWest, resource).catch((error: unknown) => refusals.push(messageOf(error)));
+      }
     })();
+  }
   return { [Symbol.dispose]: () => end.abort() };
 }
 

@@ -80,8 +80,9 @@ function stop(loops: Map<string, AbortController>, id: string): void {
 function dialParamsOf(scope: Scope, id: string): DialParams | undefined {
   const peering = getPeeringById(scope, id).value;
   const secret = getPeeringSecrets(scope, id)?.Stream?.ActiveSecretID ?? "";
-  if (peering === undefined || !isPeeringLive(peering) || !isDialer(peering) || secret === "")
+  if (peering === undefined || !isPeeringLive(peering) || !isDialer(peering) || secret === "") {
     return undefined;
+  }
   return { peering, secret, addresses: dialAddresses(scope, peering) };
 }
 
@@ -140,8 +141,9 @@ async function dial(
   peering: Peering,
   addresses: readonly string[],
 ): Promise<Dialed<GrpcClientStream>> {
-  if (peering.PeerID === "")
+  if (peering.PeerID === "") {
     throw new RpcError("expected PeerID to be non empty; the wrong end of peering is being dialed");
+  }
   let failure: unknown = new RpcError("the peer has no address");
   const dialed = await dialFirst(addresses, {
     clock,

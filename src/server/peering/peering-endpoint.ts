@@ -49,6 +49,7 @@ function depsOf({ peering }: ServerContext): PeeringDeps {
 
 /** Throws `GrpcError` for a non-default partition, a Consul Enterprise feature. */
 function checkPartition({ Partition }: { readonly Partition: string }): void {
-  if (!["", "default"].includes(Partition.toLowerCase()))
+  if (!["", "default"].includes(Partition.toLowerCase())) {
     throw new GrpcError("invalidArgument", "Partitions are a Consul Enterprise feature");
+  }
 }

@@ -17,8 +17,9 @@ const exchange = endpoint({
   handle: async ({ clock, consensus, metrics, uuid }, { PeerID, EstablishmentSecret }, { scope }) => {
     const startMs = clock.monotonicMs();
     const known = getPeeringSecrets(scope, PeerID)?.Establishment?.SecretID ?? "";
-    if (known === "" || !isSameSecret(known, EstablishmentSecret))
+    if (known === "" || !isSameSecret(known, EstablishmentSecret)) {
       throw PermissionDeniedError.relayed("invalid peering establishment secret");
+    }
     let StreamSecret = uuid();
     while (!isSecretFree(scope, StreamSecret)) StreamSecret = uuid();
     // The FSM checks the secret again, since a concurrent caller may have used it.

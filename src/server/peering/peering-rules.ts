@@ -47,13 +47,17 @@ export async function readToken(text: string): Promise<PeeringToken> {
   }
   const { ServerAddresses, ManualServerAddresses, ServerName, CA, PeerID } = token;
   const addressFields = { ManualServerAddresses, PeerServerAddresses: ServerAddresses };
-  if (addressesToDial(addressFields).length === 0)
+  if (addressesToDial(addressFields).length === 0) {
     throw new RpcError("peering token server addresses value is empty");
-  for (const address of [...(ManualServerAddresses ?? []), ...(ServerAddresses ?? [])])
-    if ((parseHostPort(address)?.port ?? 0) === 0)
+  }
+  for (const address of [...(ManualServerAddresses ?? []), ...(ServerAddresses ?? [])]) {
+    if ((parseHostPort(address)?.port ?? 0) === 0) {
       throw new RpcError(`${address} is not a valid peering server address`);
-  if ((CA ?? []).length > 0 && ServerName === "")
+    }
+  }
+  if ((CA ?? []).length > 0 && ServerName === "") {
     throw new RpcError("peering token server name value is empty");
+  }
   if (PeerID === "") throw new RpcError("peering token peer ID value is empty");
   return token;
 }

@@ -140,8 +140,9 @@ test("a re-established peering keeps its imports despite an ongoing cleanup", as
   lines.listeners.set(one, east.work);
   const Services = [{ Name: "db", Consumers: [{ Peer: "west" }] }];
   await east.cluster.write({ Kind: "exported-services", Name: "default", Services });
-  for (let at = 0; at < 600; at += 1)
+  for (let at = 0; at < 600; at += 1) {
     await east.cluster.serveOn({ Node: `n${at}`, Address: "10.0.0.1" }, "db");
+  }
   east.work.start();
   west.work.start();
   await world.pass(1_000);
@@ -178,8 +179,9 @@ test("imported data is deleted in batches, then the peering; the peer keeps it a
   lines.listeners.set(one, east.work);
   const Services = ["db"].map((Name) => ({ Name, Consumers: [{ Peer: "west" }] }));
   await east.cluster.write({ Kind: "exported-services", Name: "default", Services });
-  for (let at = 0; at < 600; at += 1)
+  for (let at = 0; at < 600; at += 1) {
     await east.cluster.serveOn({ Node: `n${at}`, Address: "10.0.0.1" }, "db");
+  }
   east.work.start();
   west.work.start();
   await world.pass(1_000);

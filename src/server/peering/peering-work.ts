@@ -69,8 +69,9 @@ function peeringMetrics({ context, tracker }: PeeringWorkDeps): LeaderRoutine {
           { name: "peer_id", value: ID },
         ];
         const stream = tracker.stateOf(ID);
-        if (stream !== undefined)
+        if (stream !== undefined) {
           metrics.gauge("peering.exported_services", stream.exportedServices.length, labels);
+        }
         metrics.gauge("peering.healthy", tracker.isHealthy(ID) ? 1 : 0, labels);
       }
     }

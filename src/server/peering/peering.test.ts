@@ -290,10 +290,11 @@ test("requests fail with a gRPC status if peering is disabled", async () => {
     methods.peeringList,
     methods.peeringDelete,
     methods.trustBundleRead,
-  ])
+  ]) {
     expect(await rejection(server.call<object, unknown>(method as never, method.request.zero))).toThrow(
       new GrpcError("failedPrecondition", "peering must be enabled to use this endpoint"),
     );
+  }
 });
 
 test("peerings require peering permissions", async () => {

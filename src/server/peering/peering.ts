@@ -23,11 +23,12 @@ import { requireDiskSpace } from "../space/admission.ts";
 
 /** Throws `GrpcError` without the service mesh, whose certificates a new peering needs. */
 function requireAuthority({ authority }: ServerContext): void {
-  if (authority === undefined)
+  if (authority === undefined) {
     throw new GrpcError(
       "failedPrecondition",
       `${codes.connectOff.text}: connect.enabled must be set to true`,
     );
+  }
 }
 
 const generateToken = peeringEndpoint({
@@ -36,8 +37,9 @@ const generateToken = peeringEndpoint({
   validate: checkNewPeer,
   handle: async ({ server, caller, deps }, request) => {
     requireAuthority(server);
-    if (deps.grpcTlsPort <= 0)
+    if (deps.grpcTlsPort <= 0) {
       throw new RpcError("TLS for gRPC must be enabled when generating peering tokens");
+    }
     const { settings } = server;
     await awaitCa(server, caller, hasOwnServers);
     const { serverName, rootPems } = ownTrust(caller.scope, settings.datacenter);
@@ -83,8 +85,9 @@ async function writeAccepting(
       }),
     );
     if (problem === undefined) return { id: peering.ID, secret };
-    if (isRetry || !hasCode(problem.text, codes.peeringNameTaken))
+    if (isRetry || !hasCode(problem.text, codes.peeringNameTaken)) {
       throw new RpcError(`failed to write peering: ${problem.text}`);
+    }
   }
 }
 
@@ -113,10 +116,11 @@ const establish = peeringEndpoint({
     const ActiveStreamSecret = await deps.dialer.exchangeSecret(peering, token.EstablishmentSecret);
     // Meanwhile an operator may have deleted or replaced the peering, and its stream may have brought new addresses.
     const present = getPeeringById(caller.scope, peering.ID).value;
-    if (present?.PeerID !== peering.PeerID || present.State === peeringState.deleting)
+    if (present?.PeerID !== peering.PeerID || present.State === peeringState.deleting) {
       throw new RpcError(
         "failed to write peering: it was deleted or replaced while it was being established",
       );
+    }
     await writePeering(server, {
       Peering: { ...present, State: peeringState.establishing },
       SecretsRequest: SecretsWriteRequest.make({ PeerID: peering.ID, Establish: { ActiveStreamSecret } }),

@@ -28,8 +28,9 @@ export function yieldsTo(holder: DialerInfo, dialer: DialerInfo): boolean {
 export function activeStreamError(holder: DialerInfo, dialer: DialerInfo): GrpcError {
   const { text } = codes.activePeeringStream;
   // A deposed leader is about to close its stream, and this status makes its successor retry within milliseconds.
-  if (dialer.ClusterID !== unknownDialer.ClusterID && dialer.ClusterID === holder.ClusterID)
+  if (dialer.ClusterID !== unknownDialer.ClusterID && dialer.ClusterID === holder.ClusterID) {
     return new GrpcError("failedPrecondition", `${text}, from another server with this cluster ID`);
+  }
   return new GrpcError("unknown", `${text}, from cluster ${holder.ClusterID}; one may be a restored copy`);
 }
 

@@ -11,8 +11,9 @@ const slowRetry = { firstMs: 1_000, maxMs: 64_000 };
 export function retryDelayMs(failedCount: number, error: unknown): number {
   const status = error instanceof GrpcError ? error.status : undefined;
   // Retry quickly: the peer's next server may be its leader.
-  if (status === grpcStatus.failedPrecondition)
+  if (status === grpcStatus.failedPrecondition) {
     return backoffMs(quickRetry, Math.max(0, failedCount - quickRetriesMax));
+  }
   // An oversized message would fail again.
   if (status === grpcStatus.resourceExhausted) return quickRetry.maxMs;
   return backoffMs(slowRetry, failedCount);

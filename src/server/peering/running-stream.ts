@@ -174,8 +174,9 @@ export class RunningStream {
       (error: unknown) => messageOf(error),
     );
     const { url, id } = received.resource;
-    if (problem !== undefined)
+    if (problem !== undefined) {
       this.#log("error", "failed to store a resource of a peer", { url, id, error: problem });
+    }
     void this.#execute(this.#session.stored(received, problem));
   }
 
@@ -191,8 +192,9 @@ export class RunningStream {
 
   #end(error: Error | undefined): void {
     // The dialing side logs this itself, with its retry.
-    if (error !== undefined && this.#call.remoteId === "")
+    if (error !== undefined && this.#call.remoteId === "") {
       this.#log("warn", "peering stream ended", { reason: error.message });
+    }
     this.#following.abort();
     this.#timer?.handle[Symbol.dispose]();
     this.#probe?.resolve(false);

@@ -146,8 +146,9 @@ test("in any order, each resource is answered once, and a deletion ends both sid
           end.take(end.session.delete(world.nowMs));
         }
         // Only subscribed types are sent.
-        if (one.kind !== "tell" || end.isFinished || !end.all("follow").some(({ url }) => url === one.url))
+        if (one.kind !== "tell" || end.isFinished || !end.all("follow").some(({ url }) => url === one.url)) {
           continue;
+        }
         end.take(end.session.publish({ url: one.url, id: "x", message: new Uint8Array() }));
         sentCounts[one.at] = (sentCounts[one.at] ?? 0) + 1;
       }
@@ -211,8 +212,9 @@ test("heartbeats keep a stream alive, and their absence times it out", () => {
     { kind: "send", message: ReplicationMessage.make({ Heartbeat: {} }) },
   ]);
   session.receive(ReplicationMessage.make({ Heartbeat: {} }), 50_000);
-  for (let atMs = 2 * heartbeatMs; atMs < 50_000 + heartbeatTimeoutMs; atMs += heartbeatMs)
+  for (let atMs = 2 * heartbeatMs; atMs < 50_000 + heartbeatTimeoutMs; atMs += heartbeatMs) {
     expect(errorOf(session.clock(atMs))).toBeUndefined();
+  }
   expect(errorOf(session.clock(50_000 + heartbeatTimeoutMs))).toMatchObject({ message: "heartbeat timeout" });
   expect(session.wakeAtMs).toBeUndefined();
 });

@@ -151,8 +151,9 @@ export class PeerSession {
   clock(nowMs: number): Effects {
     if (this.#phase === "draining" && nowMs >= this.#drainEndMs) return this.closed(undefined);
     if (this.#phase !== "open") return [];
-    if (nowMs - this.#lastHeartbeatMs >= heartbeatTimeoutMs)
+    if (nowMs - this.#lastHeartbeatMs >= heartbeatTimeoutMs) {
       return this.fail(new GrpcError("unknown", "heartbeat timeout"));
+    }
     if (nowMs < this.#nextHeartbeatMs) return [];
     this.#nextHeartbeatMs = nowMs + heartbeatMs;
     return [send({ Heartbeat: {} })];
@@ -204,10 +205,11 @@ export class PeerSession {
       return [{ kind: "note", event: { kind: "refused", reason } }];
     }
     const initial = "initial subscription requests for a resource type must";
-    if (this.#remoteId !== "" && PeerID !== "" && PeerID !== this.#remoteId)
+    if (this.#remoteId !== "" && PeerID !== "" && PeerID !== this.#remoteId) {
       return this.#reject(
         `${initial} have consistent PeerID values: got="${PeerID}" expected="${this.#remoteId}"`,
       );
+    }
     if (ResponseNonce !== "") return this.#reject(`${initial} not contain a nonce`);
     if (refusal !== null) return this.#reject(`${initial} not contain an error`);
     this.#wanted.add(url);

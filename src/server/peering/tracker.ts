@@ -82,8 +82,9 @@ export class StreamTracker implements PeerStreams {
     if (stream === undefined) return false;
     const nowMs = this.#wallMs();
     const isLong = (sinceMs: number | null): boolean => sinceMs !== null && nowMs - sinceMs > toleranceMs;
-    if (!stream.isConnected && (stream.disconnectedMs === null || isLong(stream.disconnectedMs)))
+    if (!stream.isConnected && (stream.disconnectedMs === null || isLong(stream.disconnectedMs))) {
       return false;
+    }
     const { refusedMs, acknowledgedMs, unstoredMs, storedMs } = stream;
     if (refusedMs !== null && refusedMs > (acknowledgedMs ?? 0) && isLong(acknowledgedMs ?? 0)) return false;
     return !(unstoredMs !== null && unstoredMs > (storedMs ?? 0) && isLong(unstoredMs));

@@ -67,8 +67,9 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
   if (!isNew) {
     const existing = preparedQueryGet(caller.scope, query.ID);
     if (existing instanceof Refusal) throw new RpcError(`Prepared Query lookup failed: ${existing.text}`);
-    if (existing === undefined)
+    if (existing === undefined) {
       throw new RpcError(`Cannot modify non-existent prepared query: '${query.ID}'`);
+    }
     access.demandWrite(existing);
   }
   switch (request.Op) {
@@ -230,8 +231,9 @@ export const preparedQueryEndpoints: readonly AnyEndpoint[] = [
 
 /** Returns the validation error, if any, as Consul's parseQuery does. The FSM validates the name and template. */
 function preparedQueryProblem(query: PreparedQuery): string | undefined {
-  if (query.Name === "" && query.Template.Type === "" && query.Session === "")
+  if (query.Name === "" && query.Template.Type === "" && query.Session === "") {
     return "Must be bound to a session";
+  }
   if (query.Token === redactedToken) {
     const reason = "it looks like a query definition with a redacted token was submitted";
     return `Bad Token '${redactedToken}', ${reason}`;
@@ -246,8 +248,9 @@ function serviceProblem(service: ServiceQuery): string | undefined {
   if (service.Service === "") return "Must provide a Service name to query";
   const { NearestN, Datacenters, Targets } = service.Failover;
   if (NearestN < 0) return `Bad NearestN '${NearestN}', must be >= 0`;
-  if ((NearestN !== 0 || (Datacenters ?? []).length > 0) && (Targets ?? []).length > 0)
+  if ((NearestN !== 0 || (Datacenters ?? []).length > 0) && (Targets ?? []).length > 0) {
     return "Targets cannot be populated with NearestN or Datacenters";
+  }
   for (const { Namespace } of [service, ...(Targets ?? [])]) {
     const invalid =
       Namespace === "" || Namespace.includes("${")

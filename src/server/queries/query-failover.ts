@@ -145,8 +145,9 @@ async function queryTarget(
   const { Service, Peer, Namespace } = request.Query.Service;
   try {
     const reply = await deps.execute(request, signal);
-    if (foldNamespace(reply.Namespace) !== foldNamespace(Namespace))
+    if (foldNamespace(reply.Namespace) !== foldNamespace(Namespace)) {
       throw new RpcError("its servers do not know namespaces, and answered for the default one");
+    }
     return reply;
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;

@@ -21,8 +21,9 @@ export const advanceEndpoint: AnyEndpoint = endpoint({
     if (Session === "") throw new RpcError(`${codes.invalidRequest.text}: missing session`);
     if (id.Key === "") throw new RpcError(`${codes.invalidRequest.text}: the key is not a queue item`);
     // Workers use this command unasked, and would keep the logs from ever being compacted.
-    if (server.rollbackRequests.isPlannedBelow(features.queueAdvances.level, server.clock.monotonicMs()))
+    if (server.rollbackRequests.isPlannedBelow(features.queueAdvances.level, server.clock.monotonicMs())) {
       throw new RpcError(`${codes.invalidRequest.text}: ?next is suspended after a rollback check`);
+    }
     unlessRefused(refuseDeletingSession(scope, Session));
     const idempotency = txnIdempotency({ Ops: acknowledgementOps(body), Branches: null, IdempotencyKey });
     const { Errors, Index } = await proposeKeyWrite(

@@ -52,8 +52,9 @@ export class QueueMetrics {
     if (!isLeader) [this.#scan, this.#totals, this.#named] = [startScan(), undefined, []];
     const gauges = isLeader ? this.#measure() : [];
     const current = new Map(gauges.map((gauge) => [JSON.stringify([gauge[0], gauge[2]]), gauge]));
-    for (const [key, [name, , labels]] of this.#reported)
+    for (const [key, [name, , labels]] of this.#reported) {
       if (!current.has(key)) metrics.removeGauge?.(name, labels);
+    }
     for (const gauge of current.values()) metrics.gauge(...gauge);
     this.#reported = current;
   }
@@ -108,8 +109,9 @@ export class QueueMetrics {
 
   /** The default namespace comes first, and may have no row. */
   #namespaceAfter(namespace: string): string | undefined {
-    for (const [, { Name }] of namespaces.scan(this.#deps.store).entriesFrom(`${namespace}\0`))
+    for (const [, { Name }] of namespaces.scan(this.#deps.store).entriesFrom(`${namespace}\0`)) {
       if (Name !== defaultNamespace) return foldNamespace(Name);
+    }
     return undefined;
   }
 }

@@ -54,12 +54,14 @@ export function voterProblem(
   if (Report.Repairing) return "has lost its log, and is catching up";
   if (Report.Leader !== leader.Report.Leader) return "does not follow the leader";
   // Autopilot removes a voter that the leader's gossip does not list.
-  if (!leader.Partial && !(leader.Report.Alive ?? []).includes(ID))
+  if (!leader.Partial && !(leader.Report.Alive ?? []).includes(ID)) {
     return "is not alive in the leader's gossip";
-  if (Report.LastTerm !== leader.Report.LastTerm || Report.LastIndex < committedIndex)
+  }
+  if (Report.LastTerm !== leader.Report.LastTerm || Report.LastIndex < committedIndex) {
     return hasOtherLog(Report, leader)
       ? "has a log that differs from the leader's"
       : `is catching up (at index ${Report.LastIndex} of ${leader.Report.LastIndex})`;
+  }
   return countsOtherVoters({ Report, Partial }, leader) ? otherVotersProblem : undefined;
 }
 

@@ -79,8 +79,9 @@ export class Interlock {
     const announcement: Announcement = { state: undefined, shutsDown, leaves, endMs: Infinity };
     if (kind !== "check") this.#announcements.add(announcement);
     const verdict = await this.#wait(request, announcement);
-    if (!verdict.MayStop && kind === "signal")
+    if (!verdict.MayStop && kind === "signal") {
       log.warn("stopping although that costs the quorum", { reason: verdict.Reason });
+    }
     if (verdict.MayStop || kind === "signal") announcement.state = "granted";
     else this.#announcements.delete(announcement);
     if (kind === "reserve") announcement.endMs = clock.monotonicMs() + holdMs;
@@ -114,11 +115,12 @@ export class Interlock {
       announcement.state = verdict.MayStop ? "granted" : "waiting";
       if (verdict.MayStop) continue;
       committedIndex = latest;
-      if (round === 1 && shutsDown)
+      if (round === 1 && shutsDown) {
         log.warn("waiting until the quorum can do without this server", {
           reason: verdict.Reason,
           timeout: renderGoDurationMs(waitMs),
         });
+      }
       await pause(clock, pollMs, signal);
     }
   }

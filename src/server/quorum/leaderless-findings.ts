@@ -11,7 +11,7 @@ const rebuildSteps = 'follow "All servers are lost" in docs/operate/recovery.md.
 
 export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   const { servers, responding, voters } = facts;
-  if (servers.length === 0)
+  if (servers.length === 0) {
     return [
       finding("critical", "no-servers", {
         fact: "This agent knows no server of its datacenter.",
@@ -19,7 +19,8 @@ export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[
           'Join one with "proconsul join ADDRESS". If that fails, compare the datacenter names and gossip keys.',
       }),
     ];
-  if (responding.length === 0)
+  }
+  if (responding.length === 0) {
     return [
       finding("critical", "no-response", {
         fact: "No server responds to this agent.",
@@ -28,6 +29,7 @@ export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[
           : "Start the servers. If they are running, repeat this command on one of them.",
       }),
     ];
+  }
   return [voters.length === 0 ? bootstrapFinding(facts) : electionFinding(facts)];
 }
 
@@ -47,16 +49,17 @@ export function externalLogFindings({ responding }: ClusterFacts): readonly Quor
 
 function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding {
   const damaged = responding.filter(({ Report }) => Report.Repairing && Report.Damage !== "");
-  if (damaged.length > 0)
+  if (damaged.length > 0) {
     return finding("critical", "logs-lost", {
       fact: `No responding server has a log, and that of ${namesOf(damaged)} was damaged.`,
       remedy:
         'Start a server that has its data. If there is none, stop all servers. Then run "proconsul operator recover salvage DATA-DIR" on each, ' +
         `or ${rebuildSteps}`,
     });
+  }
   const silent = servers.filter(({ Report }) => Report === null);
   const hasSkipped = responding.some(({ BootstrapExpect }) => BootstrapExpect === 1);
-  if (silent.length > 0 && !hasSkipped)
+  if (silent.length > 0 && !hasSkipped) {
     return finding("critical", "servers-unreachable", {
       fact: `There is no Raft configuration on ${namesOf(responding)}, and no response from ${silent.map(({ Name, Error: error }) => `${Name} (${error})`).join(", ")}. A working cluster may exist there.`,
       remedy:
@@ -64,31 +67,36 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
         'If one is running, run "proconsul operator diagnose" there. Do not bootstrap or recover. ' +
         `Only if no server has data any more, ${rebuildSteps}`,
     });
+  }
   const candidates = servers.filter(({ ReadReplica }) => !ReadReplica);
   const expecting = candidates.filter(({ BootstrapExpect }) => BootstrapExpect > 0);
   const [expect, ...others] = new Set(expecting.map(({ BootstrapExpect }) => BootstrapExpect));
-  if (others.length > 0)
+  if (others.length > 0) {
     return finding("critical", "bootstrap-expect-differs", {
       fact: `The servers disagree on bootstrap_expect: ${expecting.map((one) => `${one.Name} has ${one.BootstrapExpect}`).join(", ")}.`,
       remedy: "Set the same value on all servers and restart those that you changed.",
     });
-  if (expect === undefined)
+  }
+  if (expect === undefined) {
     return finding("critical", "not-bootstrapped", {
       fact: `No responding server has data or sets bootstrap_expect: ${namesOf(responding)}.`,
       remedy:
         'Join an existing cluster with "proconsul join ADDRESS". To rebuild a cluster from "cluster init", stop all servers, and run "proconsul cluster init -restore=FILE" on one. For a new cluster, run "proconsul cluster init" on one server, or restart the servers with -bootstrap-expect.',
     });
-  if (candidates.length < expect)
+  }
+  if (candidates.length < expect) {
     return finding("critical", "bootstrap-expect-not-reached", {
       fact: `${candidates.length} of ${expect} expected servers have joined: ${namesOf(candidates)}.`,
       remedy:
         'Start the others. If they are running, "proconsul join ADDRESS" joins them or shows why not, such as a cloned node ID.',
     });
-  if (expect === 1)
+  }
+  if (expect === 1) {
     return finding("critical", "bootstrap-skipped", {
       fact: `${namesOf(expecting.filter(({ Report }) => Report !== null))} did not bootstrap, because its former cluster may have data.`,
       remedy: skippedBootstrapRemedy,
     });
+  }
   return finding("critical", "bootstrap-pending", {
     fact: `All ${expect} expected servers have joined, but none has written a Raft configuration.`,
     remedy:
@@ -98,8 +106,9 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
 
 function lostQuorumRemedy(facts: ClusterFacts, missing: readonly SurveyedServer[]): string {
   const mayRun = missing.filter(({ Gossip }) => Gossip === "alive");
-  if (mayRun.length > 0)
+  if (mayRun.length > 0) {
     return `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`;
+  }
 
   const ofPair = pairRemedy(facts);
   if (ofPair !== undefined) return ofPair;
@@ -120,12 +129,13 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
   );
   const quorum = quorumOf(voters.length);
   const present = responding.filter((one) => voters.includes(one));
-  if (followed !== undefined)
+  if (followed !== undefined) {
     return finding("critical", "leader-unreachable", {
       fact: `Some servers follow ${followed.Name}, which does not respond to this agent.`,
       remedy:
         "If it has just failed, repeat this command in a few seconds. Otherwise check the path to its RPC port. Do not recover.",
     });
+  }
   if (present.length < quorum) {
     const missing = voters.filter(({ Report }) => Report === null);
     return finding("critical", "quorum-lost", {
@@ -145,19 +155,21 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
     });
   }
   const writable = present.filter(({ Report }) => Report.Disk === "");
-  if (writable.length < quorum)
+  if (writable.length < quorum) {
     return finding("critical", "disks", {
       fact: `Only ${writable.length} of ${voters.length} voters can write to their disks, and an election needs ${quorum}.`,
       remedy: "Repair the disks. The servers then elect a leader without a restart.",
     });
+  }
   const links = writable.map(({ Report }) =>
     writable.filter(({ ID }) => !(Report.Unreachable ?? []).some((one) => one.ID === ID)),
   );
-  if (links.every((reached) => reached.length < quorum))
+  if (links.every((reached) => reached.length < quorum)) {
     return finding("critical", "partitioned", {
       fact: `${present.length} of ${voters.length} voters are running, but none can reach a quorum of ${quorum}.`,
       remedy: "Restore the connections between the servers' RPC ports. Do not recover: no data is lost.",
     });
+  }
   return finding("critical", "election", {
     fact: `A quorum of voters responds, but none is the leader: ${present.map(({ Name, Report }) => `${Name} is ${Report.Role || "without a leader"}${Report.Term === 0 ? "" : ` in term ${Report.Term}`}`).join(", ")}.`,
     remedy:

@@ -62,8 +62,9 @@ export function* planRestore(
   if (amount === 0) return { ...backup, raise: undefined };
   const from = Math.max(cluster.lastIndex, backup.index);
   const to = from + amount;
-  if (to > raisedIndexMax)
+  if (to > raisedIndexMax) {
     throw new RpcError(`${codes.invalidIndexRaise.text}: ${from} + ${amount} exceeds ${raisedIndexMax}`);
+  }
   const { state, index } = backup;
   const Value = formatSkippedIndexes({ after: index, through: to, restoredBy: historyIdOf(cluster.store) });
   const mark = { Key: skippedIndexesKey, Value, CreateIndex: index, ModifyIndex: index };

@@ -246,7 +246,7 @@ describe("Interlock", () => {
       await Promise.resolve();
       return [...locks].map(([id, lock]) => (gone.has(id) ? down(id) : up(id, lock.announced)));
     };
-    for (const ownId of "abc")
+    for (const ownId of "abc") {
       locks.set(
         ownId,
         new Interlock({
@@ -258,6 +258,7 @@ describe("Interlock", () => {
           survey: inspect,
         }),
       );
+    }
     return {
       gone,
       send: (id, request) => {

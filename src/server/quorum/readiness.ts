@@ -43,23 +43,31 @@ const pollMs = 50;
 export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdict | undefined> {
   const { ownId, consensus, clock } = deps;
   const { role, lastIndex, leaderAddress, isDiverged } = consensus.status();
-  if (isDiverged === true)
+  if (isDiverged === true) {
     return { Ready: false, Reason: "this server's snapshot contradicts the leader's log" };
+  }
   if (leaderAddress === undefined) return undefined;
   const target = role === "leader" ? lastIndex : await deps.lastIndexAt(leaderAddress);
   if (target === undefined) return undefined;
-  for (let waitedMs = 0; consensus.status().appliedIndex < target && waitedMs < catchUpMs; waitedMs += pollMs)
+  for (
+    let waitedMs = 0;
+    consensus.status().appliedIndex < target && waitedMs < catchUpMs;
+    waitedMs += pollMs
+  ) {
     await pause(clock, pollMs, new AbortController().signal);
+  }
   const status = consensus.status();
   // A leader that has lost its quorum cannot commit.
   if (status.leaderAddress === undefined || status.isCutOff === true) return undefined;
-  if (status.appliedIndex < target)
+  if (status.appliedIndex < target) {
     return {
       Ready: false,
       Reason: `this server is ${target - status.appliedIndex} entries behind the leader`,
     };
-  if (status.repairFromIndex !== undefined)
+  }
+  if (status.repairFromIndex !== undefined) {
     return { Ready: false, Reason: "this server's log is not complete yet" };
+  }
   // A leader with a full disk has found no successor, and may be the last server that serves reads.
   if (status.role !== "leader" && deps.freshness.assess(status, clock.monotonicMs()) === "lagging") {
     const cause =

@@ -11,8 +11,9 @@ export const recoveryMarkerKey = "proconsul-recovery";
 /** Throws `DecodeError`. */
 export function parseRecoveryMarker(text: string): RecoveryMarker {
   const marker = fromJsonValue(RecoveryMarker, parseJsonDocument(text));
-  if (marker.Source === "" || marker.Term === 0 || marker.Index <= marker.KeptIndex)
+  if (marker.Source === "" || marker.Term === 0 || marker.Index <= marker.KeptIndex) {
     throw new DecodeError("the source, term or index of the recovery is missing");
+  }
   return marker;
 }
 

@@ -20,8 +20,9 @@ export function recoverySteps({ responding }: ClusterFacts): string {
   const steps = `stop the remaining servers and ${procedure}.`;
 
   if (newest === undefined) return steps;
-  if (newest.Report.Diverged)
+  if (newest.Report.Diverged) {
     return `${steps} Only the data of ${namesOf(diverged)} is left, so the restore takes effect, and later writes are lost.`;
+  }
 
   const choice = `${steps} The newest log is on ${newest.Name}.`;
   if (diverged.length === 0) return choice;

@@ -82,8 +82,9 @@ function membershipFindings({
     leaders.some((a) => leaders.some((b) => a !== b && !votersOf(a).includes(b.ID))) ||
     (leader === undefined &&
       configured.some((a) => configured.some((b) => !votersOf(a).some((id) => votersOf(b).includes(id)))));
-  if (isSplit)
+  if (isSplit) {
     return [twoClustersFinding(configured, `The servers form separate clusters. The voters are ${text}.`)];
+  }
   // A leader sends nothing to a server that it has removed.
   const peers = configured.filter(
     ({ ID, Report }) =>
@@ -106,34 +107,39 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   const successor = responding.find((one) => one.Address === Address);
   // A lost server that has rejoined with an empty log is a member again.
   const isMember = configuration.some((one) => one.ID === ID);
-  if (successor !== undefined && !isMember && Gossip !== "unknown")
+  if (successor !== undefined && !isMember && Gossip !== "unknown") {
     return finding("info", "replaced", {
       fact: `${Name} (${ID}) was replaced by ${successor.Name} at ${Address}, and is no longer a Raft peer.`,
       remedy: `Run "proconsul force-leave ${shellWord(Name)}" once there is a leader, to remove it from the members and the catalog.`,
     });
-  if (successor !== undefined)
+  }
+  if (successor !== undefined) {
     return finding("warning", "replaced", {
       fact: `The server ${ID} at ${Address} was replaced by ${successor.Name}, which has the new ID ${successor.ID} and does not inherit its vote.`,
       remedy:
         "A leader replaces the entry by itself. Without one, restore the old data directory, or treat the old server as lost.",
     });
+  }
   const who = Name === Address ? `The server ${ID} at ${Address}` : `${Name} (${Address})`;
-  if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true))
+  if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true)) {
     return finding("warning", "lost", {
       fact: `${who} was declared lost in the recovery, and does not respond: ${error}.`,
       remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${shellWord(Name)}" once there is a leader.`,
     });
-  if (isTlsFailure(error))
+  }
+  if (isTlsFailure(error)) {
     return finding("warning", "tls", {
       fact: `${who} fails the TLS handshake: ${error}.`,
       remedy: hasCode(error, codes.handshakeClosed) ? closedRemedy : tlsRemedy,
     });
-  if (Gossip === "alive")
+  }
+  if (Gossip === "alive") {
     return finding("warning", "rpc", {
       fact: `${who} is alive in gossip, but its RPC port does not respond: ${error}.`,
       remedy:
         "Unless it has just stopped, check the firewall, its load, and that all agents agree on tls.internal_rpc.",
     });
+  }
   return finding("warning", "down", {
     fact: `${who} is down: ${error}.`,
     remedy:
@@ -176,13 +182,14 @@ function damageFindings({ Name, Report }: RespondingServer): readonly QuorumFind
   if (Report.Damage === "") return [];
   const remedy =
     "Check its disk and the kernel log. The damaged files are in raft/damaged, and may be deleted once all is well.";
-  if (Report.DamageRepaired)
+  if (Report.DamageRepaired) {
     return [
       finding("info", "damage-repaired", {
         fact: `${Name} has repaired damaged data: ${Report.Damage}.`,
         remedy,
       }),
     ];
+  }
   const how = Report.Repairing
     ? "It does not vote until a leader has sent the data again"
     : "It is repairing it from memory";
@@ -201,25 +208,27 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
   const found: QuorumFinding[] = [];
   const warn = (kind: string, fact: string, remedy: string): void =>
     void found.push(finding("warning", kind, { fact, remedy }));
-  if (Report.Disk === "full")
+  if (Report.Disk === "full") {
     warn(
       "disk-full",
       `The disk of ${Name} is full, so it neither votes nor stores entries.`,
       "Free some space. Delete nothing in its raft directory.",
     );
-  else if (Report.DiskShort)
+  } else if (Report.DiskShort) {
     warn(
       "disk-short",
       `${Name} is short of disk space and uses its reserve. New data is refused unless a quorum has room.`,
       'Free some space, or delete keys and run "kv purge" on them. Delete nothing in its raft directory.',
     );
-  if (Report.Disk === "stalled")
+  }
+  if (Report.Disk === "stalled") {
     warn(
       "disk-stalled",
       `The disk of ${Name} does not complete writes.`,
       "Check the volume and the kernel log.",
     );
-  if (Report.ExternalLogError !== "")
+  }
+  if (Report.ExternalLogError !== "") {
     found.push(
       finding(server === leader ? "critical" : "warning", "external-log", {
         fact: `${Name} cannot use ${Report.ExternalLog}: ${Report.ExternalLogError}.`,
@@ -227,40 +236,43 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
           "Repair that store or the connection to it. If it has lost data, follow the advice above before any restart.",
       }),
     );
+  }
   if (Report.ExternalLog !== "" || voters.length === 0) return found;
   const refusal = leader?.Report.Refused?.find((one) => one.ID === ID);
-  if (refusal !== undefined)
+  if (refusal !== undefined) {
     warn(
       "older-server-refused",
       `${Name} is not added as a Raft peer, because it runs Consul or an earlier release, which cannot read: ${(refusal.Kinds ?? []).join(", ")}.`,
       `${(refusal.Remedies ?? []).join(" ")} "proconsul operator rollback check" lists each obstacle.`,
     );
-  else if (entry === undefined && leader === undefined)
+  } else if (entry === undefined && leader === undefined) {
     warn(
       "not-a-member",
       `${Name} (${ID}) is not in the Raft configuration, so it cannot vote.`,
       "Only a leader can add it. New servers do not restore a lost quorum.",
     );
-  else if (entry === undefined)
+  } else if (entry === undefined) {
     warn(
       "not-a-member",
       `${Name} (${ID}) is not in the Raft configuration.`,
       "The leader adds it within seconds. If this lasts, resolve the other findings and read the leader's log.",
     );
-  else if (!ReadReplica && !entry.Voter) found.push(nonVoterFinding(facts, server));
-  if (entry !== undefined && entry.Address !== Address)
+  } else if (!ReadReplica && !entry.Voter) found.push(nonVoterFinding(facts, server));
+  if (entry !== undefined && entry.Address !== Address) {
     warn(
       "address-changed",
       `${Name} has moved from ${entry.Address} to ${Address}.`,
       "Servers find it through gossip, and a leader updates the configuration. Check that it has joined all of them.",
     );
+  }
   return found;
 }
 
 /** A standby is normal, but below three voters autopilot promotes every server, and the cluster needs that. */
 function nonVoterFinding({ voters, leader }: ClusterFacts, { Name }: RespondingServer): QuorumFinding {
-  if (leader === undefined || voters.length >= tolerantVotersMin)
+  if (leader === undefined || voters.length >= tolerantVotersMin) {
     return finding("info", "non-voter", { fact: `${Name} is not a voter.` });
+  }
   return finding("warning", "non-voter", {
     fact: `${Name} is not a voter yet.`,
     remedy:

@@ -55,13 +55,15 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
   const others = candidates.filter(({ ID }) => ID !== ownId);
   const localReport = candidates.find(({ ID }) => ID === ownId)?.Report;
   const risk = dataLossRisk(facts, ownId);
-  if (risk !== undefined)
+  if (risk !== undefined) {
     return no(`${risk}: run "proconsul snapshot save -stale FILE" on it before you stop it`);
+  }
   // Only the leader writes, so the others cannot know that the store would refuse their election too.
-  if (localReport?.Role === "leader" && localReport.ExternalLogError !== "")
+  if (localReport?.Role === "leader" && localReport.ExternalLogError !== "") {
     return no(
       `this leader cannot write the log, so no successor may be elected: ${localReport.ExternalLogError}`,
     );
+  }
   if (localReport?.ExternalLogError !== "") return yes("this server cannot lead");
   if (others.length === 0) return yes("this server is the only voter");
   const problems: string[] = [];
@@ -80,8 +82,9 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
 function dataLossRisk({ responding }: ClusterFacts, ownId: string): string | undefined {
   const localReport = responding.find(({ ID }) => ID === ownId)?.Report;
   if (localReport === undefined || localReport.ExternalLogError === "") return undefined;
-  if (localReport.ExternalLogLostEntries)
+  if (localReport.ExternalLogLostEntries) {
     return "the external log has lost entries that this server has applied";
+  }
   // An unavailable store may come back from a backup.
   const hasCopy = responding.some(
     ({ ID, Report }) =>
@@ -97,11 +100,13 @@ function exemptionOf(facts: ClusterFacts, { ownId, leaves, shutsDown }: StopQuer
   const { voters, servers } = facts;
   if (!voters.some(({ ID }) => ID === ownId)) return "this server is not a voter";
   const future = futureVoters(facts);
-  if (voters.length === 1 && !(leaves && future.some(({ Report }) => Report !== null)))
+  if (voters.length === 1 && !(leaves && future.some(({ Report }) => Report !== null))) {
     return "this server is the only voter";
+  }
   // Autopilot shrinks three voters to two during a slow restart. That cluster still expects its third.
-  if (!leaves && voters.length + future.length < tolerantVotersMin)
+  if (!leaves && voters.length + future.length < tolerantVotersMin) {
     return "a cluster of two voters tolerates no failure";
+  }
   if (isQuorumLost(facts)) return "the quorum is already lost";
   return shutsDown && !servers.some(staysRunning) ? "all running servers are shutting down" : undefined;
 }

@@ -126,8 +126,9 @@ function localMembers({ pool, datacenter }: SurveyDeps): readonly ServerMember[]
 /** Merges gossip with Raft configurations. Gossip has the current address, which Raft dials too. */
 function knownServers(deps: SurveyDeps, configured: readonly ConfiguredServer[]): readonly SurveyedServer[] {
   const known = new Map<string, SurveyedServer>();
-  for (const { ID, Address } of configured)
+  for (const { ID, Address } of configured) {
     known.set(ID, SurveyedServer.make({ ID, Name: Address, Address, Gossip: "unknown" }));
+  }
   for (const { member, info, address } of localMembers(deps)) {
     if (member.status === "left" && !known.has(info.id)) continue;
     const server = SurveyedServer.make({
@@ -149,8 +150,9 @@ async function queryServer(
   server: SurveyedServer,
   options: SurveyOptions,
 ): Promise<SurveyedServer> {
-  if (server.ID === options.localReport?.ID)
+  if (server.ID === options.localReport?.ID) {
     return { ...server, Partial: false, Report: options.localReport };
+  }
   try {
     const response = await withTimeout(deps.clock, options.timeoutMs, () =>
       fetchReport(deps, server, options),

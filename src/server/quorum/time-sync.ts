@@ -129,8 +129,9 @@ export class TimeSync implements Disposable {
       delayMs = isKnown || leader !== undefined ? checkMs : startCheckMs;
       const isFresh =
         isKnown && term === this.#last.term && clock.monotonicMs() < this.#last.atMs + refreshMs;
-      if (leader !== undefined && leader.id !== this.#deps.ownId && !isFresh)
+      if (leader !== undefined && leader.id !== this.#deps.ownId && !isFresh) {
         await this.#follow(leader, term);
+      }
     }
   }
 

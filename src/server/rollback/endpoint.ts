@@ -11,8 +11,9 @@ export const rollbackEndpoint = endpoint({
   method: operatorCheckRollback,
   handle: async ({ consensus, pool, clock, rollbackRequests, survey }, { To }, { scope }) => {
     const level = releaseLevels.get(To || "consul");
-    if (level === undefined)
+    if (level === undefined) {
       throw new RpcError(`${codes.unknownRelease.text}: use one of ${[...releaseLevels.keys()].join(", ")}`);
+    }
     const servers = (await survey?.()) ?? [];
     await consensus.barrier();
     rollbackRequests.add(scope, level, clock.monotonicMs());

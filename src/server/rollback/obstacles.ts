@@ -21,18 +21,21 @@ interface Cluster {
 
 /** Yields the obstacles for a server of a feature level. Only `Fact` names stored objects. */
 export function* rollbackObstacles(cluster: Cluster, serverLevel: number): Iterable<RollbackObstacle> {
-  if (serverLevel === 0 && !serversFormQuorum(cluster.consensus.status()))
+  if (serverLevel === 0 && !serversFormQuorum(cluster.consensus.status())) {
     yield {
       Kind: "an external log",
       Fact: "the log is external, and Consul supports only Raft",
       Remedy: "Stop all writers, save a snapshot, and restore it into a new cluster that uses Raft.",
     };
-  for (const { kind, clause, level, remedy } of storedAdditions(cluster.store))
+  }
+  for (const { kind, clause, level, remedy } of storedAdditions(cluster.store)) {
     if (level > serverLevel) yield { Kind: kind, Fact: clause, Remedy: remedy };
+  }
   for (const { kind, clause, level } of loggedAdditions(cluster.store)) {
     const wait = `Wait, and check again: the servers compact their logs once none was written for ${quietMs / 1000} s.`;
-    if (level > serverLevel)
+    if (level > serverLevel) {
       yield { Kind: kind, Fact: clause, Remedy: compactionProblem(cluster, level) ?? wait };
+    }
   }
 }
 
@@ -74,19 +77,23 @@ export function compactionProblem(cluster: Cluster, level: number): string | und
   if (
     (level <= features.namespaces.level && namespaces.scan(store).size > 0) ||
     addedTablesInUse(store).some((added) => level <= added.level)
-  )
+  ) {
     return "The servers compact their logs once no namespace, fair lock, barrier, mirror, override, invitation, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
+  }
   // Any server can read an external log. An older one has skipped the commands, and keeps that state until it stops.
   const [older] = serversFormQuorum(consensus.status()) ? [] : liveServersBelow(pool, level);
-  if (older !== undefined)
+  if (older !== undefined) {
     return `Stop ${older.member.name}, which has skipped these commands, and start it once no obstacle remains.`;
+  }
   const live = serverMembers(pool).filter(({ member }) => member.status === "alive");
   for (const { id, address } of compactingPeers(cluster, level)) {
     const member = live.find(({ info }) => info.id === id)?.member;
-    if (member === undefined)
+    if (member === undefined) {
       return `Start the Raft peer ${address} so that it compacts its log, or remove it.`;
-    if (featureLevelOf(member) < features.logCompaction.level)
+    }
+    if (featureLevelOf(member) < features.logCompaction.level) {
       return `Upgrade or remove ${member.name}, whose release cannot compact its log on request.`;
+    }
   }
   return undefined;
 }

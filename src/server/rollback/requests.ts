@@ -14,8 +14,9 @@ export class RollbackRequests {
   /** Asks to remove the commands that a server of `serverLevel` cannot replay. */
   add(scope: Scope, serverLevel: number, nowMs: number): void {
     this.#plannedUntilMs.set(serverLevel, nowMs + requestMs);
-    for (const level of featuresInLog(scope).map((feature) => replayLevels[feature]))
+    for (const level of featuresInLog(scope).map((feature) => replayLevels[feature])) {
       if (level > serverLevel) this.#untilMs.set(level, nowMs + requestMs);
+    }
   }
 
   /** Tests whether a recent check was for a release below a feature level. */

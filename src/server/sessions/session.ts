@@ -55,8 +55,9 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   const startMs = server.clock.monotonicMs();
   if (!checkedOperation(server, request, caller)) return "";
   if (request.Op === "create" && request.Session.LockDelay > 0) requireRoomForDelays(server, caller);
-  if (request.Op === "create")
+  if (request.Op === "create") {
     checkRowSize(caller.scope, "a session", { before: null, after: request.Session });
+  }
   requireDiskSpace(server.consensus, () => request.Op === "create" && outgrows(undefined, request.Session));
   const ttlMs = checkedTtlMs(server, request.Session.TTL);
   const isFree = (id: string): boolean => sessionGet(caller.scope, id) === undefined;
@@ -79,10 +80,11 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
 /** A lock delay keeps the name of a deleted key. The end of a session cannot be refused, so its creation is. */
 function requireRoomForDelays({ lockDelays }: ServerContext, { scope }: Caller): void {
   const bytesMax = deletedNamesBytesMax(scope);
-  if ((lockDelays.bytesIn?.(scope.namespace) ?? 0) > bytesMax)
+  if ((lockDelays.bytesIn?.(scope.namespace) ?? 0) > bytesMax) {
     throw new RpcError(
       `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${bytesMax} bytes of keys in a lock delay`,
     );
+  }
 }
 
 /** Authorizes the operation. Returns false if the session to destroy does not exist. */
@@ -106,10 +108,11 @@ function checkedOperation(
         Session.ServiceChecks?.some(
           ({ Namespace }) => Namespace !== "" && foldNamespace(Namespace) !== scope.namespace,
         )
-      )
+      ) {
         throw new RpcError(
           `${codes.invalidNamespace.text}: a session can depend only on the service checks of its own namespace`,
         );
+      }
       return true;
     default:
       throw new RpcError(`Invalid session operation ${quoteGo(Op)}`);
@@ -118,8 +121,9 @@ function checkedOperation(
 
 function checkedBehavior(behavior: string): string {
   if (behavior === "") return "release";
-  if (behavior !== "release" && behavior !== "delete")
+  if (behavior !== "release" && behavior !== "delete") {
     throw new RpcError(`Invalid Behavior setting '${behavior}'`);
+  }
   return behavior;
 }
 

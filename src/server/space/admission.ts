@@ -11,6 +11,7 @@ export function requireDiskSpace(
   addsData: (isSpent: boolean) => boolean,
   bytes = 0,
 ): void {
-  if (consensus.lacksRoom?.(bytes) === true && addsData(consensus.isReserveSpent?.() === true))
+  if (consensus.lacksRoom?.(bytes) === true && addsData(consensus.isReserveSpent?.() === true)) {
     throw new RpcError(codes.shortOfSpace.text);
+  }
 }

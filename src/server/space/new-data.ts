@@ -48,8 +48,9 @@ export function addsValue(
 export function addsRows(scope: Scope, request: RegisterRequest): boolean {
   const { Node, Address, TaggedAddresses, NodeMeta: Meta, Service, Check, Checks } = request;
   if (addsRow(getNode(scope, Node), { Address, TaggedAddresses, Meta })) return true;
-  if (Service !== null && addsRow(getService(scope, Node, Service.ID || Service.Service), Service))
+  if (Service !== null && addsRow(getService(scope, Node, Service.ID || Service.Service), Service)) {
     return true;
+  }
   return [Check, ...(Checks ?? [])].some((check) => check !== null && addsCheck(scope, Node, check));
 }
 

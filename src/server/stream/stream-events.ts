@@ -153,13 +153,15 @@ export function changeEvents(
   const commits = scope.commitsSince(from);
   if (commits === undefined || hasWithheldValue(scope, commits, resumption)) return undefined;
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
-  if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node)))
+  if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node))) {
     return undefined;
+  }
   const touched = withoutUnchangedKeys(topics, commits);
   const result = changesResult(scope, commits, { ...resumption, topics: touched });
   if (result === undefined) return undefined;
-  if (authorizer.isUnlimited && !isSliced(result) && result.snapshotEvents !== undefined)
+  if (authorizer.isUnlimited && !isSliced(result) && result.snapshotEvents !== undefined) {
     return result.snapshotEvents;
+  }
   const shared = cache.current(scope);
   const key = `${from} ${keyOf(scope, touched)}`;
   return startWork(visibleEvents(result, authorizer, (units) => shared.recordRendered(key, units)));
@@ -194,8 +196,9 @@ function withoutUnchangedKeys(
 ): readonly NamedTopic[] {
   if (topics.filter(({ topic }) => topic.kind === "key").length < 2) return topics;
   const changed = new Set<string>();
-  for (const { changes } of commits)
+  for (const { changes } of commits) {
     for (const { table, key } of changes) if (table === "kvs") changed.add(key);
+  }
   return topics.filter(({ topic }) => topic.kind !== "key" || changed.has(topic.key));
 }
 
@@ -217,8 +220,9 @@ function changesResult(
     missing.map(({ topic }) => topic),
   );
   if (found === undefined) return undefined;
-  for (const [at, named] of missing.entries())
+  for (const [at, named] of missing.entries()) {
     results.set(named, shared.add(keyFrom([named]), sharedChanges(found[at] ?? [], named)));
+  }
   const parts = [...results.values()].filter((part) => part !== undefined);
   return parts.length === 1 ? parts[0] : shared.add(keyFrom(topics), mergedChanges(parts));
 }

@@ -203,8 +203,9 @@ function* visibleServiceState(
   const visible = yield* asSliced(aclFilterOf(authorizer).rows(row, { may: mayReadInstance }));
   if (visible === row) return changed;
   // Send a delete: the last readable instance may just have been removed.
-  if (visible.length === 0)
+  if (visible.length === 0) {
     return authorizer.may("service:read", changed.key) ? { ...changed, row: undefined } : undefined;
+  }
   return { ...changed, row: visible };
 }
 

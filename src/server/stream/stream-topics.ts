@@ -24,8 +24,9 @@ export interface NamedTopic {
 /** Drops repeated topics. Throws `RpcError` with a user-facing message. */
 export function parseTopics(texts: readonly ByteString[]): readonly NamedTopic[] {
   if (texts.length === 0) throw new RpcError(codes.missingTopic.text);
-  if (texts.length > streamTopicsMax)
+  if (texts.length > streamTopicsMax) {
     throw new RpcError(`${codes.tooManyTopics.text}: at most ${streamTopicsMax} in one stream`);
+  }
   const topics = [...new Set(texts)].map((text) => ({ text, topic: parseTopic(text) }));
   if (topics.length > streamOverlapMax) refuseOverlap(topics);
   return topics;
@@ -41,10 +42,11 @@ function refuseOverlap(topics: readonly NamedTopic[]): void {
       const name = foldName(displayText(text));
       spellings.set(name, (count += spellings.get(name) ?? 0));
     }
-    if (count > streamOverlapMax)
+    if (count > streamOverlapMax) {
       throw new RpcError(
         `${codes.tooManyTopics.text} cover the rows of ${quoteJson(displayText(text))}: at most ${streamOverlapMax} in one stream`,
       );
+    }
   }
 }
 
@@ -95,16 +97,18 @@ function parseTopic(text: ByteString): Topic {
   if (text.startsWith("folder:")) return { kind: "folder", prefix: rest };
   if (text.startsWith("key:") && rest !== "") return { kind: "key", key: rest };
   if (text.startsWith("checks:") && checkStates.includes(rest)) return { kind: "checks", state: rest };
-  if (text.startsWith("health:") && rest !== "")
+  if (text.startsWith("health:") && rest !== "") {
     return { kind: "health", service: displayText(rest as ByteString) };
+  }
   const [, scope, name = ""] = /^transitions(?::(service|node)\/(.+))?$/su.exec(text) ?? [];
-  if (text === "transitions" || scope !== undefined)
+  if (text === "transitions" || scope !== undefined) {
     return {
       kind: "transitions",
       service: "",
       node: "",
       ...(scope && { [scope]: displayText(name as ByteString) }),
     };
+  }
   throw new RpcError(
     `${codes.unknownTopic.text} ${quoteJson(displayText(text))}: want kv:PREFIX, folder:PREFIX, key:NAME, health:SERVICE, ` +
       `checks:${checkStates.join("|")}, transitions[:service/NAME|:node/NAME], ${words.join(", ")} or events`,

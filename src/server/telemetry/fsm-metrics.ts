@@ -59,8 +59,9 @@ export function instrumentFsm(machine: StateMachine, { clock, metrics }: Meter):
         const tookMs = clock.monotonicMs() - startMs;
         metrics.timer("raft.fsm.apply", tookMs);
         const timer = timers.get((command[0] ?? 0) & ~ignoreUnknownTypeFlag);
-        if (timer !== undefined)
+        if (timer !== undefined) {
           metrics.timer(timer.name, tookMs, labelsOf(timer.operation ?? operationOf(decoded)));
+        }
       });
     },
     decode: (command) => machine.decode(command),

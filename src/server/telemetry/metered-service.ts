@@ -120,8 +120,9 @@ export class MeteredService implements RpcService {
 
   async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
     const seen = request as SeenRequest;
-    if (seen.MinQueryIndex !== 0 || seen.RequireConsistent === true)
+    if (seen.MinQueryIndex !== 0 || seen.RequireConsistent === true) {
       return { reply: await this.call(method, request, signal), dependency: undefined };
+    }
     this.#deps.metrics.count("rpc.query");
     const startMs = this.#deps.clock.monotonicMs();
     let failure: unknown;

@@ -106,8 +106,9 @@ export class InstantConsensus implements GatedConsensus {
   }
 
   demoteServer(id: string): Promise<void> {
-    for (const [at, one] of this.#servers.entries())
+    for (const [at, one] of this.#servers.entries()) {
       if (one.id === id) this.#servers[at] = { ...one, voter: false };
+    }
     return Promise.resolve();
   }
 

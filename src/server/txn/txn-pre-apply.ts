@@ -63,8 +63,9 @@ function withMirroredKeys({ caller, request }: BoundTxn, errors: readonly TxnErr
 
 /** A logged operation reveals that its namespace exists, and can leave a receipt there, past the namespace's rate. */
 function refuseStranger({ caller: { authorizer, scope } }: Tenant): void {
-  if (scope.namespace !== "" && isStranger(authorizer, scope.namespace))
+  if (scope.namespace !== "" && isStranger(authorizer, scope.namespace)) {
     throw strangerDenied(authorizer, scope.namespace);
+  }
 }
 
 function startChecking({ server, caller }: Tenant): Checking {
@@ -82,8 +83,9 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   // A Consul server in the same cluster would apply it, and nothing authorizes it.
   if (op.Intention !== null) throw new RpcError("intention operations are not allowed in transactions");
   if (op.KV !== null) {
-    if (!kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt }))
+    if (!kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt })) {
       throw new RpcError(`failed to lock key ${quoteGoBytes(op.KV.DirEnt.Key)} due to lock delay`);
+    }
     const KV = normalizeKvOp(checking, op.KV);
     return KV === op.KV ? op : { ...op, KV };
   }

@@ -24,8 +24,9 @@ export interface BoundTxn<Request extends TxnOperations = TxnOperations> extends
 export function bindTxn<Request extends TxnOperations>(given: Tenant, request: Request): BoundTxn<Request> {
   const { enter, scope } = given.caller;
   if (enter === undefined) {
-    if (namesNamespaces(request))
+    if (namesNamespaces(request)) {
       throw new RpcError(`${codes.invalidNamespace.text}: this method takes none in its operations`);
+    }
     return bindToOne(given, request);
   }
   const Ops = (request.Ops ?? []).map((op) => ({
@@ -33,13 +34,15 @@ export function bindTxn<Request extends TxnOperations>(given: Tenant, request: R
     Namespace: namespaceText(foldNamespace(op.Namespace ?? scope.namespace)),
   }));
   const names = [...new Set(Ops.map(({ Namespace }) => Namespace))];
-  if (names.length > namespacesMax)
+  if (names.length > namespacesMax) {
     throw new RpcError(
       `${codes.invalidNamespace.text}: a transaction may use at most ${namespacesMax} namespaces`,
     );
+  }
   const first = Ops.find(isTxnWrite) ?? Ops[0];
-  if (first === undefined || names.length === 1)
+  if (first === undefined || names.length === 1) {
     return bindToOne(enter(foldNamespace(names[0] ?? scope.namespace)), withoutNamespaces(request));
+  }
   const byName = new Map(names.map((name) => [name, enter(foldNamespace(name))]));
   const tenantOf = ({ Namespace = "" }: Named): Tenant => {
     const tenant = byName.get(Namespace);

@@ -74,8 +74,9 @@ function overlapError(trees: readonly Tree[]): TxnError | undefined {
       bytes += rowBytes + Key.length + (Value?.length ?? 0);
       return bytes <= repeatedBytesMax;
     });
-    if (bytes > repeatedBytesMax)
+    if (bytes > repeatedBytesMax) {
       return { OpIndex, What: "get-tree operations overlap in too many keys: read each prefix once" };
+    }
   }
   return undefined;
 }

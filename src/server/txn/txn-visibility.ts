@@ -30,8 +30,9 @@ export function resultCheck({ tenants }: BoundTxn): (result: TxnResult) => boole
 function mayRead(authorizer: Authorizer, { KV, Node, Service, Check }: TxnResult): boolean {
   if (KV !== null) return authorizer.may("key:read", KV.Key);
   if (Node !== null) return peerAuthorizer(authorizer, Node.PeerName).may("node:read", Node.Node);
-  if (Service !== null)
+  if (Service !== null) {
     return peerAuthorizer(authorizer, Service.PeerName).may("service:read", Service.Service);
+  }
   if (Check === null) return true;
   const scopedAuthorizer = peerAuthorizer(authorizer, Check.PeerName);
   return Check.ServiceName === ""

@@ -72,8 +72,9 @@ async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> 
   const scopeOf = (op: TxnOp): Scope => txn.tenantOf(op).caller.scope;
   const { value, meta } = await blockingRead(txn, { ...request, MinQueryIndex: 0 }, () => {
     const { ops, errors } = txnPreApply(txn);
-    if (errors.length > 0)
+    if (errors.length > 0) {
       return { index: 1, value: { result: TxnResponse.make({ Errors: errors }), refused: true } };
+    }
     const masked = {
       ...request,
       Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),

@@ -21,8 +21,9 @@ export function namespaceDefaults(scope: Scope): {
 
 /** Gives a new namespace its own ACL indexes, and its first policy. */
 export function openNamespaceAcls(scope: Scope, index: number, policy: AclPolicy | null): void {
-  for (const { table } of [aclTokens, aclPolicies, aclRoles, aclAuthMethods, aclBindingRules])
+  for (const { table } of [aclTokens, aclPolicies, aclRoles, aclAuthMethods, aclBindingRules]) {
     table.touch(scope, index);
+  }
   if (policy === null) return;
   upsertEncoded(scope, aclPolicies.table, {
     row: new Encoded(AclPolicy, encodeMsgpack(AclPolicy, scope.own(policy))),

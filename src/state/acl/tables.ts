@@ -187,8 +187,9 @@ export function* tokensByExpiry(scope: Scope, isLocal: boolean): Iterable<AclTok
   const tenants = tenantTokens.scanIndex(scope, "byExpiry").withPrefix(locality)[Symbol.iterator]();
   let next = tenants.next();
   for (const [key, token] of aclTokens.table.scanIndex(scope.cluster, "byExpiry").withPrefix(locality)) {
-    for (; next.done !== true && next.value[0] < key; next = tenants.next())
+    for (; next.done !== true && next.value[0] < key; next = tenants.next()) {
       yield next.value[1].token.decode();
+    }
     yield token.decode();
   }
   for (; next.done !== true; next = tenants.next()) yield next.value[1].token.decode();

@@ -202,8 +202,9 @@ function healthEvent(transition: HealthTransition): Activity {
 function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): Activity {
   const { Kind, Index, Name, ServiceID, ConfigKind } = entry;
   const event: Draft = Object.assign(newEvent(Kind, Index, Stamp), entry);
-  if (isOverrideOp(entry.Operation) || entry.Operation === "join")
+  if (isOverrideOp(entry.Operation) || entry.Operation === "join") {
     [event.Output, event.Fields] = [entry.Fields?.[0] ?? "", null];
+  }
   event.ServiceName = Kind === "service" ? Name : "";
   event.Author = author(Stamp);
   event.subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;

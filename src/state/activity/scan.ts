@@ -22,8 +22,9 @@ export function* scanLog<Entry extends Indexed, Item>(
 ): SlicedItems<Item> {
   let start = 0;
   // Times may go back when the leader changes, so no binary search.
-  for (; start < log.length && timeOf(log.at(start)) < sinceMs; start += 1)
+  for (; start < log.length && timeOf(log.at(start)) < sinceMs; start += 1) {
     if (start % stepsPerYield === 0) yield;
+  }
   for (let at = log.length - 1; at >= start && log.at(at).Index >= fromIndex; at -= 1) {
     const item = select(log.at(at));
     if (item !== undefined) yield item;
@@ -39,8 +40,9 @@ export function* mergeNewestFirst<Item extends Indexed>(
   for (const source of sources) heads.push(yield* nextItem(source));
   for (;;) {
     let newest = 0;
-    for (let at = 1; at < heads.length; at += 1)
+    for (let at = 1; at < heads.length; at += 1) {
       if ((heads[at]?.Index ?? -1) > (heads[newest]?.Index ?? -1)) newest = at;
+    }
     const source = sources[newest];
     if (source === undefined || heads[newest] === undefined) return;
     yield heads[newest];

@@ -89,8 +89,9 @@ class Hour {
   mark(status: string, fromMs: number, toMs: number): void {
     const severity = Object.hasOwn(severities, status) ? (severities[status] as number) : critical;
     const last = Math.min(timelineIntervals.count - 1, this.#intervalOf(toMs));
-    for (let at = Math.max(0, this.#intervalOf(fromMs)); at <= last; at += 1)
+    for (let at = Math.max(0, this.#intervalOf(fromMs)); at <= last; at += 1) {
       this.severities[at] = Math.max(this.severities[at] ?? 0, severity);
+    }
   }
 
   #intervalOf(timeMs: number): number {

@@ -27,8 +27,9 @@ test("the checksByService index matches a full scan", () => {
         const index = at + 1;
         if (one.kind === "check") {
           ensureNode(store, index, Node.make({ Node: one.node }));
-          if (one.service !== "")
+          if (one.service !== "") {
             ensureService(store, index, one.node, NodeService.make({ ID: one.service, Service: "s" }));
+          }
           const named = { Node: one.node, CheckID: one.id, ServiceID: one.service };
           expect(ensureCheck(store, index, HealthCheck.make(named))).toBeUndefined();
         } else if (one.kind === "check gone") deleteCheck(store, index, one.node, one.id);
@@ -36,13 +37,14 @@ test("the checksByService index matches a full scan", () => {
         else deleteNode(store, index, one.node);
         const all = [...checks.scan(store).entries()];
         expect(checks.scanIndex(store, "byService").size).toBe(all.length);
-        for (const node of ["a", "b"])
+        for (const node of ["a", "b"]) {
           for (const id of ["", "a", "b"]) {
             const wanted = all.filter(
               ([key, row]) => key.startsWith(`${node}\u0000`) && row.ServiceID === id,
             );
             expect(checksOfService(store, node, id)).toEqual(wanted.map(([, row]) => row));
           }
+        }
       }
     }),
   );

@@ -62,8 +62,9 @@ export function* ensureCheck(
   };
   if (row.Status === "critical") yield* invalidateSessions(scope, index, row);
   if (existing !== undefined && isSameCheck(scope, existing, row)) return undefined;
-  if (existing !== undefined && existing.CheckID !== row.CheckID)
+  if (existing !== undefined && existing.CheckID !== row.CheckID) {
     checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
+  }
   putCheck(scope, index, row);
   return undefined;
 }
@@ -98,7 +99,8 @@ function* invalidateSessions(
   { Node, CheckID, ServiceID }: HealthCheck,
 ): SlicedWork<void> {
   yield* invalidateCheckSessions(scope, index, Node, CheckID);
-  if (ServiceID === "")
+  if (ServiceID === "") {
     for (const tenant of tenantsOf(scope, Node)) yield* invalidateCheckSessions(tenant, index, Node, CheckID);
+  }
   yield;
 }

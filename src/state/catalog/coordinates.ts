@@ -24,8 +24,9 @@ export function isValidCoordinate({ Coord: coord }: Coordinate): boolean {
 /** Stores the coordinates of registered nodes. Others are dropped; the node sends another update later. */
 export function updateCoordinates(scope: Scope, index: number, updates: readonly Coordinate[]): void {
   for (const update of updates) {
-    if (isValidCoordinate(update) && getNode(scope, update.Node) !== undefined)
+    if (isValidCoordinate(update) && getNode(scope, update.Node) !== undefined) {
       coordinates.put(scope, index, update);
+    }
   }
   scope.raiseIndex(coordinates.index, index);
 }

@@ -59,8 +59,9 @@ function recordTransition(scope: Scope, Index: number, before: HealthCheck, afte
   // The exporting cluster keeps the history of imported checks.
   if (scope.peerName !== "" || !isRecordingHealth(scope) || !hasSameOwner(before, after)) return;
   const { Node, CheckID, Name, ServiceID, ServiceName } = after;
-  if (ServiceID === "" && scope.namespace === "")
+  if (ServiceID === "" && scope.namespace === "") {
     for (const tenant of tenantsOf(scope, Node)) recordTransition(tenant, Index, before, after);
+  }
   const change = { From: before.Status, To: after.Status, Output: truncated(after.Output) };
   const transition = {
     Node,

@@ -20,10 +20,11 @@ test("a lookup by address equals a scan of all instances", () => {
         ensureNode(store, at + 1, Node.make({ Node: node, Address: nodeAddress }));
         ensureService(store, at + 1, node, NodeService.make({ ID, Service: "web", Address }));
       }
-      for (const wanted of addresses.slice(1))
+      for (const wanted of addresses.slice(1)) {
         expect(completeWork(instancesAtAddress(store, wanted))).toEqual(
           listInstances(store).filter(({ node, row }) => (row.Address || node.Address) === wanted),
         );
+      }
     }),
   );
 });

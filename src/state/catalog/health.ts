@@ -46,8 +46,9 @@ export function* joinHealth(lookup: ServiceLookup): SlicedWork<CheckServiceNode[
     | { readonly name: string; readonly node: Node | undefined; readonly checks: readonly HealthCheck[] }
     | undefined;
   yield* forEachRow(lookup, ({ node: name, row }) => {
-    if (last?.name !== name)
+    if (last?.name !== name) {
       last = { name, node: nodes.get(view(), name), checks: checksOfService(view(), name, "") };
+    }
     if (last.node === undefined) return;
     const own = row.ID === "" ? [] : checksOfService(view().in(row.Namespace ?? ""), name, row.ID);
     found.push({
@@ -63,8 +64,9 @@ export function* joinHealth(lookup: ServiceLookup): SlicedWork<CheckServiceNode[
 export function* rejoinHealth(lookup: ServiceLookup, reused: Reused | undefined): SlicedWork<HealthJoin> {
   const isInNodeOrder = lookup.groups.length === 1;
   const earlier = isInNodeOrder && reused !== undefined ? yield* reused.instances : undefined;
-  if (reused === undefined || earlier?.isInNodeOrder !== true)
+  if (reused === undefined || earlier?.isInNodeOrder !== true) {
     return { all: yield* joinHealth(lookup), isInNodeOrder };
+  }
   const { all } = earlier;
   const nodeAt = (at: number): string => foldName(all[at]?.Node?.Node ?? "");
   const splices: Splice[] = [];

@@ -40,8 +40,9 @@ export function* ensureNode(scope: Scope, index: number, node: Node): SlicedWork
   const problem = nodeProblem(scope, node);
   if (problem !== undefined) return new Refusal(problem);
   const sameId = node.ID === "" ? undefined : getNodeById(scope, node.ID);
-  if (sameId !== undefined && !isSameName(sameId.Node, node.Node))
+  if (sameId !== undefined && !isSameName(sameId.Node, node.Node)) {
     yield* deleteNode(scope, index, sameId.Node);
+  }
   const existing = sameId ?? getNode(scope, node.Node);
   const row: Node = { ...node, CreateIndex: existing?.CreateIndex ?? index, ModifyIndex: index };
   if (existing !== undefined && isSameNode(scope, existing, row)) return undefined;
@@ -59,8 +60,9 @@ export function* deleteNode({ partition: scope }: Scope, index: number, name: st
     yield* invalidateNodeSessions(tenant, index, name);
   }
   yield* deleteServices(scope, index, name);
-  for (const { CheckID } of checks.walkOwned(scope, foldName(name)))
+  for (const { CheckID } of checks.walkOwned(scope, foldName(name))) {
     yield* deleteCheck(scope, index, name, CheckID);
+  }
   deleteCoordinates(scope, index, name);
   nodes.delete(scope, index, foldName(name));
   markAbsent(scope, index, nodeTarget(name));
@@ -68,8 +70,9 @@ export function* deleteNode({ partition: scope }: Scope, index: number, name: st
 }
 
 function* deleteServices(scope: Scope, index: number, node: string): SlicedWork<void> {
-  for (const { row } of services.walkOwned(scope, foldName(node)))
+  for (const { row } of services.walkOwned(scope, foldName(node))) {
     yield* deleteService(scope, index, node, row.ID);
+  }
 }
 
 /** Checks that a registration stores within a turn. */
@@ -109,8 +112,9 @@ export function* register(
 
   // Everything is validated above, so none of these can fail partway.
   if (changesNode) yield* ensureNode(scope, index, node);
-  if (request.Service !== null && !isRegistered(scope, request.Node, request.Service))
+  if (request.Service !== null && !isRegistered(scope, request.Node, request.Service)) {
     ensureService(scope, index, request.Node, request.Service);
+  }
   for (const check of given) {
     yield* ensureCheck(scope, index, check);
     yield;
@@ -162,8 +166,9 @@ function nodeProblem(scope: Scope, node: Node): string | undefined {
   const sameId = getNodeById(scope, node.ID);
   if (sameId !== undefined && isSameName(sameId.Node, node.Node)) return undefined;
   const sameName = getNode(scope, node.Node);
-  if (sameName === undefined || sameName.ID === node.ID || !isSameName(sameName.Node, node.Node))
+  if (sameName === undefined || sameName.ID === node.ID || !isSameName(sameName.Node, node.Node)) {
     return undefined;
+  }
   // A node without an id may be given one, but a rename may not take it over.
   if (sameId === undefined && sameName.ID === "") return undefined;
   const health = getCheck(scope.partition, sameName.Node, gossipCheckId);
@@ -195,8 +200,9 @@ function firstCheckProblem(
       (request.Service !== null && isCheckOf(check, request.Service.ID)) ||
       getService(scope, request.Node, check.ServiceID) !== undefined;
     const problem = checkKeyProblem(scope, check) ?? (served ? undefined : codes.missingService.text);
-    if (problem !== undefined)
+    if (problem !== undefined) {
       return `failed inserting check on node ${JSON.stringify(check.Node)}: ${problem}`;
+    }
   }
   return undefined;
 }

@@ -91,8 +91,9 @@ test.each(places)(
 
 test("a frozen copy of one namespace does not serve the readers of another", () => {
   const store = new StateStore();
-  for (const name of ["a", "b"])
+  for (const name of ["a", "b"]) {
     checks.put(store.in(name), 1, HealthCheck.make({ Node: "n", CheckID: "c", ServiceID: "web" }));
+  }
   store.commit();
   for (const name of ["a", "b"]) expect(checks.all(store.in(name).frozen([]))).toHaveLength(1);
 });

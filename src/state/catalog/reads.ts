@@ -165,8 +165,9 @@ export function instancesIndex(
   query: { readonly service: string; readonly connect: boolean; readonly health: boolean },
 ): number {
   const tables = query.health ? catalogIndexes : [nodesIndex, servicesIndex];
-  if (!query.connect && hasInstances(scope.unwatched("the lookup watches its rows"), query.service))
+  if (!query.connect && hasInstances(scope.unwatched("the lookup watches its rows"), query.service)) {
     return scope.maxIndex(indexOfService(query.service)) || scope.maxIndex(...tables);
+  }
   const covering = query.connect ? connectIndexes(scope, found, query.service) : [extinctionIndex];
   const own = scope.maxIndex(...covering) || scope.maxIndex(...tables);
   if (!query.connect || !scope.hasNamespaces) return own;

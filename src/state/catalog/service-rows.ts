@@ -125,9 +125,9 @@ export function* forEachRow(
   const visitTagged = tags && ((one: ServiceRow): void => void (hasTags(one.row, tags) && visit(one)));
   for (const { namespace, group, value } of groups) {
     const owner = namespace === undefined ? view() : view().in(namespace);
-    if (count > unslicedRowsMax)
+    if (count > unslicedRowsMax) {
       yield* forEachSliced(services.walkGroup(owner, group, value), visitTagged ?? visit);
-    else services.list(owner, group, value).forEach(visitTagged ?? visit);
+    } else services.list(owner, group, value).forEach(visitTagged ?? visit);
   }
 }
 

@@ -43,14 +43,16 @@ export function ensureService(
     index,
   );
   if (existing !== undefined && isSameService(scope, existing, row)) return undefined;
-  if (existing !== undefined && existing.ID !== row.ID)
+  if (existing !== undefined && existing.ID !== row.ID) {
     services.delete(scope, index, rowKey(nodeName, existing.ID));
+  }
   if (!hasOverrides(scope)) {
     services.put(scope, index, { node: foldName(node.Node), row });
     return undefined;
   }
-  if (existing !== undefined && existing.ID !== "" && existing.Service !== row.Service)
+  if (existing !== undefined && existing.ID !== "" && existing.Service !== row.Service) {
     markAbsent(scope, index, instanceTarget(nodeName, existing));
+  }
   const instance = { node: node.Node, service: row };
   const overridden = { ...row, Weights: projectWeights(scope, index, instance) };
   services.put(scope, index, { node: foldName(node.Node), row: overridden });
@@ -81,9 +83,10 @@ export function* deleteService(
 ): SlicedWork<void> {
   const existing = getService(scope, node, serviceId);
   if (existing === undefined) return;
-  for (const check of checksOfService(scope, node, existing.ID))
+  for (const check of checksOfService(scope, node, existing.ID)) {
     if (drainedBy(scope, check) === undefined) yield* deleteCheck(scope, index, node, check.CheckID);
     else checks.delete(scope, index, rowKey(node, check.CheckID));
+  }
   scope.raiseIndex(checks.index, index);
   services.delete(scope, index, rowKey(node, existing.ID));
 

@@ -73,8 +73,9 @@ export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
   onChange: (scope, change) => {
     const { key, index } = change;
     recordRowChange(scope, change, ({ Node }) => ({ Kind: "node", Name: Node, Node }));
-    for (const tenant of [scope, ...tenantsOf(scope, key)])
+    for (const tenant of [scope, ...tenantsOf(scope, key)]) {
       tenant.defer(touchNodeServices(tenant, { index, node: key, topicOf: catalogTopics.nodesOf }));
+    }
   },
 });
 
@@ -315,11 +316,12 @@ export function checksOfService(scope: Scope, node: string, serviceId: string): 
 function touchService(scope: Scope, index: number, { Service, Kind }: NodeService): void {
   scope.raiseIndex(indexOfService(Service), index);
   // Only Consul reads this index. It is never removed, so a tenant could add any number.
-  if (scope.namespace === "")
+  if (scope.namespace === "") {
     scope.raiseIndex(
       new LastIndex(`service_kind.${Kind === "" ? "typical" : lowerName(Kind)}`, "scope"),
       index,
     );
+  }
   if (Kind !== "") scope.fire(catalogTopics.kind(Kind));
 }
 
@@ -333,10 +335,11 @@ function touchOwners(scope: Scope, index: number, check: HealthCheck): void {
   scope.fire(catalogTopics.checksIn(check.Status));
   // A node-level check can have a service name too, and is listed under it.
   scope.fire(catalogTopics.checksOf(check.ServiceName));
-  if (check.ServiceID === "")
+  if (check.ServiceID === "") {
     return scope.defer(
       touchNodeServices(scope, { index, node: check.Node, topicOf: catalogTopics.healthOf }),
     );
+  }
   const owner = getService(scope, check.Node, check.ServiceID);
   if (owner !== undefined) touchService(scope, index, owner);
   scope.fire(catalogTopics.healthOf(owner?.Service ?? check.ServiceName));
@@ -404,8 +407,9 @@ function changesServiceNames(scope: Scope, { before, after }: Change<ServiceRow>
       return missing.size === 0;
     });
   };
-  if (before === undefined || before.row.Service !== after?.row.Service)
+  if (before === undefined || before.row.Service !== after?.row.Service) {
     return [before, after].some((one) => one !== undefined && !isRedundant(one.row));
+  }
   const [was, is] = [before.row.Tags ?? [], after.row.Tags ?? []];
   const changed = [...was.filter((tag) => !is.includes(tag)), ...is.filter((tag) => !was.includes(tag))];
   return before.row.Kind !== after.row.Kind || (changed.length > 0 && !isRedundant(before.row, changed));

@@ -46,8 +46,9 @@ export interface MetadataWrite {
 export function recordLogUse({ cluster }: Scope, index: number, feature: LoggedFeature): void {
   appliedFeatures.write(cluster).add(feature).lastIndexes[feature] = index;
   const [Key, Value] = [keyOf(feature), getSystemMetadata(cluster, historyIdKey)];
-  if (Value !== undefined && getSystemMetadata(cluster, Key) !== Value)
+  if (Value !== undefined && getSystemMetadata(cluster, Key) !== Value) {
     setSystemMetadata(cluster, index, { Key, Value });
+  }
 }
 
 /** Returns the features whose commands may be in the log of a peer. */
@@ -56,10 +57,11 @@ export function featuresInLog(scope: Scope): readonly LoggedFeature[] {
     if (appliedFeatures.read(scope).has(feature)) return true;
     const marker = systemMetadata.get(scope, keyOf(feature));
     if (marker === undefined) return false;
-    if (marker.Value === compacting)
+    if (marker.Value === compacting) {
       return (
         marker.ModifyIndex > Number(getSystemMetadata(scope, compactedKeyOf(replayLevels[feature])) ?? 0)
       );
+    }
     return marker.Value === getSystemMetadata(scope, historyIdKey);
   });
 }

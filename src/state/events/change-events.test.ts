@@ -271,8 +271,9 @@ describe("subscribers of a topic", () => {
       store.commit();
     };
     commit((rows, at) => ensureNode(rows, at, Node.make({ Node: "n", Address: "10.0.0.1" })));
-    for (let one = 0; one < 100; one += 1)
+    for (let one = 0; one < 100; one += 1) {
       commit((rows, at) => ensureService(rows, at, "n", NodeService.make({ ID: `w${one}`, Service: "web" })));
+    }
     const start = index;
     for (let one = 0; one < 200; one += 1) {
       const Status = one % 2 === 0 ? "passing" : "critical";

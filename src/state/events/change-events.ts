@@ -41,19 +41,21 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
   if (topic.kind === "nodes") return nodeStateRows(scope);
   if (topic.kind === "health") return instanceRows(scope, topic.service);
   if (topic.kind === "folder") return folderRows(scope, topic.prefix);
-  if (topic.kind === "kv")
+  if (topic.kind === "kv") {
     return collectRows(kvs.scan(scope, topic.prefix).walk(topic.prefix), (row) => ({
       kind: "key",
       key: row.Key,
       row,
     }));
-  if (topic.kind === "sessions")
+  }
+  if (topic.kind === "sessions") {
     return collectRows(sessions.scan(scope).walk(""), (row) => ({
       kind: "session",
       key: row.ID,
       node: row.Node,
       row,
     }));
+  }
   if (topic.kind === "checks") {
     const { state } = topic;
     const rows = state === notPassing ? walkChecks(scope, anyFailure) : candidatesInState(scope, state);
@@ -175,8 +177,9 @@ export function respelledNodes(scope: Scope, commits: readonly Commit[]): readon
     for (const { table, key, before, after } of changes) {
       if ((table !== "nodes" && table !== "checks") || before === undefined) continue;
       const later = [after, table === "nodes" ? nodes.get(scope, key) : undefined];
-      for (const row of later)
+      for (const row of later) {
         if (row !== undefined && row.Node !== before.Node) names.add(before.Node).add(row.Node);
+      }
     }
   }
   return [...names];

@@ -48,9 +48,11 @@ export function healthEvents(
       const changed = past.instance(key);
       const service = changed && foldName(changed.service);
       if (changed !== undefined && service !== undefined) events.get(service)?.push({ index, changed });
-      for (const [name, row] of former.get(key) ?? [])
-        if (name !== service)
+      for (const [name, row] of former.get(key) ?? []) {
+        if (name !== service) {
           events.get(name)?.push({ index, changed: goneInstance(nameOf(nodeOfRowKey(key)), row) });
+        }
+      }
     }
   }
   return events;
@@ -123,11 +125,14 @@ class PastTables {
       for (const change of changes) {
         const { table, key, before } = change;
         this.#set(change, before);
-        if (table === "checks" && before !== undefined)
+        if (table === "checks" && before !== undefined) {
           addTo(this.#formerChecks, ownerKey(nodeOfRowKey(key), before.ServiceID), key);
-        if (table === "services" && this.#isWanted(before))
-          for (const id of ["", before.ID])
+        }
+        if (table === "services" && this.#isWanted(before)) {
+          for (const id of ["", before.ID]) {
             addTo(this.#formerInstances, ownerKey(nodeOfRowKey(key), id), key);
+          }
+        }
       }
     }
   }
@@ -194,8 +199,9 @@ class PastTables {
   }
 
   #set({ table, key }: RowChange, row: RowChange["after"]): void {
-    if (table === "nodes" || table === "services" || table === "checks")
+    if (table === "nodes" || table === "services" || table === "checks") {
       (this.#rows[table] as Map<string, RowChange["after"]>).set(key, row);
+    }
   }
 }
 

@@ -41,8 +41,9 @@ function* levelRows(keys: ReadonlyOrderedMap<DirEntry>, prefix: string): SlicedW
 }
 
 function rowOf(entry: DirEntry, folder: string): TopicRow {
-  if (folder === "")
+  if (folder === "") {
     return { kind: "key-state", key: entry.Key, changedKey: entry.Key, row: keyState(entry) };
+  }
   return { kind: "key-state", key: folder, changedKey: entry.Key, row: folderState(folder) };
 }
 
@@ -57,8 +58,9 @@ export function folderEvents(scope: Scope, commits: readonly Commit[], prefix: s
       if (table !== "kvs" || !changedKey.startsWith(prefix)) continue;
       const folder = folderOf(changedKey, prefix);
       const isNewOrGone = after === undefined || after.CreateIndex === index;
-      if (folder === "" || isNewOrGone)
+      if (folder === "" || isNewOrGone) {
         touched.set(folder === "" ? changedKey : folder, { index, changedKey });
+      }
     }
   }
   return [...touched].map(([key, { index, changedKey }]) => {

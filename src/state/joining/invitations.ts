@@ -67,8 +67,9 @@ export function newUseProblem(
 ): string | undefined {
   if (invitation.Used >= invitation.Uses) return "the invitation is used up";
   // ACL rules distinguish case, so another spelling would get another identity.
-  if (invitation.Node !== "")
+  if (invitation.Node !== "") {
     return invitation.Node === Node ? undefined : `the invitation is for the node "${invitation.Node}"`;
+  }
   const earlier = invitationUses.get(scope, foldName(Node));
   const isReserved =
     earlier !== undefined && isReserving(earlier, Time) && earlier.AgentAccessorID !== Replaces;

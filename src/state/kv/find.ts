@@ -22,9 +22,9 @@ export function scanKeys(
   visit: (entry: DirEntry) => boolean,
 ): void {
   const rows = kvs.scan(scope, prefix);
-  if (isLocked)
+  if (isLocked) {
     kvs.scanIndex(scope, "locked").scanPrefix(keySeparator + prefix, keySeparator + cursor, visit);
-  else rows.scanPrefix(prefix, cursor, visit);
+  } else rows.scanPrefix(prefix, cursor, visit);
 }
 
 /** Returns an entry's metadata without its value. */

@@ -47,8 +47,9 @@ export const defaultHistoryLimits = new HistoryLimits({
 
 /** Validates new limits. Returns the first problem, if any. */
 export function historyLimitsProblem({ MaxTotalBytes, Rules }: KeyHistoryLimits): string | undefined {
-  if (MaxTotalBytes < totalBytesMin || MaxTotalBytes > totalBytesMax)
+  if (MaxTotalBytes < totalBytesMin || MaxTotalBytes > totalBytesMax) {
     return `MaxTotalBytes must be between ${totalBytesMin} and ${totalBytesMax}`;
+  }
   const rules = Rules ?? [];
   if (rules.length > rulesMax) return `at most ${rulesMax} rules are allowed`;
   const seen = new Set<string>();

@@ -165,8 +165,9 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
       if (budget === undefined) {
         budget = budgetOf(this.limits, change.Key);
         // An entry from before the first change has no earlier change, and most of the scan's time goes into this map.
-        if (change.Before === null || change.Before.ModifyIndex >= firstIndex)
+        if (change.Before === null || change.Before.ModifyIndex >= firstIndex) {
           budgets.set(change.Key, budget);
+        }
       }
       const { rule } = budget;
       if (budget.index !== change.Index) budget.left -= 1;

@@ -134,8 +134,9 @@ export function* purgeHistory(
   const purged = yield* history.filter(({ Key }) => matches(Key));
   // Compacts first, so that versions beyond a byte limit do not reappear in the freed space.
   if (!skipsCompaction || (yield* byteLimitedRules(history, purged)).size > 0) yield* history.compact();
-  if (!skipsCompaction || purged.length > 0)
+  if (!skipsCompaction || purged.length > 0) {
     yield* history.replace(yield* history.filter(({ Key }) => !matches(Key)));
+  }
   yield* eraseReplaced(scope, matches);
   markChanged(scope, index);
 }

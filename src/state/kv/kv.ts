@@ -236,8 +236,9 @@ function remove(scope: Scope, index: number, entry: DirEntry): void {
   // The log may have claims that passed this item. An older server would replay them differently.
   if (entry.Item !== undefined && entry.Item.State !== "") recordLogUse(scope, index, "queue");
   markSequence(scope, index, entry.Key);
-  if (entry.Session !== "")
+  if (entry.Session !== "") {
     for (const holder of holdersOf(scope, entry.Key)) removeContender(scope, index, holder);
+  }
 }
 
 /** Visits the entries with an expiry, earliest first, until `visit` returns false. Starts after `after`, if given. */
@@ -247,6 +248,7 @@ export function kvScanExpiries(
   visit: (entry: DirEntry) => boolean,
 ): void {
   const cursor = after === undefined ? "" : expiryOf(after) + keySeparator + after.Key;
-  for (const [indexKey, entry] of kvs.scanIndex(scope, "byExpiry").entriesFrom(cursor))
+  for (const [indexKey, entry] of kvs.scanIndex(scope, "byExpiry").entriesFrom(cursor)) {
     if (indexKey !== cursor && !visit(entry)) return;
+  }
 }

@@ -35,8 +35,9 @@ export function markLogResumed(scope: Scope, index: number): void {
 /** Explains why the keys that existed at an index are unknown, if they are. */
 export function revisionProblem(scope: Scope, index: number): string | undefined {
   const { loadedIndex, resumedIndex, droppedThrough } = kvDeletionLog.read(scope);
-  if (index < resumedIndex && index !== loadedIndex)
+  if (index < resumedIndex && index !== loadedIndex) {
     return `this server has loaded a snapshot since index ${index}`;
+  }
   return index < droppedThrough ? `too many keys were deleted since index ${index}` : undefined;
 }
 
@@ -87,12 +88,13 @@ export class RevisionCursor {
     yield* forEachSliced(kvDeletionLog.read(scope).tail(isLater), ({ Key, CreateIndex }) => {
       if (CreateIndex <= index && cursor.#includes(Key)) cursor.#deleted.set(Key, Key);
     });
-    for (const changes of changeLists)
+    for (const changes of changeLists) {
       yield* forEachSliced(changes, (change) => {
         const { Key, Before } = change;
         if (Before === null || Before.ModifyIndex > index || !cursor.#includes(Key)) return;
         if (!isExpired(change, limits.ruleOf(Key), timeMs)) cursor.#replaced.set(Key, Before);
       });
+    }
     return cursor;
   }
 

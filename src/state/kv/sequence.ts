@@ -29,8 +29,9 @@ export function kvSequence(
   { DirEnt: given, IndexOffset, Delay }: TxnKVOp,
 ): DirEntry | Refusal {
   const Key = nextKey(scope, index + IndexOffset, given.Key);
-  if (Key === undefined || !isSequenceKey(given.Key, Key))
+  if (Key === undefined || !isSequenceKey(given.Key, Key)) {
     return new Refusal(`failed to extend sequence ${quoteGoBytes(given.Key)}, other keys occupy its numbers`);
+  }
   return kvSetItem(scope, index, {
     ...given,
     Key,

@@ -40,8 +40,9 @@ const tally = new Cell("tombstone-bytes", "scope", () => new Tally());
 
 function setTombstone(scope: Scope, key: string, deletedAt: number): void {
   const deletions = tombstones.write(scope);
-  if (!scope.isDefault && deletions.atOrBefore(key)?.[0] !== key)
+  if (!scope.isDefault && deletions.atOrBefore(key)?.[0] !== key) {
     tally.write(scope).bytes += overheadBytes + key.length;
+  }
   deletions.set(key, deletedAt);
 }
 
@@ -109,8 +110,9 @@ export function* kvReap(scope: Scope, reapIndex: number): SlicedWork<void> {
       shared = key.slice(0, length);
       isCovered = (rows.get(other)?.ModifyIndex ?? 0) >= deletedAt;
     }
-    if (shared !== "" && !isCovered && deletions.peak(shared) < deletedAt)
+    if (shared !== "" && !isCovered && deletions.peak(shared) < deletedAt) {
       setTombstone(scope, shared, deletedAt);
+    }
   }
 }
 

@@ -135,8 +135,9 @@ function versionsOf(current: DirEntry | null, changes: readonly KeyChange[]): Ke
     if (change.Index !== index) versions.push(versionOf(change, entry));
     ({ Before: entry, Index: index } = change);
   }
-  if (entry !== null && entry.ModifyIndex < index)
+  if (entry !== null && entry.ModifyIndex < index) {
     versions.push(versionOf({ Key: entry.Key, Index: entry.ModifyIndex, Stamp: noStamp }, entry));
+  }
   return versions;
 }
 

@@ -95,8 +95,9 @@ function findConflict(
   { Mode, Limit }: CoordinationRequest,
 ): string | undefined {
   if (active[0]?.Mode === "barrier") return "it is a barrier";
-  if (earlier !== undefined && earlier.Mode !== Mode)
+  if (earlier !== undefined && earlier.Mode !== Mode) {
     return `the session must first release its ${earlier.Mode} lock`;
+  }
   const other =
     Mode === "shared" ? active.find((row) => row.Mode === Mode && row.Limit !== Limit) : undefined;
   if (other === undefined) return undefined;

@@ -35,9 +35,11 @@ export class AcquisitionTimes {
 
   #changesAt(index: number): ReadonlyMap<string, readonly KeyChange[]> {
     const byKey = new Map<string, KeyChange[]>();
-    for (const log of this.#logs)
-      for (let at = firstFrom(log, index); at < log.length && log.at(at).Index === index; at += 1)
+    for (const log of this.#logs) {
+      for (let at = firstFrom(log, index); at < log.length && log.at(at).Index === index; at += 1) {
         getOrCreate(byKey, log.at(at).Key, () => []).push(log.at(at));
+      }
+    }
     return byKey;
   }
 }

@@ -24,8 +24,9 @@ export function arriveAtBarrier(
   const completed = parseCounter(entry.Value);
   if (completed === undefined) return conflictingUse(Key, "its value is not a number of rounds");
   if (completed >= Round) return progress("done", entry.ModifyIndex);
-  if (first.Limit !== Limit || first.Round !== Round)
+  if (first.Limit !== Limit || first.Round !== Round) {
     return conflictingUse(Key, `it awaits ${first.Limit} sessions in round ${first.Round}`);
+  }
   const earlier = getContender(scope, request);
   if (active.filter((row) => row !== earlier).length + 1 >= Limit) {
     for (const row of [...active, request]) removeContender(scope, index, row);

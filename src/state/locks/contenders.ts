@@ -121,8 +121,9 @@ export function* endContenders(
 ): SlicedWork<void> {
   for (const row of contenders.walkGroup(scope, "bySession", id)) {
     removeContender(scope, index, row);
-    if (isHolding(row) && delayMs > 0)
+    if (isHolding(row) && delayMs > 0) {
       contenders.put(scope, index, { ...row, State: "delaying", TimeoutMs: delayMs, ModifyIndex: index });
+    }
     yield;
   }
 }

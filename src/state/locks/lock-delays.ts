@@ -46,6 +46,7 @@ export function recordedLockDelays(scope: Scope): LockDelayRecord[] {
 }
 
 export function resumeLockDelays(scope: Scope): void {
-  for (const { Key, Time, DelayMs } of recordedLockDelays(scope))
+  for (const { Key, Time, DelayMs } of recordedLockDelays(scope)) {
     scope.lockDelays.start(Key, DelayMs * millisecondNs, Time);
+  }
 }

@@ -44,8 +44,9 @@ class Passages {
     this.#openings.set(id, { index, age });
     this.#idsByAge.set(age, id);
     this.#bytes += overheadBytes + id.length;
-    while (this.#bytes > bytesMax)
+    while (this.#bytes > bytesMax) {
       this.delete(must(this.#idsByAge.firstFrom(""), "counted bytes have an opening"));
+    }
   }
 
   delete(id: string): void {

@@ -19,8 +19,9 @@ test("holds what a map in insertion order holds, and a clone stays as it was", (
         model.delete(delay.Key);
         model.set(delay.Key, delay);
       }
-      while (delays.oldest !== undefined && Time - delays.oldest.Time >= delays.oldest.DelayMs)
+      while (delays.oldest !== undefined && Time - delays.oldest.Time >= delays.oldest.DelayMs) {
         delays.dropOldest();
+      }
       for (const one of model.values()) {
         if (Time - one.Time < one.DelayMs) break;
         model.delete(one.Key);

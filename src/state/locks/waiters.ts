@@ -42,10 +42,11 @@ export function conflictingUse(key: ByteString, reason: string): Refusal {
 export function newWaiter(scope: Scope, index: number, request: CoordinationRequest): Contender | Refusal {
   const { Key, Session, Mode, Limit, Round, Flags, Stamp } = request;
   const earlier = getContender(scope, request);
-  if (earlier === undefined && contenders.ownedBy(scope, escapeKey(Key)).length >= lockSessionsMax)
+  if (earlier === undefined && contenders.ownedBy(scope, escapeKey(Key)).length >= lockSessionsMax) {
     return new Refusal(
       `${codes.queueFull.text} ${quoteGoBytes(Key)}: at most ${lockSessionsMax} can hold or await it`,
     );
+  }
   return {
     Key,
     Session,

@@ -20,10 +20,12 @@ function stored(kind: string, fields: Partial<typeof Entry.zero>): StoredConfigE
 
 test("a namespace lists and counts its own entries, and the default one also the wildcard's", () => {
   const store = new StateStore();
-  for (const Namespace of ["", "*", "a", "ab"])
+  for (const Namespace of ["", "*", "a", "ab"]) {
     configEntries.put(store, 1, stored(intentions, { Name: "*", Namespace }));
-  for (const Namespace of ["", "a"])
+  }
+  for (const Namespace of ["", "a"]) {
     configEntries.put(store, 1, stored("service-defaults", { Name: "x/y", Namespace }));
+  }
   const kinds = ["", intentions, "service-defaults"];
   for (const [name, counts] of Object.entries({ "": [3, 2, 1], a: [2, 1, 1], ab: [1, 1, 0], b: [0, 0, 0] })) {
     expect(kinds.map((kind) => countOwnEntries(store.in(name), kind))).toEqual(counts);

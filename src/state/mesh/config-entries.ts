@@ -79,8 +79,9 @@ export const configEntries = new Table<
     const owner = scope.in(ownerOf(change.after ?? change.before).namespace ?? "");
     if (owner.namespace !== "" && change.index > 0) owner.raiseIndex(namespaceIndex, change.index);
     const row = change.after ?? change.before;
-    if (change.index > 0 && (row?.namespace === "*" || row?.kind === "proxy-defaults"))
+    if (change.index > 0 && (row?.namespace === "*" || row?.kind === "proxy-defaults")) {
       globalEntryChange.write(scope).index = change.index;
+    }
     recordConfigChange(owner, change);
   },
   record: { type: 22, codec: storedEntryCodec },

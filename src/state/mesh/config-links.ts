@@ -32,8 +32,9 @@ export interface WrittenLink extends ConfigLink {
 /** Assigns virtual IPs to the services that a written config entry names. */
 export function linkConfig(scope: Scope, index: number, link: WrittenLink): void {
   if (link.kind === gatewayKind) linkGateway(scope, index, link);
-  else if (namesOneService(link) && isVirtualIpEnabled(scope, virtualIpsKey))
+  else if (namesOneService(link) && isVirtualIpEnabled(scope, virtualIpsKey)) {
     assignVirtualIp(scope, index, { name: link.name, peer: "" });
+  }
   storeConfigLink(scope, index, link);
 }
 
@@ -58,8 +59,9 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
     );
     const TaggedAddresses = { ...Object.fromEntries(tagged), ...addresses };
     // Consul works on a copy, in which empty addresses are nil, and nil tags and metadata are empty.
-    if (Object.keys(TaggedAddresses).length > 0 && isSameValue(TaggedAddresses, row.TaggedAddresses))
+    if (Object.keys(TaggedAddresses).length > 0 && isSameValue(TaggedAddresses, row.TaggedAddresses)) {
       continue;
+    }
     const copy = { ...row, Tags: row.Tags ?? [], Meta: row.Meta ?? {} };
     serviceTable.put(scopeOfName(scope, name), index, {
       node,
@@ -69,8 +71,9 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
   // Consul compares these names exactly, so a gateway whose name changes case still holds its old services.
   const except = (replaced?.name ?? name) === name ? { exceptGateway: name } : {};
   for (const gone of before) {
-    if (!services.includes(gone) && !isReachable(scope, gone))
+    if (!services.includes(gone) && !isReachable(scope, gone)) {
       freeVirtualIp(scope, index, { name: gone, peer: "", ...except });
+    }
   }
 }
 

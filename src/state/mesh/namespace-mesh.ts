@@ -19,18 +19,20 @@ export function* removeNamespaceEntries(scope: Scope, index: number): SlicedWork
 /** Frees the namespace's virtual IPs. Call it after the scope is discarded, when no instance holds them. */
 export function* freeNamespaceVirtualIps(scope: Scope, index: number): SlicedWork<void> {
   for (const { Service } of virtualIps.scan(scope).walk("")) {
-    if (Service.ServiceName.Namespace === scope.namespace)
+    if (Service.ServiceName.Namespace === scope.namespace) {
       freeVirtualIp(scope.peer(Service.Peer), index, {
         name: joinName(Service.ServiceName),
         peer: Service.Peer,
       });
+    }
     yield;
   }
 }
 
 /** Returns an entry of another namespace that routes to this one. Its chain might not compile without it. */
 export function findRouteInto(scope: Scope): StoredConfigEntry | undefined {
-  for (const [, row] of configEntries.scanIndex(scope, "byTarget").withPrefix(`${scope.namespace}/`))
+  for (const [, row] of configEntries.scanIndex(scope, "byTarget").withPrefix(`${scope.namespace}/`)) {
     if (row.namespace !== scope.namespace) return row;
+  }
   return undefined;
 }

@@ -23,8 +23,9 @@ type Given = Partial<NodeService> & { readonly Service: string };
 /** Builds a store with virtual IPs enabled, and mutation helpers. */
 function world() {
   const store = new StateStore();
-  for (const key of [virtualIpsKey, gatewayVirtualIpsKey])
+  for (const key of [virtualIpsKey, gatewayVirtualIpsKey]) {
     setSystemMetadata(store, 0, { Key: key, Value: "true" });
+  }
   let index = 1;
   const put = (given: Given): string | undefined => {
     ensureNode(store, (index += 1), Node.make({ Node: given.Service, Address: "10.0.0.1" }));

@@ -200,8 +200,9 @@ export function virtualIpProblem(scope: Scope, service: NodeService): string | u
     (freeVirtualIps.get(scope, "counter")?.offset ?? 0) + 1 === offsetEnd &&
     !freeVirtualIps.has(scope, "freed");
   const name = qualify(scope.namespace, connectTarget(service) ?? "");
-  if (!isLast || name === "" || virtualIps.has(scope, keyOf({ name, peer: service.PeerName })))
+  if (!isLast || name === "" || virtualIps.has(scope, keyOf({ name, peer: service.PeerName }))) {
     return undefined;
+  }
   return "failed updating virtual IP: cannot allocate any more unique service virtual IPs";
 }
 
@@ -217,8 +218,9 @@ export function withVirtualIps(scope: Scope, index: number, service: NodeService
     service.Kind !== gatewayKind ||
     service.PeerName !== "" ||
     !isVirtualIpEnabled(scope, gatewayVirtualIpsKey)
-  )
+  ) {
     return result;
+  }
   const linked = configLinks.get(
     scope,
     linkKey(gatewayKind, qualify(scope.namespace, service.Service)),
@@ -289,8 +291,9 @@ export function freeVirtualIp(
 export function releaseVirtualIps(scope: Scope, index: number, gone: NodeService): void {
   const isOutside = gone.Kind === "" && !gone.Connect.Native && gone.Service !== consulService;
   const names = scope.namespace === "" ? [gone.Service] : [gone.Service, connectTarget(gone) ?? ""];
-  for (const name of names)
+  for (const name of names) {
     freeVirtualIp(scope, index, { name: qualify(scope.namespace, name), peer: gone.PeerName, isOutside });
+  }
 }
 
 /** Tests if an instance, a config entry, a terminating gateway or, outside `default`, a proxy keeps an address. */

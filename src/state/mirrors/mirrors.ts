@@ -96,8 +96,9 @@ export function noteKeyChange(scope: Scope, index: number, key: string): void {
   for (const mirror of rows.values()) {
     if (!storedRowCovers(mirror, key)) continue;
     const { Generation, AdvanceIndex } = mirror.Progress;
-    if (isRunning(mirror) && Generation !== index && AdvanceIndex !== index)
+    if (isRunning(mirror) && Generation !== index && AdvanceIndex !== index) {
       mirrors.put(scope, index, restarted(mirror, index));
+    }
     return;
   }
 }

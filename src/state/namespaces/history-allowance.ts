@@ -56,6 +56,7 @@ export function exceedsHistoryAllowance(scope: Scope): boolean {
 
 /** Cuts each history above its allowance to half of it, which amortizes the scan. */
 export function* shrinkHistories(scope: Scope, index: number): SlicedWork<void> {
-  for (const history of histories)
+  for (const history of histories) {
     if (isExcessive(scope, history)) yield* history.shrink(scope, index, allowanceOf(scope, history) / 2);
+  }
 }

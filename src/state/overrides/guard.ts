@@ -32,7 +32,7 @@ export function* endangeredServices(
 ): SlicedWork<readonly EndangeredService[]> {
   const drained = new Set<NodeService>();
   const losses = new Map<string, { readonly tenant: Scope; readonly name: string; readonly rank: number }>();
-  for (const target of targets)
+  for (const target of targets) {
     for (const [tenant, service] of instancesAt(scope, target)) {
       yield;
       drained.add(service);
@@ -41,6 +41,7 @@ export function* endangeredServices(
       const rank = rankOf(tenant, target.Node, service);
       if (rank > (losses.get(key)?.rank ?? 0)) losses.set(key, { tenant, name: service.Service, rank });
     }
+  }
   const endangered: EndangeredService[] = [];
   for (const { tenant, name, rank } of losses.values()) {
     let isCovered = false;

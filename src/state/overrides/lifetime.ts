@@ -29,14 +29,16 @@ export function markAbsent(scope: Scope, index: number, target: OverrideTarget):
   const RetainedUntil = stamp?.Time ? stamp.Time + overrideLimits.absentMs : 0;
   storeOverride(scope, index, { ...record, OwnerWeights: null, IsAbsent: true, RetainedUntil });
   const group = target.ServiceID === "" ? "absentNodes" : "absentInstances";
-  if (overrides.scanIndex(scope, group).size > overrideLimits.absentRecords)
+  if (overrides.scanIndex(scope, group).size > overrideLimits.absentRecords) {
     scope.defer(evictOldest(scope, { index, Time: stamp?.Time ?? 0 }, group));
+  }
 }
 
 export function markNodePresent(scope: Scope, index: number, Node: string): void {
   const record = hasOverrides(scope) ? getOverride(scope, nodeTarget(Node)) : undefined;
-  if (record !== undefined)
+  if (record !== undefined) {
     storeOverride(scope.partition, index, { ...record, Node, IsAbsent: false, RetainedUntil: 0 });
+  }
 }
 
 interface Moment extends Pick<ChangeStamp, "Time"> {

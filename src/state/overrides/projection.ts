@@ -117,8 +117,9 @@ function projectInstance(scope: Scope, index: number, stored: Instance): void {
   const node = getNode(scope, stored.node)?.Node ?? stored.node;
   const service = registeredService(scope, node, stored.service.ID) ?? stored.service;
   const Weights = projectWeights(scope, index, { node, service });
-  if (!isSameValue(Weights, stored.service.Weights))
+  if (!isSameValue(Weights, stored.service.Weights)) {
     services.put(scope, index, { node: foldName(node), row: { ...service, Weights, ModifyIndex: index } });
+  }
   projectDrain(scope, index, { node, service });
 }
 
@@ -132,9 +133,11 @@ export function* instancesAt(
     if (service !== undefined) yield [scope, service];
     return;
   }
-  for (const tenant of [scope.partition, ...tenantsOf(scope, target.Node)])
-    for (const { row } of services.walkOwned(tenant, foldName(target.Node)))
+  for (const tenant of [scope.partition, ...tenantsOf(scope, target.Node)]) {
+    for (const { row } of services.walkOwned(tenant, foldName(target.Node))) {
       if (row.ID !== "") yield [tenant, row];
+    }
+  }
 }
 
 /** Updates the instances and sidecars of targets whose settings have changed. */
@@ -150,8 +153,9 @@ export function* projectTargets(
       projectInstance(tenant, index, { node: target.Node, service });
       yield;
     }
-    if (target.ServiceID !== "")
+    if (target.ServiceID !== "") {
       proxyGroups.add(foldName(target.ServiceName) + keySeparator + foldName(target.Node));
+    }
     yield;
   }
   for (const group of proxyGroups) {

@@ -125,10 +125,11 @@ export function writePeering(
     ModifyIndex: index,
   };
   const secrets = SecretsRequest === null ? undefined : nextSecrets(scope, row, SecretsRequest);
-  if (secrets instanceof Refusal)
+  if (secrets instanceof Refusal) {
     return new Refusal(
       `failed to write peering establishment secret: failed to write peering secret: ${secrets.text}`,
     );
+  }
   if (!isPeeringLive(row)) peeringSecrets.delete(scope, index, row.ID.toLowerCase());
   peerings.put(scope, index, row);
   if (secrets !== undefined) peeringSecrets.put(scope, 0, secrets);
@@ -138,16 +139,18 @@ export function writePeering(
 /** Marks a peering as terminated after the peer deleted it. Ignores unknown ids. */
 export function terminatePeering(scope: Scope, index: number, id: string): void {
   const existing = getPeeringById(scope, id).value;
-  if (existing !== undefined)
+  if (existing !== undefined) {
     peerings.put(scope, index, { ...existing, State: peeringState.terminated, ModifyIndex: index });
+  }
 }
 
 /** Removes a peering that is marked for deletion. */
 export function deletePeering(scope: Scope, index: number, name: string): Refusal | undefined {
   const existing = getPeering(scope, name).value;
   if (existing === undefined) return undefined;
-  if (isPeeringLive(existing))
+  if (isPeeringLive(existing)) {
     return new Refusal("cannot delete a peering without first marking for deletion");
+  }
   peerings.delete(scope, index, name.toLowerCase());
   const imported = scope.peer(name);
   if (nodes.scan(imported).size === 0) imported.discard();
@@ -162,8 +165,9 @@ export function writeTrustBundle(
 ): Refusal | undefined {
   if (bundle === null || bundle.PeerName === "") return new Refusal("missing peer name");
   const existing = getPeering(scope, bundle.PeerName).value;
-  if (existing === undefined)
+  if (existing === undefined) {
     return new Refusal(`cannot write peering trust bundle for unknown peering ${bundle.PeerName}`);
+  }
   if (existing.State === peeringState.deleting) return new Refusal(deletingText);
   const PeerCAPems = (bundle.RootPEMs ?? []).map((pem) => (pem.endsWith("\n") ? pem : `${pem}\n`));
   peerings.put(scope, index, { ...existing, PeerCAPems, ModifyIndex: index });
@@ -200,14 +204,16 @@ function shapeProblem(given: Peering): string | undefined {
 
 function newProblem(scope: Scope, given: Peering): string | undefined {
   const sameId = getPeeringById(scope, given.ID).value;
-  if (sameId !== undefined)
+  if (sameId !== undefined) {
     return `A peering already exists with the ID ${quoteGo(given.ID)} and a different name ${quoteGo(sameId.Name)}`;
+  }
   return isPeeringLive(given) ? undefined : "cannot create a new peering marked for deletion";
 }
 
 function changeProblem(existing: Peering, given: Peering): string | undefined {
-  if (isDialer(given) !== isDialer(existing))
+  if (isDialer(given) !== isDialer(existing)) {
     return `Cannot switch peering dialing mode from ${isDialer(existing)} to ${isDialer(given)}`;
+  }
   if (given.ID.toLowerCase() === existing.ID.toLowerCase()) return undefined;
   return `${codes.peeringNameTaken.text} ${quoteGo(given.Name)} and a different ID ${quoteGo(existing.ID)}`;
 }
@@ -243,13 +249,15 @@ function nextSecrets(
   const row = { PeerID, Establishment: null, Stream: null };
   if (isDialer(peering)) {
     // The accepting peer generated the secret and ensures that it is unique.
-    if (Establish === null)
+    if (Establish === null) {
       return new Refusal("invalid request type when persisting stream secret for dialing peer");
+    }
     return { ...row, Stream: streamSecrets(given, "") };
   }
   if (Establish !== null) return new Refusal("an accepting peer should not have called Establish RPC");
-  if (PromotePending === null && !isSecretFree(scope, given))
+  if (PromotePending === null && !isSecretFree(scope, given)) {
     return new Refusal("peering secret is already in use, retry the operation");
+  }
   const before = getPeeringSecrets(scope, PeerID);
   const establishment = before?.Establishment?.SecretID ?? "";
   const pending = before?.Stream?.PendingSecretID ?? "";
@@ -258,12 +266,15 @@ function nextSecrets(
     return { ...row, Establishment: { SecretID: given }, Stream: before?.Stream ?? null };
   }
   if (ExchangeSecret !== null) {
-    if (before === undefined)
+    if (before === undefined) {
       return new Refusal("cannot exchange peering secret: no known secrets for peering");
-    if (establishment === "")
+    }
+    if (establishment === "") {
       return new Refusal("invalid establishment secret: peering was already established");
-    if (establishment !== ExchangeSecret.EstablishmentSecret)
+    }
+    if (establishment !== ExchangeSecret.EstablishmentSecret) {
       return new Refusal("invalid establishment secret");
+    }
     return { ...row, Stream: streamSecrets(active, given) };
   }
   if (before === undefined) return new Refusal("cannot promote pending secret: no known secrets for peering");

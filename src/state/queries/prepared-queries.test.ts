@@ -51,8 +51,9 @@ function queryOf(number: number, given: Given): PreparedQuery {
 
 function storeWith(...queries: readonly Given[]): StateStore {
   const store = new StateStore();
-  for (const [at, given] of queries.entries())
+  for (const [at, given] of queries.entries()) {
     expect(preparedQuerySet(store, at + 1, queryOf(at, given))).toBeUndefined();
+  }
   return store;
 }
 

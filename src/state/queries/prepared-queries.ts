@@ -116,8 +116,9 @@ function nameProblem(scope: Scope, given: PreparedQuery): string | undefined {
   const isOther = (owner: StoredQuery | undefined): boolean =>
     owner !== undefined && owner.query.ID.toLowerCase() !== id;
   if (given.Name !== "") {
-    if (isOther(preparedQueries.find(scope, "byName", lowerName(given.Name))))
+    if (isOther(preparedQueries.find(scope, "byName", lowerName(given.Name)))) {
       return `name '${given.Name}' aliases an existing query name`;
+    }
   } else if (isTemplate(given) && isOther(preparedQueries.find(scope, "byTemplateName", ""))) {
     return "a query template with an empty name already exists";
   }
@@ -141,6 +142,7 @@ export function preparedQueryDelete(scope: Scope, index: number, id: string): Re
 
 /** Deletes the queries tied to a session. */
 export function deleteSessionQueries(scope: Scope, index: number, session: string): void {
-  for (const { query } of preparedQueries.list(scope, "bySession", session.toLowerCase()))
+  for (const { query } of preparedQueries.list(scope, "bySession", session.toLowerCase())) {
     preparedQueryDelete(scope, index, query.ID);
+  }
 }

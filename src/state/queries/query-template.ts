@@ -68,8 +68,9 @@ export class QueryTemplate {
         return text;
       });
       const regexp = Regexp === "" ? undefined : GoRegexp.compile(Regexp);
-      if (regexp !== undefined && "problem" in regexp)
+      if (regexp !== undefined && "problem" in regexp) {
         return new TemplateProblem(`Bad Regexp: ${regexp.problem}`);
+      }
       const baseScope = scopeOf({ query, regexp }, query.Name, "");
       const renders = new Map<string, Render>();
       mapStrings(query.Service, (path, text) => {

@@ -66,8 +66,9 @@ export function endClaim(
   const settings = queueSettings.get(scope, prefix);
   const maxStalls = settings?.MaxStalls ?? 0;
   const counted = end === "stalled" && maxStalls === 0 ? sessionEnded : end;
-  if (typeof counted === "object")
+  if (typeof counted === "object") {
     return { item: failedItem(scope, entry, { failure: counted, settings }), lockIndex: entry.LockIndex };
+  }
   recordLogUse(scope, index, "queue-claim");
   return {
     item: counted === "stalled" ? stalledItem(scope, entry, maxStalls) : entry.Item,
@@ -91,8 +92,9 @@ function failedItem(
 ): QueueItem | undefined {
   const item = { ...(entry.Item ?? QueueItem.zero), Reason: failure.reason };
   const nowMs = commandTimeMs(scope);
-  if (settings !== undefined && settings.MaxAttempts > 0 && entry.LockIndex >= settings.MaxAttempts)
+  if (settings !== undefined && settings.MaxAttempts > 0 && entry.LockIndex >= settings.MaxAttempts) {
     return { ...item, State: "dead", Since: nowMs };
+  }
   const delayMs = failure.delayMs ?? (settings === undefined ? 0 : backoffMsOf(settings, entry.LockIndex));
   if (delayMs > 0) return { ...item, State: "delayed", DueAt: nowMs + delayMs };
   // Without a history, the entry stays as Consul would store it.

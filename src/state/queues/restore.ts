@@ -19,12 +19,15 @@ export function restoresItems({ Ops }: TxnOperations): boolean {
 export function restoreProblem({ Key, LockIndex, Item }: DirEntry): string | undefined {
   if (parentOfSequenceKey(Key) === undefined) return "only a sequence key can be restored as a queue item";
   if (Item?.State !== "delayed" && Item?.State !== "dead") return 'Item.State must be "delayed" or "dead"';
-  if ((Item.State === "delayed") !== (Item.DueAt !== 0))
+  if ((Item.State === "delayed") !== (Item.DueAt !== 0)) {
     return "a delayed item needs a DueAt, and a dead letter takes none";
-  if ([Item.DueAt, Item.Since].some((timeMs) => timeMs < 0 || timeMs > timeMsMax))
+  }
+  if ([Item.DueAt, Item.Since].some((timeMs) => timeMs < 0 || timeMs > timeMsMax)) {
     return "the times of an item must be in the years 1970 to 9999";
-  if (Math.max(LockIndex, Item.Stalls - 1) > attemptsCeiling)
+  }
+  if (Math.max(LockIndex, Item.Stalls - 1) > attemptsCeiling) {
     return `an item can have at most ${attemptsCeiling} attempts, and one stall more`;
+  }
   return limitReason(Item.Reason) === Item.Reason ? undefined : "Item.Reason is too long";
 }
 

@@ -49,8 +49,9 @@ function* dueItems(scope: Scope, timeMs: number): Iterable<DirEntry> {
 export function wakeItems(scope: Scope, index: number, timeMs: number): number {
   const { entries: due } = takeBatch(dueItems(scope, timeMs));
   const countBefore = withheldCount(scope);
-  for (const entry of due)
+  for (const entry of due) {
     kvSetItem(scope, index, { ...entry, Item: { ...(entry.Item ?? QueueItem.zero), State: "", DueAt: 0 } });
+  }
   assert(withheldCount(scope) === countBefore - due.length, "each woken item ends its delay (WQ7)");
   return due.length;
 }

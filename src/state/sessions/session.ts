@@ -63,8 +63,9 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
   for (const checkId of checkIds(given)) {
     const check = getCheck(scope, given.Node, checkId);
     if (check === undefined) return new Refusal(`Missing check '${checkId}' registration`);
-    if (check.Status === "critical" && !followsSession(check, given))
+    if (check.Status === "critical" && !followsSession(check, given)) {
       return new Refusal(`Check '${checkId}' is in critical state`);
+    }
   }
   const session: Session = {
     ...scope.own(given),
@@ -73,8 +74,9 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
     ModifyIndex: index,
   };
   sessions.put(scope, index, session);
-  for (const check of checksFollowing(scope, session))
+  for (const check of checksFollowing(scope, session)) {
     if (check.Status !== "passing") setSessionCheck(scope, index, { ...check, Status: "passing" });
+  }
   return session;
 }
 
@@ -119,8 +121,9 @@ function* endAll(scope: Scope, index: number, ids: SessionIds): SlicedWork<void>
 /** Fails the checks that follow the last session of a name. Returns the sessions that depend on them. */
 function failFollowers(scope: Scope, index: number, { Node, Name }: Session): readonly SessionIds[] {
   const checks = checksFollowing(scope, { Node, Name }).filter(({ Status }) => Status !== "critical");
-  if (checks.length === 0 || nodeSessions(scope, Node).sessions.some((other) => other.Name === Name))
+  if (checks.length === 0 || nodeSessions(scope, Node).sessions.some((other) => other.Name === Name)) {
     return [];
+  }
   for (const check of checks) setSessionCheck(scope, index, { ...check, Status: "critical" });
   return checks.map(({ CheckID }) => sessions.walkGroup(scope, "byCheck", ownerKey(Node, CheckID)));
 }
@@ -133,9 +136,9 @@ function* end(scope: Scope, index: number, session: Session): SlicedWork<void> {
   yield* endContenders(scope, index, { id, delayMs: Math.ceil(delayNs / millisecondNs) });
   const delayed: ByteString[] = [];
   for (const { Key: key } of kvs.walkGroup(scope, "bySession", id)) {
-    if (session.Behavior === "delete" && holdersOf(scope, key).length === 0)
+    if (session.Behavior === "delete" && holdersOf(scope, key).length === 0) {
       asSessionEnd(scope, () => kvDelete(scope, index, key));
-    else kvRelease(scope, index, key);
+    } else kvRelease(scope, index, key);
     if (delayNs > 0) {
       stampLockDelay(scope, key, delayNs);
       delayed.push(key);

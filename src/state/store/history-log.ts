@@ -87,8 +87,9 @@ export abstract class HistoryLog<Entry> {
     const found: Entry[] = [];
     for (let start = 0; start < length; start += perYield) {
       if (start > 0) yield;
-      for (let at = start; at < Math.min(length, start + perYield); at += 1)
+      for (let at = start; at < Math.min(length, start + perYield); at += 1) {
         if (matches(entries[at] as Entry)) found.push(entries[at] as Entry);
+      }
     }
     return found;
   }

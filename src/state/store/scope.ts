@@ -268,8 +268,9 @@ export class Scope implements ScopeName {
   /** Never lowers an index, since a snapshot restores rows in key order. */
   raiseIndex(last: LastIndex, index: number): void {
     // The first write of a command needs no lookup.
-    if (index > this.#storage.index || index > this.owning(last.level).#storedIndex(last.name))
+    if (index > this.#storage.index || index > this.owning(last.level).#storedIndex(last.name)) {
       this.setIndex(last, index);
+    }
   }
 
   deleteIndex({ name, level }: LastIndex): void {
@@ -361,8 +362,9 @@ export class Scope implements ScopeName {
   /** Adds a change to the change log at the commit. A KV change also wakes the readers of its key and prefixes. */
   logChange(change: RowChange): void {
     const { peerName, namespace } = this;
-    if (peerName === "")
+    if (peerName === "") {
       this.#storage.pending?.add(namespace === "" ? change : { ...change, namespace }, this.#prefix);
+    }
   }
 
   /** Only `StateStore.copyOf` calls it. */

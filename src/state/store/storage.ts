@@ -133,8 +133,9 @@ export class Storage {
     const copy = new Storage(this.lockDelays, new ChangeLog(), new Retention());
     copy.copyFrom(this, ids);
     copy.#isFrozen = true;
-    if (copy.peers.size + copy.namespaces.size === this.peers.size + this.namespaces.size)
+    if (copy.peers.size + copy.namespaces.size === this.peers.size + this.namespaces.size) {
       this.#frozenCopy = copy;
+    }
     return copy;
   }
 

@@ -378,8 +378,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     const data = owner.writeSlot(this.#slot);
     const keys = yield* mapSliced(rows, key);
     const isPlain = unique === undefined && onChange === undefined;
-    if (!isPlain || !(yield* data.rows.load(keys, rows)))
+    if (!isPlain || !(yield* data.rows.load(keys, rows))) {
       return yield* forEachSliced(rows, (row) => this.put(owner, record?.indexOf?.(row) ?? 0, row));
+    }
     let index = 0;
     for (const [at, after] of rows.entries()) {
       this.#reindex(owner, data, { key: keys[at] as string, index, before: undefined, after });
@@ -417,8 +418,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     for (const [name, valueOf] of Object.entries<(row: Row) => string | undefined>(this.spec.unique ?? {})) {
       const value = valueOf(row);
       const holder = value === undefined ? undefined : this.#entries(scope, name, value).get(value);
-      if (holder !== undefined && this.spec.key(holder) !== this.spec.key(row))
+      if (holder !== undefined && this.spec.key(holder) !== this.spec.key(row)) {
         this.delete(scope, index, this.spec.key(holder));
+      }
     }
   }
 
@@ -441,8 +443,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   #reindex(scope: Scope, data: TableData<Row>, { key, before, after }: Change<Row>): void {
     const { bytesOf } = this.spec;
-    if (bytesOf !== undefined)
+    if (bytesOf !== undefined) {
       data.bytes += (after === undefined ? 0 : bytesOf(after)) - (before === undefined ? 0 : bytesOf(before));
+    }
     for (const index of this.#secondaryList) {
       const former = valuesOf(index, before);
       const current = valuesOf(index, after);

@@ -189,16 +189,19 @@ export class WatchRegistry {
     if (topics.size > 0) for (const name of topics) change(this.#topics, name, fire);
     if (indexes.size > 0) for (const name of indexes) change(this.#indexes, name, fire);
     if (kvKeys.size > 0) for (const key of kvKeys) change(this.#keys, key, fire);
-    if (kvPrefixes.size > 0)
-      for (const prefix of kvPrefixes)
+    if (kvPrefixes.size > 0) {
+      for (const prefix of kvPrefixes) {
         if (change(this.#prefixes, prefix, fire)) this.#countLength(prefix.length, by);
+      }
+    }
   }
 
   /** Fires everything that depends on the topics, keys or last indexes. */
   fire(topics: ReadonlySet<string>, kvKeys: ChangedKeys, indexes: readonly string[] = []): void {
     this.#renewGrowing();
-    if (this.#first !== undefined && this.#first.size + this.#first.#indexes.size > 0)
+    if (this.#first !== undefined && this.#first.size + this.#first.#indexes.size > 0) {
       this.#first.fire(topics, kvKeys, indexes);
+    }
     let due = collect(this.#topics.get(anyChangeTopic), undefined);
     if (this.#indexes.size > 0) for (const name of indexes) due = collect(this.#indexes.get(name), due);
     if (topics.size > 0) for (const name of topics) due = collect(this.#topics.get(name), due);
@@ -207,8 +210,9 @@ export class WatchRegistry {
         due = collect(this.#keys.get(key), due);
         for (const length of this.#prefixLengths.keys()) {
           // The empty prefix is that of the default namespace.
-          if (length === 0 ? !hasScopePrefix(key) : length <= key.length)
+          if (length === 0 ? !hasScopePrefix(key) : length <= key.length) {
             due = collect(this.#prefixes.get(key.slice(0, length)), due);
+          }
         }
       }
     }
@@ -224,8 +228,9 @@ export class WatchRegistry {
 
   #fireMatching({ topics, indexes }: ChangeLookup, keySets: readonly KeyLookup[]): void {
     const due = new Set<Fire>();
-    for (const [name, set] of this.#topics)
+    for (const [name, set] of this.#topics) {
       if (name === anyChangeTopic || topics.has(name)) collect(set, due);
+    }
     for (const [name, set] of this.#indexes) if (indexes.has(name)) collect(set, due);
     for (const keys of keySets) {
       for (const [key, set] of this.#keys) if (keys.has(key)) collect(set, due);
@@ -245,8 +250,9 @@ export class WatchRegistry {
     this.#renewGrowing();
     this.#first?.fireScope(id);
     const due = new Set<Fire>();
-    for (const map of [this.#topics, this.#keys, this.#prefixes, this.#indexes])
+    for (const map of [this.#topics, this.#keys, this.#prefixes, this.#indexes]) {
       for (const [name, set] of map) if (name.startsWith(id)) collect(set, due);
+    }
     for (const fire of due) fire();
   }
 
@@ -255,8 +261,9 @@ export class WatchRegistry {
     this.#renewGrowing();
     this.#first?.fireAll();
     const due = new Set<Fire>(this.#onReplaced);
-    for (const map of [this.#topics, this.#keys, this.#prefixes])
+    for (const map of [this.#topics, this.#keys, this.#prefixes]) {
       for (const set of map.values()) collect(set, due);
+    }
     for (const fire of due) fire();
   }
 

@@ -31,8 +31,9 @@ export function* txnNode(
       return found === undefined ? new Refusal(`node ${name} doesn't exist`) : [txnResult({ Node: found })];
     }
     case "cas":
-      if (casHolds(getNode(scope, Node.Node), Node.ModifyIndex))
+      if (casHolds(getNode(scope, Node.Node), Node.ModifyIndex)) {
         return afterCas(scope, yield* setNode(scope, index, Node), () => storedNode(scope, Node));
+      }
       return new Refusal(`failed to set node ${name}, ${codes.staleIndex.text}`);
     case "set":
       return yield* setNode(scope, index, Node);
@@ -68,8 +69,9 @@ export function* txnService(
     case "set":
       return setService(scope, index, op);
     case "delete-cas":
-      if (found?.ModifyIndex !== Service.ModifyIndex)
+      if (found?.ModifyIndex !== Service.ModifyIndex) {
         return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
+      }
       yield* deleteService(scope, index, node, Service.ID);
       return [];
     case "delete":
@@ -91,14 +93,16 @@ export function* txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheck
     case "get":
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Check: found })];
     case "cas":
-      if (casHolds(found, Check.ModifyIndex))
+      if (casHolds(found, Check.ModifyIndex)) {
         return afterCas(scope, yield* setCheck(scope, index, op), () => storedCheck(scope, Check));
+      }
       return new Refusal(`failed to set ${subject}, ${codes.staleIndex.text}`);
     case "set":
       return yield* setCheck(scope, index, op);
     case "delete-cas":
-      if (found?.ModifyIndex !== Check.ModifyIndex)
+      if (found?.ModifyIndex !== Check.ModifyIndex) {
         return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
+      }
       yield* deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
     case "delete":

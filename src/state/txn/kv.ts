@@ -66,10 +66,12 @@ function txnKvRead(
     case "check-not-exists":
       return entry === undefined ? [] : new Refusal(`key ${key} exists`);
     case "check-session":
-      if (entry === undefined)
+      if (entry === undefined) {
         return new Refusal(`${codes.sessionCheckWithoutKey.text}, key ${key} doesn't exist`);
-      if (entry.Session === DirEnt.Session || getContender(scope, DirEnt)?.State === "holding")
+      }
+      if (entry.Session === DirEnt.Session || getContender(scope, DirEnt)?.State === "holding") {
         return withoutValue(entry);
+      }
       return new Refusal(
         `${codes.sessionCheckFailed.text} for key ${key}, current session ${quoteGo(entry.Session)} != ${quoteGo(DirEnt.Session)}`,
       );

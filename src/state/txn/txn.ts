@@ -102,8 +102,9 @@ function* applyAll(
   const removals: (() => boolean)[] = [];
   for (const one of ops) {
     const { Service: op } = one;
-    if (op?.Verb.startsWith("delete") === true)
+    if (op?.Verb.startsWith("delete") === true) {
       removals.push(watchRemoval(selectScope(scopes, one).peer(op.Service.PeerName), op.Node, op.Service.ID));
+    }
   }
   const ran = yield* runAll(ops, run);
   const isUncommitted = ran.Errors === null && removals.some((fails) => fails());
@@ -164,8 +165,9 @@ function applyOne(scope: Scope, index: number, op: TxnOp): MaybeSliced<Outcome> 
 function* endSession(scope: Scope, index: number, op: NonNullable<TxnOp["Session"]>): SlicedWork<Outcome> {
   const failed = "failed to delete session:";
   if (op.Verb !== "delete") return new Refusal(`${failed} unknown Session verb ${quoteGo(op.Verb)}`);
-  if (sessionGet(scope, op.Session.ID) === undefined)
+  if (sessionGet(scope, op.Session.ID) === undefined) {
     return new Refusal(`${failed} failed deleting session: not found`);
+  }
   yield* sessionDestroy(scope, index, op.Session.ID);
   return [];
 }

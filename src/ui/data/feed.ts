@@ -127,8 +127,9 @@ export class Feed {
     if (event.kind === "here" || this.#state.kind !== "live") this.#send({ kind: "live" });
     if (event.kind === "change") {
       const { change } = event;
-      for (const { topics, batcher } of this.#members.values())
+      for (const { topics, batcher } of this.#members.values()) {
         if (topics.has(change.topic)) batcher.take(change);
+      }
     } else if (isFirst || event.isReset) {
       for (const [tab, { topics }] of this.#members) tab.send({ kind: "here", topics: [...topics] });
     }

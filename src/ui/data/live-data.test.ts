@@ -116,8 +116,9 @@ describe.each([
     const shown = fixture.openTab().data.open(source);
     let leftCount = 2;
     fixture.agent.deliver = (reply) => {
-      if (fixture.agent.requests.at(-1)?.startsWith("GET /v1/kv/") !== true || leftCount === 0)
+      if (fixture.agent.requests.at(-1)?.startsWith("GET /v1/kv/") !== true || leftCount === 0) {
         return Promise.resolve(reply);
+      }
       leftCount -= 1;
       return new Promise(() => undefined);
     };

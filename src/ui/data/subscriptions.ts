@@ -165,8 +165,9 @@ export class Subscriptions {
       case "state": {
         const wasUnreachable = this.#status.peek().state.kind === "failure";
         this.#status.value = message;
-        if (wasUnreachable && message.state.kind !== "failure")
+        if (wasUnreachable && message.state.kind !== "failure") {
           for (const one of this.#subscribers) one.reconnected();
+        }
         return;
       }
       case "here":

@@ -68,8 +68,9 @@ export class ValueStore<T> {
   /** Marks the value as no longer updated, but keeps it. */
   markStale(): void {
     const state = this.#state.peek();
-    if (state.isCurrent)
+    if (state.isCurrent) {
       this.#state.value = { ...state, isCurrent: false, asOfMs: this.freshness.peek().asOfMs };
+    }
   }
 
   clear(): void {

@@ -89,8 +89,9 @@ function ToOwnNamespace(): null {
   const own = useLive(login).value.value?.Namespace ?? "";
   useEffect(() => {
     const { datacenter, route } = router.address.peek();
-    if (own !== "" && own !== "default" && route.page !== "loginEnd")
+    if (own !== "" && own !== "default" && route.page !== "loginEnd") {
       location.replace(router.hrefIn(datacenter, route, own) + location.search);
+    }
   }, [own]);
   return null;
 }

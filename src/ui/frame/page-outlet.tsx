@@ -84,8 +84,9 @@ function useRestoredScroll(entry: HistoryEntry, isShown: boolean): void {
       observer.disconnect();
       done.abort();
     };
-    for (const type of ["wheel", "pointerdown", "keydown"])
+    for (const type of ["wheel", "pointerdown", "keydown"]) {
       addEventListener(type, stop, { signal: done.signal });
+    }
     return stop;
   }, [entry, isShown]);
 }

@@ -84,6 +84,7 @@ export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
 
 /** Loads the pages that an outage needs, so that they open even after the agent has stopped. */
 export async function prefetchPages(): Promise<void> {
-  for (const entry of [overview, services, service, instance, nodes, node, cluster, activity])
+  for (const entry of [overview, services, service, instance, nodes, node, cluster, activity]) {
     await entry.load();
+  }
 }

@@ -87,8 +87,9 @@ export function renderAddress({ datacenter, route }: Address): string {
 function renderRoute(route: Exclude<Route, { readonly page: "loginEnd" }>): string {
   if (route.page === "folder") return route.prefix === "" ? "kv" : `kv/${encodeKey(route.prefix)}`;
   if (route.page === "key") return `kv/${encodeKey(route.key)}/edit`;
-  if (route.page === "newKey")
+  if (route.page === "newKey") {
     return route.prefix === "" ? "kv/create" : `kv/${encodeKey(route.prefix)}/create`;
+  }
   if (route.page === "unknown") return route.path;
   const names: Readonly<Record<string, string>> = route;
   return patterns[route.page].replace(/\{(\w+)\}/gu, (_, name: string) => encodeName(names[name] ?? ""));
@@ -131,8 +132,9 @@ function matched(
 function parseKeyRoute(rest: string): Route {
   if (rest === "create") return { page: "newKey", prefix: "" };
   if (rest.endsWith("/edit")) return { page: "key", key: decodeKey(rest.slice(0, -"/edit".length)) };
-  if (rest.endsWith("/create"))
+  if (rest.endsWith("/create")) {
     return { page: "newKey", prefix: decodeKey(rest.slice(0, -"/create".length)) };
+  }
   return { page: "folder", prefix: decodeKey(rest === "" || rest.endsWith("/") ? rest : `${rest}/`) };
 }
 

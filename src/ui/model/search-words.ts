@@ -36,8 +36,9 @@ export function parseSearch(text: string, names: readonly string[]): readonly Se
     const values = [...rest.matchAll(alternativePattern)].map(([, one = ""], at) => {
       const value = one.toLowerCase();
       // An alternative may repeat the field name: `tag:a OR tag:b`.
-      if (isName)
+      if (isName) {
         return unquoted(at > 0 && value.startsWith(known + sign) ? value.slice(known.length + 1) : value);
+      }
       return (at === 0 ? known + sign : "") + unquoted(value);
     });
     return {

@@ -18,11 +18,12 @@ export function LineDifference({
 }): JSX.Element {
   usePageStyle(linesStyle);
   const lines = diffLines(before.split("\n"), after.split("\n")).flatMap(({ added, removed, value }) => {
-    if (added || removed)
+    if (added || removed) {
       return value.map((line) => ({
         kind: added ? "added" : "removed",
         line: `${added ? "+" : "−"} ${line}`,
       }));
+    }
     const isLong = value.length > 2 * contextLineCount + 1;
     const shown = isLong
       ? [...value.slice(0, contextLineCount), "…", ...value.slice(-contextLineCount)]

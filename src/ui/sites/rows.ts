@@ -77,8 +77,9 @@ export function narrowRows(rows: readonly SiteRow[], query: URLSearchParams): re
 /** Returns the sorted values of each label. */
 export function labelValues(rows: readonly SiteRow[]): readonly (readonly [string, readonly string[]])[] {
   const values = new Map<string, Set<string>>();
-  for (const [name, value] of rows.flatMap(({ labels }) => Object.entries(labels)))
+  for (const [name, value] of rows.flatMap(({ labels }) => Object.entries(labels))) {
     getOrCreate(values, name, () => new Set()).add(value);
+  }
   return [...values.keys()].sort().map((name) => [name, [...(values.get(name) ?? [])].sort()]);
 }
 

@@ -54,8 +54,9 @@ export function findLegacyTokens(records: Iterable<TokenRecord>): readonly Legac
 /** Counts the token records that `findLegacyTokens` skips. */
 export function countUnreadableTokens(records: Iterable<TokenRecord>): number {
   let count = 0;
-  for (const record of records)
+  for (const record of records) {
     if (isTokenType(record.type) && storedTokens([record]).length === 0) count += 1;
+  }
   return count;
 }
 

@@ -22,24 +22,29 @@ describe("an operation agrees with its RPC", () => {
     expect(kind === "write").toBe(method !== "GET" && !readsByPost.has(name));
     const inherited = servedBy(binding.method);
     // An operation states a trait only where it differs from its method's.
-    for (const trait of ["permissions", "tenancy"] as const)
+    for (const trait of ["permissions", "tenancy"] as const) {
       if (trait in binding) expect(operation[trait]).not.toEqual(inherited[trait]);
+    }
     if (binding.cache !== undefined) expect(binding.cache.method.name).toBe(binding.method.name);
     expect(binding.cache !== undefined).toBe("cached" in (operation.query ?? {}));
-    if (method === "GET" && "dc" in (operation.query ?? {}))
+    if (method === "GET" && "dc" in (operation.query ?? {})) {
       expect(request.zero).toHaveProperty("Datacenter");
-    if (method === "GET" && !("dc" in (operation.query ?? {})))
+    }
+    if (method === "GET" && !("dc" in (operation.query ?? {}))) {
       expect(request.zero).not.toHaveProperty("Datacenter");
+    }
     if (binding.hasParser) return;
 
     const inputs = Object.values(binding.request ?? {});
     const variables: readonly string[] = path.match(/\{\w+\}/gu) ?? [];
     const used = new Set(inputs.filter((input) => typeof input === "string" && input.startsWith("{")));
-    if (inputs.every((input) => typeof input === "string") || used.size > 0)
+    if (inputs.every((input) => typeof input === "string") || used.size > 0) {
       expect(used).toEqual(new Set(variables));
+    }
     const { body } = operation;
-    if (body === undefined || inputs.includes("body") || isOpaqueContent(body) || isUnionContent(body))
+    if (body === undefined || inputs.includes("body") || isOpaqueContent(body) || isUnionContent(body)) {
       return;
+    }
     expect(Object.keys(request.zero)).toEqual(expect.arrayContaining(Object.keys(body.zero as object)));
   });
 });

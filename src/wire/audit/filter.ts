@@ -41,9 +41,10 @@ export class AuditFilter {
 
   wants(operation: string, endpoint: string): boolean {
     if (this.#methods.size > 0 && !this.#methods.has(operation.toLowerCase())) return false;
-    if (endpoint !== this.#lastEndpoint)
+    if (endpoint !== this.#lastEndpoint) {
       this.#keepsLast =
         this.#rules.find(({ prefix }) => endpoint.startsWith(prefix))?.keeps ?? this.#keepsOthers;
+    }
     this.#lastEndpoint = endpoint;
     return this.#keepsLast;
   }

@@ -41,9 +41,11 @@ export function dampingRule({
 /** Returns the first validation error, or `undefined`. */
 export function dampingProblem(damping: CheckDamping): string | undefined {
   const { halfLifeMs, maxHoldMs, suppress, reuse } = dampingRule(damping);
-  if ([halfLifeMs, maxHoldMs].some((ms) => ms < 1000 || ms > durationMaxMs))
+  if ([halfLifeMs, maxHoldMs].some((ms) => ms < 1000 || ms > durationMaxMs)) {
     return "Damping.HalfLife and Damping.MaxHold must be from 1s to 24h";
-  if (reuse < 0 || reuse >= suppress)
+  }
+  if (reuse < 0 || reuse >= suppress) {
     return `Damping.ReuseThreshold (${reuse}) must be positive and below Damping.SuppressThreshold (${suppress})`;
+  }
   return undefined;
 }

@@ -44,10 +44,12 @@ export function contentHash(service: AgentService, version: HashVersion = "1.16"
 function hashOf<T>(codec: Codec<T>, value: T, version: HashVersion): Hash64 {
   const form = must(codec.form, "user-visible fields must have a schema");
   if (form.kind === "struct") return value === null ? nothing : hashStruct(form, value as Fields, version);
-  if (form.kind === "list")
+  if (form.kind === "list") {
     return inOrder(((value ?? []) as unknown[]).map((one) => hashOf(form.item, one, version)));
-  if (form.kind === "map")
+  }
+  if (form.kind === "map") {
     return hashEntries((value ?? {}) as Fields, (one) => hashOf(form.item, one, version));
+  }
   return form.kind === "int" ? hashInteger(BigInt(value as number)) : hashAny(value as JsonValue);
 }
 
@@ -70,8 +72,9 @@ function hashStruct({ name, members }: StructForm, value: Fields, version: HashV
 
 function hashEntries<T>(entries: Readonly<Record<string, T>>, hashItem: (item: T) => Hash64): Hash64 {
   let hash = zeroHash;
-  for (const [key, item] of Object.entries(entries))
+  for (const [key, item] of Object.entries(entries)) {
     hash = xor64(hash, fnv64Pair(hashText(key), hashItem(item)));
+  }
   return hash;
 }
 

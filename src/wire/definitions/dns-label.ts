@@ -7,10 +7,12 @@ const labelBytesMax = 63;
 export function dnsLabelWarning(name: string): string | undefined {
   const prefix = "will not be discoverable via DNS due to";
   // Consul's pattern accidentally allows a backslash. Kept for compatibility.
-  if (/[^A-Za-z0-9\\-]/u.test(name))
+  if (/[^A-Za-z0-9\\-]/u.test(name)) {
     return `${prefix} invalid characters. Valid characters include all alpha-numerics and dashes.`;
-  if (name.length > labelBytesMax)
+  }
+  if (name.length > labelBytesMax) {
     return `${prefix} it being too long. Valid lengths are between 1 and ${labelBytesMax} bytes.`;
+  }
   return undefined;
 }
 

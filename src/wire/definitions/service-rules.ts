@@ -43,8 +43,9 @@ export function weightsProblem(weights: Weights | null): string | undefined {
   if (weights === null) return undefined;
   if (weights.Passing < 1) return "Passing must be greater than 0";
   if (weights.Warning < 0) return "Warning must be greater or equal than 0";
-  if (weights.Passing > uint16Max || weights.Warning > uint16Max)
+  if (weights.Passing > uint16Max || weights.Warning > uint16Max) {
     return "DNS Weight must be between 0 and 65535";
+  }
   return undefined;
 }
 
@@ -60,8 +61,9 @@ function localProblems(service: NodeService): string[] {
     ...(gatewayKinds.includes(service.Kind) ? gatewayProblems(service) : []),
     ...sidecarProblems(service),
   ];
-  if (service.Connect.Native && lacksPortAndSocket(service))
+  if (service.Connect.Native && lacksPortAndSocket(service)) {
     problems.push("Port or SocketPath must be set for a Connect native service.");
+  }
   return problems;
 }
 
@@ -119,18 +121,22 @@ function upstreamProblems({ Upstreams: upstreams }: ConnectProxyConfig): string[
 /** Returns the first error of an upstream, ignoring conflicts with others. */
 function upstreamProblem(upstream: Upstream): string | undefined {
   const { DestinationName: name, LocalBindPort: port, LocalBindSocketPath: socket } = upstream;
-  if (!upstreamTypes.includes(upstream.DestinationType))
+  if (!upstreamTypes.includes(upstream.DestinationType)) {
     return `unknown upstream destination type: ${quoteGo(upstream.DestinationType)}`;
+  }
   if (name === "") return "upstream destination name cannot be empty";
   // It only carries defaults for a transparent proxy, and has no listener.
   if (upstream.CentrallyConfigured) return destinationPortProblem(upstream);
   if (name === wildcard) return "upstream destination name cannot be a wildcard";
-  if (upstream.DestinationPeer !== "" && upstream.Datacenter !== "")
+  if (upstream.DestinationPeer !== "" && upstream.Datacenter !== "") {
     return "upstream cannot specify both destination peer and datacenter";
-  if (port === 0 && socket === "")
+  }
+  if (port === 0 && socket === "") {
     return "upstream local bind port or local socket path must be defined and nonzero";
-  if (port !== 0 && socket !== "")
+  }
+  if (port !== 0 && socket !== "") {
     return "only one of upstream local bind port or local socket path can be defined and nonzero";
+  }
   return destinationPortProblem(upstream);
 }
 
@@ -141,8 +147,9 @@ function destinationPortProblem({
 }: Upstream): string | undefined {
   if (DestinationPort === "") return undefined;
   if (DestinationPeer !== "") return "upstream cannot specify both destination peer and destination port";
-  if (DestinationType === "prepared_query")
+  if (DestinationType === "prepared_query") {
     return "upstream of a prepared query cannot specify a destination port";
+  }
   return portNameProblem("upstream destination port", DestinationPort);
 }
 
@@ -189,10 +196,12 @@ function exposeProblems({ Expose: expose }: ConnectProxyConfig): string[] {
 function gatewayProblems(service: NodeService): string[] {
   const { Kind: kind, Proxy: proxy } = service;
   const problems: string[] = [];
-  if (service.Port === 0 && !portlessKinds.includes(kind))
+  if (service.Port === 0 && !portlessKinds.includes(kind)) {
     problems.push(`Port must be non-zero for a ${kind}`);
-  if (service.Connect.SidecarService !== null)
+  }
+  if (service.Connect.SidecarService !== null) {
     problems.push(`A ${kind} cannot have a sidecar service defined`);
+  }
   const given = {
     DestinationServiceName: proxy.DestinationServiceName !== "",
     DestinationServiceID: proxy.DestinationServiceID !== "",
@@ -201,16 +210,18 @@ function gatewayProblems(service: NodeService): string[] {
     LocalServiceSocketPath: proxy.LocalServiceSocketPath !== "",
     Upstreams: (proxy.Upstreams ?? []).length > 0,
   };
-  for (const [name, isGiven] of Object.entries(given))
+  for (const [name, isGiven] of Object.entries(given)) {
     if (isGiven) problems.push(`The Proxy.${name} configuration is invalid for a ${kind}`);
+  }
   return problems;
 }
 
 function sidecarProblems({ Connect: { SidecarService: sidecar } }: NodeService): string[] {
   if (sidecar === null) return [];
   const problems: string[] = [];
-  if (sidecar.ID !== "")
+  if (sidecar.ID !== "") {
     problems.push("A SidecarService cannot specify an ID as this is managed by the agent");
+  }
   if (sidecar.Connect !== null && sidecar.Connect.SidecarService !== null) {
     problems.push("A SidecarService cannot have a nested SidecarService");
   }

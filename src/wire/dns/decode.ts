@@ -75,8 +75,9 @@ export function decodeMessage(bytes: Uint8Array): DnsMessage {
           subnet: subnetOf(bytes, start, at),
         };
         highCode = bytes[end + 4] ?? 0;
-      } else
+      } else {
         records.push({ name, ttl: u32(bytes, end + 4), data: decodeData(bytes, { type, start, end: at }) });
+      }
     }
     return records;
   };
@@ -166,8 +167,9 @@ function decodeSubnet(option: Uint8Array): ClientSubnet {
   const family = u16(option, 0);
   const bitsMax = [0, 32, 128][family];
   const [sourceBits = 0, scopeBits = 0] = option.subarray(2, 4);
-  if (bitsMax === undefined || sourceBits > bitsMax || (scopeBits > bitsMax && family !== 0))
+  if (bitsMax === undefined || sourceBits > bitsMax || (scopeBits > bitsMax && family !== 0)) {
     throw new DecodeError("dns: a client subnet of a wrong size");
+  }
   return { family, sourceBits, scopeBits, address: option.slice(4, 4 + bitsMax / 8) };
 }
 

@@ -69,8 +69,9 @@ class Encoder {
     this.#u16(authority.length);
     this.#u16(additional.length + (edns === undefined ? 0 : 1));
     for (const question of questions) this.#question(question);
-    for (const section of [answers, authority, additional])
+    for (const section of [answers, authority, additional]) {
       for (const record of section) this.#record(record);
+    }
     if (edns !== undefined) this.#edns(edns, message.rcode);
     return this.#bytes.slice(0, this.#length);
   }
@@ -127,8 +128,9 @@ class Encoder {
       case "SOA":
         this.#name(data.primary, true);
         this.#name(data.mailbox, true);
-        for (const value of [data.serial, data.refresh, data.retry, data.expire, data.minTtl])
+        for (const value of [data.serial, data.refresh, data.retry, data.expire, data.minTtl]) {
           this.#u32(value);
+        }
         return undefined;
       case "other":
         return this.#raw(data.bytes);
@@ -174,16 +176,18 @@ class Encoder {
         this.#raw(bytes);
         rest = rest.slice(label.length + 1) || ".";
       }
-      if (this.#length - start >= nameBytesMax)
+      if (this.#length - start >= nameBytesMax) {
         throw new DnsEncodeError("dns: a name is longer than 255 bytes");
+      }
     }
     return this.#u8(0);
   }
 
   #ascii(text: string): void {
     this.#reserve(text.length);
-    for (let index = 0; index < text.length; index += 1)
+    for (let index = 0; index < text.length; index += 1) {
       this.#bytes[this.#length + index] = text.charCodeAt(index);
+    }
     this.#length += text.length;
   }
 

@@ -6,8 +6,9 @@ const framed = [1, 0, 0, 0, 0, 0, 0, 2, 104, 105, 2, 0, 0, 0, 0, 0, 0, 0, 2, 0, 
 function read(bytes: readonly number[], pieceBytes: number): string {
   let text = "";
   const output = new CommandOutput((some) => (text += new TextDecoder().decode(some)));
-  for (let at = 0; at < bytes.length; at += pieceBytes)
+  for (let at = 0; at < bytes.length; at += pieceBytes) {
     output.push(Uint8Array.from(bytes.slice(at, at + pieceBytes)));
+  }
   return text;
 }
 

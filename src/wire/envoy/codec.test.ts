@@ -80,8 +80,9 @@ describe("Envoy API messages", () => {
       "per_connection_buffer_limit_bytes",
       "track_cluster_stats",
     ];
-    for (const name of [...fieldNames, "metadata", "typed_extension_protocol_options", "respect_dns_ttl"])
+    for (const name of [...fieldNames, "metadata", "typed_extension_protocol_options", "respect_dns_ttl"]) {
       expect(errorOf({ [name]: 'hunter2 "quoted"' })).toMatch(/ a text$/u);
+    }
     expect(errorOf({ lb_policy: "ROUND" })).toEndWith('"ROUND"');
     expect(errorOf({ connect_timeout: "5 sec" })).toEndWith('"5 sec"');
   });

@@ -96,8 +96,9 @@ function wrapUnknownTypes(
     return { changed, value: items };
   }
   const { "@type": type, ...rest } = value;
-  if (typeof type === "string" && registry.getMessage(type.slice(type.lastIndexOf("/") + 1)) === undefined)
+  if (typeof type === "string" && registry.getMessage(type.slice(type.lastIndexOf("/") + 1)) === undefined) {
     return { changed: true, value: { "@type": typedStruct, type_url: type, value: rest } };
+  }
   const members = Object.entries(value).map(([name, one]) => [name, inner(one)] as const);
   return { changed, value: Object.fromEntries(members) };
 }

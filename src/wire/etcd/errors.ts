@@ -62,7 +62,8 @@ const known: readonly (readonly [pattern: RegExp, failure: EtcdFailure, advice: 
 export function statusError(endpoint: string, { status, text }: { status: number; text: string }): EtcdError {
   const [, failure, advice] = known.find(([pattern]) => pattern.test(text)) ?? [];
   if (failure !== undefined) return new EtcdError(failure, `etcd at ${endpoint}: ${text}; ${advice}`);
-  if (status === grpcStatus.unimplemented)
+  if (status === grpcStatus.unimplemented) {
     return new EtcdError("setup", `${endpoint} does not serve the etcd v3 API: ${text}`);
+  }
   return new EtcdError("unavailable", `etcd at ${endpoint}: ${text}`);
 }

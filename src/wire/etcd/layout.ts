@@ -130,8 +130,9 @@ function text(object: unknown, name: string): string {
 
 function count(object: unknown, name: string): number {
   const value = member(object, name);
-  if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
+  if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0) {
     throw new DecodeError(`${name} is not a natural number`);
+  }
   return value;
 }
 

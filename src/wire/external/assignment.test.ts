@@ -35,8 +35,9 @@ test("shares are even, and a new monitor moves only its own", () => {
   const before = owners(["a1", "a2", "a3"]);
   const after = owners(["a4", "a3", "a2", "a1"]);
   expect(after.filter((owner, at) => owner !== "a4" && owner !== before[at])).toEqual([]);
-  for (const name of ["a1", "a2", "a3", "a4"])
+  for (const name of ["a1", "a2", "a3", "a4"]) {
     expect(Math.abs(after.filter((owner) => owner === name).length - 500)).toBeLessThan(75);
+  }
 });
 
 test("a check goes to a monitor that may reach its address", () => {

@@ -70,12 +70,14 @@ export function* assignChecks(
     if (hasEsm) return unassigned("consul-esm holds its leader lock, so agents stand back");
     if (all.length === 0) return unassigned(`no running agent has ${setting} and a sufficient token`);
     const willing = all.filter(({ meta }) => isLeased || (node !== undefined && hasMeta(node, meta)));
-    if (willing.length === 0)
+    if (willing.length === 0) {
       return unassigned(`the node lacks the metadata ${JSON.stringify(all[0]?.meta)}`);
+    }
     const host = hostOf(probe);
     const able = parseIp(host) === undefined ? willing : willing.filter(({ isAllowed }) => isAllowed(host));
-    if (able.length === 0)
+    if (able.length === 0) {
       return unassigned(`${host} is not in any agent's external_checks.allowed_networks`);
+    }
     const hash = hashOf(checkKey(check));
     const winner = able.reduce((best, one) => (mix(hash ^ one.hash) > mix(hash ^ best.hash) ? one : best));
     return { ...candidate, monitor: winner.name, reason: "" };

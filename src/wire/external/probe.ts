@@ -19,8 +19,9 @@ export interface NetworkProbe {
 
 /** Returns the network probe of a definition, or the reason why it has none. */
 export function probeOf(definition: HealthCheckDefinition): NetworkProbe | string {
-  if (isScript(definition) || definition.OSService !== "")
+  if (isScript(definition) || definition.OSService !== "") {
     return "script, Docker and OS service checks never run as external checks";
+  }
   const [kind, field] = targetFields.find(([, name]) => definition[name] !== "") ?? [];
   if (kind === undefined) return "the check's definition has no HTTP, TCP, GRPC, UDP or H2PING target";
   return { kind, target: definition[field] };

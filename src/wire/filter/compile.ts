@@ -175,8 +175,9 @@ function valueFor({ value, selector }: Match, kind: Primitive): string | number 
 
 function regexpOf({ value }: Match): GoRegexp {
   const regexp = GoRegexp.compile(value);
-  if ("problem" in regexp)
+  if ("problem" in regexp) {
     throw new FilterError(`Failed to compile regular expression ${quoteGo(value)}: ${regexp.problem}`);
+  }
   return regexp;
 }
 

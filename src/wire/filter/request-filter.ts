@@ -100,8 +100,9 @@ export function parseBounded(text: string): BoundedFilter {
   if (text.length > lengthMax) throw new FilterSizeError(`The filter is longer than ${lengthMax} characters`);
   const expression = parseFilter(text);
   const comparisons = comparisonsOf(expression);
-  if (comparisons.length > comparisonsMax)
+  if (comparisons.length > comparisonsMax) {
     throw new FilterSizeError(`The filter has more than ${comparisonsMax} comparisons`);
+  }
   let parts = 0;
   for (const { operator, value } of comparisons) {
     if (operator === "matches") parts += costOf(value);

@@ -32,10 +32,12 @@ export function decodeRemoval(payload: Uint8Array | null): Removal {
     CheckID = "",
     Namespace = "",
   } = (scoped ?? { ...plain, Namespace: "" }) as Record<string, unknown>;
-  if (typeof ServiceID !== "string" || typeof CheckID !== "string")
+  if (typeof ServiceID !== "string" || typeof CheckID !== "string") {
     throw new DecodeError("IDs must be strings");
-  if (typeof Namespace !== "string" || namespaceNameProblem(namespaceText(Namespace)) !== undefined)
+  }
+  if (typeof Namespace !== "string" || namespaceNameProblem(namespaceText(Namespace)) !== undefined) {
     throw new DecodeError("invalid namespace");
+  }
   return {
     ServiceID: ServiceID.toWellFormed(),
     CheckID: CheckID.toWellFormed(),

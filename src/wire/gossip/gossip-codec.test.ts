@@ -267,8 +267,9 @@ describe.each([
       if (key !== undefined) {
         const nonce = bytesOf(hex).slice(1, 13);
         const fixed = { ...security, encryption: encryption(bytesOf(key), nonce) };
-        if (!isSingleCompound)
+        if (!isSingleCompound) {
           expect(hexOf(new PacketCodec(() => fixed).encode(parts, { crc }))).toBe(hex ?? "");
+        }
       }
     },
   );

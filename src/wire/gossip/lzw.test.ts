@@ -91,8 +91,9 @@ test("the decoder keeps using a full table without a clear code", () => {
     Array.from({ length: size }, (_, bit) => (code >> bit) & 1),
   );
   const bytes = new Uint8Array(Math.ceil(bits.length / 8));
-  for (const [index, bit] of bits.entries())
+  for (const [index, bit] of bits.entries()) {
     bytes[index >> 3] = (bytes[index >> 3] ?? 0) | (bit << (index & 7));
+  }
   expect(Buffer.from(lzwDecode(bytes, limit))).toEqual(
     Buffer.from(Uint8Array.from({ length: 5000 }, (_, i) => i & 0xff)),
   );

@@ -81,8 +81,9 @@ export class PacketCodec {
       if (compressed.length < bytes.length) bytes = compressed;
     }
     if (crc) bytes = encodeCrc(bytes);
-    if (encryption !== undefined && verifyOutgoing)
+    if (encryption !== undefined && verifyOutgoing) {
       bytes = encrypt(encryption, bytes, { aad: labelBytes(label) });
+    }
     return label === "" ? bytes : joinBytes([labelHeader(label), bytes]);
   }
 
@@ -114,8 +115,9 @@ function withoutLabel(packet: Uint8Array, label: string): Uint8Array | string {
         ? "missing message type byte"
         : "cannot decode label; packet has been truncated";
     }
-    if (found.label !== label)
+    if (found.label !== label) {
       return `discarding packet with unacceptable label ${JSON.stringify(found.label)}`;
+    }
     return packet.subarray(found.bytes);
   } catch (error) {
     return textOf(error);

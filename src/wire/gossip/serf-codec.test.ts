@@ -66,8 +66,9 @@ describe("serf vectors", () => {
   });
 
   test("filters, tags and coordinates", () => {
-    for (const name of ["filter node", "filter tag"])
+    for (const name of ["filter node", "filter tag"]) {
       expect(hex(serfCodec.encodeFilter(serfCodec.decodeFilter(named(name))))).toBe(hex(named(name)));
+    }
     const tags = named("tags (node meta) v3+");
     expect(serfCodec.decodeTags(tags)).toEqual({ role: "node" });
     expect(hex(serfCodec.encodeTags({ role: "node" }))).toBe(hex(tags));

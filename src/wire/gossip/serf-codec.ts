@@ -77,8 +77,9 @@ export const serfCodec: SerfCodec = {
   decodeFilter,
   encodeCoordinate: (value) => prefixed(coordinateVersion, CoordinatePoint, value),
   decodeCoordinate: (payload) => {
-    if (payload[0] !== coordinateVersion)
+    if (payload[0] !== coordinateVersion) {
       throw new DecodeError(`Unsupported ping version: ${String(payload[0])}`);
+    }
     return CoordinatePoint.decode(new MsgpackReader(payload, 1));
   },
 };

@@ -211,8 +211,9 @@ function parseHeaderSizes(bytes: Uint8Array): { readonly nodes: number; readonly
   }
   const { Nodes, UserStateLen } = PushPullHeader.decode(reader);
   if (Nodes > nodeCountMax) throw new DecodeError(`an exchange of ${Nodes} nodes`);
-  if (UserStateLen > streamBytesMax)
+  if (UserStateLen > streamBytesMax) {
     throw new DecodeError(`an exchange with ${UserStateLen} bytes of user state`);
+  }
   return { nodes: Nodes, userBytes: UserStateLen };
 }
 

@@ -61,8 +61,9 @@ export class VersionGate {
     assert((audience === "agents") === (agents !== undefined), "the caller lists an audience of agents");
     const older = agents?.filter((agent) => featureLevelOf(agent) < level) ?? this.serversBelow(level);
     if (older.length === 0) return undefined;
-    if (audience === "agents" || audience === "live-servers")
+    if (audience === "agents" || audience === "live-servers") {
       return older.find(({ status }) => status === "alive")?.name;
+    }
     if (audience !== "peers" || this.#replica === undefined) return older[0]?.name;
     const peers = new Set(this.#replica.peers().map(({ id }) => id));
     return older.find(({ tags }) => peers.has(tags["id"] ?? ""))?.name;
@@ -94,10 +95,11 @@ export class VersionGate {
     const isLogged = marker !== undefined && replica?.hasApplied(marker) === true;
     if (isLogged && audience === "until-logged") return undefined;
     const older = this.findOlder(feature);
-    if (older !== undefined)
+    if (older !== undefined) {
       return typeof text === "string"
         ? `${text} ${codes.olderServer.text}: ${shownAs ?? older} does not. Upgrade or replace that server, or force-leave it if it is gone`
         : text(shownAs ?? older);
+    }
     if (isLogged || unknownPeers === "pass" || replica === undefined) return undefined;
     const known = new Set(this.#servers().map(({ tags }) => tags["id"]));
     const peer = replica.peers().find(({ id }) => !known.has(id));

@@ -23,8 +23,9 @@ function rewritten(frames: readonly Uint8Array[], pieceBytes = Infinity): string
   const input = Buffer.concat([preface, ...frames]);
   const rewriter = new AuthorityRewriter();
   const output: Uint8Array[] = [];
-  for (let at = 0; at < input.length; at += pieceBytes)
+  for (let at = 0; at < input.length; at += pieceBytes) {
     output.push(...rewriter.push(input.subarray(at, at + pieceBytes)));
+  }
   return Buffer.concat(output).subarray(preface.length).toString("hex");
 }
 

@@ -10,8 +10,9 @@ test("reassembles messages from any chunking", () => {
     const frames = new GrpcFrames(70_000);
     const found: [size: number, first: number | undefined][] = [];
     for (let at = 0; at < all.length; at += step) {
-      for (const message of frames.push(all.subarray(at, at + step)))
+      for (const message of frames.push(all.subarray(at, at + step))) {
         found.push([message.length, message[0]]);
+      }
     }
     expect(found).toEqual(sizes.map((size, at) => [size, size === 0 ? undefined : at]));
     expect(frames.isPartial).toBe(false);

@@ -93,8 +93,9 @@ function valueOf(kind: Kind, text: string, name: string): unknown {
       return Number(parseGoDuration(text));
     case "number": {
       const value = Number(text);
-      if (!Number.isSafeInteger(value) || value < 0)
+      if (!Number.isSafeInteger(value) || value < 0) {
         throw new DecodeError(`grpc: ${name} is not a number: ${text}`);
+      }
       return value;
     }
   }

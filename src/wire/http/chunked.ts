@@ -86,7 +86,8 @@ export class ChunkedDecoder {
       return;
     }
     this.#trailerBytes += line.length;
-    if (this.#trailerBytes > trailerBytesMax || !trailerLine.test(line))
+    if (this.#trailerBytes > trailerBytesMax || !trailerLine.test(line)) {
       throw new HttpSyntaxError(400, "malformed trailer");
+    }
   }
 }

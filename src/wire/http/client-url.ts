@@ -38,12 +38,14 @@ function parseBytes(text: ByteString): ClientUrl {
   };
   if (/[^ -~\u0080-\u00FF]/u.test(text)) fail("net/url: invalid control character in URL");
   const [, scheme = "", authority, path = "", query = ""] = components.exec(text) ?? [];
-  if (scheme === "" && authority === undefined && /^[^/:]*:/u.test(path))
+  if (scheme === "" && authority === undefined && /^[^/:]*:/u.test(path)) {
     fail(path.startsWith(":") ? "missing protocol scheme" : "first path segment in URL cannot contain colon");
+  }
   const at = authority?.lastIndexOf("@") ?? -1;
   // The message about the port would quote the start of the password.
-  if (authority !== undefined && at < 0 && misplacedPassword.test(text))
+  if (authority !== undefined && at < 0 && misplacedPassword.test(text)) {
     fail('invalid port after host (percent-encode "/", "?" and "#" in a password)');
+  }
   const hostAndPort = authority?.slice(at + 1) ?? "";
   return {
     scheme: scheme.toLowerCase(),
@@ -80,8 +82,9 @@ function asciiHost(host: string): string {
 /** Resolves the value of a `Location` header. Throws `DecodeError`. Source: RFC 3986, section 5.2.2. */
 export function resolveLocation(base: ClientUrl, location: ByteString): ClientUrl {
   const given = parseBytes(location);
-  if (given.scheme !== "" || given.host !== undefined)
+  if (given.scheme !== "" || given.host !== undefined) {
     return { ...given, scheme: given.scheme || base.scheme, path: removeDotSegments(given.path) };
+  }
   if (given.path === "") return { ...base, query: given.query || base.query };
   const folder = given.path.startsWith("/") ? "" : base.path.slice(0, base.path.lastIndexOf("/") + 1) || "/";
   return { ...base, path: removeDotSegments(folder + given.path), query: given.query };

@@ -47,8 +47,9 @@ export class HeaderFields {
     this.connection = connectionOf(values.get("connection"));
     const expect = values.get("expect") ?? "";
     this.expectsContinue = expect !== "";
-    if (expect !== "" && !/(?:^|[\s,])100-continue(?:$|[\s,])/i.test(expect))
+    if (expect !== "" && !/(?:^|[\s,])100-continue(?:$|[\s,])/i.test(expect)) {
       throw new HttpSyntaxError(417, "Expectation Failed");
+    }
   }
 
   has(name: string): boolean {
@@ -111,8 +112,9 @@ function framingOf(values: ReadonlyMap<string, string>): BodyFraming {
   const length = values.get("content-length");
   const coding = values.get("transfer-encoding");
   if (coding !== undefined) {
-    if (length !== undefined)
+    if (length !== undefined) {
       throw new HttpSyntaxError(400, "both Content-Length and Transfer-Encoding are given");
+    }
     if (coding.toLowerCase() !== "chunked") throw new HttpSyntaxError(501, "Unsupported transfer encoding");
     return { kind: "chunked" };
   }

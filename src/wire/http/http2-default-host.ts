@@ -107,8 +107,9 @@ function lacksHost(block: Uint8Array): boolean {
     const isIndexed = first >= 0x80;
     const index = readInteger(isIndexed ? 0x7f : first >= 0x40 ? 0x3f : isTableSize ? 0x1f : 0x0f);
     if (isTableSize) continue;
-    if (index === 0 ? hostNames.includes(byteString(readString())) : hostIndexes.includes(index))
+    if (index === 0 ? hostNames.includes(byteString(readString())) : hostIndexes.includes(index)) {
       return false;
+    }
     if (!isIndexed) readString();
   }
   return at === block.length;

@@ -30,8 +30,9 @@ export function renderRequestHead(list: readonly string[]): string {
   for (let at = 0; at < list.length; at += 2) {
     const name = list[at] ?? "";
     const value = list[at + 1] ?? "";
-    if (lineBreaks.test(name) || lineBreaks.test(value))
+    if (lineBreaks.test(name) || lineBreaks.test(value)) {
       throw new HttpSyntaxError(400, "malformed header field");
+    }
     if (name === ":method") method = value;
     else if (name === ":path") path = value;
     // Pseudo-headers come first, so `:authority` wins.

@@ -44,8 +44,9 @@ export class RequestHeadParser {
     const fields = this.#fieldsOf(lineEnd < 0 ? "" : text.slice(lineEnd + 2), text.length);
     if (minor === 1 && !fields.has("host")) throw new HttpSyntaxError(400, "missing required Host header");
     // HTTP/1.0 has no chunked encoding, so the framing would be ambiguous.
-    if (minor === 0 && fields.framing.kind === "chunked")
+    if (minor === 0 && fields.framing.kind === "chunked") {
       throw new HttpSyntaxError(400, "Transfer-Encoding in HTTP/1.0");
+    }
     return { method, target, minor, fields };
   }
 

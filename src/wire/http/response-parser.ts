@@ -89,8 +89,9 @@ export class ResponseParser {
       const isData = this.#phase === "data" || this.#phase === "chunk data";
       at += isData ? this.#takeData(bytes.subarray(at)) : this.#takeLine(bytes.subarray(at));
     }
-    if (at < bytes.length)
+    if (at < bytes.length) {
       this.#tail += byteString(bytes.subarray(at, at + tailBytesMax - this.#tail.length));
+    }
   }
 
   /** Reports the end of the connection. Throws `DecodeError` if the response is incomplete. */
@@ -113,8 +114,9 @@ export class ResponseParser {
     const taken = end < 0 ? bytes.length : end + 1;
     if (this.#head === undefined) {
       this.#headBytes += taken;
-      if (this.#headBytes > headBytesMax)
+      if (this.#headBytes > headBytesMax) {
         throw new DecodeError(`net/http: server response headers exceeded ${headBytesMax} bytes; aborted`);
+      }
     } else if (this.#line.length + taken > chunkLineBytesMax) throw new DecodeError("header line too long");
     this.#line += byteString(bytes.subarray(0, taken));
     if (end >= 0) {
@@ -158,8 +160,9 @@ export class ResponseParser {
 
   #addFieldLine(line: string): void {
     if (line.startsWith(" ") || line.startsWith("\t")) {
-      if (this.#field === undefined)
+      if (this.#field === undefined) {
         throw new DecodeError(`malformed MIME header initial line: ${quoted(line)}`);
+      }
       if (this.#field.value.length < retainedMax.foldedBytes) this.#field.value += ` ${trimBlanks(line)}`;
       return;
     }

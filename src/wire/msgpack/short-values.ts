@@ -27,8 +27,9 @@ export function shortAscii(bytes: Uint8Array, start: number, length: number): By
   const slot = hash & (recent.length - 1);
   const known = recent[slot] as string;
   let same = 0;
-  if (known.length === length)
+  if (known.length === length) {
     while (same < length && known.charCodeAt(same) === bytes[start + same]) same += 1;
+  }
   if (same === length) return known as ByteString;
 
   const codes = (units[length] ??= Array.from({ length }, () => 0));

@@ -85,8 +85,9 @@ export class MsgpackWriter {
 
   /** Records that the output has a field or value that older servers lack. */
   recordAddition(field: AddedField | undefined): void {
-    if (this.addedField === undefined || (field?.level ?? 0) > (this.addedField.level ?? 0))
+    if (this.addedField === undefined || (field?.level ?? 0) > (this.addedField.level ?? 0)) {
       this.addedField = field;
+    }
   }
 
   /** True if the caller must `omit` the remaining elements of its collection. */

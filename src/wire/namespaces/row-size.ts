@@ -23,12 +23,14 @@ export function sizeOf(value: unknown): number {
   if (!value) return 0;
   if (typeof value === "string" || value instanceof Uint8Array) return valueBytes + value.length;
   if (typeof value !== "object") return valueBytes;
-  if (Array.isArray(value))
+  if (Array.isArray(value)) {
     return value.reduce<number>((sum, item) => sum + Math.max(valueBytes, sizeOf(item)), 0);
+  }
   const fields = Object.entries(value);
   let size = 0;
-  for (const [key, field] of fields)
+  for (const [key, field] of fields) {
     size += sizeOf(field) + (fields.length > structFieldsMax || key.length > valueBytes ? sizeOf(key) : 0);
+  }
   return size;
 }
 

@@ -80,8 +80,9 @@ export const protoDouble: ProtoType<number> = {
   zero: 0,
   write: (writer, fieldNumber, value) => writer.double(fieldNumber, value),
   read: (field) => {
-    if (field.kind !== "double")
+    if (field.kind !== "double") {
       throw new DecodeError(`protobuf: field ${field.fieldNumber} is not a float64`);
+    }
     return field.value;
   },
 };
@@ -148,8 +149,9 @@ function writeValue(writer: ProtoWriter, value: JsonValue): void {
 
 function readValue(bytes: Uint8Array, budget: FieldBudget): JsonValue {
   const field = decodeProto(bytes, budget).at(-1);
-  if (field?.fieldNumber === 6)
+  if (field?.fieldNumber === 6) {
     return decodeProto(bytesOf(field), budget).map((one) => protoValue.read(one, budget));
+  }
   const types = [undefined, undefined, protoDouble, protoString, protoBool, protoStruct];
   return field === undefined ? null : (types[field.fieldNumber]?.read(field, budget) ?? null);
 }

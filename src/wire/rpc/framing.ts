@@ -331,8 +331,9 @@ export class PairReader {
       throw new DecodeError(`rpc: a message is larger than ${this.#pairBytesMax} bytes`);
     }
     const { valuesMax, mapsMax } = this.#contentLimits;
-    if (this.#values > valuesMax || this.#maps > mapsMax)
+    if (this.#values > valuesMax || this.#maps > mapsMax) {
       throw new DecodeError(`rpc: a message has more than ${valuesMax} values or ${mapsMax} maps`);
+    }
     if (this.#valuesLeft > 0 || this.#at > this.#end) return undefined;
     const bytes = this.#bytes;
     const start = this.#start;
@@ -344,8 +345,9 @@ export class PairReader {
       this.push(noBytes);
       this.#grown = undefined;
     }
-    if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024)
+    if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024) {
       return bytes.slice(start, start + length);
+    }
     return length === bytes.length ? bytes : bytes.subarray(start, start + length);
   }
 

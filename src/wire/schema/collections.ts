@@ -76,8 +76,9 @@ export function writeElements<T>(
   elements: readonly T[],
   item: Pick<Codec<T>, "encode">,
 ): void {
-  if (writer.omittedLists !== undefined && elements.length >= writer.omittedLengthMin)
+  if (writer.omittedLists !== undefined && elements.length >= writer.omittedLengthMin) {
     return writer.omit(elements, item);
+  }
   for (let at = 0; at < elements.length; at += 1) {
     if (writer.isFull) return writer.omit(elements.slice(at), item);
     item.encode(writer, elements[at] as T);
@@ -114,8 +115,9 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
       if (value === null) return writer.nil();
       const keys = Object.keys(value);
       writer.mapHeader(keys.length);
-      if (writer.omittedLists !== undefined && keys.length >= longListMin)
+      if (writer.omittedLists !== undefined && keys.length >= longListMin) {
         return writer.omit(sortKeys(keys), entriesOf(value));
+      }
       for (const key of inKeyOrder(keys)) {
         if (writer.isFull) return writer.omit(keys.slice(keys.indexOf(key)), entriesOf(value));
         writer.text(key);
@@ -131,9 +133,9 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
       if (value === null) return writer.raw("null");
       const keys = Object.keys(value);
       writer.punctuation("{");
-      if (writer.omitted !== undefined && keys.length >= longListMin)
+      if (writer.omitted !== undefined && keys.length >= longListMin) {
         writer.omitted.push({ at: writer.length, json: membersJson(sortKeys(keys), entryWriter(value)) });
-      else if (keys.length > 0) writeMembers(writer, inKeyOrder(keys), entryWriter(value));
+      } else if (keys.length > 0) writeMembers(writer, inKeyOrder(keys), entryWriter(value));
       writer.punctuation("}");
     }),
     fromJson: (value, path, origin) => {
@@ -184,7 +186,8 @@ export function lazy<T>(zero: T, target: () => Codec<T>): Codec<T> {
 
 /** Asserts that a JSON value is an object. Throws `DecodeError` otherwise. */
 export function asObject(value: JsonValue, path: string, goType: string): JsonObject {
-  if (value === null || typeof value !== "object" || isJsonArray(value))
+  if (value === null || typeof value !== "object" || isJsonArray(value)) {
     throw jsonMismatch(value, path, goType);
+  }
   return value as JsonObject;
 }

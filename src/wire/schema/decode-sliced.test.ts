@@ -32,10 +32,11 @@ test.each([
 
 test("a cut within or after a long list is refused", () => {
   const bytes = encodeMsgpack(Sheet, sheet(500, 1));
-  for (const end of [bytes.length >> 1, bytes.length - 1])
+  for (const end of [bytes.length >> 1, bytes.length - 1]) {
     expect(() => completeWork(decodeSliced(Sheet, new MsgpackReader(bytes.subarray(0, end))))).toThrow(
       DecodeError,
     );
+  }
 });
 
 test("unknown fields in a long list are recorded", () => {

@@ -64,8 +64,9 @@ class SlicedDecoder {
         const value = yield* this.#readLong(long);
         (finished ??= new Map()).set(long.ordinal, { value, end: long.reader.place });
       }
-      if ((this.#stepCount += 1) < elementsPerStep && reader.position - stepStart < slicedDecodeBytesMin)
+      if ((this.#stepCount += 1) < elementsPerStep && reader.position - stepStart < slicedDecodeBytesMin) {
         continue;
+      }
       stepStart = reader.position;
       this.#stepCount = 0;
       yield;

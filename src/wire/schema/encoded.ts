@@ -70,10 +70,12 @@ export class Encoded<T> {
     const reader = new MsgpackReader(this.bytes);
     const fields = new Map<string, Uint8Array>();
     for (let left = reader.mapHeader() ?? 0; left > 0; left -= 1) fields.set(reader.text(), reader.unread());
-    for (const [name, value] of Object.entries(values))
+    for (const [name, value] of Object.entries(values)) {
       fields.set(this.#wireName(name), encodeMsgpack(this.#field(name).codec, value));
-    for (const [name, encoding] of Object.entries(encodings))
+    }
+    for (const [name, encoding] of Object.entries(encodings)) {
       fields.set(this.#wireName(name), encoding as Uint8Array);
+    }
     const writer = new MsgpackWriter();
     writer.mapHeader(fields.size);
     for (const name of [...fields.keys()].sort()) {

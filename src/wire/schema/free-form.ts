@@ -67,23 +67,27 @@ export function normalized(value: JsonValue, limits: Limits, depth = 0): JsonVal
     typeof value === "number" &&
     Math.abs(value) >= 2 ** 53 &&
     Math.abs(value) < 2 ** 64
-  )
+  ) {
     return normalized(BigInt(String(value)), limits);
+  }
   if (typeof value === "bigint" && value >= int64Min && value <= uint64Max) return value;
   if (typeof value === "bigint" || typeof value === "number") {
-    if (limits === "all" && !Number.isFinite(Number(value)))
+    if (limits === "all" && !Number.isFinite(Number(value))) {
       throw new DecodeError("a number in a free-form value is out of the range of float64");
+    }
     return Number(value);
   }
   if (value === null || typeof value !== "object") return value;
-  if (limits !== "none" && depth >= freeFormDepthMax)
+  if (limits !== "none" && depth >= freeFormDepthMax) {
     throw new DecodeError(`a free-form value is nested more than ${freeFormDepthMax} levels deep`);
+  }
   if (value instanceof FoldedValue) return value;
   if (depth >= foldDepth) return new FoldedValue(value);
   if (isJsonArray(value)) return value.map((one) => normalized(one, limits, depth + 1));
   const entries = emptyRecord<JsonValue>();
-  for (const key of Object.keys(value))
+  for (const key of Object.keys(value)) {
     entries[key.toWellFormed()] = normalized(value[key] ?? null, limits, depth + 1);
+  }
   return entries;
 }
 

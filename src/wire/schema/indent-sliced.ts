@@ -30,19 +30,25 @@ export function* indentParts(
   const write = (writer: JsonWriter, part: Uint8Array): void => void (depth = writer.indented(part, depth));
   for (const json of parts) {
     if (json === undefined) yield;
-    else
+    else {
       for (let start = 0; start < json.length;) {
         const end = nextSeparator(json, start + partBytes);
         yield JsonWriter.render(write, json.subarray(start, end), (indented) => indented.slice());
         start = end;
         yield;
       }
+    }
   }
 }
 
 /** Finds a comma outside all strings without a scan from the start: one before a quote that cannot end a string. */
 function nextSeparator(json: Uint8Array, from: number): number {
-  for (let at = json.indexOf(comma, from); at >= 0 && at + 2 < json.length; at = json.indexOf(comma, at + 1))
+  for (
+    let at = json.indexOf(comma, from);
+    at >= 0 && at + 2 < json.length;
+    at = json.indexOf(comma, at + 1)
+  ) {
     if (json[at + 1] === quote && !afterString.has(json[at + 2] as number)) return at;
+  }
   return json.length;
 }

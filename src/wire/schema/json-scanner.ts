@@ -111,8 +111,9 @@ class Scanner {
       this.#endMember(frame);
       this.#spaces();
       if (this.#text[this.at] !== frame.closing) {
-        if (this.#text[this.at] !== ",")
+        if (this.#text[this.at] !== ",") {
           this.#fail(isObject ? "after object key:value pair" : "after array element");
+        }
         if (!this.#skipComma(frame)) {
           if (isObject) this.#name(frame);
           return false;

@@ -68,8 +68,9 @@ function* fill(frame: Uint8Array, omitted: Omitted): SlicedItems<Uint8Array> {
 /** Writes members with commas between them. Omits those beyond a part's size, if the writer asks for that. */
 export function writeMembers<T>(writer: JsonWriter, items: readonly T[], write: WriteJson<T>): void {
   for (let at = 0; at < items.length; at += 1) {
-    if (writer.omitted !== undefined && writer.length >= bytesPerYield)
+    if (writer.omitted !== undefined && writer.length >= bytesPerYield) {
       return void writer.omitted.push({ at: writer.length, json: membersJson(items, write, at) });
+    }
     if (at > 0) writer.punctuation(",");
     write(writer, items[at] as T);
   }

@@ -27,8 +27,9 @@ export function sortedKeys(map: object): string[] {
 /** Sorts in place, into the order of `sortedKeys`. */
 export function inKeyOrder(keys: string[]): string[] {
   // Decoded maps are sorted already, and `sort` costs more than rendering a small one.
-  for (let at = 1; at < keys.length; at += 1)
+  for (let at = 1; at < keys.length; at += 1) {
     if (byBytes(keys[at - 1] as string, keys[at] as string) > 0) return keys.sort(byBytes);
+  }
   return keys;
 }
 

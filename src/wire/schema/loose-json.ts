@@ -80,10 +80,11 @@ function scalarOf(kind: ScalarKind, value: JsonValue): JsonValue {
   }
   // The string is taken literally, not as base64.
   if (kind === "bytes") return typeof value === "string" ? toBase64(new TextEncoder().encode(value)) : value;
-  if (kind === "any")
+  if (kind === "any") {
     return isJsonArray(value) && value.length === 1
       ? withoutBlocks(normalized(value[0] ?? null, "none"))
       : value;
+  }
   return kind === "bool" ? flagOf(value) : value;
 }
 

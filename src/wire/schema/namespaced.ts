@@ -65,10 +65,11 @@ export class DefaultNamer {
       for (const { name, codec } of form.members) {
         const member = fields[name];
         let named = codec === namespaceName ? member || defaultNamespace : member;
-        if (isObject(member) && mayHaveRows(codec))
+        if (isObject(member) && mayHaveRows(codec)) {
           named = yield* isInList
             ? this.#copy(codec, member, { steps, isInList })
             : asSliced(this.#name(codec, member, steps));
+        }
         if (named !== member) (copy ??= shallowCopy(value))[name] = named;
       }
     } else if ((form?.kind === "list" || form?.kind === "map") && mayHaveRows(form.item)) {

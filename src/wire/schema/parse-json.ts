@@ -61,8 +61,9 @@ function parsed(text: string): JsonValue {
 /** Tests for a number that may exceed a double's precision and so needs the slower parser. */
 function hasLongNumber(text: string): boolean {
   if (!/\d{16}/u.test(text)) return false;
-  for (const [found] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\d{16}/gsu))
+  for (const [found] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\d{16}/gsu)) {
     if (!found.startsWith('"')) return true;
+  }
   return false;
 }
 

@@ -127,14 +127,16 @@ function narrowed(base: Codec<number>, goType: string, max: number): Codec<numbe
     ...base,
     decode: (reader) => {
       const value = base.decode(reader);
-      if (Math.abs(value) > max && reader.origin !== "stored")
+      if (Math.abs(value) > max && reader.origin !== "stored") {
         throw new DecodeError(`number ${base.json(value)} overflows ${goType}`);
+      }
       return value;
     },
     fromJson: (value, path, origin = "stored") => {
       const number = base.fromJson(value, path, origin);
-      if (Math.abs(number) > max && origin !== "stored")
+      if (Math.abs(number) > max && origin !== "stored") {
         throw new DecodeError(`${errorPrefix(path)}number ${base.json(number)} overflows ${goType}`);
+      }
       return number;
     },
   };
@@ -210,8 +212,9 @@ export const durationNs: Codec<number> = {
   form: { kind: "duration" },
   decode: (reader) => {
     const value = reader.wideInt(false);
-    if (value >= 2 ** 63 && reader.lastWideInt > int64Max)
+    if (value >= 2 ** 63 && reader.lastWideInt > int64Max) {
       throw new DecodeError("msgpack: duration over 63 bits");
+    }
     return value;
   },
   fromJson: durationFromJson,
@@ -243,14 +246,16 @@ export const lenientDurationText: Codec<number> = { ...lenientDurationNs, json: 
  */
 function durationFromJson(value: JsonValue, path: string, origin?: Origin): number {
   if (typeof value === "string") return value === "" ? 0 : Number(parseGoDuration(value));
-  if (typeof value !== "number" && typeof value !== "bigint")
+  if (typeof value !== "number" && typeof value !== "bigint") {
     throw jsonMismatch(value, path, "time.Duration");
+  }
   if (origin === "input") {
     if (value < int64Min || value > int64Max) throw jsonMismatch(value, path, "time.Duration");
-    if (lacksUnit(value))
+    if (lacksUnit(value)) {
       throw new DecodeError(
         `${errorPrefix(path)}${missingUnitText(value)}; a bare number counts nanoseconds`,
       );
+    }
   }
   return Math.trunc(Number(value));
 }

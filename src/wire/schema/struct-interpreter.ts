@@ -22,8 +22,9 @@ export function encodeFields(writer: MsgpackWriter, fields: readonly WireField[]
       ? !codec.isEmpty(value[key])
       : !writer.isSparse || value[key] !== codec.zero || !omissibleZeros.has(codec.zero),
   );
-  for (const { omitEmpty, added } of written)
+  for (const { omitEmpty, added } of written) {
     if (omitEmpty && added !== undefined) writer.recordAddition(added);
+  }
   writer.mapHeader(written.length);
   for (const field of written) {
     writer.raw(field.wireKey);

@@ -331,8 +331,9 @@ function jsonPositions(entries: readonly Entry[], options: StructOptions): Reado
       shown.toLowerCase(),
       ...(options.snakeCase === true ? [snakeCase(shown), spec.file] : []),
     ];
-    for (const spelling of spellings)
+    for (const spelling of spellings) {
       if (typeof spelling === "string" && !positions.has(spelling)) positions.set(spelling, at);
+    }
   }
   for (const [alias, key] of Object.entries(options.jsonAliases ?? {})) {
     const at = entries.findIndex((entry) => entry.key === key);

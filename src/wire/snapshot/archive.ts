@@ -224,12 +224,14 @@ function verify(listed: string, actual: ReadonlyMap<string, string>): void {
     if (sum === undefined) throw new DecodeError("malformed line in SHA256SUMS");
     const name = baseName(path);
     if (!actual.has(name)) continue;
-    if (actual.get(name) !== sum.toLowerCase())
+    if (actual.get(name) !== sum.toLowerCase()) {
       throw new DecodeError(`hash check failed for ${quoteGo(name)}`);
+    }
     seen.add(name);
   }
-  for (const name of actual.keys())
+  for (const name of actual.keys()) {
     if (!seen.has(name)) throw new DecodeError(`file missing for ${quoteGo(name)}`);
+  }
 }
 
 /** Parses the `meta.json` of an archive or of a server's own snapshot. Throws `DecodeError`. */

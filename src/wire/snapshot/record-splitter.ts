@@ -53,8 +53,9 @@ export class RecordSplitter {
     let done = 0;
     try {
       this.#header ??= reader.unread();
-      for (done = reader.position; !reader.atEnd; done = reader.position)
+      for (done = reader.position; !reader.atEnd; done = reader.position) {
         records.push({ type: reader.byte(), value: reader.unread() });
+      }
     } catch (error) {
       // Incomplete or corrupt; only the end of input can tell which.
       if (isEnd || !(error instanceof DecodeError)) throw error;

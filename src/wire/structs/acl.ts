@@ -41,8 +41,9 @@ export const AclTemplateVariables: Codec<Infer<typeof storedVariables>> = {
   ...jsonMethods((writer, { Name }) => jsonVariables.writeJson(writer, { Name, name: Name })),
   fromJson: (value, path, origin) => {
     const { Name, name } = jsonVariables.fromJson(value, path, origin);
-    if (Name !== "" && name !== "" && Name !== name)
+    if (Name !== "" && name !== "" && Name !== name) {
       throw new DecodeError('the template variables "Name" and "name" differ: send only one of them');
+    }
     return { Name: Name || name };
   },
 };

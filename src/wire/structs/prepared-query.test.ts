@@ -36,9 +36,9 @@ describe("RPCs captured from Consul 1.9", () => {
       expect(shared.length).toBeGreaterThan(Object.keys(expected).length - 3);
       for (const [key, wanted] of shared) {
         const found = (value as Record<string, unknown>)[key];
-        if (typeof wanted === "object" && wanted !== null && !Array.isArray(wanted))
+        if (typeof wanted === "object" && wanted !== null && !Array.isArray(wanted)) {
           expect(found).toMatchObject(wanted);
-        else if (!Array.isArray(wanted)) expect(found).toEqual(wanted);
+        } else if (!Array.isArray(wanted)) expect(found).toEqual(wanted);
         else expect(found).toHaveLength(wanted.length);
       }
       expect(decodeMsgpack(codec, encodeMsgpack(codec, value))).toEqual(value);
@@ -68,8 +68,9 @@ test("fields unknown to Consul 1.9 are omitted from the wire if empty", () => {
 test("JSON-only fields are not sent over RPC", () => {
   const reply = PreparedQueryExecuteResponse.make({ Service: "s", Index: 3 });
   const bytes = Buffer.from(encodeMsgpack(PreparedQueryExecuteResponse, reply)).toString("latin1");
-  for (const shown of ["NotModified", "Backend", "ResultsFilteredByACLs", "PeerName"])
+  for (const shown of ["NotModified", "Backend", "ResultsFilteredByACLs", "PeerName"]) {
     expect(bytes).not.toContain(shown);
+  }
   expect(PreparedQueryExecuteResponse.json(reply)).toBe(
     '{"Service":"s","Nodes":null,"DNS":{"TTL":""},"Datacenter":"","PeerName":"","Failovers":0,"Index":3,"LastContact":0,"KnownLeader":false,"ConsistencyLevel":"","NotModified":false,"Backend":0,"ResultsFilteredByACLs":false}',
   );

@@ -166,14 +166,16 @@ export function* summarizeServices(
     const { Namespace } = instance.Service;
     of(qualify(Namespace, instance.Service.Service), peer).push(instance);
     const target = proxied(instance);
-    if (target !== undefined && target !== instance.Service.Service)
+    if (target !== undefined && target !== instance.Service.Service) {
       of(qualify(Namespace, target), peer).push(instance);
+    }
   }
   const liveLinks = links.filter(({ Gateway }) => services.has(joinName(Gateway)));
   const linked = new Set(liveLinks.map(({ Service }) => joinName(Service)));
   const linkCounts = new Map<string, number>();
-  for (const { Gateway } of liveLinks)
+  for (const { Gateway } of liveLinks) {
     linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
+  }
   const states: ServiceState[] = [];
   for (const serviceKey of yield* sortSliced([...services.keys()], byQualifiedName)) {
     const group = services.get(serviceKey) ?? [];

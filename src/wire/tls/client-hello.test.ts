@@ -31,8 +31,9 @@ test("extracts the SNI from a ClientHello", () => {
 });
 
 test("detects an incomplete ClientHello, in one record or several", () => {
-  for (let length = 0; length < named.length; length += 1)
+  for (let length = 0; length < named.length; length += 1) {
     expect(readClientHello(named.subarray(0, length))).toEqual({ kind: "partial" });
+  }
   const body = named.subarray(5);
   const half = Math.floor(body.length / 2);
   const records = [body.subarray(0, half), body.subarray(half)].flatMap((part) => [
@@ -55,8 +56,9 @@ test("never throws on arbitrary input", () => {
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(named.length), (noise, at) => {
       const broken = Uint8Array.from(named);
       broken.set(noise.subarray(0, Math.max(0, named.length - at)), at);
-      for (const bytes of [noise, broken])
+      for (const bytes of [noise, broken]) {
         expect(["partial", "whole"]).toContain(readClientHello(bytes).kind);
+      }
     }),
   );
 });

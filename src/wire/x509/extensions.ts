@@ -119,7 +119,8 @@ function extension(id: keyof typeof extensionIds, value: Uint8Array, critical = 
 }
 
 function ascii(text: string): Uint8Array {
-  if (!/^[\0-\x7f]*$/u.test(text))
+  if (!/^[\0-\x7f]*$/u.test(text)) {
     throw new DecodeError(`x509: ${quoteGo(text)} cannot be encoded as an IA5String`);
+  }
   return new TextEncoder().encode(text);
 }

@@ -72,8 +72,9 @@ function basicConstraintsOf(
   if (reader === undefined) return { isAuthority: undefined, pathLength: undefined };
   const isAuthority = (reader.maybe(tag.boolean)?.content[0] ?? 0) !== 0;
   const pathLength = reader.maybe(tag.integer)?.content.reduce((sum, digit) => sum * 256 + digit, 0);
-  if (!isAuthority && pathLength !== undefined)
+  if (!isAuthority && pathLength !== undefined) {
     throw new DecodeError("x509: basicConstraints has a pathlen without CA:TRUE");
+  }
   return { isAuthority, pathLength };
 }
 

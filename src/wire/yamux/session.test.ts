@@ -375,8 +375,9 @@ describe("traffic captured from Consul", () => {
       bytes.set(Buffer.from(hex, "hex"));
       (dir === "c>s" ? server : client).receive(bytes, start);
       for (const event of server.takeEvents()) if (event.kind === "opened") server.accept(event.streamId);
-      for (const one of [server, client])
+      for (const one of [server, client]) {
         expect(one.takeEvents().some(({ kind }) => kind === "failed")).toBe(false);
+      }
     }
   });
 });

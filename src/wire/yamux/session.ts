@@ -369,8 +369,9 @@ export class YamuxSession {
   }
 
   #handleGoAway(reason: number): void {
-    if (reason !== goAwayReason.normal)
+    if (reason !== goAwayReason.normal) {
       return this.#fail(`the peer went away with reason ${reason}`, undefined);
+    }
     this.#goAwayReceived = true;
     this.#events.push({ kind: "goAway" });
   }

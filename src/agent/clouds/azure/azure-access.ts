@@ -61,8 +61,9 @@ const clouds: ReadonlyMap<string, AzureCloud> = new Map([
 export function azureCloud({ environment }: CloudHost): AzureCloud {
   const name = environment("AZURE_ENVIRONMENT");
   const cloud = clouds.get(name.toLowerCase().replaceAll(/^azure|cloud$/gu, ""));
-  if (cloud === undefined)
+  if (cloud === undefined) {
     throw new DiscoveryError(`AZURE_ENVIRONMENT: there is no cloud ${JSON.stringify(name)}`);
+  }
   return { ...cloud, loginUrl: environment("AZURE_AUTHORITY_HOST").replace(/\/+$/u, "") || cloud.loginUrl };
 }
 
@@ -83,8 +84,9 @@ export async function azureToken(
     "ARM_CLIENT_CERTIFICATE_PATH",
   );
   const tokenFile = variable("AZURE_FEDERATED_TOKEN_FILE");
-  if (tenant === "" || client === "" || secret + path + tokenFile === "")
+  if (tenant === "" || client === "" || secret + path + tokenFile === "") {
     return managedIdentityToken(`${resource}/`, client, host);
+  }
   const url = `${loginUrl}/${encodeURIComponent(tenant)}/oauth2/v2.0/token`;
   const form = {
     grant_type: "client_credentials",

@@ -20,8 +20,9 @@ export async function certificateAssertion(
 ): Promise<string> {
   const { key, certificates } = await loadFile(file, host);
   const matching = certificates.find((one) => one.checkPrivateKey(key));
-  if (matching === undefined)
+  if (matching === undefined) {
     throw new DiscoveryError(`${file.path}: no certificate matches the private key`);
+  }
   const header = {
     x5t: createHash("sha1").update(matching.raw).digest("base64url"),
     // Subject name and issuer authentication needs the chain.

@@ -31,8 +31,9 @@ export async function managedIdentityToken(
       ? get(urlOf(endpoint, "2019-08-01"), { "X-IDENTITY-HEADER": header })
       : get(urlOf(endpoint, "2019-07-01-preview"), { Secret: header });
   }
-  if (endpoint !== "" && environment("IMDS_ENDPOINT") !== "")
+  if (endpoint !== "" && environment("IMDS_ENDPOINT") !== "") {
     return arcToken(urlOf(endpoint, "2019-08-15"), host);
+  }
   const [legacyEndpoint, secret] = [environment("MSI_ENDPOINT"), environment("MSI_SECRET")];
   if (legacyEndpoint === "") return get(urlOf(imdsUrl, "2018-02-01"), metadataHeader);
   if (secret !== "") return get(urlOf(legacyEndpoint, "2017-09-01", "clientid"), { Secret: secret });
@@ -49,8 +50,9 @@ async function arcToken(url: string, host: CloudHost): Promise<string> {
   const challenge = await host.call(call);
   if (challenge.status !== 401) return parseAccessToken(jsonOf(call, challenge));
   const path = (challenge.headers["www-authenticate"] ?? "").replace(/^[^=]*=/u, "");
-  if (!arcKeyPath.test(path))
+  if (!arcKeyPath.test(path)) {
     throw new DiscoveryError(`Azure Arc named an unexpected key file: ${JSON.stringify(path)}`);
+  }
   const key = (await host.readFile(path)).trim();
   return parseAccessToken(await getJson(host, url, { ...metadataHeader, Authorization: `Basic ${key}` }));
 }

@@ -33,8 +33,9 @@ export const discoverAzure: Discover = async (setting, host) => {
   return allPages(async (page) => {
     const url = page === "" ? first : page;
     // The token must not go to another origin. Azure writes the default port in `nextLink`.
-    if (!URL.canParse(url) || new URL(url).origin !== cloud.managementUrl)
+    if (!URL.canParse(url) || new URL(url).origin !== cloud.managementUrl) {
       throw new DiscoveryError("the link to the next page points to a different host");
+    }
     const response = await get(url, true);
     const found = listAt(response, "value")
       .filter(isWanted)
@@ -55,11 +56,12 @@ function wantedOf(setting: Setting): Wanted {
   const tag = { name: setting("tag_name") || setting("tag_key"), value: setting("tag_value") };
   const group = setting("resource_group");
   const set = setting("vm_scale_set");
-  if (tag.name !== "" && tag.value !== "" && group === "" && set === "")
+  if (tag.name !== "" && tag.value !== "" && group === "" && set === "") {
     return {
       path: "/providers/Microsoft.Network/networkInterfaces",
       isWanted: (card) => textAt(card, "tags", tag.name) === tag.value,
     };
+  }
   if (tag.name === "" && tag.value === "" && group !== "" && set !== "") {
     const sets = "providers/Microsoft.Compute/virtualMachineScaleSets";
     return {

@@ -37,7 +37,8 @@ function zoneFilter(pattern: string): (zone: string) => boolean {
   if (pattern === "") return () => true;
   const anchored = `^(?:${pattern})$`;
   const compiled = GoRegexp.compile(anchored);
-  if (!(compiled instanceof GoRegexp))
+  if (!(compiled instanceof GoRegexp)) {
     throw new DiscoveryError(`zone_pattern: ${compiled.problem.replace(anchored, () => pattern)}`);
+  }
   return (zone) => compiled.test(zone);
 }

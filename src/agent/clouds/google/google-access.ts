@@ -77,10 +77,11 @@ async function tokenFor(request: TokenRequest, host: CloudHost): Promise<string>
       return impersonate(request, await federatedToken({ ...request, scope: platformScope }, host), host);
     case "impersonated_service_account": {
       const source = at(file, "source_credentials");
-      if (!isImpersonating || source === undefined)
+      if (!isImpersonating || source === undefined) {
         throw new DiscoveryError(
           `${path}: source_credentials or service_account_impersonation_url is missing`,
         );
+      }
       return impersonate(request, await tokenFor({ path, file: source, scope: platformScope }, host), host);
     }
     default:

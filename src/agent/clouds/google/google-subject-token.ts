@@ -19,13 +19,15 @@ export async function subjectToken(path: string, account: unknown, host: CloudHo
     textAt(source, "url"),
   ];
   if (environment === "aws1") return awsToken(account, host);
-  if (environment !== "")
+  if (environment !== "") {
     throw new DiscoveryError(`${path}: the environment_id ${JSON.stringify(environment)} is not supported`);
+  }
   if (at(source, "executable") !== undefined) return executableToken(account, host);
-  if (file === "" && url === "")
+  if (file === "" && url === "") {
     throw new DiscoveryError(
       `${path}: credential_source needs a file, a url, an executable or an environment_id`,
     );
+  }
   const headers = Object.fromEntries(
     Object.entries(at(source, "headers") ?? {}).map(([name, value]) => [name, String(value)]),
   );
@@ -54,8 +56,9 @@ async function executableToken(account: unknown, host: CloudHost): Promise<strin
   const cached =
     outputFile === "" ? "" : tokenOf(tryParseJson((await readOptionalFile(host, outputFile)) ?? ""));
   if (cached !== "") return cached;
-  if (host.environment(allowExecutables) !== "1")
+  if (host.environment(allowExecutables) !== "1") {
     throw new DiscoveryError(`set ${allowExecutables}=1 to run the executable of credential_source`);
+  }
   const argv = textAt(executable, "command").trim().split(/\s+/u);
   const [, email] =
     /([^/]+):generateAccessToken$/u.exec(textAt(account, "service_account_impersonation_url")) ?? [];
@@ -95,8 +98,9 @@ async function awsToken(account: unknown, host: CloudHost): Promise<string> {
   const credentials =
     environmentCredentials(host) ??
     parseRoleCredentials(await read(`${url("url")}/${await read(url("url"))}`));
-  if (credentials === undefined)
+  if (credentials === undefined) {
     throw new DiscoveryError("AWS returned no credentials for the instance role");
+  }
   const request = {
     service: "sts",
     region,

@@ -41,8 +41,9 @@ export class AzureBlobStore implements BackupStore {
 
   /** Throws a `ProconsulError` for an invalid key, environment or endpoint. */
   constructor(settings: AzureDestination, host: StorageHost) {
-    if (!/^[A-Za-z\d+/]*={0,2}$/u.test(settings.account_key))
+    if (!/^[A-Za-z\d+/]*={0,2}$/u.test(settings.account_key)) {
       throw new BackupError("account_key is not base64");
+    }
     this.#settings = settings;
     this.#host = host;
     const cloud = azureCloud(withVariables(host, { AZURE_ENVIRONMENT: settings.environment }));

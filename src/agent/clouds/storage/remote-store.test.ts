@@ -90,8 +90,9 @@ describe.each([
   test("throttling and broken connections are retried", async () => {
     const { bucket, store } = open();
     bucket.intercept = () => {
-      if (bucket.requests.length % 3 === 1)
+      if (bucket.requests.length % 3 === 1) {
         throw new NetworkError("reset", { errno: "", address: undefined, cause: undefined });
+      }
       return bucket.requests.length % 3 === 2 ? reply(503, "", { "retry-after": "2" }) : undefined;
     };
     await store.write("a", bytes(25));
@@ -249,8 +250,9 @@ describe("S3", () => {
     const bucket = new Bucket("s3");
     const date = "Fri, 02 Jan 2026 05:00:00 GMT";
     bucket.intercept = ({ headers, method }) => {
-      if (headers["x-amz-date"] !== "20260102T050000Z")
+      if (headers["x-amz-date"] !== "20260102T050000Z") {
         return reply(403, "<Error><Code>RequestTimeTooSkewed</Code></Error>", { date });
+      }
       return method === "GET" ? reply(403, "<Error><Code>InvalidObjectState</Code></Error>") : undefined;
     };
     const store = openRemoteStore(s3, bucket.host);

@@ -78,10 +78,11 @@ async function loadCredentials(settings: S3Destination, plain: CloudHost): Promi
         sessionToken: settings.session_token,
       }
     : await findAwsCredentials(stsHost);
-  if (keys === undefined)
+  if (keys === undefined) {
     throw new AwsCredentialsError(
       "no AWS credentials: set access_key_id or AWS_ACCESS_KEY_ID, add a profile to ~/.aws, or attach a role",
     );
+  }
   return role.arn === "" ? keys : assumeRole(stsHost, role, keys);
 }
 

@@ -106,8 +106,9 @@ export async function download(
     // A server may ignore the range and send everything.
     if (reply.status !== 206) return reply.bytes;
     const [, first, total] = /^bytes (\d+)-\d+\/(\d+)$/u.exec(reply.headers["content-range"] ?? "") ?? [];
-    if (Number(first) !== at || reply.bytes.length === 0)
+    if (Number(first) !== at || reply.bytes.length === 0) {
       throw transferError(reply, "the reply is not the requested range");
+    }
     parts.push(reply.bytes);
     at += reply.bytes.length;
     if (at >= Number(total)) return joinBytes(parts);
@@ -149,8 +150,9 @@ const credentialsMs = 120_000;
 export function cachedCredentials<Value>(host: CloudHost, load: () => Promise<Value>): () => Promise<Value> {
   let cached: { readonly value: Value; readonly atMs: number } | undefined;
   return async () => {
-    if (cached === undefined || Math.abs(host.wallMs() - cached.atMs) > credentialsMs)
+    if (cached === undefined || Math.abs(host.wallMs() - cached.atMs) > credentialsMs) {
       cached = { value: await load(), atMs: host.wallMs() };
+    }
     return cached.value;
   };
 }
@@ -164,7 +166,8 @@ export function withVariables(host: CloudHost, variables: Readonly<Record<string
 export function endpointUrl(endpoint: string): string {
   const url = (endpoint.includes("://") ? endpoint : `https://${endpoint}`).replace(/\/+$/u, "");
   // The message omits the URL, which may hold a password.
-  if (!/^https?:\/\/[^?#@]+$/u.test(url) || !URL.canParse(url))
+  if (!/^https?:\/\/[^?#@]+$/u.test(url) || !URL.canParse(url)) {
     throw new BackupError("the endpoint must be an http:// or https:// URL without credentials or a query");
+  }
   return url;
 }

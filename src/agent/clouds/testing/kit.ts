@@ -67,12 +67,13 @@ export function fakeCloudHost({
       if (!URL.canParse(call.url)) throw new FileError(`invalid address ${JSON.stringify(call.url)}`);
       const bare = requestLine.replace(/\?.*$/su, "");
       const response = responses[requestLine] ?? responses[`${bare} ${actionOf(call)}`];
-      if (response === undefined)
+      if (response === undefined) {
         throw new NetworkError(`no answer for ${requestLine}`, {
           errno: "EHOSTUNREACH",
           address: undefined,
           cause: undefined,
         });
+      }
       const given =
         typeof response === "function"
           ? (response as (request: CloudCall) => string | object)(call)

@@ -102,8 +102,9 @@ Binding rules determine the permissions of its logins.`,
   run: async (context) => {
     const { flags, host } = context;
     for (const name of ["type", "name"] as const) {
-      if (flags[name] === "")
+      if (flags[name] === "") {
         throw new CommandFailure(`Missing required '-${name}' flag`, { helpTo: "stderr" });
+      }
     }
     checkFormat(flags);
     const client = await connect(context);
@@ -163,8 +164,9 @@ export const authMethodReadCommand = defineCommand({
       aclFind(client, aclAuthMethods, { key: flags.name, ...staleOption(flags) }),
       (reason) => `Error reading auth method ${quoteGo(flags.name)}: ${reason}`,
     );
-    if (method === undefined)
+    if (method === undefined) {
       throw new CommandFailure(`Auth method not found with name ${quoteGo(flags.name)}`);
+    }
     printRow(context, authMethodFormat, method);
     return 0;
   },

@@ -96,8 +96,9 @@ a policy or a templated policy.`,
   run: async (context) => {
     const { flags } = context;
     for (const name of ["method", "bind-type", "bind-name"] as const) {
-      if (flags[name] === "")
+      if (flags[name] === "") {
         throw new CommandFailure(`Missing required '-${name}' flag`, { helpTo: "stderr" });
+      }
     }
     checkFormat(flags);
     const client = await connect(context);

@@ -140,6 +140,7 @@ function extractPath(target: string): string | undefined {
 }
 
 function checkCount(args: readonly string[], most: number): void {
-  if (args.length > most)
+  if (args.length > most) {
     throw new CommandFailure(`Too many arguments (expected ${most}, got ${args.length})`);
+  }
 }

@@ -42,8 +42,9 @@ export function printRow<Row>(context: Printer, rowFormat: RowFormat<Row>, row: 
 export function printRows<Row>(context: Printer, rowFormat: RowFormat<Row>, rows: readonly Row[]): void {
   const { format, meta = false } = context.flags;
   if (format === "json") return context.out(renderGoJson(shapeGo(goList(rowFormat.shape), rows), jsonIndent));
-  if (rows.length > 0)
+  if (rows.length > 0) {
     context.out(
       rows.map((row) => rowFormat.pretty(inlineFields(context, row), meta)).join(rowFormat.between ?? ""),
     );
+  }
 }

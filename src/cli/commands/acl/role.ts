@@ -168,8 +168,9 @@ With -no-merge, omitted fields are cleared.`,
   },
   run: async (context) => {
     const { flags } = context;
-    if (flags.id === "")
+    if (flags.id === "") {
       throw new CommandFailure("Cannot update a role without specifying the -id parameter");
+    }
     checkFormat(flags);
     const client = await connect(context);
     const key = await keyOf(client, flags.id);

@@ -65,8 +65,9 @@ TYPE selects what the agent uses the token for:
       throw new CommandFailure(`Error! Too many arguments: expected 2 got ${context.args.length}`);
     }
     const token = await loadToken(context.host, text, "Error! ");
-    if (token === "" && text !== "")
+    if (token === "" && text !== "") {
       context.err(`Warning: ${sourceName(text)} is empty: the token is cleared`);
+    }
     if (!isUse(type)) throw new CommandFailure("Unknown token type");
     const settings = await clientSettings(context);
     const client = clientOf(context, settings);
@@ -81,8 +82,9 @@ TYPE selects what the agent uses the token for:
       if (point !== undefined) context.err(context.inline(`Warning: ${point.Fact}. Run ${point.Remedy}.`));
       return 0;
     }
-    if (await isAccessor(client, token))
+    if (await isAccessor(client, token)) {
       context.err("Warning: this is the AccessorID of a token. The agent needs the SecretID.");
+    }
     // A secondary datacenter knows its replication token only after the first round.
     else if (type !== "replication") context.err("Warning: the servers know no token with this SecretID.");
     return 0;

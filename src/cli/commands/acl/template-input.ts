@@ -59,12 +59,14 @@ export async function loadTemplates(
   { host, err }: Context<unknown>,
   { names, variables, file, flagNames: [byName, byFile] }: TemplateSource,
 ): Promise<readonly TemplatedPolicy[]> {
-  if (names.length > 0 && file !== "")
+  if (names.length > 0 && file !== "") {
     throw new CommandFailure(`Cannot combine the use of -${byName} with -${byFile}`);
-  if (variables.length > 0 && names.length !== 1)
+  }
+  if (variables.length > 0 && names.length !== 1) {
     throw new CommandFailure(
       `-var requires exactly one -${byName}. For several templated policies, use -${byFile}`,
     );
+  }
   const TemplateVariables = parseVariables(variables, "var");
   if (file === "") return names.map((TemplateName) => ({ TemplateName, TemplateVariables, Datacenters: [] }));
   const [source, prefix] = [fileSource(file), `Invalid -${byFile}: `];
@@ -93,10 +95,11 @@ export async function updatedTemplates(
   const { flags } = context;
   const isGiven = (verb: "append" | "replace"): boolean =>
     flags[`${verb}-templated-policy`].length > 0 || flags[`${verb}-templated-policy-file`] !== "";
-  if (isGiven("append") && isGiven("replace"))
+  if (isGiven("append") && isGiven("replace")) {
     throw new CommandFailure(
       "Cannot combine the use of -append-templated-policy with -replace-templated-policy, or their -file variants",
     );
+  }
   const flag = isGiven("replace") ? "replace-templated-policy" : "append-templated-policy";
   const given = await loadTemplates(context, {
     names: flags[flag],

@@ -104,14 +104,16 @@ Nothing is stored.`,
   },
   run: async (context) => {
     const { flags } = context;
-    if (flags.name === "" && flags.file === "")
+    if (flags.name === "" && flags.file === "") {
       throw new CommandFailure("Cannot preview a templated policy without specifying -name or -file");
+    }
     checkFormat(flags);
     const names = flags.name === "" ? [] : [flags.name];
     const source = { names, variables: flags.var, file: flags.file, flagNames: ["name", "file"] } as const;
     const [use, ...others] = await loadTemplates(context, source);
-    if (use === undefined || others.length > 0)
+    if (use === undefined || others.length > 0) {
       throw new CommandFailure("The file must contain exactly one templated policy");
+    }
     const policy = previewTemplate(await connect(context), use);
     printRow(
       context,

@@ -40,8 +40,9 @@ nothing.`,
     const client = clientOf(context, settings);
     const chosen = await choose(context, client);
     if (given.register) await register(context, client, chosen);
-    if (given["admin-access-log-path"] !== noLog)
+    if (given["admin-access-log-path"] !== noLog) {
       err("-admin-access-log-path is deprecated: configure access logging with proxy-defaults.accessLogs.");
+    }
     const bootstrap = await makeBootstrap(context, { client, settings, ...chosen });
     if (given.bootstrap) {
       out(bootstrap);
@@ -90,10 +91,11 @@ async function choose({ flags: given, host }: EnvoyContext, client: HttpClient):
   if (id !== "") return { id, kind };
   const service = given["sidecar-for"] || (host.env["CONNECT_SIDECAR_FOR"] ?? "");
   if (service !== "") return { id: await sidecarOf(client, service), kind };
-  if (kind === "")
+  if (kind === "") {
     throw new CommandFailure(
       "No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required",
     );
+  }
   if (given.register) return { id: given.service || kind, kind };
   return { id: (await gatewayOf(client, kind)).id, kind };
 }

@@ -47,16 +47,18 @@ function withService(
   const exposed = { Name: service, ...(hosts.length === 0 ? {} : { Hosts: hosts }) };
   const at = listeners.findIndex((one) => toListener(one).Port === port);
   const listener = listeners[at];
-  if (listener === undefined)
+  if (listener === undefined) {
     return {
       listeners: [...listeners, { Port: port, Protocol: protocol, Services: [exposed] }],
       wasThere: false,
     };
+  }
   const present = toListener(listener).Protocol;
-  if (present !== protocol)
+  if (present !== protocol) {
     throw new CommandFailure(
       `Listener on port ${port} already configured with conflicting protocol ${JSON.stringify(present)}`,
     );
+  }
   const services = toList(listener["Services"] ?? []).map((one) => toRecord(one));
   const others = services.filter((one) => toService(one).Name !== service);
   const changed = { ...listener, Services: [...others, exposed] };
@@ -67,10 +69,11 @@ function withService(
 function nameIn(text: string, what: string): string {
   const parts = text.split("/");
   if (parts.length > 3) throw new CommandFailure(`Invalid ${what}: input can contain at most two '/'`);
-  if (parts.slice(0, -1).some((part) => foldNamespace(part) !== ""))
+  if (parts.slice(0, -1).some((part) => foldNamespace(part) !== "")) {
     throw new CommandFailure(
       `Invalid ${what}: to expose a service across namespaces, write the ingress-gateway entry`,
     );
+  }
   return parts.at(-1) ?? "";
 }
 
@@ -95,8 +98,9 @@ allows the gateway to connect to it.
     const { "ingress-gateway": source, service: destination, port, protocol } = flags;
     if (destination === "") throw new CommandFailure("A service name must be given via the -service flag.");
     const service = nameIn(destination, "service name");
-    if (source === "")
+    if (source === "") {
       throw new CommandFailure("An ingress gateway service must be given via the -ingress-gateway flag.");
+    }
     const gateway = nameIn(source, "ingress gateway name");
     if (port === 0) throw new CommandFailure("A port must be provided via the -port flag.");
     const client = await connect(context);
@@ -107,17 +111,19 @@ allows the gateway to connect to it.
     const before = toList(entry["Listeners"] ?? []).map((one) => toRecord(one));
     const exposure = { gateway, service, port, protocol, hosts: flags.host };
     const { listeners, wasThere } = withService(before, exposure);
-    if (wasThere)
+    if (wasThere) {
       out(`Updating service definition for ${JSON.stringify(destination)} on listener with port ${port}`);
+    }
     const seen = toGateway(entry).ModifyIndex;
     const isWritten = await orFail(
       writeEntry(client, { ...entry, Listeners: listeners }, seen),
       (reason) => `Error writing ingress config entry: ${reason}`,
     );
-    if (!isWritten)
+    if (!isWritten) {
       throw new CommandFailure(
         "Ingress config entry was changed while attempting to update, please try again.",
       );
+    }
     out(`Successfully updated config entry for ingress service ${JSON.stringify(gateway)}`);
     const pairLabel = `${JSON.stringify(source)} -> ${JSON.stringify(destination)}`;
     const names = { source: gateway, destination: service };

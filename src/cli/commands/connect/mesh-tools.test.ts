@@ -75,8 +75,9 @@ describe("connect redirect-traffic", () => {
       return [...ran];
     };
     expect(await programs("-exclude-outbound-cidr=fd00::/8")).toEqual(["nft", "iptables"]);
-    for (const flag of ["uid", "inbound-port", "outbound-port", "outbound-cidr"])
+    for (const flag of ["uid", "inbound-port", "outbound-port", "outbound-cidr"]) {
       expect(await programs(`-exclude-${flag}=1; flush ruleset`)).toEqual(["iptables"]);
+    }
   });
 
   const service = {

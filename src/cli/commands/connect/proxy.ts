@@ -62,10 +62,11 @@ must have service:write for the service.`,
     const { flags: given, host, args, out } = context;
     if (args.length > 0) throw new CommandFailure("Should have no non-flag arguments.");
     const least = parseLogLevel(given["log-level"]);
-    if (least === undefined)
+    if (least === undefined) {
       throw new CommandFailure(
         `Invalid log level: ${given["log-level"]}. Valid log levels are: trace, debug, info, warn, error`,
       );
+    }
     const client = await connect(context);
     host.treatOutputAsLog();
     using interrupts = new Interrupts(host);
@@ -98,10 +99,11 @@ async function runRegistered({ out }: Context, deps: L4ProxyDeps, id: string): P
     try {
       const { plan, problems } = planOfService(toRecord(view));
       for (const problem of problems) deps.log("error", problem);
-      if (service !== "" && plan.service !== service)
+      if (service !== "" && plan.service !== service) {
         return deps.log("error", "the proxy now belongs to another service: restart it", {
           service: plan.service,
         });
+      }
       service = plan.service;
       proxy ??= new L4Proxy(service, deps);
       void proxy.follow(plan);
@@ -126,10 +128,11 @@ async function runFlags(context: Context, deps: L4ProxyDeps): Promise<void> {
   out(`   Public listener: ${publicListener}`);
   void new L4Proxy(plan.service, deps).follow(plan);
   if (!given.register) return;
-  if (inboundListener === undefined)
+  if (inboundListener === undefined) {
     throw new CommandFailure(
       "Failed initializing registration: -register may only be specified with -service and -listen",
     );
+  }
   await maintainRegistration(deps, {
     service: plan.service,
     idSuffix: given["register-id"],
@@ -144,10 +147,12 @@ function planOfFlags(given: Context["flags"]): L4Plan {
   };
   const addressOf = (flag: "listen" | "service-addr"): NetAddress =>
     parseHostPort(given[flag]) ?? fail(`-${flag} must be ADDRESS:PORT, not ${JSON.stringify(given[flag])}`);
-  if (given.service === "")
+  if (given.service === "") {
     fail("-service or -proxy-id must be specified so that proxy can configure itself.");
-  if (given.listen !== "" && given["service-addr"] === "")
+  }
+  if (given.listen !== "" && given["service-addr"] === "") {
     fail("-service-addr must be specified with -listen so the proxy knows the backend service address.");
+  }
   try {
     return {
       service: given.service,

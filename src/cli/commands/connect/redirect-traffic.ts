@@ -55,12 +55,14 @@ With nft, it replaces the table "ip consul_tproxy" in one step. It does not remo
       flags["proxy-outbound-port"],
     ];
     if (flags["proxy-uid"] === "") throw new CommandFailure("==> -proxy-uid is required");
-    if (id === "" && inboundPort === 0)
+    if (id === "" && inboundPort === 0) {
       throw new CommandFailure("==> either -proxy-id or -proxy-inbound-port are required");
-    if (id !== "" && (inboundPort !== 0 || outboundPort !== defaultOutboundPort))
+    }
+    if (id !== "" && (inboundPort !== 0 || outboundPort !== defaultOutboundPort)) {
       throw new CommandFailure(
         "==> -proxy-inbound-port or -proxy-outbound-port cannot be provided together with -proxy-id: the ports are read from the proxy's registration",
       );
+    }
     const ports =
       id === ""
         ? { inboundPort, outboundPort, exceptInboundPorts: [] }

@@ -37,34 +37,37 @@ Requires Proconsul servers.`,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     const { service, node, check, detailed, limit = 50n, "service-id": serviceId } = context.flags;
-    if (context.args.length > 0)
+    if (context.args.length > 0) {
       throw new CommandFailure(
         `Too many arguments (expected 0, got ${context.args.length})\nSelect a service with -service=NAME.`,
       );
+    }
     const selector = { service, node, serviceId, check, limit: Number(limit) };
     const reading = healthHistory(await connectForList(context), selector, staleOption(context.flags));
     const { transitions, total, isRecording } = (
       await orFail(reading, (reason) => `Error reading the health history: ${reason}`)
     ).value;
     if (!isRecording) context.err("No history is recorded until all servers run a current Proconsul.");
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         transitions.map((one) => ({ ...one, Time: jsonTime(one.Time) })),
       );
-    else if (transitions.length === 0) context.err("No status changes found.");
+    } else if (transitions.length === 0) context.err("No status changes found.");
     else if (detailed) {
       for (const one of transitions) {
         context.out(cells(one).join("  "));
         for (const line of outputLines(one.Output)) context.out(`    ${line}`);
       }
-    } else
+    } else {
       context.table([
         ["Time", "Node", "Service", "Check", "Change", "Output"],
         ...transitions.map((one) => [...cells(one), outputSummary(one.Output)]),
       ]);
-    if (total > transitions.length)
+    }
+    if (total > transitions.length) {
       context.err(`Showing ${transitions.length} of ${total} changes. Use -limit for more.`);
+    }
     return 0;
   },
 });

@@ -34,8 +34,9 @@ Requires Proconsul servers.`,
     const { percent } = context.flags;
     const service = takeArgument(context.args, "at-most-one");
     if (percent !== undefined && service === "") throw new CommandFailure("Error! Missing SERVICE argument");
-    if (percent !== undefined && isJson)
+    if (percent !== undefined && isJson) {
       throw new CommandFailure("Cannot specify -format=json with -percent");
+    }
     const client = await connect(context);
     if (percent !== undefined) {
       await orFail(

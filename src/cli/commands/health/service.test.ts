@@ -35,8 +35,9 @@ n1    web-2  10.0.0.2  81    critical  disk: 91% [2J full; _service_maintenance:
 `);
   const queries = sent.map(({ target }) => new URL(target, "http://agent").searchParams);
   expect(queries.map((query) => query.get("after"))).toEqual([null, "n1/web-1"]);
-  for (const query of queries)
+  for (const query of queries) {
     expect([query.has("passing"), query.getAll("tag"), query.get("filter")]).toEqual([true, ["a", "b"], "x"]);
+  }
 });
 
 test("-detailed shows every check with its whole output", async () => {

@@ -122,8 +122,9 @@ async function readOverrides(
   const names = instances.flatMap(({ Service }) => [Service.Service, destinationOf(Service)?.ServiceName]);
   const lists: (readonly Override[])[] = [];
   try {
-    for (const service of new Set(names))
+    for (const service of new Set(names)) {
       if (service) lists.push((await listOverrides(client, { service }, staleOption(context.flags))).value);
+    }
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     if (!isUnsupported(error)) context.err(`Warning: cannot read drains and weights: ${error.message}`);

@@ -40,16 +40,18 @@ type Side = "Source" | "Destination";
 /** Parses `web`, `default/web` or `default/default/web` into intention fields. */
 function namesIn(side: Side, text: string): JsonRecord {
   // `intention list` prints peer sources in this form.
-  if (text.startsWith("peer:"))
+  if (text.startsWith("peer:")) {
     throw new CommandFailure(
       `Error: Invalid intention ${side.toLowerCase()}: use a service-intentions config entry to authorize connections ` +
         "from a peer cluster",
     );
+  }
   const [name = "", namespace = "", partition = "", ...others] = text.split("/").toReversed();
-  if (others.length > 0)
+  if (others.length > 0) {
     throw new CommandFailure(
       `Error: Invalid intention ${side.toLowerCase()}: input can contain at most two '/'`,
     );
+  }
   return { [`${side}Name`]: name, [`${side}NS`]: namespace, [`${side}Partition`]: partition };
 }
 
@@ -76,8 +78,9 @@ async function intentionInFile(host: CliHost, file: string): Promise<Wanted> {
       const instead = `use '${host.programName} config write' instead`;
       throw new CommandFailure(`cannot create L7 intention from file "${file}" using this CLI; ${instead}`);
     }
-    if (memberText(body, "SourceName") === "" || memberText(body, "DestinationName") === "")
+    if (memberText(body, "SourceName") === "" || memberText(body, "DestinationName") === "") {
       throw new CommandFailure('an intention needs the fields "SourceName" and "DestinationName"');
+    }
 
     return wantedOf(body);
   } catch (error) {
@@ -147,8 +150,9 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
     const { args, flags, host } = context;
     if (flags.allow && flags.deny) throw new CommandFailure("Only one of -allow or -deny may be specified.");
     const [source = "", destination = ""] = args;
-    if (!flags.file && args.length !== 2)
+    if (!flags.file && args.length !== 2) {
       throw new CommandFailure("Error: Must specify two arguments: source and destination");
+    }
     const given = (): JsonRecord => ({
       ...namesIn("Source", source),
       ...namesIn("Destination", destination),
@@ -159,11 +163,12 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
     const wanted = flags.file
       ? await Promise.all(args.map(async (file) => withFlags(await intentionInFile(host, file), flags)))
       : [wantedOf(given())];
-    if (flags.file)
+    if (flags.file) {
       requireSameNamespace(
         context,
         wanted.map(({ body }) => memberText(body, "DestinationNS")),
       );
+    }
     const client = await connect(context);
     for (const one of wanted) {
       if (flags.replace && (await replace(client, one))) continue;

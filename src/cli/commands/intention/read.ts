@@ -115,8 +115,9 @@ export const intentionGetCommand = defineCommand({
       return 0;
     }
     context.table(details(found));
-    if (found.permissions.length > 0)
+    if (found.permissions.length > 0) {
       context.out(`Permissions:\n${JSON.stringify(found.permissions, null, 2)}`);
+    }
     return 0;
   },
 });
@@ -161,10 +162,12 @@ export const intentionMatchCommand = defineCommand({
     const { args, flags } = context;
     const isJson = isJsonWanted(flags);
     const [name, ...others] = args;
-    if (name === undefined || others.length > 0)
+    if (name === undefined || others.length > 0) {
       throw new CommandFailure("Error: command requires exactly one argument: src or dst");
-    if (flags.source && flags.destination)
+    }
+    if (flags.source && flags.destination) {
       throw new CommandFailure("Error: only one of -source or -destination may be specified");
+    }
     const client = await connect(context);
     const found = await orFail(
       matchIntentions(client, flags.source ? "source" : "destination", name),

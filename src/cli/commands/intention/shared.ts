@@ -7,8 +7,9 @@ export const common = { ...clientFlags, ...serverFlags, ...tenancyFlags };
 
 /** Parses either source and destination, or an ID. */
 export function parseIntentionArgs([first, destination, ...others]: readonly string[]): IntentionRef {
-  if (first === undefined || others.length > 0)
+  if (first === undefined || others.length > 0) {
     throw new CommandFailure("command requires exactly 1 or 2 arguments");
+  }
   return destination === undefined ? first : { source: first, destination };
 }
 

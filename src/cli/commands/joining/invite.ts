@@ -41,8 +41,9 @@ management token that "cluster init" has stored. Only the join command, which ho
     takeArgument(context.args, "none");
     const { server, node, uses, ttl, address, list, revoke, ephemeral } = context.flags;
     const hasTerms = server || ephemeral || address.length > 0 || (node ?? uses ?? ttl) !== undefined;
-    if ([hasTerms, list, revoke !== undefined].filter(Boolean).length > 1)
+    if ([hasTerms, list, revoke !== undefined].filter(Boolean).length > 1) {
       throw new CommandFailure("Use only one of -list, -revoke and the options of a new invitation");
+    }
     if ((uses ?? 1) <= 0 || (ttl ?? 1n) <= 0n) throw new CommandFailure("-uses and -ttl must be positive");
     if ([node, ...address].includes("")) throw new CommandFailure("-node and -address must not be empty");
     const { client, advice } = await connectAsManager(context);
@@ -107,8 +108,9 @@ async function printList(context: Context, client: HttpClient): Promise<void> {
 
 async function revokeOne(context: Context, client: HttpClient, id: string): Promise<void> {
   // A pasted invitation must not put its secret into a URL.
-  if (!/^[\da-f]{12}$/u.test(id))
+  if (!/^[\da-f]{12}$/u.test(id)) {
     throw new CommandFailure("-revoke takes an ID of 12 hex digits, as -list shows");
+  }
   const isJson = isJsonWanted(context.flags);
   await revokeInvitation(client, id);
   if (isJson) printJson(context, { Changed: true, ID: id });

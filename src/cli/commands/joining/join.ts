@@ -6,8 +6,9 @@ import { machineFlags, machineHelp, runSetup } from "./setup.ts";
 import { findInvitation } from "../../../domain/joining/invitation-text.ts";
 
 async function readInvitation(host: CliHost, word: string, file: string | undefined): Promise<string> {
-  if ((word === "") === (file === undefined))
+  if ((word === "") === (file === undefined)) {
     throw new CommandFailure('Give either an invitation from "cluster invite", or -invitation-file.');
+  }
   // A terminal or a pipe may stay open after the invitation.
   const until = (text: string): boolean => findInvitation(text) !== undefined;
   if (word === "-" || file === "-") return decodeTextFile(await host.readStdin({ until }));

@@ -26,8 +26,9 @@ export async function connectAsManager(
   const { endpoint } = settings;
   const isLocal = endpoint.kind === "unix" || isLoopback(endpoint.host);
   if (settings.token !== "") return { client: clientOf(context, settings), advice: "" };
-  if (!isLocal)
+  if (!isLocal) {
     return { client: clientOf(context, settings), advice: "\nNo token was sent. Pass -token-file." };
+  }
   const path = `${context.flags["config-dir"]}/management.token`;
   try {
     const token = await readTokenFile(path, context.host.files);

@@ -42,13 +42,16 @@ function* describe(
   connectionFlags: string,
 ): Iterable<string> {
   for (const accessor of RevokedTokens) yield `Revoked token ${accessor}.`;
-  if (Obstacle === "")
+  if (Obstacle === "") {
     yield Changed ? `Removed ${Node}.` : `Nothing to remove: this datacenter has no machine ${Node}.`;
-  if (RemainingTokens.length > 0)
+  }
+  if (RemainingTokens.length > 0) {
     yield `These tokens have the identity of ${Node}, and stay valid until "acl token delete${connectionFlags} -accessor-id=ID": ${RemainingTokens.join(", ")}.`;
+  }
   yield "A removal cannot take back these secrets. If the machine was stolen, keep it cut off, and replace them:";
   yield "- The gossip key, and any other tokens on the machine.";
-  if (Invitations.length > 0)
+  if (Invitations.length > 0) {
     yield `- Open invitations, which "cluster invite -revoke=ID${connectionFlags}" revokes: ${Invitations.join(", ")}.`;
+  }
   yield `- ${Server ? "As" : "If"} it was a server: every token, and the CA keys of the agents and the service mesh.`;
 }

@@ -20,8 +20,9 @@ A missing key counts as 0. Requires Proconsul servers.`,
   },
   run: async (context) => {
     const [key, delta = "1", extra] = context.args;
-    if (key === undefined || extra !== undefined || !/^[+-]?\d+$/u.test(delta))
+    if (key === undefined || extra !== undefined || !/^[+-]?\d+$/u.test(delta)) {
       throw new CommandFailure("Error! Expected a KEY and at most one integer");
+    }
     const client = await connect(context);
     const target = { key: key.replace(/^\//u, ""), ttlMs: optionalMs(context.flags.ttl) };
     const sum = await writeOnce(context, {

@@ -61,10 +61,11 @@ matches "food" and "foo/bar".`,
     if (cas && !done) throw new CommandFailure(`Error! Did not delete key ${key}: CAS failed`);
     context.out(recurse ? `Success! Deleted keys with prefix: ${key}` : `Success! Deleted key: ${key}`);
     const folder = key.replace(/\/?\*?$/u, "/");
-    if (!recurse && context.host.stderr.isTerminal === true && (await hasKeys(client, folder)))
+    if (!recurse && context.host.stderr.isTerminal === true && (await hasKeys(client, folder))) {
       context.err(
         `Hint: the keys below ${JSON.stringify(folder)} remain. To delete them, use -recurse with that prefix.`,
       );
+    }
     return 0;
   },
 });

@@ -64,8 +64,9 @@ function readMembers(
     const record = lowerCased(toRecord(item, "an entry"));
     const unknown = Object.keys(record).find((name) => !members.has(name));
     // A misspelled "value" would write an empty one over what is stored.
-    if (unknown !== undefined && !("value" in record))
+    if (unknown !== undefined && !("value" in record)) {
       throw new DecodeError(`no "value", but ${quoteGo(unknown)}`);
+    }
     const flags = toFlags(record["flags"] ?? 0);
     const expiresAtMs = toExpiry(textField(record, "expiresat"));
     const [key, value, namespace] = ["key", "value", "namespace"].map((name) => textField(record, name));

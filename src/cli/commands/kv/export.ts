@@ -56,18 +56,20 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
       () => "no key was exported",
     );
     const kept = describeWithheld(countWithheld(pairs.map(({ Item }) => Item)));
-    if (kept !== "")
+    if (kept !== "") {
       context.err(
         `Note: the export has ${kept}. The "kv import" of Consul or Proconsul 0.3 makes such items ready.`,
       );
+    }
     const omitted = await countOmitted(client, prefix, pairs).then(
       describeWithheld,
       (error: unknown) => `any delayed items and dead letters (failed to count them: ${messageOf(error)})`,
     );
-    if (omitted !== "")
+    if (omitted !== "") {
       context.err(
         `Warning: this agent cannot export the state of ${omitted}. An import makes such items ready.`,
       );
+    }
     context.out(pairs.length === 0 ? "[]" : `[\n${pairs.map(renderEntry).join(",\n")}\n]`);
     return 0;
   },

@@ -81,8 +81,9 @@ function rangeOf({ flags: given }: Context): KvRangeOptions | undefined {
   const { at, start, end, reverse, limit } = given;
   if (limit < 0) throw new CommandFailure("Error! -limit must not be negative");
   const isBounded = start !== "" || end !== "" || reverse || limit > 0;
-  if (isBounded && !given.keys && !given.recurse)
+  if (isBounded && !given.keys && !given.recurse) {
     throw new CommandFailure("Error! -start, -end, -reverse and -limit require -recurse or -keys");
+  }
   if (!isBounded && at === "") return undefined;
   return { at: at || undefined, start, end, reverse, limit: limit || undefined };
 }

@@ -56,11 +56,12 @@ async function listDeleted(context: Context, client: HttpClient, prefix: string)
     ),
     explain,
   );
-  if (isJsonWanted(context.flags))
+  if (isJsonWanted(context.flags)) {
     return printJson(
       context,
       keys.map((one) => ({ ...one, Time: jsonTime(one.Time), ExpiresAt: jsonTime(one.ExpiresAt) })),
     );
+  }
   if (keys.length === 0) return context.err(`No deleted keys with prefix: ${prefix}`);
   const rows = keys.map((one) => [one.Key, String(one.LastVersion), ...cells(one)]);
   context.table([["Key", "Last Version", ...heads], ...rows]);
@@ -110,12 +111,12 @@ async function listVersions(context: Context, client: HttpClient, key: string): 
   if (notice !== undefined) context.err(notice);
   if (found.length === 0) throw new CommandFailure(`Error! No key or history exists at: ${key}`);
   if (diff) printDiffs(context, key, found);
-  else if (isJsonWanted(context.flags))
+  else if (isJsonWanted(context.flags)) {
     printJson(
       context,
       found.map((one) => versionJson(one, { withValue: false })),
     );
-  else context.table([["Version", ...heads], ...found.map((one) => [String(one.Version), ...cells(one)])]);
+  } else context.table([["Version", ...heads], ...found.map((one) => [String(one.Version), ...cells(one)])]);
 }
 
 export const kvHistoryCommand = defineCommand({
@@ -135,10 +136,12 @@ Requires Proconsul servers.`,
     const { deleted, diff, version, to } = context.flags;
     const key = takeArgument(context.args, "at-most-one").replace(/^\//u, "");
     if (key === "" && !deleted) throw new CommandFailure("Error! Missing KEY argument");
-    if (deleted && (diff || version !== undefined))
+    if (deleted && (diff || version !== undefined)) {
       throw new CommandFailure("Cannot specify -deleted with -diff or -version!");
-    if (to !== undefined && (!diff || version === undefined))
+    }
+    if (to !== undefined && (!diff || version === undefined)) {
       throw new CommandFailure("Cannot specify -to without -diff and -version!");
+    }
     const client = await connectForList(context);
     const show = deleted ? listDeleted : version !== undefined && !diff ? printValue : listVersions;
     await show(context, client, key);

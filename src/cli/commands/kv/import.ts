@@ -47,10 +47,11 @@ nothing is imported without -as-ready.`,
       throw new CommandFailure(`Error! Too many arguments (expected 1, got ${args.length})`);
     }
     if (source === "") throw new CommandFailure("Error! Empty DATA argument");
-    if (isFileName(source))
+    if (isFileName(source)) {
       throw new CommandFailure(
         `Cannot unmarshal data: DATA is not JSON. To import a file, write @${escapeInline(source)}`,
       );
+    }
     const data = await loadDataSource(host, source, "Error! ");
     const given = parseKvEntries(textOfSource(source, data, "Error! "), { source, prefix: flags.prefix });
     const wallMs = (): number => host.clock.wallMs();
@@ -73,10 +74,11 @@ nothing is imported without -as-ready.`,
           for await (const part of kvImport(client, entries, { signal: stop, wallMs })) {
             writtenCount += part.length;
             progress.add(part.length);
-            if (listsKeys)
+            if (listsKeys) {
               progress.beside(() =>
                 host.stdout.write(part.map(({ key }) => `Imported: ${context.inline(key)}\n`).join("")),
               );
+            }
           }
         } catch (error) {
           if (!(error instanceof KvImportError) || stop.aborted) throw error;
@@ -91,8 +93,9 @@ nothing is imported without -as-ready.`,
     );
     if (!listsKeys) context.out(`Imported ${count.toLocaleString("en-US")} keys`);
     const last = entries.findLast(({ expiresAtMs }) => expiresAtMs !== undefined);
-    if (last !== undefined && (await isTtlIgnored(client, last.key)))
+    if (last !== undefined && (await isTtlIgnored(client, last.key))) {
       context.err("Warning: this agent does not support TTLs, so the keys with expiresAt are permanent");
+    }
     return 0;
   },
 });
@@ -109,8 +112,9 @@ async function admitItems(
     err(`Warning: importing ${withheld} as ready`);
     return entries.map(({ item: _item, ...entry }) => entry);
   }
-  if (await orFail(canRestoreItems(client), (reason) => `Error querying Consul agent: ${reason}`))
+  if (await orFail(canRestoreItems(client), (reason) => `Error querying Consul agent: ${reason}`)) {
     return entries;
+  }
   throw new CommandFailure(
     `Error! The agent or a server cannot keep the state of ${withheld}, so nothing was imported.\n` +
       "Upgrade them, or pass -as-ready to let workers run these items at once.",
@@ -120,8 +124,9 @@ async function admitItems(
 /** Moves the keys of one namespace to that of `-namespace`. Refuses to merge several, whose keys could collide. */
 function applyNamespaceFlag(context: TenancyContext, entries: readonly KvEntry[]): readonly KvEntry[] {
   const named = entries.map(({ namespace }) => namespace);
-  if (context.flags.namespace && new Set(named.map((name) => foldNamespace(name))).size === 1)
+  if (context.flags.namespace && new Set(named.map((name) => foldNamespace(name))).size === 1) {
     return entries.map(({ namespace: _namespace, ...entry }) => entry);
+  }
   requireSameNamespace(context, named);
   return entries;
 }

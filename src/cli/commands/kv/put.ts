@@ -127,10 +127,11 @@ the value is empty.`,
     // Only a warning: Consul stores such a value too.
     const hint = optionHint(flags, data);
     if (hint !== undefined) context.err(`Warning: the value looks like an option.\n${hint}`);
-    if (host.stderr.isTerminal === true && args.length === 1 && /[^=]=[^=]/u.test(key))
+    if (host.stderr.isTerminal === true && args.length === 1 && /[^=]=[^=]/u.test(key)) {
       context.err(
         `Hint: "=" is part of this key, and its value is empty. To set a value: ${host.programName} kv put KEY VALUE`,
       );
+    }
     const warning = ttlMs === undefined ? undefined : await ttlWarning(client, key);
     if (warning !== undefined) context.err(`Warning: ${warning}`);
     return 0;

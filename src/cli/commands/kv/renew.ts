@@ -17,8 +17,9 @@ Requires Proconsul servers.`,
     if (ttlMs === undefined) throw new CommandFailure("Error! Missing -ttl");
     const client = await connectForCoordination(context);
     const failure = (reason: string): string => `Error! Did not renew ${key}: ${reason}`;
-    if (!(await orFail(kvRenew(client, key, ttlMs), failure)))
+    if (!(await orFail(kvRenew(client, key, ttlMs), failure))) {
       throw new CommandFailure(failure("it is missing or has no TTL"));
+    }
     context.out(`Success! Renewed: ${key}`);
     return 0;
   },

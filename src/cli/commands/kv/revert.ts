@@ -45,10 +45,11 @@ const requestsMax = 16;
 /** Warns of the queue items among keys whose state the cluster does not report or restore. */
 function warnOfItems({ err }: Context, recreated: readonly string[]): void {
   const count = recreated.filter(isItem).length;
-  if (count > 0)
+  if (count > 0) {
     err(
       `Warning: an older agent or server may restore ${count} queue ${count === 1 ? "item" : "items"} as ready, even if delayed or dead.`,
     );
+  }
 }
 
 const isItem = (key: string): boolean => parentOfSequenceKey(key) !== undefined;
@@ -59,14 +60,17 @@ async function revertKey(context: Context, client: HttpClient, key: string): Pro
   const cas = Number(modifyIndex ?? (await kvGet(client, key))?.ModifyIndex ?? 0);
   const { found } = await kvVersions(client, key);
   const wanted = given === undefined ? found[1] : found.find(({ Version }) => Version === Number(given));
-  if (wanted === undefined)
+  if (wanted === undefined) {
     throw new CommandFailure(
       `Error! Key ${key} has no ${given === undefined ? "earlier version" : `version ${given}`}`,
     );
-  if (cas === 0 && !wanted.Deleted && isItem(key) && !(await canRestoreItems(client)))
+  }
+  if (cas === 0 && !wanted.Deleted && isItem(key) && !(await canRestoreItems(client))) {
     warnOfItems(context, [key]);
-  if (!(await kvRevert(client, { key, version: wanted.Version, cas })))
+  }
+  if (!(await kvRevert(client, { key, version: wanted.Version, cas }))) {
     throw new CommandFailure(`Error! Did not revert ${key}: CAS failed`);
+  }
   context.out(`Success! Reverted ${key} to version ${wanted.Version}${wanted.Deleted ? ", a deletion" : ""}`);
 }
 
@@ -175,8 +179,9 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
     if (result === true) context.out(`Restored: ${context.inline(Key)}`);
     else context.err(`Did not restore ${context.inline(Key)}: ${reason}`);
   }
-  if (results.some((result) => result !== true))
+  if (results.some((result) => result !== true)) {
     throw new CommandFailure(`Error! Did not restore all keys with prefix: ${prefix}`);
+  }
 }
 
 export const kvRevertCommand = defineCommand({
@@ -200,8 +205,9 @@ refused is reported, and the rest go on.`,
     const { deleted, version, "modify-index": modifyIndex } = context.flags;
     const key = takeArgument(context.args, "at-most-one").replace(/^\//u, "");
     if (key === "" && !deleted) throw new CommandFailure("Error! Missing KEY argument");
-    if (deleted && (version ?? modifyIndex) !== undefined)
+    if (deleted && (version ?? modifyIndex) !== undefined) {
       throw new CommandFailure("Cannot specify -deleted with -version or -modify-index!");
+    }
     const revert = deleted ? restoreDeleted : revertKey;
     await orFail(
       revert(context, await connect(context), key),

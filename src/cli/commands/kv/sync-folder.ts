@@ -48,8 +48,9 @@ export async function readFolder(
       const path = prefix + name;
       if (skips(path) || isExcluded(name, includesHidden)) continue;
       const refusal = (reason: string): FileError => new FileError(`${escapeInline(path)} ${reason}`);
-      if (/[\p{Cc}\ufffd]/u.test(name))
+      if (/[\p{Cc}\ufffd]/u.test(name)) {
         throw refusal("cannot be a key: its name has a control character or is not UTF-8");
+      }
       const target = await files.resolve(inside + path);
       if (target.kind === "directory" && skips(`${path}/`)) continue;
       if (ancestors.includes(target.path)) throw refusal("is a link to a directory that contains it");
@@ -61,14 +62,16 @@ export async function readFolder(
         continue;
       }
       totalBytes += (await files.size(target.path)) ?? 0;
-      if (totalBytes > totalBytesMax)
+      if (totalBytes > totalBytesMax) {
         throw refusal(`takes the directory over ${totalBytesMax / 2 ** 20} MiB`);
+      }
       found.set(path, await files.read(target.path));
       onFile();
     }
     // An update replaces the link, so the files could be of two versions.
-    if ((await readVersion()) !== version)
+    if ((await readVersion()) !== version) {
       throw new FileError(`${escapeInline(folder)} was updated while it was read. Run the command again`);
+    }
   };
   await walk("", [root.path]);
   return found;

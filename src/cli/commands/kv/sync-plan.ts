@@ -48,8 +48,9 @@ export async function loadSource({
   if (args.length > 2) throw new CommandFailure(`Error! Too many arguments (expected 2, got ${args.length})`);
   if (folder === "" || given === "") throw new CommandFailure("Error! Missing DIR or PREFIX argument");
   const prefix = parsePrefix(given);
-  if (prune && prefix === "")
+  if (prune && prefix === "") {
     throw new CommandFailure("Error! -prune needs a PREFIX other than the whole store");
+  }
   const pruneAlso = parseKinds(flags["prune-also"]);
   if (pruneAlso.length > 0 && !prune) throw new CommandFailure("Error! -prune-also needs -prune");
   const exclusions = flags.exclude.map((pattern) => ({
@@ -74,10 +75,11 @@ export async function loadSource({
     }),
     (reason) => `Error! ${reason}`,
   );
-  if (prune && files.size === 0 && !allowsEmpty)
+  if (prune && files.size === 0 && !allowsEmpty) {
     throw new CommandFailure(
       `Error! ${escapeInline(folder)} has no files, so -prune would delete every key. Add -allow-empty to do that`,
     );
+  }
   return {
     files,
     prefix,
@@ -91,18 +93,20 @@ export async function loadSource({
 /** Adds the final slash, without which "shop" would also prune "shopping/". */
 export function parsePrefix(given: string): string {
   const prefix = `${given}/`.replace(/\/+$/u, "/").replace(/^\/+/u, "");
-  if (/\/\/|(?:^|\/)\.\.?\//u.test(prefix))
+  if (/\/\/|(?:^|\/)\.\.?\//u.test(prefix)) {
     throw new CommandFailure('Error! PREFIX must not contain "//" or a segment "." or ".."');
+  }
   return prefix;
 }
 
 function parseKinds(given: readonly string[]): readonly LiveKind[] {
   const names = given.flatMap((text) => text.split(",")).map((name) => name.trim());
   const unknown = names.find((name) => !liveKinds.some((kind) => kind === name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandFailure(
       `Error! Invalid -prune-also ${JSON.stringify(unknown)}: use ${liveKinds.join(", ")}`,
     );
+  }
   return liveKinds.filter((kind) => names.includes(kind));
 }
 

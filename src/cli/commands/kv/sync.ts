@@ -72,8 +72,9 @@ takes a value that is just an integer, without a line feed, for one.`,
     if (problem !== undefined) throw new CommandFailure(`Error! Nothing was written: ${problem}`);
     const isLocked = steps.some(({ action }) => action === "locked");
     if (check) return isLocked || steps.some(isChange) ? driftExit : 0;
-    if (isLocked)
+    if (isLocked) {
       throw new CommandFailure("Error! Nothing was written: a key that differs from its file is locked");
+    }
     if (isDryRun) await warnOfCapacity(client, steps, context.err);
     if (isDryRun || !steps.some(isChange)) return 0;
     await withProgress(host, "Writing", (progress) => apply(client, steps, { progress, clock: host.clock }));
@@ -81,10 +82,11 @@ takes a value that is just an integer, without a line feed, for one.`,
     const drifted = (await plan("Verifying", "Error! The changes were written, but cannot be verified")).find(
       (step) => isChange(step) || step.action === "locked",
     );
-    if (drifted !== undefined)
+    if (drifted !== undefined) {
       throw new CommandFailure(
         `Error! The changes were written, but someone else wrote ${escapeInline(drifted.key)} meanwhile. Run the command again`,
       );
+    }
     context.out("Success! Applied the plan");
     return 0;
   },
@@ -147,8 +149,9 @@ async function apply(client: HttpClient, steps: readonly SyncStep[], writing: Wr
 
 function describeFailure(error: ProconsulError): string {
   if (error instanceof TooLargeError) return `Nothing was written: ${error.message}`;
-  if (!(error instanceof StatusError) || error.status >= 500)
+  if (!(error instanceof StatusError) || error.status >= 500) {
     return `Either all changes were written or none: ${error.message}`;
+  }
   const advice =
     error.status === 413 && !hasCode(error.body, codes.quotaExceeded)
       ? `\nSync a smaller directory, or raise ${limitOf(error.body)} on the agent`

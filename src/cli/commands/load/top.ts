@@ -64,12 +64,15 @@ The token requires operator:read, or agent:read for -local.`,
 function parseSelector({ by, slow, local, limit, datacenter }: Context["flags"]): LoadSelector {
   const names = by.flatMap((one) => one.split(","));
   const unknown = names.find((name) => !groupings.some((known) => known === name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandFailure(`Invalid -by ${JSON.stringify(unknown)}: use token, node or operation`);
-  if (slow && names.length > 0)
+  }
+  if (slow && names.length > 0) {
     throw new CommandFailure("Cannot use -by with -slow, which lists single requests");
-  if (local && datacenter !== undefined)
+  }
+  if (local && datacenter !== undefined) {
     throw new CommandFailure("Cannot use -datacenter with -local: select the agent with -http-addr");
+  }
   if (limit < 1) throw new CommandFailure("Invalid -limit: use at least 1");
   return {
     isLocal: local,

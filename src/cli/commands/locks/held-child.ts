@@ -86,6 +86,7 @@ export function requireChild([name]: readonly string[], table: FlagTable, usesSh
   if (name === undefined) throw new CommandFailure("Key prefix and child command must be specified");
 
   const isShellOption = usesShell && name.startsWith("-");
-  if (isShellOption || optionHint(table, name) !== undefined)
+  if (isShellOption || optionHint(table, name) !== undefined) {
     throw new CommandFailure("Expected a child command after PREFIX, but got an option");
+  }
 }

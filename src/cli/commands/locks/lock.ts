@@ -143,10 +143,11 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
     const stdin = { kind: context.flags["pass-stdin"] ? "inherit" : "none" } as const;
     let hasFailed = true;
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
-    else
+    else {
       hasFailed =
         (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)).kind !==
         "succeeded";
+    }
     await releaseLock(context, lock);
     return hasFailed && context.flags["child-exit-code"] ? 2 : 0;
   },

@@ -10,8 +10,9 @@ test.each([
     respond: ({ target, body }) => {
       if (target.startsWith("/v1/status/")) return { body: "true" };
       if (target.startsWith("/v1/agent/self")) return { body: '{"Config": {"NodeName": "n"}}' };
-      if (target.startsWith("/v1/health/service/consul"))
+      if (target.startsWith("/v1/health/service/consul")) {
         return { body: target.includes("ns=shop") ? "[]" : '[{"Node": {"Node": "s2"}}]' };
+      }
       if (!target.startsWith("/v1/session/")) return { status: 404, headers: { "x-consul-index": "1" } };
       // The denial ends the command.
       return body.includes("s2") ? { status: 403 } : { status: 500, body: "Missing node registration" };

@@ -44,8 +44,9 @@ async function entityHeaders(
 ): Promise<Readonly<Record<string, string>>> {
   const { status, body } = await host.call(await signAwsRequest(identity, credentials, host.wallMs()));
   const arn = xmlText(body, "Arn");
-  if (status !== 200 || arn === "")
+  if (status !== 200 || arn === "") {
     throw new CommandFailure(`Error with aws-iam auth method: ${awsProblem(status, body)}`);
+  }
   const partition = partitionOf(identity.region);
   const iam = {
     url: iamUrl(partition),
@@ -78,8 +79,9 @@ export async function awsBearerToken(host: CliHost, flags: AwsFlagValues): Promi
   };
   try {
     const region = flags["aws-region"] || (await findAwsRegion(sources));
-    if (region === undefined)
+    if (region === undefined) {
       throw new CommandFailure("Error with aws-iam auth method: AWS region not found");
+    }
     const credentials = given.accessKeyId === "" ? await findAwsCredentials(sources) : given;
     if (credentials === undefined) {
       throw new CommandFailure("Error with aws-iam auth method: AWS credentials not found");

@@ -81,8 +81,9 @@ export async function browserLogin(
   err(`Log in with your browser:\n\n    ${url}\n`);
   await openBrowser(host, url);
   const token = await orFail(returned, (reason) => `Error logging in: ${reason}`);
-  if (late.signal.aborted)
+  if (late.signal.aborted) {
     throw new CommandFailure("Error logging in: no callback from the browser within 10 minutes");
+  }
   return token;
 }
 

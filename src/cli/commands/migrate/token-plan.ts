@@ -62,10 +62,11 @@ export function planTokens({ tokens, support, takenNames, reusable }: PlanInput)
   return tokens.map((token): TokenStep => {
     if (token.accessor === "") return { token, kind: "blocked", ...obstacles.accessor };
     if (token.grant === "links") return { token, kind: "links" };
-    if (support !== "honored" && (token.grant === "management" || token.rules !== ""))
+    if (support !== "honored" && (token.grant === "management" || token.rules !== "")) {
       return support === "ignored"
         ? { token, kind: "ignored" }
         : { token, kind: "blocked", ...obstacles[support] };
+    }
     if (token.grant === "management") return { token, kind: "management" };
     try {
       const rules = translateLegacyRules(token.rules);

@@ -59,15 +59,17 @@ async function migrate(cluster: Cluster, ...flags: readonly string[]): Promise<F
       return { ...json(null), body: await packArchive(state) };
     }
     if (id === "replication") return json({ Enabled: primary !== "", SourceDatacenter: primary });
-    if (id === "self")
+    if (id === "self") {
       return json({
         Config: { Datacenter: "dc1" },
         DebugConfig: { ACLsEnabled: true, PrimaryDatacenter: primary },
       });
+    }
     if (id === "configuration") return json({ Servers: servers });
     const suffix = target.includes("wan=1") ? `.${primary}` : "";
-    if (id === "members")
+    if (id === "members") {
       return json(servers.map(({ Node, build }) => ({ Name: Node + suffix, Status: 1, Tags: { build } })));
+    }
     if (id === "health") return health();
     if (id === "policies") return json(policies);
     if (path.startsWith("/v1/acl/policy/")) return json(policies.find(({ ID }) => ID === id));

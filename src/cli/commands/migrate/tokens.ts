@@ -164,10 +164,11 @@ async function applyPlan(
     }
     const outcome = await convert(client, step.token, policyId);
     if (outcome === "converted") converted += 1;
-    else
+    else {
       context.out(
         context.inline(`Skipped ${labelOf(step.token)}: it was ${outcome} after the plan was made.`),
       );
+    }
   }
   context.out(`Converted ${converted} of ${steps.length}. The secrets are unchanged.`);
 }
@@ -195,11 +196,12 @@ async function migrateTokens(given: Context): Promise<number> {
     return 0;
   }
   for (const line of planLines(steps)) context.out(context.inline(line));
-  if (steps.some(({ kind }) => kind === "ignored"))
+  if (steps.some(({ kind }) => kind === "ignored")) {
     context.out(
       "All servers ignore legacy rules, as Consul does since 1.11,\n" +
         "so converting them would add permissions. To do so, pass -grant-ignored-rules.",
     );
+  }
   const conversions = steps.filter((step) => step.kind !== "ignored" && step.kind !== "blocked");
   const blocked = steps.filter(({ kind }) => kind === "blocked");
   if (context.flags["dry-run"] || conversions.length === 0) return reportRemaining(context, blocked);

@@ -76,20 +76,23 @@ async function loadSourceToken({ host }: Context, path: string | undefined): Pro
 
 /** Rejects 0 too: the API reads it as the default, which allows more than the operator asked for. */
 function checkMaxDeletePercent({ flags: { "max-delete-percent": percent } }: Context): void {
-  if (percent !== undefined && (percent < 1 || percent > 100))
+  if (percent !== undefined && (percent < 1 || percent > 100)) {
     throw new CommandFailure("Error! -max-delete-percent must be between 1 and 100");
+  }
 }
 
 /** Refuses a pattern or a list before the keys that it was meant to exclude are copied. */
 function checkExclusions({ flags: { exclude } }: Context, prefix: string): void {
   for (const one of exclude) {
     const shown = JSON.stringify(one);
-    if (one.includes("*"))
+    if (one.includes("*")) {
       throw new CommandFailure(
         `Error! -exclude=${shown} has a wildcard. Pass a plain prefix, such as app/local/`,
       );
-    if (prefix === "" ? one.includes("/,") : one.replaceAll(", ", ",").includes(`,${prefix}`))
+    }
+    if (prefix === "" ? one.includes("/,") : one.replaceAll(", ", ",").includes(`,${prefix}`)) {
       throw new CommandFailure(`Error! -exclude=${shown} is a list. Repeat -exclude for each prefix`);
+    }
   }
 }
 
@@ -138,8 +141,9 @@ to the source prefix.`,
     const name = nameOf(context);
     if (context.flags.from.length === 0) throw new CommandFailure("Missing the required -from flag");
     // An unset shell variable must not select the whole store.
-    if (!context.flags.prefix)
+    if (!context.flags.prefix) {
       throw new CommandFailure("Missing the required -prefix flag; / copies all keys");
+    }
     checkMaxDeletePercent(context);
     const definition = await applyFlags(context, name, defaults);
     const client = await connect(context);

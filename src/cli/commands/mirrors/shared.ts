@@ -56,8 +56,9 @@ export async function reportOutcome(context: Context, client: HttpClient, writte
     mirror = await orMirrorFailure("reading the saved mirror", readMirror(client, written.Name));
   }
   printMirror(context, mirror);
-  if (mirror.Status.State === "failing")
+  if (mirror.Status.State === "failing") {
     context.err("Warning: the mirror is saved, but cannot copy yet. It keeps trying.");
+  }
   return mirror.Status.State === "stopped" ? stoppedExit : 0;
 }
 

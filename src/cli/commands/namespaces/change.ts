@@ -123,8 +123,9 @@ export const namespaceCreateCommand = defineCommand({
     context.err(
       `Warning: namespace ${stored.Name} existed. Its description, metadata and ACL defaults were replaced.`,
     );
-    for (const line of diffValues(definitionOf(before ?? stored), definitionOf(stored)))
+    for (const line of diffValues(definitionOf(before ?? stored), definitionOf(stored))) {
       context.err(context.inline(line));
+    }
     return 0;
   },
 });

@@ -43,9 +43,11 @@ export const namespaceListCommand = defineCommand({
     const isJson = isJsonWanted(flags);
     const rows = await orFail(readNamespaces(await connect(context), staleOption(flags)), listFailure);
     if (isJson) printJson(context, rows.map(namespaceJson));
-    else
-      for (const line of rows.flatMap((row) => [`${row.Name}:`, ...indented(detailLines(row, flags.meta))]))
+    else {
+      for (const line of rows.flatMap((row) => [`${row.Name}:`, ...indented(detailLines(row, flags.meta))])) {
         context.out(context.inline(line));
+      }
+    }
     return 0;
   },
 });
@@ -71,12 +73,12 @@ Requires operator:read, or read access to all keys, services, sessions and ACLs 
       readNamespaces(await connect(context), { ...staleOption(context.flags), usage: true }),
       listFailure,
     );
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         rows.map(({ Name, Usage, Quota }) => ({ Name, Usage, Quota })),
       );
-    else context.table([["Namespace", ...resources, "Rate Limit"], ...rows.map(usageCells)]);
+    } else context.table([["Namespace", ...resources, "Rate Limit"], ...rows.map(usageCells)]);
     return 0;
   },
 });
@@ -94,11 +96,12 @@ export const namespaceServicesCommand = defineCommand({
       (reason) => `Error listing services: ${reason}`,
     );
     if (isJson) printJson(context, rows);
-    else
+    else {
       context.table([
         ["Namespace", "Service", "Tags"],
         ...rows.map(({ Namespace: namespace, Name, Tags }) => [namespace, Name, (Tags ?? []).join(",")]),
       ]);
+    }
     return 0;
   },
 });

@@ -61,12 +61,13 @@ function print(
     Findings.some(({ Kind }) => Kind === "leader-unreachable") ||
     Servers.some(({ Gossip, Report }) => Gossip === "alive" && Report === undefined);
   if (Leader === "") out(mayHaveLeader ? "This agent finds no leader." : "The cluster has no leader.");
-  else
+  else {
     out(
       inline(
         `${Leader} is the leader. Voters: ${Voters.length}, quorum: ${Quorum}, failure tolerance: ${FailureTolerance}.`,
       ),
     );
+  }
 
   if (Critical.length > 0) {
     const warning =

@@ -32,8 +32,9 @@ none does.
     ]);
     const table = [["Node", "Check", "Status", "Run by"], ...rows];
     context.out(renderTabs(table, context.inline, { padding: 2, widthMin: 0 }).trimEnd());
-    for (const { Node, Problem } of monitors)
+    for (const { Node, Problem } of monitors) {
       if (Problem !== "") context.out(context.inline(`Agent ${Node}: ${Problem}`));
+    }
     return 0;
   },
 });

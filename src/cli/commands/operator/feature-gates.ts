@@ -75,21 +75,24 @@ In Proconsul, this does not change what is in effect: a feature is either always
   flags: { ...flags, cas: intFlag("Write only if the policy index has this value.") },
   run: async (context) => {
     const [name = "", state = ""] = context.args;
-    if (context.args.length !== 2 || !["enabled", "disabled"].includes(state))
+    if (context.args.length !== 2 || !["enabled", "disabled"].includes(state)) {
       throw new CommandFailure('Expected the name of a feature gate, then "enabled" or "disabled"');
+    }
     const { cas } = context.flags;
     const isJson = isJsonWanted(context.flags, invalidFormat);
     const reply = await orFail(
       setFeatureGate(await connect(context), name, { isEnabled: state === "enabled", cas }),
       (reason) => `Error setting feature gate: ${reason}`,
     );
-    if (!reply.Applied)
+    if (!reply.Applied) {
       throw new CommandFailure(`Feature gate was not updated because policy index ${cas} did not match`);
+    }
     const { Feature: gate } = reply;
     if (isJson) context.out(JSON.stringify(reply, null, 4));
     else context.table(tableOf([gate]));
-    if (gate.DesiredEnabled !== gate.EffectiveEnabled)
+    if (gate.DesiredEnabled !== gate.EffectiveEnabled) {
       context.err(`Warning: the setting is stored, but is not in effect (${gate.Reason}).`);
+    }
     return 0;
   },
 });

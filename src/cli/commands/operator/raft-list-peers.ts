@@ -51,8 +51,9 @@ export const raftListPeersCommand = defineCommand({
     ]);
     if (isJson) printJson(context, servers);
     else context.table([header, ...rows]);
-    if (externalLog !== "")
+    if (externalLog !== "") {
       context.err(`The log and its quorum are in ${externalLog}. Any one voter can lead.`);
+    }
     return 0;
   },
 });

@@ -23,9 +23,9 @@ Later writes are lost. Use it only if no other server and no backup has them. Th
     out(inline(`${damage}.`));
     out(`The data is intact through index ${retainedIndex}.`);
     if (lostIndex === undefined) out("It is unknown how far the log reached. Later writes are lost.");
-    else if (lostIndex > retainedIndex)
+    else if (lostIndex > retainedIndex) {
       out(`The log reached index ${lostIndex}: ${lostIndex - retainedIndex} entries are lost.`);
-    else out("The log is not known to have reached further.");
+    } else out("The log is not known to have reached further.");
     if (!flags.yes) await confirm(host);
     const aside = await orFail(
       withProgress(host, "Writing the new log", () => salvage.apply()),

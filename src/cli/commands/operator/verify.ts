@@ -58,9 +58,9 @@ function print(
   ]);
   out("");
   for (const one of Servers) for (const line of describeTables(one, Leader)) out(inline(line));
-  if (Status === "critical")
+  if (Status === "critical") {
     out('The servers hold different data. "proconsul operator diagnose" says what to do.');
-  else if (Status === "warning") out("No difference was found, but not every server was compared.");
+  } else if (Status === "warning") out("No difference was found, but not every server was compared.");
   else out("All servers hold the same data.");
 }
 

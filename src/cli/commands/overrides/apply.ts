@@ -42,8 +42,9 @@ export async function applyChange(
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     if (isNoMatch(error)) await requireKnownNames();
-    if (isNoMatch(error) && target.filter !== undefined)
+    if (isNoMatch(error) && target.filter !== undefined) {
       throw new CommandFailure(`Error ${action}: -filter matches no instance that the token may read.`);
+    }
     const text = failureText(error);
     throw new CommandFailure(`Error ${action}: ${text}${hasCode(text, invalidFilter) ? filterAdvice : ""}`);
   }

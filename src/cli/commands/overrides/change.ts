@@ -27,8 +27,9 @@ function parseTerms({
   for: durationNs,
 }: FlagValues<typeof termFlags>): Record<"reason" | "duration", string | undefined> {
   if (durationNs === undefined) return { reason, duration: undefined };
-  if (durationNs <= 0n)
+  if (durationNs <= 0n) {
     throw new CommandFailure("-for must be positive. Omit it for an override without an end.");
+  }
   return { reason, duration: renderGoDuration(durationNs) };
 }
 
@@ -101,8 +102,9 @@ Requires Proconsul 0.5 on the agent and all servers, and service:write, or node:
     const { weight, reset } = context.flags;
     const terms = parseTerms(context.flags);
     if (reset) {
-      if ((weight ?? terms.reason ?? terms.duration) !== undefined)
+      if ((weight ?? terms.reason ?? terms.duration) !== undefined) {
         throw new CommandFailure("-reset cannot be combined with -weight, -reason or -for");
+      }
       return applyChange(context, {
         action: "resetting the weight",
         ends: "Weight",
@@ -110,12 +112,14 @@ Requires Proconsul 0.5 on the agent and all servers, and service:write, or node:
         render: (row) => `Ended the weight override of ${renderTarget(row)}`,
       });
     }
-    if (weight === undefined)
+    if (weight === undefined) {
       throw new CommandFailure("Specify -weight=NUMBER, or -reset to end the override");
-    if (weight < 1 || weight > overrideLimits.weight)
+    }
+    if (weight < 1 || weight > overrideLimits.weight) {
       throw new CommandFailure(
         `-weight must be from 1 to ${overrideLimits.weight}. To stop all traffic, use "services drain".`,
       );
+    }
     return applyChange(context, {
       action: "setting the weight",
       send: (client, target) => setWeight(client, target, { ...terms, weight }),

@@ -58,10 +58,11 @@ its override applies again if it returns. Requires Proconsul 0.5.`,
   run: async (context) => {
     const { flags, args } = context;
     const isJson = isJsonWanted(flags);
-    if (args.length > 0)
+    if (args.length > 0) {
       throw new CommandFailure(
         `Too many arguments (expected 0, got ${args.length})\nSelect a service with -name=SERVICE.`,
       );
+    }
     const client = await connectForList(context);
     const selector = { node: flags.node, serviceId: flags.id, service: flags.name, filter: flags.filter };
     const { value: rows } = await orFail(

@@ -33,16 +33,20 @@ const usage = "Select instances with -node=NODE -id=ID, with -name=SERVICE, or w
 
 export function parseTarget({ flags, args }: TargetContext): OverrideTarget {
   const { node, id, name, filter, all } = flags;
-  if (args.length > 0)
+  if (args.length > 0) {
     throw new CommandFailure(`Too many arguments (expected 0, got ${args.length})\n${usage}`);
+  }
   // An unset shell variable must not widen the selection.
-  for (const [flag, value] of Object.entries({ node, id, name, filter }))
+  for (const [flag, value] of Object.entries({ node, id, name, filter })) {
     if (value?.trim() === "") throw new CommandFailure(`-${flag} must not be empty`);
-  if (all && (id ?? name ?? filter) !== undefined)
+  }
+  if (all && (id ?? name ?? filter) !== undefined) {
     throw new CommandFailure("-all selects a whole node, and cannot be combined with -id, -name or -filter");
+  }
   if (filter !== undefined && name === undefined) throw new CommandFailure("-filter requires -name");
-  if (name === undefined && (node === undefined || (id === undefined && !all)))
+  if (name === undefined && (node === undefined || (id === undefined && !all))) {
     throw new CommandFailure(usage);
+  }
   return { node, serviceId: id, service: name, filter, all };
 }
 
@@ -68,8 +72,9 @@ async function lookUpNames(
   const place = client.namespace ? `Namespace ${JSON.stringify(client.namespace)}` : "The catalog";
   if (service !== undefined) {
     const services = [...(await catalogServices(client)).keys()];
-    if (!includesName(services, service))
+    if (!includesName(services, service)) {
       return lacks(`${place} has no service`, service, suggestWord(service, services));
+    }
   }
   if (node === undefined) return undefined;
   const nodes = (await catalogNodes(client)).map(({ Node }) => Node);

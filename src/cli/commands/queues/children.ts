@@ -38,8 +38,9 @@ export function endOf(end: HeldEnd): JobEnd {
 
 /** Returns true, after a message, if the job's time limit has ended it. */
 export function reportOverdue(context: RunContext, { item, cause }: Job): boolean {
-  if (cause === "overdue")
+  if (cause === "overdue") {
     context.err(`${item.Key}: ${overdueReason(optionalMs(context.flags["job-timeout"]) ?? 0)}`);
+  }
   return cause === "overdue";
 }
 
@@ -81,15 +82,18 @@ export class Children implements Disposable {
     this.#runningCount -= 1;
     await this.#checkStart(end);
     // A supervisor may signal the children together with the worker.
-    if (end.kind === "failed" && this.#isInterrupted && signalStatuses.includes(end.status))
+    if (end.kind === "failed" && this.#isInterrupted && signalStatuses.includes(end.status)) {
       return { kind: "interrupted" };
+    }
     if (!reportOverdue(this.#context, job) && end.kind !== "failed") return endOf(end);
-    if (item.MaxAttempts > 0 && item.LockIndex >= item.MaxAttempts)
+    if (item.MaxAttempts > 0 && item.LockIndex >= item.MaxAttempts) {
       this.#context.err(`${item.Key}: attempt ${item.LockIndex} was its last, so it becomes a dead letter`);
+    }
     if (end.kind !== "failed") return endOf(end);
     // Children inherit stdout, so every further item would fail too.
-    if ((await this.#context.host.isStdoutBroken?.()) === true)
+    if ((await this.#context.host.isStdoutBroken?.()) === true) {
       this.#fail("Stopped, since a child failed and standard output is closed");
+    }
     return { kind: "failed", reason: lastLine ? `${end.problem}: ${lastLine}` : end.problem };
   }
 
@@ -143,14 +147,16 @@ export class Children implements Disposable {
       this.#fail("Interrupted: unfinished items return to the queue");
       return this.#halt.abort();
     }
-    if (this.#runningCount > 0)
+    if (this.#runningCount > 0) {
       this.#context.err("Waiting for the running children. Another signal terminates them.");
+    }
     this.#stop.abort();
     const timeoutMs = optionalMs(this.#context.flags["stop-timeout"]) ?? 0;
     if (timeoutMs === 0) return;
     this.#deadline = this.#context.host.clock.after(timeoutMs, () => {
-      if (this.#runningCount > 0)
+      if (this.#runningCount > 0) {
         this.#context.err("Terminating the children. Their items return to the queue.");
+      }
       this.#halt.abort();
     });
   }

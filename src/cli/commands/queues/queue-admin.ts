@@ -37,7 +37,7 @@ Oldest is the time for which the oldest ready or claimed item has waited. Requir
     const nowMs = context.host.clock.wallMs();
     const ageOf = (ms: number): string =>
       renderGoDurationMs(Math.max(0, Math.floor((nowMs - ms) / 1000)) * 1000);
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         rows.map(({ OldestAt, Settings, ...counts }) => ({
@@ -50,9 +50,9 @@ Oldest is the time for which the oldest ready or claimed item has waited. Requir
           },
         })),
       );
-    else if (rows.length === 0)
+    } else if (rows.length === 0) {
       context.err(`No queue ${prefix === "" ? "" : `at or below ${prefix} `}has items or settings.`);
-    else
+    } else {
       context.table([
         ["Queue", "Ready", "Claimed", "Delayed", "Dead", "Oldest", "Settings"],
         ...rows.map(({ Prefix, Ready, Claimed, Delayed, Dead, OldestAt, Settings }) => [
@@ -62,6 +62,7 @@ Oldest is the time for which the oldest ready or claimed item has waited. Requir
           Settings === undefined ? "-" : renderSettings(Settings),
         ]),
       ]);
+    }
     if (isFiltered === true) context.err(filteredNote);
     return 0;
   },
@@ -101,10 +102,11 @@ An omitted setting keeps its value. A change applies when an attempt next fails.
       "max-backoff": maxBackoff,
     } = context.flags;
     const given = [maxAttempts, maxStalls, backoff, maxBackoff].filter((value) => value !== undefined);
-    if (reset === given.length > 0)
+    if (reset === given.length > 0) {
       throw new CommandFailure(
         "Expected either -reset, or any of -max-attempts, -max-stalls, -backoff and -max-backoff",
       );
+    }
     if (given.some((value) => value < 0)) throw new CommandFailure("A setting must not be negative");
     const client = await connectForCoordination(context);
     const explain = (reason: string): string => `Error configuring the queue: ${reason}`;
@@ -144,7 +146,7 @@ export const queueDeadCommand = defineCommand({
       (reason) => `Error listing the dead letters: ${reason}`,
     );
     const hasStalls = letters.some(({ Stalls }) => Stalls > 0);
-    if (isJson)
+    if (isJson) {
       printJson(
         context,
         letters.map((one) => ({
@@ -154,8 +156,8 @@ export const queueDeadCommand = defineCommand({
           ExpiresAt: jsonTime(one.ExpiresAt),
         })),
       );
-    else if (letters.length === 0) context.err(`${prefix} has no dead letters.`);
-    else
+    } else if (letters.length === 0) context.err(`${prefix} has no dead letters.`);
+    else {
       context.table([
         ["Key", "Attempts", ...(hasStalls ? ["Stalls"] : []), "Failed", "Reason"],
         ...letters.map(({ Key, Attempts, Stalls, Time, Reason }) => [
@@ -167,6 +169,7 @@ export const queueDeadCommand = defineCommand({
           Reason.replaceAll(/[\r\n]+/gu, " "),
         ]),
       ]);
+    }
     if (isFiltered === true) context.err(filteredNote);
     return 0;
   },
@@ -193,18 +196,20 @@ Fails if KEY is not a dead letter. Requires Proconsul servers.`,
     run: async (context) => {
       const { all } = context.flags;
       const key = takeArgument(context.args, "one", all ? "PREFIX" : "KEY").replace(/^\/+/u, "");
-      if (!all && parentOfSequenceKey(key) === undefined)
+      if (!all && parentOfSequenceKey(key) === undefined) {
         throw new CommandFailure(
           `${key} is not the key of an item, as "queue dead" lists them. For a whole queue, use -all.`,
         );
+      }
       const client = await connectForCoordination(context);
       const count = await orFail(
         send(client, all ? { prefix: queuePrefix(key) } : { key }),
         (reason) => `Error changing the dead letters: ${reason}`,
       );
       if (count === 0 && !all) throw new CommandFailure(`${key} is not a dead letter`);
-      if (count === 0 && parentOfSequenceKey(key) !== undefined)
+      if (count === 0 && parentOfSequenceKey(key) !== undefined) {
         throw new CommandFailure(`${key} is the key of an item, not a queue. Omit -all.`);
+      }
       context.out(`${done} ${count} dead ${count === 1 ? "letter" : "letters"}`);
       return 0;
     },

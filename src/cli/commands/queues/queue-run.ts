@@ -51,11 +51,12 @@ while standard output is a closed pipe. Its sessions have a TTL of 30s.`,
     const { follow, concurrency, "max-attempts": maxAttempts, "max-stalls": maxStalls } = context.flags;
     const lock = await waitOptions(context, `Worker of the queue '${name}'`);
     const prefix = queuePrefix(name);
-    if (maxAttempts !== undefined || maxStalls !== undefined)
+    if (maxAttempts !== undefined || maxStalls !== undefined) {
       await orFail(
         configureQueue(lock.client, prefix, { maxAttempts, maxStalls }),
         (reason) => `Error configuring the queue: ${reason}`,
       );
+    }
     const jobMs = optionalMs(context.flags["job-timeout"]) || undefined;
     const shared = { prefix, concurrency, jobMs, lock: withReports(context, lock) };
     return (follow ? followQueue : runOnce)(context, shared, words);
@@ -64,10 +65,12 @@ while standard output is a closed pipe. Its sessions have a TTL of 30s.`,
 
 function checkArguments({ flags }: RunContext, words: readonly string[]): void {
   requireChild(words, runFlags, flags.shell);
-  if (flags.concurrency < 1 || flags.concurrency > concurrencyMax)
+  if (flags.concurrency < 1 || flags.concurrency > concurrencyMax) {
     throw new CommandFailure(`-concurrency must be between 1 and ${concurrencyMax}`);
-  for (const name of ["job-timeout", "stop-timeout", "max-attempts", "max-stalls"] as const)
+  }
+  for (const name of ["job-timeout", "stop-timeout", "max-attempts", "max-stalls"] as const) {
     if ((flags[name] ?? 0) < 0) throw new CommandFailure(`-${name} must not be negative`);
+  }
   if (flags.follow) return;
   if (flags.concurrency > 1) throw new CommandFailure("-concurrency requires -follow");
   if (flags["stop-timeout"] > 0n) throw new CommandFailure("-stop-timeout requires -follow");
@@ -130,13 +133,15 @@ async function runOnce(context: RunContext, shared: Shared, words: readonly stri
   );
   const { key, end, isOverdue, isLost } = seen;
   if (idleOutage !== undefined) throw new CommandFailure(`Error claiming an item: ${idleOutage.message}`);
-  if (end === undefined)
+  if (end === undefined) {
     throw new CommandFailure(
       `${interrupts.stop.aborted ? "Interrupted" : "Timed out"} before an item was free`,
     );
+  }
   if (end.kind === "failed" || isOverdue === true) return 2;
-  if (end.kind === "stopped" && interrupts.stop.aborted)
+  if (end.kind === "stopped" && interrupts.stop.aborted) {
     throw new CommandFailure(`Interrupted: ${key} returns to the queue`);
+  }
   if (isLost === true) throw new CommandFailure(`The claim of ${key} ended before its acknowledgement`);
   return 0;
 }

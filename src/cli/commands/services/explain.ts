@@ -26,15 +26,16 @@ datacenter.`,
   run: async (context) => {
     const { flags } = context;
     const isJson = isJsonWanted(flags);
-    if (flags.node === "" || flags.id === "")
+    if (flags.node === "" || flags.id === "") {
       throw new CommandFailure("Select an instance with -node=NODE -id=ID.");
+    }
     const found = await orFail(
       explainOverrides(await connect(context), { node: flags.node, id: flags.id }, staleOption(flags)),
       (reason, error) =>
         `Error explaining the instance: ${isUnsupported(error) ? "it requires a Proconsul agent" : reason}`,
     );
     if (isJson) printJson(context, withJsonSettings(found));
-    else
+    else {
       context.table([
         ["Instance:", `${found.ServiceID} on ${found.Node}`],
         ["In catalog:", found.InCatalog ? "yes" : "no"],
@@ -48,6 +49,7 @@ datacenter.`,
             ]
           : []),
       ]);
+    }
     return 0;
   },
 });

@@ -28,8 +28,9 @@ export const servicesExportCommand = defineCommand({
     const { flags, out } = context;
     const service = requiredFlag(flags, "name");
     const { "consumer-peers": peers, "consumer-partitions": partitions } = flags;
-    if (peers === "" && partitions === "")
+    if (peers === "" && partitions === "") {
       throw new CommandFailure("Missing the required -consumer-peers or -consumer-partitions flag");
+    }
     const consumers = [
       ...namesIn(peers, "peer").map((Peer) => ({ Peer })),
       ...namesIn(partitions, "partition").map((Partition) => ({ Partition })),

@@ -38,8 +38,9 @@ function parseServiceAddress(text: string): { readonly Address: string; readonly
 function parseNamedPorts(texts: readonly string[], port: number): readonly JsonRecord[] {
   const ports = texts.map((text) => {
     const [, Name, number] = /^(.+)=(\d+)$/u.exec(text) ?? [];
-    if (Name === undefined)
+    if (Name === undefined) {
       throw new CommandFailure(`Invalid -named-port ${JSON.stringify(text)}: expected name=port`);
+    }
     return { Name, Port: Number(number) };
   });
   const defaultAt = Math.max(

@@ -23,10 +23,11 @@ export async function readServiceFiles(
   if (found.kind === "invalid") {
     const [word = ""] = paths;
     const isName = /^\w[\w.:-]*$/u.test(word) && !/\.(?:json|hcl)$/u.test(word);
-    if (nameFlag !== undefined && isName && !(await host.files.exists(word)))
+    if (nameFlag !== undefined && isName && !(await host.files.exists(word))) {
       throw new CommandFailure(
         `Error: there is no file "${word}". To name a service, use -${nameFlag}=${word}.`,
       );
+    }
     throw new CommandFailure(`Error: ${found.problem}`);
   }
   for (const warning of found.warnings) err(warning);

@@ -51,8 +51,9 @@ function parseUpdate(values: FlagValues<typeof flags>): JsonRecord {
     ...Object.fromEntries(Object.entries(collections).filter(([, one]) => Object.keys(one).length > 0)),
     ...((Passing ?? Warning) !== undefined && { Weights: { Passing, Warning } }),
   };
-  if (Object.keys(update).length === 0)
+  if (Object.keys(update).length === 0) {
     throw new CommandFailure("Nothing to update: give a flag such as -add-tag, -meta or -weight.");
+  }
   return update;
 }
 
@@ -68,8 +69,9 @@ function failureText(reason: string, error: unknown, isLease: boolean): string {
 An update requires Proconsul 0.5 or later on ${where}. Register the whole service again instead.`;
   }
   if (problemOf(error)?.kind !== "missing") return reason;
-  if (!isLease)
+  if (!isLease) {
     return `${reason}\nRun this on the instance's agent, or use -lease=NODE/SERVICE-ID for a lease.`;
+  }
   // The servers' advice, to register again, is meant for the lease's owner.
   return `no lease has this ID.
 Check the node and ID with "health service NAME", and also -namespace and -datacenter.
@@ -121,12 +123,14 @@ If a configuration file defines the service, the next reload or restart undoes t
     takeArgument(context.args, "none");
     const isLease = lease !== "";
     if (isLease === (id !== "")) throw new CommandFailure("Specify either -id or -lease.");
-    if (!isLease && context.flags.datacenter)
+    if (!isLease && context.flags.datacenter) {
       throw new CommandFailure("-datacenter requires -lease: -id names a service on this agent.");
-    if (isLease && !isLeaseId(lease))
+    }
+    if (isLease && !isLeaseId(lease)) {
       throw new CommandFailure(
         `-lease must be NODE/SERVICE-ID, not ${JSON.stringify(lease)}. For a service on this agent, use -id.`,
       );
+    }
     const update = parseUpdate(context.flags);
     const client = await connect(context);
     const updated = await orFail(
@@ -135,10 +139,11 @@ If a configuration file defines the service, the next reload or restart undoes t
         `Error updating service ${JSON.stringify(id || lease)}: ${failureText(reason, error, isLease)}`,
     );
     for (const line of describe(updated)) context.out(line);
-    if (updated.FromFile)
+    if (updated.FromFile) {
       context.err(
         "Warning: a configuration file defines this service. A reload or restart undoes the update.",
       );
+    }
     const hidden = "Weights" in update ? await overrideWarning(client, updated) : undefined;
     if (hidden !== undefined) context.err(hidden);
     if (updated.SyncError === "") return 0;

@@ -25,8 +25,9 @@ function linesOf(difference: Difference, disclosure: Disclosure): readonly strin
   const shown = showDifference(difference, disclosure);
   const isKey = shown.Kind === "kv";
   const long = shown.Fields.find(({ Path }) => Path === (isKey ? "Value" : "Rules"));
-  if (disclosure === "names" || shown.Change !== "changed" || long === undefined)
+  if (disclosure === "names" || shown.Change !== "changed" || long === undefined) {
     return differenceLines(shown);
+  }
   const bytesOf = (value: unknown): Uint8Array => {
     const text = typeof value === "string" ? value : "";
     return isKey ? fromBase64(text) : new TextEncoder().encode(text);

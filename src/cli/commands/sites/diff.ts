@@ -64,11 +64,13 @@ A site whose token cannot read all items is not compared. -timeout limits each s
       groupSites(sites, selection, options),
     );
     await (isJson ? printDocument : printText)(context, drift, selection);
-    if (drift.stale.length > 0)
+    if (drift.stale.length > 0) {
       context.err(`Warning: the content may be outdated at sites without a leader: ${namesOf(drift.stale)}`);
+    }
     // A mistyped prefix is equal everywhere.
-    if (drift.groups.length === 1 && drift.groups[0]?.itemCount === 0)
+    if (drift.groups.length === 1 && drift.groups[0]?.itemCount === 0) {
       context.err("Warning: no site has any of the selected items.");
+    }
     const exitCode = reportFailures(context, drift.failures, "could not be compared");
     return drift.groups.length > 1 ? driftExit : exitCode;
   },
@@ -86,10 +88,11 @@ function selectionOf({ args, flags: { kind, exclude: excluded } }: Context): Con
   const [prefix] = parsePrefixes(args);
   const exclude = parsePrefixes(excluded);
   for (const skipped of exclude) {
-    if (prefix === undefined || !skipped.startsWith(prefix) || skipped === prefix)
+    if (prefix === undefined || !skipped.startsWith(prefix) || skipped === prefix) {
       throw new CommandFailure(
         `Invalid -exclude ${JSON.stringify(skipped)}: it must begin with PREFIX, and be longer`,
       );
+    }
   }
   return { prefix, exclude, kinds };
 }

@@ -33,9 +33,9 @@ sees no instance, but ACLs may hide some. The command ends within -timeout.`,
       (a, b) => statuses.indexOf(statusOf(a)) - statuses.indexOf(statusOf(b)),
     );
     const failures = failuresOf(outcomes);
-    if (isJson)
+    if (isJson) {
       printJson(context, { Service: service, Sites: answers.map(jsonOf), Failed: failuresJson(failures) });
-    else printAnswers(context, answers, `${JSON.stringify(service)} runs at`);
+    } else printAnswers(context, answers, `${JSON.stringify(service)} runs at`);
     const warn = (flag: "isFiltered" | "isStale", text: string): void => {
       const affected = answers.filter(({ value }) => value[flag]).map(({ site }) => site);
       if (affected.length > 0) context.err(`Warning: ${text}: ${namesOf(affected)}`);

@@ -17,8 +17,9 @@ export function selectSites(
   for (const name of names) assertKnown(name, knownNames, "No site has the name");
   const knownLabels = sites.flatMap(({ labels }) => Object.entries(labels).map((pair) => pair.join("=")));
   const keys = flags.label.map((label) => {
-    if (!label.includes("="))
+    if (!label.includes("=")) {
       throw new CommandFailure(`Invalid -label ${JSON.stringify(label)}: use KEY=VALUE`);
+    }
     assertKnown(label, knownLabels, "No site has the label");
     return label.slice(0, label.indexOf("="));
   });

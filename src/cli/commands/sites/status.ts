@@ -60,13 +60,13 @@ under _rollouts/, and do not affect a status. The command ends within -timeout.`
       return [[outcome.site.name, readings.get(outcome.site) ?? { kind: "unknown", reason }] as const];
     });
     const rollouts = summarizeRollouts(new Map(bySite), context.flags.sites);
-    if (isJson)
+    if (isJson) {
       printJson(context, {
         Sites: outcomes.map(jsonOf),
         Rollouts: rolloutsJson(rollouts),
         Failed: failuresJson(failures),
       });
-    else context.out(renderStatus(outcomes, rollouts));
+    } else context.out(renderStatus(outcomes, rollouts));
     return reportFailures(context, failures);
   },
 });

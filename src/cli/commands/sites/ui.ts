@@ -34,8 +34,9 @@ keys stay in this process. The sites are polled once for all open tabs, and not 
   run: async (context) => {
     const { host, flags, args, out, err } = context;
     takeArgument(args, "none");
-    if (flags.port < 0 || flags.port > 65_535)
+    if (flags.port < 0 || flags.port > 65_535) {
       throw new CommandFailure("Invalid -port: it must be between 0 and 65535");
+    }
     const options = {
       clock: host.clock,
       timeoutMs: timeoutMsOf(flags),

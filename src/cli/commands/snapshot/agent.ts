@@ -88,8 +88,9 @@ Flags override the configuration files.`,
 /** A session belongs to a node of its own datacenter. If the agent is down, the lock reports it later. */
 async function assertOwnDatacenter(login: Login, wanted: string): Promise<void> {
   const identity = await attempt(agentIdentity(login.client));
-  if (!(identity instanceof ProconsulError) && identity.datacenter !== wanted)
+  if (!(identity instanceof ProconsulError) && identity.datacenter !== wanted) {
     throw configError(
       `the agent is in ${identity.datacenter}: saving the datacenter ${wanted} needs -interval=0`,
     );
+  }
 }

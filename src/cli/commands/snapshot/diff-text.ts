@@ -42,8 +42,9 @@ export function showDifference(difference: Difference, disclosure: Disclosure): 
 function withoutSecrets(kind: string, fields: JsonRecord): unknown {
   // In these two, `Key` is a name.
   if (kind === "kv") return fields;
-  if (kind === "system-metadata")
+  if (kind === "system-metadata") {
     return { ...fields, Value: redacted(textAt(fields, "Key"), textAt(fields, "Value")) };
+  }
   return redacted("", fields as SettingValue);
 }
 
@@ -51,8 +52,9 @@ const symbols = { added: "+", removed: "-", changed: "~" } as const;
 
 export function differenceLines({ Kind, Key, Name, Change, Fields }: ShownDifference): readonly string[] {
   const head = `${symbols[Change]} ${Kind} ${Key}${Name === undefined ? "" : ` (${Name})`}`;
-  if (!Fields.some((field) => "Before" in field))
+  if (!Fields.some((field) => "Before" in field)) {
     return [Fields.length === 0 ? head : `${head}: ${Fields.map(({ Path }) => Path).join(", ")}`];
+  }
   const lines = Fields.map(({ Path, Before, After }) => {
     const sides = { added: [After], removed: [Before], changed: [Before, After] }[Change];
     const render = Kind === "kv" && Path === "Value" ? valueText : stringifyExact;

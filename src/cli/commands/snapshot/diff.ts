@@ -56,9 +56,9 @@ Raft indexes, tombstones and network coordinates do not count. Compares all name
     const shown = announced(host, "Comparing", () =>
       diffStates(before, after, selection).map((difference) => showDifference(difference, disclosure)),
     );
-    if (isJson)
+    if (isJson) {
       context.out(stringifyExact({ OldIndex: old.index, NewIndex: now.index, Differences: shown }, 2));
-    else for (const line of shown.flatMap(differenceLines)) context.out(context.inline(line));
+    } else for (const line of shown.flatMap(differenceLines)) context.out(context.inline(line));
     return shown.length === 0;
   },
 });

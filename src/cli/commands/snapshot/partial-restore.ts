@@ -41,8 +41,9 @@ export async function restorePart(context: Output, request: PartialRestore): Pro
   // An unset shell variable must not select every key.
   if (prefixes.includes("")) throw new CommandFailure("-prefix is empty. To restore all keys, use -kind=kv");
   const namespace = foldNamespace(request.client.namespace);
-  if (namespace === anyNamespace)
+  if (namespace === anyNamespace) {
     throw new CommandFailure("A partial restore writes one namespace at a time");
+  }
   const snapshot = await loadSnapshotFile(host, request.file);
   const selection = { kinds, prefixes: prefixes.length === 0 && kinds.includes("kv") ? [""] : prefixes };
   const plans = await orFail(
@@ -77,7 +78,7 @@ async function makePlans(
 ): Promise<readonly RestorePlan[]> {
   const { client, kinds, prefixes } = request;
   const plans: RestorePlan[] = [];
-  if (prefixes.length > 0)
+  if (prefixes.length > 0) {
     plans.push(
       await withProgress(host, "Comparing with the cluster's keys", () =>
         planKvRestore(saved, {
@@ -87,6 +88,7 @@ async function makePlans(
         }),
       ),
     );
+  }
   if (kinds.some((kind) => kind !== "kv")) {
     // Only a snapshot shows all kinds at one index, unfiltered and in the form of the saved ones.
     const live = await decodeItems(
@@ -136,8 +138,9 @@ async function applyPlans(
   const record = ({ step, refusal }: StepOutcome, progress: Progress): void => {
     if (refusal === undefined) applied += 1;
     else refused += 1;
-    if (refusal !== undefined)
+    if (refusal !== undefined) {
       progress.beside(() => err(inline(`Not applied: ${step.action} ${step.kind} ${step.key}: ${refusal}`)));
+    }
   };
   const progressText = (): string =>
     `applied ${applied} of ${countText(total)}${refused === 0 ? "" : `, ${refused} refused`}. Run the command again to plan the rest`;

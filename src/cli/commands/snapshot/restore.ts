@@ -115,8 +115,9 @@ Enterprise namespace or partition.`,
       return restorePart(context, { ...flags, client, file });
     }
     const stray = partialFlags.find((name) => flags[name]);
-    if (stray !== undefined)
+    if (stray !== undefined) {
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
+    }
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;
     let report = { absent: "", warning: "" };
@@ -147,8 +148,9 @@ Enterprise namespace or partition.`,
     );
     context.out("Restored snapshot");
     if (raise !== undefined) reportRaise(context, raise);
-    else if ((raiseIndexBy ?? 0) > 0)
+    else if ((raiseIndexBy ?? 0) > 0) {
       context.err("Warning: the agent or the leader runs an older release, which ignores -raise-index-by");
+    }
     if (report.absent !== "") context.out(absentMachinesText(report.absent));
     if (report.warning !== "") context.err(`Warning: ${report.warning}`);
     if (skipped !== "") context.out(`Skipped records of unknown types: ${skipped}`);

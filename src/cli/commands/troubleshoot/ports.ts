@@ -47,16 +47,17 @@ export const troubleshootPortsCommand = defineCommand({
         }),
       ),
     );
-    if (isJson)
+    if (isJson) {
       printJson(
         { out },
         probes.map(({ port, isOpen }) => ({ Host: name, Port: port, Open: isOpen })),
       );
-    else
+    } else {
       for (const { text, isOpen } of probes) {
         const state = isOpen ? "open" : "closed, unreachable, or the connection timed out";
         out(`TCP: Port ${text} on ${name} is ${state}.`);
       }
+    }
     return 0;
   },
 });

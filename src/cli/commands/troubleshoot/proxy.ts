@@ -39,9 +39,10 @@ Use -upstream-ip with a transparent proxy. "{program} troubleshoot upstreams" li
     const isJson = isJsonWanted(flags);
     const name = flags["upstream-envoy-id"] || (host.env["UPSTREAM_ENVOY_ID"] ?? "");
     const address = flags["upstream-ip"] || (host.env["UPSTREAM_IP"] ?? "");
-    if (name === "" && address === "")
+    if (name === "" && address === "") {
       throw new CommandFailure(`-upstream-envoy-id OR -upstream-ip is required.
 Please run \`${host.programName} troubleshoot upstreams\` to find the corresponding upstream.`);
+    }
     const wanted: UpstreamSelector = name === "" ? { kind: "address", address } : { kind: "name", name };
     const findings = await examine(envoyAdmin(host, flags), wanted, host.clock.wallMs());
     if (isJson) {
@@ -56,10 +57,11 @@ Please run \`${host.programName} troubleshoot upstreams\` to find the correspond
       out(` ${isGood ? "✓" : "!"} ${text}`);
       for (const one of advice) out(`  -> ${one}`);
     }
-    if (findings.every(({ isGood }) => isGood))
+    if (findings.every(({ isGood }) => isGood)) {
       out(`  Requests still fail?
   -> Check that intentions allow this service to reach the upstream: ${host.programName} intention check SOURCE UPSTREAM
   -> With a transparent proxy: check that your service dials the address that was tested here`);
+    }
     return 0;
   },
 });

@@ -30,10 +30,11 @@ interface Route {
 
 function routesOf(step: Step | undefined, requests: string, here: string): readonly Route[] {
   if (step === undefined) return [];
-  if (step.kind === "router")
+  if (step.kind === "router") {
     return step.ways.flatMap(({ requests: some, to }) =>
       routesOf(to, some === "" ? "all others" : some, here),
     );
+  }
   const ends =
     step.kind === "splitter"
       ? step.ways.map(({ weight, to }) => ({ weight, to }))
@@ -72,8 +73,9 @@ The output combines all routers, splitters and resolvers of the discovery chain.
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     const [service, ...others] = context.args;
-    if (service === undefined || service === "" || others.length > 0)
+    if (service === undefined || service === "" || others.length > 0) {
       throw new CommandFailure("One service must be specified", { helpTo: "stderr" });
+    }
     const client = await connect(context);
     const { value } = await orFail(
       callIndexed(client, "GET /v1/discovery-chain/{service}", { service, to: toChainResponse }),

@@ -65,8 +65,9 @@ export async function writeOnce<Result>(
       // Precedes each attempt, since an agent that has restarted may be another release.
       const probe = await probeCoordination(write.client);
       progress.hasResponded = true;
-      if (features.includes("coordination") && !probe.isSupported && !delivery.mayBeApplied)
+      if (features.includes("coordination") && !probe.isSupported && !delivery.mayBeApplied) {
         throw new UnsupportedError(noFeatureText);
+      }
       progress.isProbing = false;
       if (features.includes("delays")) await requireDelays(write.client, variable);
       const takeBack = delivery.recordAttempt(probe.isSupported ? coverageOf(probe) : undefined);

@@ -64,8 +64,9 @@ export class DirectTransport implements HttpTransport {
       const first = await body.next();
       // An empty body is no gzip stream, but `fetch` accepts it.
       if (first.done === true) return;
-      for await (const chunk of this.#sockets.decompress(prepend(first.value, body)))
+      for await (const chunk of this.#sockets.decompress(prepend(first.value, body))) {
         yield new Uint8Array(chunk);
+      }
     } catch (cause) {
       throw cause instanceof NetworkError ? cause : networkError(cause);
     } finally {

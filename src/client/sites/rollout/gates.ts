@@ -32,8 +32,9 @@ export async function readGates(
   const all: GateReading[] = [];
   for (const service of services) {
     const { value, isFiltered } = await serviceInstances(client, service, { consistent: true, signal });
-    if (isFiltered === true)
+    if (isFiltered === true) {
       throw new ClientUseError(`the token needs service:read and node:read for all instances of ${service}`);
+    }
     const idOf = ({ Node, Service }: Instance): string => JSON.stringify([Node.Node, Service.ID]);
     all.push({ service, instances: new Map(value.map((one) => [idOf(one), statusOf(one)])) });
   }

@@ -34,8 +34,9 @@ export class InstanceTracker {
   update({ instances }: GateReading, nowMs: number): void {
     const { healthy, count } = this.#expectation;
     const known = this.#known;
-    for (const [id, state] of known)
+    for (const [id, state] of known) {
       if (state === "healthy" && !instances.has(id)) known.set(id, { sinceMs: nowMs });
+    }
     for (const [id, status] of instances) {
       if (status === "maintenance") known.set(id, "excused");
       else if (healthy.includes(status)) known.set(id, "healthy");
@@ -56,8 +57,9 @@ export class InstanceTracker {
   /** Counts the instances that had not failed yet at `timeMs`, or have recovered. */
   #countAfter(timeMs: number): number {
     let count = this.#unnamed !== undefined && this.#unnamed.sinceMs > timeMs ? this.#unnamed.count : 0;
-    for (const state of this.#known.values())
+    for (const state of this.#known.values()) {
       if (typeof state === "string" || state.sinceMs > timeMs) count += 1;
+    }
     return count;
   }
 }

@@ -105,8 +105,9 @@ function replyBound(): (count: number) => void {
   let total = 0;
   return (count) => {
     total += count;
-    if (total > readMibMax * 1024 * 1024)
+    if (total > readMibMax * 1024 * 1024) {
       throw new RolloutError(`the records under ${recordsRoot} exceed ${readMibMax} MiB`);
+    }
   };
 }
 

@@ -175,9 +175,11 @@ export class RolloutMachine {
     const records = new Map(answersOf(written).map(({ site, value }) => [site, value]));
     for (const [site, record] of records) this.#observe(site, record);
     failures.push(...failuresOf(written));
-    for (const { site, error } of failures)
-      if (error instanceof RolloutError && !(error instanceof RunEndedError))
+    for (const { site, error } of failures) {
+      if (error instanceof RolloutError && !(error instanceof RunEndedError)) {
         this.#states.set(site, "unchanged");
+      }
+    }
     for (const plan of own) {
       const record = records.get(plan.site) ?? plan.record;
       if (record === undefined || record.Stage === "claimed") continue;
@@ -223,8 +225,9 @@ export class RolloutMachine {
         return isRewritten ? [`${site.name}: somebody wrote ${lastWrite.key} during the soak`] : [];
       });
       const notes = [...gaps, ...rewritten];
-      if (failures.length === 0 && (notes.length === 0 || wave.allowsUnproven))
+      if (failures.length === 0 && (notes.length === 0 || wave.allowsUnproven)) {
         return this.#pass(wave, notes);
+      }
       this.#emit({ kind: "judged", wave: wave.number, verdict: "inconclusive", notes });
       return end("stopped", "", failures);
     };
@@ -254,9 +257,11 @@ export class RolloutMachine {
   }
 
   #joinRevert({ plans }: Rollout, outcomes: readonly SiteOutcome<unknown>[]): RolloutStep | undefined {
-    for (const { error } of failuresOf(outcomes))
-      if (error instanceof RunEndedError && error.end?.Outcome === "reverted")
+    for (const { error } of failuresOf(outcomes)) {
+      if (error instanceof RunEndedError && error.end?.Outcome === "reverted") {
         return this.revert(sitesOf(plans), error.end.Reason);
+      }
+    }
     return undefined;
   }
 
@@ -266,8 +271,9 @@ export class RolloutMachine {
       if (outcome.kind === "failed") return [outcome];
       const { site, value } = outcome;
       if (value.kind === "reverted") {
-        if (value.wasChanged && this.stateOf(site) !== "reverted")
+        if (value.wasChanged && this.stateOf(site) !== "reverted") {
           this.#emit({ kind: "reverted", site, kept: value.kept });
+        }
         this.#states.set(site, value.wasChanged ? "reverted" : "unchanged");
         return [];
       }

@@ -36,7 +36,7 @@ export async function atSites<Value>(
   const atOnce = Math.max(1, Math.floor(bytesAtOnceMax / Math.max(1, bytes)));
   const timeoutMs = options.timeoutMs + Math.floor(bytes / bytesPerMsMin);
   const outcomes: SiteOutcome<Value>[] = [];
-  for (let at = 0; at < sites.length; at += atOnce)
+  for (let at = 0; at < sites.length; at += atOnce) {
     outcomes.push(
       ...(await askAll<Value>(
         sites.slice(at, at + atOnce),
@@ -44,6 +44,7 @@ export async function atSites<Value>(
         { ...options, timeoutMs },
       )),
     );
+  }
   return outcomes;
 }
 
@@ -104,10 +105,11 @@ export function planSites<Summary>(
 ): Promise<readonly SiteOutcome<SitePlan<Summary>>[]> {
   const plan = async (target: SiteTarget, site: Site): Promise<SitePlan<Summary>> => {
     const record = survey.activeAt(site);
-    if (record !== undefined && record.ID !== claim.ID)
+    if (record !== undefined && record.ID !== claim.ID) {
       throw new RolloutError(
         `another roll-out to ${source.prefix} is unfinished since ${record.StartedAt}: run it again with the same files, -prune and -exclude, or end it with -revert or -abandon`,
       );
+    }
     const health = (await readGates(target, claim.Gates)).map(healthOf);
     if (record !== undefined && record.Stage !== "claimed") {
       const lastWriteIndex = (await verifySite(target, runOf(record), source)).lastWrite.index;

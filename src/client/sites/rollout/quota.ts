@@ -39,18 +39,20 @@ export async function checkQuota(
   for (const name of resources) {
     // The earlier values are stored before the change frees any room.
     const needed = used[name] - left[name] + stored[name] + Math.max(0, written[name] - replaced[name]);
-    if (quota[name] > 0 && needed > quota[name])
+    if (quota[name] > 0 && needed > quota[name]) {
       throw new RolloutError(
         `the namespace "${Name}" may have ${quota[name]} ${name.toLowerCase()}, and the roll-out needs ${needed}, with its record and the earlier values`,
       );
+    }
   }
 }
 
 /** Returns `undefined` for the default namespace, which has no quota. */
 async function readOwnNamespace({ client, signal }: SiteTarget): Promise<NamespaceRow | undefined> {
   let name = client.namespace ?? "";
-  if (name === "" && !client.isAnonymous)
+  if (name === "" && !client.isAnonymous) {
     name = (await call(client, "GET /v1/acl/token/self", { signal, to: toTokenNamespace })).Namespace;
+  }
   return name === "" || name === defaultNamespace
     ? undefined
     : readNamespace(client, name, { signal, usage: true });

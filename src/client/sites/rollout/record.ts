@@ -224,8 +224,9 @@ export async function loadEarlier(target: SiteTarget, digest: string): Promise<r
   const { client, prefix, signal, renew } = target;
   const parts = await readWholeTree(client, partsPrefix(prefix, digest), { signal, onBytes: renew });
   const bytes = joinBytes(parts.map(({ Value }) => Value));
-  if (digestOf([bytes]) !== digest)
+  if (digestOf([bytes]) !== digest) {
     throw new RolloutError(`the earlier values under ${recordsRoot}${prefix} are missing or damaged`);
+  }
   let at = bytes.indexOf(lineFeed) + 1;
   const heads = toEarlierHeads(parseExactJson(new TextDecoder().decode(bytes.subarray(0, at))));
   return heads.map(({ Key, Size, Flags, Created, Deleted, Counter }) => {

@@ -122,8 +122,9 @@ export class Soak {
     if (command !== undefined) reasons.push(...this.#addCommand(command, startMs));
     if (reasons.length > 0) return { kind: "failed", reasons };
     this.dueMs = Math.min(startMs + pollMs, startMs < endMs ? endMs : Infinity);
-    if (this.#closedMs === undefined || this.#undecided.size > 0 || this.#command.isUndecided)
+    if (this.#closedMs === undefined || this.#undecided.size > 0 || this.#command.isUndecided) {
       return undefined;
+    }
     const unseen = this.#silent.size > 0 ? [] : [...this.#unseen];
     const gaps = [...unseen.map((gate) => `${gate} has no healthy instance in this wave`), ...this.#gaps];
     return { kind: "over", silent: [...this.#silent.values()], gaps };
@@ -151,11 +152,12 @@ export class Soak {
       const absolute = this.#absoluteOf(site, reading);
       absolute?.tracker.update(reading, nowMs);
       if (closedMs === undefined) continue;
-      if (this.#plan.proving.has(site) && servingCount(healthOf(reading)) > 0)
+      if (this.#plan.proving.has(site) && servingCount(healthOf(reading)) > 0) {
         this.#unseen.delete(reading.service);
-      if (absolute?.tracker.isBreachedSince(lastingMs) !== true)
+      }
+      if (absolute?.tracker.isBreachedSince(lastingMs) !== true) {
         isOpen ||= absolute?.tracker.isBreachedSince(closedMs) === true;
-      else if (this.#undecided.has(site)) this.#gaps.add(`${site.name}: ${absolute.describe()}`);
+      } else if (this.#undecided.has(site)) this.#gaps.add(`${site.name}: ${absolute.describe()}`);
       isOpen ||= relative.some(({ tracker }) => tracker.isBreachedSince(closedMs));
     }
     if (!isOpen) this.#undecided.delete(site);
@@ -181,8 +183,9 @@ export class Soak {
     const command = this.#command;
     command.dueMs = status === "healthy" ? nowMs + commandMs : nowMs;
     command.misses = status === "unknown" ? command.misses + 1 : 0;
-    if (status !== "unknown")
+    if (status !== "unknown") {
       command.unhealthySinceMs = status === "healthy" ? Infinity : Math.min(command.unhealthySinceMs, nowMs);
+    }
     if (command.misses === missesMax) this.#gaps.add(`the gate command gave no verdict: ${text}`);
     const hasVerdict = status === "healthy" || command.misses >= missesMax;
     if (this.#closedMs !== undefined && hasVerdict) command.isUndecided = false;

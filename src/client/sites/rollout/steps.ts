@@ -151,8 +151,9 @@ export async function updateSite(target: SiteTarget, run: string, claim: Rollout
 /** Removes a claim under which nothing was changed. */
 export async function releaseSite(target: SiteTarget, run: string): Promise<void> {
   const stored = await readRecord(target);
-  if (stored?.record.Stage === "claimed" && runOf(stored.record) === run)
+  if (stored?.record.Stage === "claimed" && runOf(stored.record) === run) {
     await deleteRecord(target, stored, []);
+  }
 }
 
 export interface SiteChange {
@@ -177,8 +178,9 @@ export async function applySite(target: SiteTarget, change: SiteChange): Promise
     await commit(target, [recordWrite(target.prefix, { record, index })]);
     return record;
   }
-  if (fingerprintOf(steps) !== change.fingerprint)
+  if (fingerprintOf(steps) !== change.fingerprint) {
     throw new RolloutError("nothing was written: its keys have changed since the plan");
+  }
   const EarlierDigest = await storeEarlier(target, changes, index);
   const Baseline = (await readGates(target, change.gates)).map(healthOf);
   const record = { ...claimed, Stage: "applied", EarlierDigest, Baseline } as const;
@@ -205,12 +207,15 @@ export async function verifySite(target: SiteTarget, run: string, source: SyncSo
   const extra = steps.filter(({ action }) => action === "delete").map(({ key }) => key);
   const edited = steps.find(({ action, value }) => value !== undefined && action !== "same")?.key;
   const differing = edited ?? (await findReturned(target, record, extra));
-  if (differing !== undefined)
+  if (differing !== undefined) {
     throw new RolloutError(`it has lost the change: somebody has written ${differing}`);
+  }
   let lastWrite = { key: "", index: 0 };
-  for (const { key, action, current } of steps)
-    if (action === "same" && current !== undefined && current.ModifyIndex > lastWrite.index)
+  for (const { key, action, current } of steps) {
+    if (action === "same" && current !== undefined && current.ModifyIndex > lastWrite.index) {
       lastWrite = { key, index: current.ModifyIndex };
+    }
+  }
   return { appliedIndex, lastWrite };
 }
 
@@ -253,15 +258,17 @@ export async function revertSite(
   for (let attempt = 1; ; attempt += 1) {
     const { stored, past } = await readRun(target, run);
     if (past?.Outcome === "reverted") return { kind: "reverted", wasChanged: past.HasChanged, kept: [] };
-    if (stored === undefined || past !== undefined)
+    if (stored === undefined || past !== undefined) {
       return { kind: past?.Outcome === "completed" ? "done" : "unrecorded" };
+    }
     const { record, index } = stored;
     const wasChanged = record.EarlierDigest !== "";
     if (record.Stage === "done" && !overridesDone) return { kind: "done" };
     if (record.Stage === "reverted") {
       // The run that reverted may have ended before the marks.
-      if (wasChanged)
+      if (wasChanged) {
         await restoreMarks(target, await loadEarlier(target, record.EarlierDigest).catch(ifRemoved));
+      }
       return { kind: "reverted", wasChanged, kept: [] };
     }
     const earlier = wasChanged ? await loadEarlier(target, record.EarlierDigest) : [];
@@ -326,8 +333,9 @@ function isRestored({ value }: EarlierKey, current: KvPair | undefined): boolean
 export async function completeSite(target: SiteTarget, run: string): Promise<void> {
   const { record, index } = await readActive(target, run);
   if (record.Stage === "done") return;
-  if (record.Stage !== "passed")
+  if (record.Stage !== "passed") {
     throw new RolloutError(`its record is in the stage ${record.Stage}, not passed`);
+  }
   await commit(target, [recordWrite(target.prefix, { record: { ...record, Stage: "done" }, index })]);
 }
 

@@ -32,8 +32,9 @@ export function summarizeRollouts(
   for (const [site, fact] of bySite) {
     if (fact.kind === "known") known.set(site, fact.value.rollouts);
     if (fact.kind === "unknown") getOrCreate(unknown, fact.reason, () => []).push(site);
-    else if (fact.kind === "known" && fact.value.isFiltered)
+    else if (fact.kind === "known" && fact.value.isFiltered) {
       getOrCreate(unknown, "ACLs may hide roll-outs from the token", () => []).push(site);
+    }
   }
   const all = mergeRollouts(known);
   return {

@@ -19,9 +19,11 @@ export class Survey {
   constructor(standings: ReadonlyMap<Site, Standing>, failures: readonly SiteFailure[]) {
     this.standings = standings;
     this.failures = failures;
-    for (const { history } of standings.values())
-      for (const past of history)
+    for (const { history } of standings.values()) {
+      for (const past of history) {
         if (this.ended.get(past.Run)?.Outcome !== "reverted") this.ended.set(past.Run, past);
+      }
+    }
   }
 
   /** Returns the records, of all files or of those with this ID. */

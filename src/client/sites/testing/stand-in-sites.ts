@@ -39,8 +39,9 @@ export class StandInSites {
     const standIn = this.get(decodeURIComponent(name));
     if (rest.startsWith("/v1/")) checkRequest(rest.startsWith("/v1/txn") ? "PUT" : "GET", rest);
     standIn.requests.push(rest);
-    if (standIn.fault === "refused")
+    if (standIn.fault === "refused") {
       throw new NetworkError("refused", { errno: "ECONNREFUSED", address: undefined, cause: undefined });
+    }
     const reply =
       standIn.fault === "frozen"
         ? undefined

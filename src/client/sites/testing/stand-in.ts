@@ -164,8 +164,9 @@ function keysReply(site: StandIn, path: string, query: URLSearchParams): StandIn
   );
   if (rows.length === 0) return { ...json([], 404), body: "" };
   // Indexes differ between sites.
-  if (!query.has("keys"))
+  if (!query.has("keys")) {
     return json(rows.map(([key]) => ({ ...pairOf(site, key), ModifyIndex: site.requests.length })));
+  }
   const cut = (key: string): string =>
     key.slice(0, (query.has("separator") && key.indexOf("/", prefix.length) + 1) || undefined);
   const reply = json([...new Set(rows.map(([key]) => cut(key)))]);
@@ -189,14 +190,16 @@ function contentReply(site: StandIn, path: string): StandInReply {
   const ModifyIndex = site.requests.length;
   const idOf = (policy: string): string => `${policy}@${Object.keys(site.servers)[0]}`;
   if (route === "config") {
-    if (site.product === "consul" && name === "file-system-certificate")
+    if (site.product === "consul" && name === "file-system-certificate") {
       return plain(500, `invalid config entry kind: ${name}`);
+    }
     return json(site.entries.filter(({ Kind }) => Kind === name).map((entry) => ({ ...entry, ModifyIndex })));
   }
-  if (route === "health/service")
+  if (route === "health/service") {
     return json(
       (site.services[name] ?? []).map((Status) => ({ Node: {}, Service: {}, Checks: [{ Status }] })),
     );
+  }
   if (route === undefined) return unknownPath;
   if (site.policies === undefined) return plain(401, "ACL support disabled");
   const policies = Object.entries(site.policies).map(([Name, Rules]) => ({ ID: idOf(Name), Name, Rules }));

@@ -76,8 +76,9 @@ export class BroadcastList {
     if ((orders[this.#oldest] as number) > order) return this.#oldest;
     let at = this.#last;
     while ((orders[at] as number) < order) at = newer[at] as number;
-    for (let next = this.#olderThan(at); (orders[next] as number) > order; next = this.#olderThan(at))
+    for (let next = this.#olderThan(at); (orders[next] as number) > order; next = this.#olderThan(at)) {
       at = next;
+    }
     return at;
   }
 

@@ -17,8 +17,9 @@ describe("order", () => {
       ["c", 10],
       ["d", 30],
       ["e", 20],
-    ] as const)
+    ] as const) {
       queue.add(bytes(name, length));
+    }
     expect(labels(queue.take(roomy))).toEqual(["d", "e", "b", "c", "a"]);
   });
 

@@ -53,8 +53,9 @@ export class CoordinateClient {
   update(node: string, other: Coordinate, rttSeconds: number): string | undefined {
     if (other.Vec.length !== this.#coordinate.Vec.length) return "dimensions aren't compatible";
     if (!isValidCoordinate(other)) return "coordinate is invalid";
-    if (!(rttSeconds >= 0 && rttSeconds <= rttSecondsMax))
+    if (!(rttSeconds >= 0 && rttSeconds <= rttSecondsMax)) {
       return `round trip time not in valid range, duration ${rttSeconds}s is not a positive value less than 10s`;
+    }
     const rtt = this.#latencyFilter(node, rttSeconds);
     this.#updateVivaldi(other, rtt);
     this.#updateAdjustment(other, rtt);

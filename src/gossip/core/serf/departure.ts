@@ -100,8 +100,9 @@ export class Departure {
 
   #next(): MonotonicMs | undefined {
     let next = this.#leftAtMs;
-    for (const { deadlineMs } of this.#waiting.values())
+    for (const { deadlineMs } of this.#waiting.values()) {
       if (next === undefined || deadlineMs < next) next = deadlineMs;
+    }
     return next;
   }
 }

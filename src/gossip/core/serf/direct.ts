@@ -35,8 +35,9 @@ export function relay(
     inner,
   });
   const { queryResponseBytesMax } = context.options;
-  if (bytes.length > queryResponseBytesMax)
+  if (bytes.length > queryResponseBytesMax) {
     return `relayed response exceeds limit of ${queryResponseBytesMax} bytes`;
+  }
   const able = members.filter(
     ({ name, status, protocolMax }) =>
       status === "alive" && protocolMax >= relayProtocolMin && name !== context.nodeName,

@@ -44,14 +44,17 @@ export class EventBuffer {
   fire(name: string, payload: Uint8Array): Uint8Array | string {
     const { userEventBytesMax } = this.#context.options;
     const rawBytes = new TextEncoder().encode(name).length + payload.length;
-    if (rawBytes > userEventBytesMax)
+    if (rawBytes > userEventBytesMax) {
       return `user event exceeds configured limit of ${userEventBytesMax} bytes before encoding`;
-    if (rawBytes > userEventBytesLimit)
+    }
+    if (rawBytes > userEventBytesLimit) {
       return `user event exceeds sane limit of ${userEventBytesLimit} bytes before encoding`;
+    }
     const event: SerfUserEvent = { LTime: this.clock.time, Name: name, Payload: payload, CC: false };
     const bytes = this.#context.encode({ kind: "userEvent", body: event });
-    if (bytes.length > userEventBytesMax)
+    if (bytes.length > userEventBytesMax) {
       return `encoded user event exceeds configured limit of ${userEventBytesMax} bytes after encoding`;
+    }
     this.receive(event);
     return bytes;
   }
@@ -63,11 +66,12 @@ export class EventBuffer {
     // Copy, so that a small payload does not pin the buffer of a large push/pull message.
     const payload = (Payload ?? nothing).slice();
     const verdict = this.#recent.take(time, { name, payload }, this.clock.time);
-    if (verdict === "old" || verdict === "full")
+    if (verdict === "old" || verdict === "full") {
       this.#context.log(
         "warn",
         `received ${verdict} event ${name} from time ${time} (current: ${this.clock.time})`,
       );
+    }
     if (verdict !== "new") return false;
     this.#context.count("events");
     this.#context.push({ kind: "userEvent", event: { lamportTime: time, name, payload } });

@@ -76,8 +76,9 @@ export class Intents {
   /** Starts a graceful leave. Returns serf's error message on failure. */
   leave(): string | undefined {
     const problem = this.#deps.departure.begin();
-    if (problem === undefined)
+    if (problem === undefined) {
       this.#broadcastLeave({ Node: this.#context.nodeName, Prune: false }, undefined);
+    }
     return problem;
   }
 

@@ -83,15 +83,17 @@ export class InternalQueries {
       vote,
     );
     this.#isVoting = problem === undefined;
-    if (problem !== undefined)
+    if (problem !== undefined) {
       this.#context.log("error", `Failed to start name resolution query: ${problem}`);
+    }
   }
 
   #handleConflictQuery(query: ReceivedQuery): void {
     const name = new TextDecoder().decode(query.payload);
     // The contested node does not vote.
-    if (name === this.#context.nodeName)
+    if (name === this.#context.nodeName) {
       return this.#context.push({ kind: "nameVote", remainingMs: query.deadlineMs - this.#context.nowMs });
+    }
     this.#context.log("debug", `Got conflict resolution query for '${name}'`);
     const member = this.#deps.members.get(name);
     const body = member === undefined ? null : toConflictMember(member);

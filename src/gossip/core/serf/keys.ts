@@ -58,8 +58,9 @@ export class KeyResponder {
     const pending = this.#pending.get(operationId);
     if (pending === undefined) return;
     this.#pending.delete(operationId);
-    if (result.problem !== "")
+    if (result.problem !== "") {
       this.#context.log("error", `Failed to ${pending.operation} key: ${result.problem}`);
+    }
     this.#respond(pending.query, pending.operation, {
       Result: result.problem === "",
       Message: result.problem,
@@ -82,11 +83,12 @@ export class KeyResponder {
   #respond(query: ReceivedQuery, operation: KeyOperationKind, response: KeyResponse): void {
     const payload = operation === "list" ? this.#truncateToFit(query, response) : this.#encode(response);
     const problem = this.#queries.respond(query, payload);
-    if (problem !== undefined)
+    if (problem !== undefined) {
       this.#context.log(
         "error",
         `Failed to respond to key query: failed to respond to key query: ${problem}`,
       );
+    }
   }
 
   /** Truncates the key list until the response fits the size limit, and notes the truncation in `Message`. */
@@ -186,8 +188,9 @@ export class KeyCollector implements QueryListener {
     };
     let problem: string | undefined;
     if (this.#failureCount > 0) problem = `${this.#failureCount}/${this.#nodeCount} nodes reported failure`;
-    else if (this.#responseCount !== this.#nodeCount)
+    else if (this.#responseCount !== this.#nodeCount) {
       problem = `${this.#responseCount}/${this.#nodeCount} nodes reported success`;
+    }
     return { messages: this.#messages, keys: this.#keys, primaryKeys: this.#primaryKeys, ...counts, problem };
   }
 }

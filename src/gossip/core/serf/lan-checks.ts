@@ -107,8 +107,9 @@ function idProblem(member: Member, { self, known, owners, admitted }: Ids): stri
   }
   if (!hasUniqueId(tags["build"] ?? "")) return undefined;
   const other = owners.get(id) ?? livingOwner(id, admitted, known);
-  if (other !== undefined && !sameName(name, other.name) && !isFormerSelf(other, member))
+  if (other !== undefined && !sameName(name, other.name) && !isFormerSelf(other, member)) {
     return `Member '${name}' has conflicting node ID '${id}' with member '${other.name}': ${cloneAdvice}`;
+  }
   owners.set(id, member);
   return undefined;
 }
@@ -138,10 +139,12 @@ function identityProblem({ name, tags }: Member, { datacenter, segment }: LanIde
   const { role, dc = "", segment: memberSegment = "", ap: partition = "" } = tags;
   const isAgent = role === "node" || role === "consul";
   if (isAgent && dc !== datacenter) return `Member '${name}' part of wrong datacenter '${dc}'`;
-  if (partition !== "")
+  if (partition !== "") {
     return `Member '${name}' part of partition '${partition}'; Partitions are a Consul Enterprise feature`;
-  if (memberSegment !== segment)
+  }
+  if (memberSegment !== segment) {
     return `Member '${name}' part of wrong segment '${memberSegment}' (expected '${segment}')`;
+  }
   return undefined;
 }
 

@@ -90,8 +90,9 @@ export class MemberTable {
   }
 
   hasAliveOthers(): boolean {
-    for (const { member } of this.#rows.values())
+    for (const { member } of this.#rows.values()) {
       if (member.status === "alive" && member.name !== this.#context.nodeName) return true;
+    }
     return false;
   }
 
@@ -206,8 +207,9 @@ export class MemberTable {
         this.#erase(row);
       }
     }
-    for (const [name, { atMs }] of this.#intents)
+    for (const [name, { atMs }] of this.#intents) {
       if (nowMs - atMs > options.recentIntentTimeoutMs) this.#intents.delete(name);
+    }
   }
 
   /** Erases members whose prune is due. Returns the next prune deadline. */
@@ -252,20 +254,26 @@ export class MemberTable {
     for (const [name, row] of this.#rows) {
       const { member } = row;
       if (name !== member.name) found.push(`${member.name} is listed as ${name}`);
-      if ((member.status === "failed") !== this.#failed.has(row))
+      if ((member.status === "failed") !== this.#failed.has(row)) {
         found.push(`${name}: status and failed list differ`);
-      if ((member.status === "left") !== this.#left.has(row))
+      }
+      if ((member.status === "left") !== this.#left.has(row)) {
         found.push(`${name}: status and left list differ`);
+      }
       if (member.status === "none") found.push(`${name} has no status`);
     }
-    for (const row of [...this.#failed, ...this.#left])
-      if (this.#rows.get(row.member.name) !== row)
+    for (const row of [...this.#failed, ...this.#left]) {
+      if (this.#rows.get(row.member.name) !== row) {
         found.push(`${row.member.name} is gone but still listed as such`);
+      }
+    }
     const list = this.list();
-    if (list.length !== this.size || list.some((member) => member !== this.get(member.name)))
+    if (list.length !== this.size || list.some((member) => member !== this.get(member.name))) {
       found.push("the member list is outdated");
-    if (this.#intents.size > this.#context.options.recentIntentsMax)
+    }
+    if (this.#intents.size > this.#context.options.recentIntentsMax) {
       found.push("too many intents are buffered");
+    }
     return found;
   }
 

@@ -48,8 +48,9 @@ export class ConflictVote implements QueryListener {
   response(_from: string, payload: Uint8Array): void {
     try {
       const message = this.#context.codec.decode(payload);
-      if (message.kind !== "conflictResponse")
+      if (message.kind !== "conflictResponse") {
         return this.#context.log("error", `Invalid conflict query response type: [${payload.join(" ")}]`);
+      }
       this.#responses += 1;
       const host = message.body === null ? undefined : unpackIp(message.body.Addr ?? new Uint8Array());
       if (host === this.#local.host && message.body?.Port === this.#local.port) this.#matching += 1;
@@ -63,8 +64,9 @@ export class ConflictVote implements QueryListener {
     this.#outcome.over();
     const majority = Math.floor(this.#responses / 2) + 1;
     const votes = `[${this.#matching} / ${this.#responses}]`;
-    if (this.#matching >= majority)
+    if (this.#matching >= majority) {
       return this.#context.log("info", `majority in name conflict resolution ${votes}`);
+    }
     this.#context.log("warn", `minority in name conflict resolution, quiting ${votes}`);
     this.#outcome.lost();
   }

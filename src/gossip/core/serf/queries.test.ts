@@ -18,8 +18,9 @@ function trio(): { pool: TestPool; a: TestNode; b: TestNode; c: TestNode } {
 
 /** Makes each node respond to its pending queries with its name. */
 function respond(pool: TestPool, ...nodes: readonly TestNode[]): void {
-  for (const node of nodes)
+  for (const node of nodes) {
     for (const { query } of take(node, "query")) node.serf.respond(query, utf8.encode(node.swim.name));
+  }
   pool.settle();
 }
 
@@ -137,8 +138,9 @@ describe("queries", () => {
     const last = Number.MAX_SAFE_INTEGER - 1;
     const body = { ...SerfQuery.zero, LTime: last, ID: 7, SourceNode: "b" };
     a.serf.userMessage(serfCodec.encode({ kind: "query", body }), monotonicMs(pool.nowMs));
-    for (const queryId of [1, 2])
+    for (const queryId of [1, 2]) {
       expect(a.serf.query({ queryId, name: "q", payload: utf8.encode("?") })).toBeUndefined();
+    }
     pool.pass(4_000);
     expect(take(a, "queryDone").map(({ queryId }) => queryId)).toEqual([1, 2]);
   });
@@ -184,11 +186,12 @@ function keyed(isEncrypted: boolean): { pool: TestPool; nodes: readonly TestNode
 /** Completes each node's pending key operations with `result`. */
 function operate(nodes: readonly TestNode[], result: (node: TestNode) => KeyOperationResult): number {
   let operations = 0;
-  for (const node of nodes)
+  for (const node of nodes) {
     for (const { operationId } of take(node, "keyOperation")) {
       operations += 1;
       node.serf.keyOperationDone(operationId, result(node));
     }
+  }
   return operations;
 }
 

@@ -121,8 +121,9 @@ export class QueryTracker {
 
   /** Cancels a query before its deadline. Its listener gets no further calls. */
   stop(listener: QueryListener): void {
-    for (const [name, running] of this.#running)
+    for (const [name, running] of this.#running) {
       if (running.listener === listener) this.#running.delete(name);
+    }
   }
 
   /** Handles a query, local ones included. `delivered` is set if it is new and its filters match this node. */
@@ -133,17 +134,19 @@ export class QueryTracker {
     const time = lamportTime(query.LTime);
     this.clock.witness(time);
     const verdict = this.#recent.take(time, query.ID, this.clock.time);
-    if (verdict === "old" || verdict === "full")
+    if (verdict === "old" || verdict === "full") {
       this.#context.log(
         "warn",
         `received ${verdict} query ${query.Name} from time ${time} (current: ${this.clock.time})`,
       );
+    }
     if (verdict !== "new") return { shouldRebroadcast: false, delivered: undefined };
     this.#context.count("queries");
     const shouldRebroadcast = (query.Flags & noBroadcastFlag) === 0;
     const host = unpackIp(query.Addr ?? nothing);
-    if (host === undefined || !this.#matchesFilters(query.Filters ?? []))
+    if (host === undefined || !this.#matchesFilters(query.Filters ?? [])) {
       return { shouldRebroadcast, delivered: undefined };
+    }
     const received: ReceivedQuery = {
       lamportTime: time,
       id: query.ID,
@@ -162,8 +165,9 @@ export class QueryTracker {
   respond(query: ReceivedQuery, payload: Uint8Array): string | undefined {
     const bytes = this.encodeResponse(query, payload);
     const { queryResponseBytesMax } = this.#context.options;
-    if (bytes.length > queryResponseBytesMax)
+    if (bytes.length > queryResponseBytesMax) {
       return `response exceeds limit of ${queryResponseBytesMax} bytes`;
+    }
     if (this.#responded.has(query)) return "response already sent";
     if (this.#context.nowMs > query.deadlineMs) return "response is past the deadline";
     this.#responded.add(query);
@@ -192,8 +196,9 @@ export class QueryTracker {
     const what = isAck ? "acks" : "responses";
     const seen = running[what];
     if (seen.has(From)) return this.#context.count(`query_duplicate_${what}`);
-    if (seen.size >= running.responsesMax)
+    if (seen.size >= running.responsesMax) {
       return this.#context.log("warn", "Failed to deliver query response, dropping");
+    }
     seen.add(From);
     this.#context.count(`query_${what}`);
     if (isAck) running.listener.ack(From);
@@ -267,8 +272,9 @@ export class QueryTracker {
     // The tag name is untrusted: inherited properties such as `__proto__` must not match.
     const value = Object.hasOwn(tags, filter.tag) ? tags[filter.tag] : undefined;
     const matched = this.#deps.matches(filter.expression, value ?? "");
-    if (matched === undefined)
+    if (matched === undefined) {
       this.#context.log("warn", `failed to compile filter regex (${filter.expression})`);
+    }
     return matched ?? false;
   }
 }

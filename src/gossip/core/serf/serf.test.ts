@@ -165,7 +165,7 @@ describe("§3 members", () => {
     "buffered intents apply once the node joins: $intents",
     ({ intents, status, expectedEvents }) => {
       const { pool, a, b } = pair();
-      for (const [kind, LTime] of intents)
+      for (const [kind, LTime] of intents) {
         receive(
           pool,
           a,
@@ -173,6 +173,7 @@ describe("§3 members", () => {
             ? { kind, body: { LTime, Node: "new" } }
             : { kind, body: { LTime, Node: "new", Prune: false } },
         );
+      }
       expect(a.serf.stats().intentQueue).toBe(expectedEvents);
       a.serf.nodeJoined(pool.swimNode("new"), monotonicMs(pool.nowMs));
       expect(a.serf.member("new")?.status).toBe(status);
@@ -345,19 +346,21 @@ describe("§5 user events", () => {
     a.serf.userEvent("x", utf8.encode("1"));
     a.serf.userEvent("x", utf8.encode("1"));
     pool.settle();
-    for (const node of [a, b])
+    for (const node of [a, b]) {
       expect(new Set(take(node, "userEvent").map(({ event }) => event.lamportTime as number))).toEqual(
         new Set([1, 2]),
       );
+    }
   });
 
   test("are deduplicated by Lamport time and payload", () => {
     const { pool, a } = pair();
-    for (const payload of ["1", "2", "1"])
+    for (const payload of ["1", "2", "1"]) {
       receive(pool, a, {
         kind: "userEvent",
         body: { LTime: 4, Name: "x", Payload: utf8.encode(payload), CC: false },
       });
+    }
     expect(a.serf.stats().eventQueue).toBe(2);
     pool.settle();
     expect(take(a, "userEvent")).toHaveLength(2);
@@ -426,8 +429,9 @@ describe("§7 timers", () => {
 
   test("oversized queues drop the most transmitted messages", () => {
     const { pool, a } = pair();
-    for (let time = 1; time <= 5_000; time += 1)
+    for (let time = 1; time <= 5_000; time += 1) {
       receive(pool, a, { kind: "join", body: { LTime: time, Node: `x${time}` } });
+    }
     a.serf.clock(monotonicMs(pool.nowMs + 30_000));
     expect(a.serf.stats().intentQueue).toBe(4_096);
   });
@@ -436,8 +440,9 @@ describe("§7 timers", () => {
     const pool = new TestPool(serfCodec);
     const options = { ...serfLanDefaults, recentIntentsMax: 100 };
     const a = pool.start("a", { options });
-    for (let time = 1; time <= 1_000; time += 1)
+    for (let time = 1; time <= 1_000; time += 1) {
       receive(pool, a, { kind: "leave", body: { LTime: time, Node: `x${time}`, Prune: false } });
+    }
     pool.settle();
     a.serf.nodeJoined(pool.swimNode("x1"), monotonicMs(pool.nowMs));
     a.serf.nodeJoined(pool.swimNode("x1000"), monotonicMs(pool.nowMs));

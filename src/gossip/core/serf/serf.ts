@@ -356,8 +356,9 @@ export class Serf implements SwimDelegate {
     const address = logConflict(this.#context, { known, claimed }, resolveNameConflicts);
     if (known.name !== this.#context.nodeName) return;
     // The same ID at another address is this node before a restart.
-    if (readTags(this.#context.codec, claimed.meta)["id"] !== this.#start.tags["id"])
+    if (readTags(this.#context.codec, claimed.meta)["id"] !== this.#start.tags["id"]) {
       this.nameConflict = { address, atMs: nowMs };
+    }
     if (resolveNameConflicts) this.#internal.vote(known);
   }
 
@@ -381,8 +382,9 @@ export class Serf implements SwimDelegate {
         if (this.#intents.handleLeaveIntent(message.body)) this.#queues.add("intent", bytes.slice());
         return;
       case "join":
-        if (this.#intents.handleJoinIntent(message.body.Node, message.body.LTime))
+        if (this.#intents.handleJoinIntent(message.body.Node, message.body.LTime)) {
           this.#queues.add("intent", bytes.slice());
+        }
         return;
       case "userEvent":
         if (this.#events.receive(message.body)) this.#queues.add("event", bytes.slice());
@@ -428,8 +430,9 @@ export class Serf implements SwimDelegate {
   #forwardRelay({ DestAddr, DestName }: RelayHeader, inner: Uint8Array): void {
     const host = unpackIp(DestAddr.IP ?? nothing);
     const { Port: port } = DestAddr;
-    if (host === undefined || port < 1 || port > 0xffff || inner.length === 0)
+    if (host === undefined || port < 1 || port > 0xffff || inner.length === 0) {
       return this.#context.log("error", "Error decoding relay header: no address");
+    }
     sendDirect(this.#context, { to: { host, port }, node: DestName }, inner.slice());
   }
 
@@ -442,14 +445,17 @@ export class Serf implements SwimDelegate {
     const times = state.StatusLTimes ?? {};
     const left = new Set(state.LeftMembers ?? []);
     // Apply left members first. The leave's time is not sent, but it is later than the member's status time.
-    for (const Node of left)
+    for (const Node of left) {
       this.#intents.handleLeaveIntent({ Node, LTime: afterTime(times[Node] ?? 0), Prune: false });
-    for (const [name, time] of Object.entries(times))
+    }
+    for (const [name, time] of Object.entries(times)) {
       if (!left.has(name)) this.#intents.mergeStatusTime(name, time);
+    }
     if (join && this.#joinsIgnoringOld > 0) this.#events.ignoreBefore(lamportTime(state.EventLTime));
     for (const slot of state.Events ?? []) {
-      for (const event of slot?.Events ?? [])
+      for (const event of slot?.Events ?? []) {
         this.#events.receive({ ...event, LTime: slot?.LTime ?? 0, CC: false });
+      }
     }
   }
 

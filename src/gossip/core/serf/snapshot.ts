@@ -249,8 +249,9 @@ export class SerfSnapshot {
   }
 
   #replayWord(line: string): string | undefined {
-    if (line.startsWith(ignorePrefix))
+    if (line.startsWith(ignorePrefix)) {
       this.#ignored.set(line.slice(line.lastIndexOf("/") + 1), line.slice(ignorePrefix.length));
+    }
     if (line === acceptLine) this.#ignored.clear();
     if (line === "" || line.startsWith("#")) return undefined;
     if (line !== "leave") return `Unrecognized snapshot line: ${line}`;

@@ -27,8 +27,9 @@ function nextPing(n: TestNode): { seqNo: number; to: string; node: string } {
   for (let ms = 0; ms < 20_000; ms += 1) {
     const { wakeAtMs } = n.swim.internals();
     const found = probes(n.pass(Math.max(wakeAtMs - n.nowMs, 0)));
-    for (const { to, message } of found)
+    for (const { to, message } of found) {
       if (message.kind === "ping") return { seqNo: message.seqNo, to, node: message.node };
+    }
   }
   throw new Error("no ping came");
 }

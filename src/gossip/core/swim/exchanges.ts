@@ -139,8 +139,9 @@ export class Exchanges {
       if (problem === undefined) this.#scheduleEarlySync();
       return outbox.outcome({ kind: "joined", joinId, problem });
     }
-    if (problem !== undefined)
+    if (problem !== undefined) {
       outbox.log("error", `Push/Pull with ${node ?? formatAddress(to)} failed: ${problem}`);
+    }
   }
 
   /**

@@ -302,8 +302,9 @@ describe("a known node ID at another address", () => {
     const n = withB({ probeIntervalMs: 1_000 });
     n.receive(claim(6));
     let ping;
-    while (ping?.kind !== "ping")
+    while (ping?.kind !== "ping") {
       ping = sent(...n.pass(100)).find(({ message }) => message.kind === "ping")?.message;
+    }
     n.receive({ kind: "ack", seqNo: ping.seqNo, payload: null }, suspect("b", 5), claim(6));
     expect(n.swim.node("b")?.address).toEqual(addressOf("b"));
     expect(n.delegate.seen).toEqual([`conflict b ${addressOf("b").host} ${moved.host}`]);

@@ -235,8 +235,9 @@ export class Membership {
     }
     if (isSameId && this.moves.hold(message)) {
       // The others accept the new address only from a higher incarnation.
-      if (name === this.#state.name && message.incarnation >= known.incarnation)
+      if (name === this.#state.name && message.incarnation >= known.incarnation) {
         this.#announceAbove(message.incarnation);
+      }
       return false;
     }
     outbox.log(

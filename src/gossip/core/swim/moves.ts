@@ -32,8 +32,9 @@ export class PendingMoves {
   hold(claim: AliveMessage): boolean {
     const { table, nowMs, name } = this.#state;
     const { node, incarnation } = claim;
-    if (this.#held.size > table.size)
+    if (this.#held.size > table.size) {
       for (const [other, held] of this.#held) if (this.#isOver(held)) this.drop(other);
+    }
     const isNew = node !== name && incarnation > (table.get(node)?.incarnation ?? 0);
     // An old claim of another node is delayed gossip about its former address.
     if (node !== name && !isNew) return true;

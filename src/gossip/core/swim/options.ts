@@ -198,8 +198,9 @@ export function checkSwimOptions(options: SwimOptions): readonly string[] {
     else if (value < min || value > max) problems.push(`${key} must be between ${min} and ${max}`);
   }
   const reclaimMs = options.deadNodeReclaimMs;
-  if (reclaimMs !== undefined && !(reclaimMs > 0))
+  if (reclaimMs !== undefined && !(reclaimMs > 0)) {
     problems.push("deadNodeReclaimMs must be positive or absent");
+  }
   const [pMin = 0, pMax = 0, pCur = 0, dMin = 0, dMax = 0, dCur = 0] = options.vsn;
   const isSpoken = pMin > 0 && pMin <= pCur && pCur <= pMax && dMin <= dCur && dCur <= dMax;
   if (options.vsn.length !== 6 || !isSpoken || !options.vsn.every((part) => part >= 0 && part <= 255)) {

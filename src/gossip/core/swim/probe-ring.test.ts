@@ -59,8 +59,9 @@ test("inserts a new node at a random position", () => {
     for (let i = 0; i < 10; i += 1) ring.add(i);
     return ring.items.indexOf(9);
   });
-  for (let position = 0; position < 10; position += 1)
+  for (let position = 0; position < 10; position += 1) {
     expect(positions.filter((at) => at === position).length).toBeGreaterThan(5);
+  }
 });
 
 test("pick returns up to count distinct matching items", () => {

@@ -81,8 +81,9 @@ export class Relays {
     for (const [seqNo, relay] of this.#open) {
       if (relay.untilMs > this.#state.nowMs) return;
       this.#open.delete(seqNo);
-      if (relay.nack)
+      if (relay.nack) {
         this.#dissemination.sendWithPiggyback(relay.requester, { kind: "nack", seqNo: relay.seqNo });
+      }
     }
   }
 }

@@ -21,9 +21,11 @@ describe("SWIM 3.1: the basic protocol", () => {
     const line: { ms: number; what: string }[] = [];
     while (n.nowMs < 2_500) {
       const suspects = n.swim.status().counts.suspect;
-      for (const { message } of sent(...n.pass(1)))
-        if (message.kind === "ping" || message.kind === "indirectPing")
+      for (const { message } of sent(...n.pass(1))) {
+        if (message.kind === "ping" || message.kind === "indirectPing") {
           line.push({ ms: n.nowMs, what: message.kind });
+        }
+      }
       if (n.swim.status().counts.suspect > suspects) line.push({ ms: n.nowMs, what: "suspect" });
     }
     const startMs = line[0]?.ms ?? 0;
@@ -123,8 +125,9 @@ describe("Lifeguard: LHA-Probe", () => {
     const begun: number[] = [];
     const untilMs = 60_000;
     while (n.nowMs < untilMs) {
-      for (const effects of n.pass(Math.max(1, n.swim.internals().wakeAtMs - n.nowMs)))
+      for (const effects of n.pass(Math.max(1, n.swim.internals().wakeAtMs - n.nowMs))) {
         for (const { message } of sent(effects)) if (message.kind === "ping") begun.push(n.nowMs);
+      }
     }
     const gaps = begun.slice(1).map((at, i) => Math.round(((at - (begun[i] ?? 0)) / 1_000) * 10) / 10);
     expect(Math.max(...gaps)).toBeLessThanOrEqual(8.1);

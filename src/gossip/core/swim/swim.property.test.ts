@@ -164,8 +164,9 @@ test("no broadcast exceeds the retransmit limit", () => {
       });
       effects.push(...node.pass(60_000));
       const counts = new Map<string, number>();
-      for (const { message: m } of sent(...effects))
+      for (const { message: m } of sent(...effects)) {
         if (m.kind === "alive") counts.set(m.node, (counts.get(m.node) ?? 0) + 1);
+      }
       const limit = retransmitLimit(4, waits.length + 1);
       for (const count of counts.values()) expect(count).toBeLessThanOrEqual(limit);
     }),

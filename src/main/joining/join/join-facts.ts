@@ -38,11 +38,12 @@ export async function withAdvice<T>(
   } catch (cause) {
     if (!(cause instanceof SetupError)) throw cause;
     const name = machine.previous.text("node_name") ?? nodeName(machine);
-    if (stored !== undefined && name !== nodeName(machine))
+    if (stored !== undefined && name !== nodeName(machine)) {
       throw new SetupError(
         `${cause.message}\nThis machine has joined as "${name}". To rename it, stop the agent, move its data aside, and join with a new invitation:\n${moveAsideCommand(machine, machine.dataDir)}`,
         { cause },
       );
+    }
     if (membership?.kind !== "stale") throw cause;
     throw new SetupError(`${cause.message}\n${rejoinAdvice(machine, membership.cause)}`, { cause });
   }
@@ -61,8 +62,9 @@ async function findConflict(
   const { configDir, previous } = machine;
   const authorities = await readOptional(machine, join(configDir, fileNames.ca));
   // The ID identifies the cluster to a machine that has missed the replacement of the CA.
-  if (authorities !== undefined && !authoritiesByHash(authorities).has(caHash) && !hasSameId)
+  if (authorities !== undefined && !authoritiesByHash(authorities).has(caHash) && !hasSameId) {
     return "cluster";
+  }
   if ((previous.text("datacenter") ?? datacenter) !== datacenter) return "cluster";
   const isServer = role === "server";
   return (previous.bool("server") ?? isServer) === isServer ? "none" : "role";
@@ -79,8 +81,9 @@ async function inspectMember(
     securityText === undefined ||
     log.kind === "awaits-restore" ||
     previous.text("node_name") !== nodeName(machine)
-  )
+  ) {
     return undefined;
+  }
   const progress = await readProgress(machine);
   // An agent can also return by itself from an empty disk.
   const isMember =
@@ -108,8 +111,9 @@ export async function inspectJoin(machine: Machine, { invitation, addresses }: A
     isRepeated,
     isRunning: isAgentRunning(machine),
   } as const;
-  if (!keepsCredentials(member))
+  if (!keepsCredentials(member)) {
     found ??= await withAdvice(machine, { stored, membership }, inspectCluster());
+  }
   const owner = (await ownsData(machine, stored)) ? "own" : "other";
   const facts: JoinFacts = {
     ...member,

@@ -90,8 +90,9 @@ function newJoinAddresses(
 async function conflictError(machine: Machine, reasons: readonly string[]): Promise<SetupError> {
   const { host, configDir, dataDir } = machine;
   const names = new Set<string>();
-  for (const name of Object.values(fileNames))
+  for (const name of Object.values(fileNames)) {
     if (await host.files.exists(join(configDir, name))) names.add(name.replace(/\/.*/u, ""));
+  }
   return new SetupError(
     [
       ...reasons,
@@ -252,12 +253,13 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
   if (isServer) await requireEngine(machine, reply.ExternalLog);
-  else
+  else {
     await resetClusterChoice(
       machine,
       must(cluster.servers[0], "a server has responded"),
       cluster.identity.ClusterID,
     );
+  }
   return "changed";
 }
 
@@ -309,14 +311,16 @@ async function runStep(machine: Machine, attempt: Attempt, findings: Findings): 
 
 export async function joinCluster(context: SetupContext, options: JoinOptions): Promise<SetupResult> {
   const invitation = findInvitation(options.invitation);
-  if (invitation === undefined)
+  if (invitation === undefined) {
     throw new SetupError(
       'the invitation is incomplete, or from a newer release: it is the last word of the command that "cluster invite" prints',
     );
-  if (options.isServer !== (invitation.role === "server"))
+  }
+  if (options.isServer !== (invitation.role === "server")) {
     throw new SetupError(
       `this invitation is for a ${invitation.role}: ${options.isServer ? "remove" : "add"} -server, or make another`,
     );
+  }
   if (options.addresses.length === 0) throw new SetupError("give a server's address with -address");
   if (options.isServer) requireServerSupport();
   const machine = await inspectMachine(context);

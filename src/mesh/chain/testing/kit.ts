@@ -92,8 +92,9 @@ class Follower {
       };
       if (idOf(next) !== idOf(stop)) return this.resolve(next, stepsLeft - 1);
     }
-    if (stop.subset === "" && entry !== undefined && entry.DefaultSubset !== "")
+    if (stop.subset === "" && entry !== undefined && entry.DefaultSubset !== "") {
       return this.resolve({ ...stop, subset: entry.DefaultSubset }, stepsLeft - 1);
+    }
     if (stop.subset !== "" && entry?.Subsets?.[stop.subset] === undefined) throw new Error("no such subset");
     return stop;
   }

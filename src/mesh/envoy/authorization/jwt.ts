@@ -76,9 +76,9 @@ export function jwtFilters(
   for (const name of wanted) {
     const provider = providers.find((one) => one.Name === name);
     const settings = provider === undefined ? undefined : providerSettings(provider, warn);
-    if (settings === undefined)
+    if (settings === undefined) {
       warn(`tokens of ${name} match no intention, because its provider is not configured`);
-    else known[name] = settings;
+    } else known[name] = settings;
   }
   const names = Object.keys(known).toSorted();
   if (names.length === 0) return [];
@@ -143,8 +143,9 @@ const headerLocation = ({
 
 function keysOf(provider: string, keys: JSONWebKeySet | null): Message | undefined {
   const { Local: local = null, Remote: remote = null } = keys ?? {};
-  if (local !== null && local.JWKS !== "")
+  if (local !== null && local.JWKS !== "") {
     return { localJwks: { inlineString: new TextDecoder().decode(fromBase64(local.JWKS)) } };
+  }
   if (local !== null && local.Filename !== "") return { localJwks: { filename: local.Filename } };
   return remote === null || remote.URI === "" ? undefined : { remoteJwks: remoteKeys(provider, remote) };
 }

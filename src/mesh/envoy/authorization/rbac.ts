@@ -66,16 +66,18 @@ function requestRules(rules: AccessRules, providers: readonly JWTProvider[]): Me
   for (const { who, intention } of sourcesOf(rules, l7Principals)) {
     const token = jwtMatcher(intention.JWT, providers, principals);
     const isAllowing = intention.Action === "allow" || isLayer7(intention);
-    if (rules.isAllowedByDefault && isAllowing && token !== undefined)
+    if (rules.isAllowedByDefault && isAllowing && token !== undefined) {
       l4Rules.push(principals.every([who, principals.not(token)]));
+    }
     if (isLayer7(intention)) {
       const retained = permissionsOf(intention.Permissions, rules.isAllowedByDefault, providers);
       const withToken = token === undefined ? who : principals.every([who, token]);
-      if (retained.length > 0)
+      if (retained.length > 0) {
         byRequest[`consul-intentions-layer7-${Object.keys(byRequest).length}`] = {
           permissions: retained,
           principals: [rules.isAllowedByDefault ? who : withToken],
         };
+      }
     } else if (isAllowing !== rules.isAllowedByDefault) {
       l4Rules.push(isAllowing && token !== undefined ? principals.every([who, token]) : who);
     }

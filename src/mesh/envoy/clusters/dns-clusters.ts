@@ -33,8 +33,9 @@ export function hostnameClusterFields(
   const names = new Set(nodes.map((node) => addressFrom(node, datacenter).address));
   if (chosen === undefined) return {};
   const { address, port } = addressFrom(chosen, datacenter);
-  if (names.size > 1)
+  if (names.size > 1) {
     warn(`${name} has instances at several hostnames; only ${JSON.stringify(address)} receives requests`);
+  }
   const { health, weight } = healthOf(chosen, onlyPassing);
   return dnsClusterFields(name, type, [
     {

@@ -27,8 +27,9 @@ export const addAuthz: Extend = (given, { Arguments: settings, Required: isRequi
   const target = (grpc ?? http)?.Target ?? null;
   if (target === null) throw new DecodeError("it specifies no authorization service");
   const direction = ListenerType === "outbound" ? "outbound" : "inbound";
-  if (direction === "inbound" && grpc === null && !isL7Protocol(scope.protocol))
+  if (direction === "inbound" && grpc === null && !isL7Protocol(scope.protocol)) {
     throw new DecodeError("TCP connections can only be authorized by a GrpcService");
+  }
   const { parts, cluster } = withTarget(given, { target, localCluster, isGrpc: grpc !== null }, scope);
   const common = {
     statPrefix: config.StatPrefix === "" ? "response" : config.StatPrefix,

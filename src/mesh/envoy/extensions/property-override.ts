@@ -88,8 +88,9 @@ function changedAt(
   const inner = message[name];
   if (value === undefined && inner === undefined) return message;
   if (isDurationPart(rest)) return { ...message, [name]: durationWith(inner, rest[0] ?? "", value) };
-  if (inner !== undefined && !isMessage(inner))
+  if (inner !== undefined && !isMessage(inner)) {
     throw new DecodeError(`${name} has no fields that can be set`);
+  }
   return { ...message, [name]: changedAt(inner ?? {}, rest, value) };
 }
 

@@ -11,8 +11,9 @@ export function ingressListenerTls({ entry, ...identity }: Offer, port: IngressL
   const [all, portTls] = [entry?.TLS ?? null, port.TLS];
   const name = portTls?.SDS?.CertResource || (all?.SDS?.CertResource ?? "");
   const tlsParams = listenerParameters(entry, port);
-  if (name !== "")
+  if (name !== "") {
     return downstreamSocket(port, { tlsParams, ...sdsCertificate(name, sourceOf(entry, port)) });
+  }
   const isOn = all?.Enabled === true || portTls?.Enabled === true;
   return isOn ? downstreamSocket(port, { tlsParams, ...certificates(identity) }) : {};
 }

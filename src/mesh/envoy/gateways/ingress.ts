@@ -176,12 +176,15 @@ function tablesOf(port: IngressListener, ingressUpstreams: readonly IngressUpstr
     const table = tableOf(service, port);
     tables.set(table, [...(tables.get(table) ?? []), { ...host, ...headerModifierFields(service) }]);
   };
-  for (const { service, plan, ends } of ingressUpstreams)
-    if (plan.chain !== undefined)
+  for (const { service, plan, ends } of ingressUpstreams) {
+    if (plan.chain !== undefined) {
       add(service, chainHost(withLiveSplits(plan.chain, ends), plan.id, domainsOf(service, port)));
+    }
+  }
   const routes = [{ match: { prefix: "/" }, ...unavailable }];
-  for (const service of absentServices(port, ingressUpstreams))
+  for (const service of absentServices(port, ingressUpstreams)) {
     add(service, { name: service.Name, domains: domainsOf(service, port), routes });
+  }
   return [...tables].map(([name, hosts]) => routeTable(name, hosts));
 }
 

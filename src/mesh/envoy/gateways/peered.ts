@@ -66,8 +66,9 @@ export function dialedServers(
   const byName = new Map<string, Peering>();
   for (const dialedPeering of peering?.dialed ?? []) {
     const known = byName.get(dialedPeering.PeerServerName);
-    if (isDialer(dialedPeering) && (known?.ModifyIndex ?? -1) < dialedPeering.ModifyIndex)
+    if (isDialer(dialedPeering) && (known?.ModifyIndex ?? -1) < dialedPeering.ModifyIndex) {
       byName.set(dialedPeering.PeerServerName, dialedPeering);
+    }
   }
   return [...byName]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -88,8 +89,9 @@ function addressesCluster(name: string, addresses: readonly NetAddress[], contex
     endpoint: { address: socketAddress(host, port) },
   }));
   const common = { name, connectTimeout: connectTimeout(context.gateway), ...outlierDetectionFields() };
-  if (named.length > 0)
+  if (named.length > 0) {
     return { cluster: { ...common, ...dnsClusterFields(name, "STRICT_DNS", lbEndpoints) }, endpoints: [] };
+  }
   const { commonLbConfig: _, ...eds } = edsFields(context.source);
   return {
     cluster: { ...common, ...eds },

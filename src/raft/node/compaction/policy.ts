@@ -58,9 +58,9 @@ export function discardThrough(budget: Budget, log: SizedLog, matchIndex: number
   if (space?.isLow === true) {
     const roomBytes = log.bytesAfter(logIndex(0)) + space.freeBytes - 2 * space.reserveBytes;
     followerBytes = Math.min(followerBytes, Math.max(followerBytesMin, roomBytes));
-  } else if (settings.trailingLogs === defaultRaftOptions.trailingLogs)
+  } else if (settings.trailingLogs === defaultRaftOptions.trailingLogs) {
     through = Math.max(through - settings.trailingLogs, indexBeforeLast(log, trailingFactor * limitBytes));
-  else return undefined;
+  } else return undefined;
   // The next AppendEntries needs the term of the matched entry.
   return logIndex(Math.min(through, Math.max(matchIndex - 1, indexBeforeLast(log, followerBytes))));
 }

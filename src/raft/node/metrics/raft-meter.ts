@@ -51,12 +51,14 @@ export class RaftMeter {
     metrics.timer("raft.thread.main.saturation", this.main.takeMs(nowMs) / periodMs);
     metrics.timer("raft.thread.fsm.saturation", this.fsm.takeMs(nowMs) / periodMs);
     const { role, followers, firstIndex, lastIndex } = core.status();
-    for (const { suffrage, lastContactMs } of followers)
-      if (suffrage === "voter" && lastContactMs !== undefined)
+    for (const { suffrage, lastContactMs } of followers) {
+      if (suffrage === "voter" && lastContactMs !== undefined) {
         metrics.timer("raft.leader.lastContact", nowMs - lastContactMs);
+      }
+    }
     const oldestMs = firstIndex > lastIndex ? nowMs : this.#appendTimes.trimTo(firstIndex);
-    if (role === "leader" && oldestMs !== undefined)
+    if (role === "leader" && oldestMs !== undefined) {
       metrics.gauge("raft.leader.oldestLogAge", nowMs - oldestMs);
-    else metrics.removeGauge?.("raft.leader.oldestLogAge", []);
+    } else metrics.removeGauge?.("raft.leader.oldestLogAge", []);
   }
 }

@@ -84,8 +84,9 @@ export class ListMachine implements StateMachine {
   *snapshot(): Iterable<Uint8Array> {
     const items = [...this.items];
     yield utf8.encode("[");
-    for (const [at, item] of items.entries())
+    for (const [at, item] of items.entries()) {
       yield utf8.encode(`${at === 0 ? "" : ","}${JSON.stringify(item)}`);
+    }
     yield utf8.encode("]");
   }
   *prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void> {

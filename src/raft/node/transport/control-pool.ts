@@ -41,8 +41,9 @@ export class ControlPool {
     const result = await this.#sendOn(new RequestLane(this.#deps), request);
     // A peer without pre-vote must not block this server's election. Any other closes for reasons such as a refused
     // certificate, which say nothing about its vote.
-    if (result.kind === "gone" && request.kind === "requestPreVote" && this.#deps.lacksPreVote())
+    if (result.kind === "gone" && request.kind === "requestPreVote" && this.#deps.lacksPreVote()) {
       return { kind: "failed", remoteError: codes.unexpectedCommand.text };
+    }
     return toTransportResult(result);
   }
 

@@ -133,8 +133,9 @@ export class InboundConnection {
 
   /** Parses and dispatches one request. Returns true if it made progress. */
   #takeRequest(): boolean {
-    if (this.#slots.length >= inFlightMax || this.#isWriteBlocked || this.#received.length === 0)
+    if (this.#slots.length >= inFlightMax || this.#isWriteBlocked || this.#received.length === 0) {
       return false;
+    }
     const { bytes } = this.#received;
     const kind = requestKindOf(bytes[0] ?? -1);
     if (kind === undefined) throw new DecodeError(`unknown rpc type ${bytes[0]}`);
@@ -189,8 +190,9 @@ export class InboundConnection {
 
   #takeBody(body: Body): boolean {
     const { pipe } = body;
-    if (this.#received.length > 0 && pipe.missing > 0)
+    if (this.#received.length > 0 && pipe.missing > 0) {
       pipe.write(this.#received.take(Math.min(pipe.missing, this.#received.length)));
+    }
     // No further request is parsed until the snapshot has its response. Correct peers send none.
     return this.#endBody(body);
   }

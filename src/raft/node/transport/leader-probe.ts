@@ -29,8 +29,9 @@ export async function probeLeader(deps: LeaderProbeDeps, id: ServerId, signal: A
     const server = configuration.servers.find((one) => one.id === id);
     if (leader?.id !== id || server === undefined) return;
     // Consul's closed connection counts as a granted pre-vote, so no quorum would confirm the suspicion.
-    if (configuration.servers.some((one) => one.suffrage === "voter" && lacksPreVote?.(one.id) === true))
+    if (configuration.servers.some((one) => one.suffrage === "voter" && lacksPreVote?.(one.id) === true)) {
       return;
+    }
     try {
       (await deps.dial(server)).destroy();
     } catch (error) {

@@ -41,6 +41,7 @@ export function verifyChecksum(map: Uint8Array, mapStart: number): void {
   for (let at = 0; at < fieldStart.length; at += 1) if (map[start + at] !== fieldStart[at]) return;
   let sum = 0;
   for (let at = map.length - 4; at < map.length; at += 1) sum = sum * 256 + (map[at] ?? 0);
-  if (sum !== crc32(map.subarray(mapStart, start)))
+  if (sum !== crc32(map.subarray(mapStart, start))) {
     throw new DecodeError("raft: a message was damaged in transit: its checksum does not match");
+  }
 }

@@ -88,13 +88,15 @@ describe("recorded traffic of Consul 1.9", () => {
     expect(hexOf(withoutChecksum(encodeRequest(message)))).toBe(capture.request_hex);
     const fields = capture.request;
     if ("Term" in fields && "term" in message) expect(Number(message.term)).toBe(fields["Term"] as number);
-    if (message.kind === "appendEntries")
+    if (message.kind === "appendEntries") {
       expect(message.entries.length).toBe((fields["Entries"] as unknown[] | null)?.length ?? 0);
+    }
     const reply = decodeReply(message.kind, bytesOf(capture.response_hex));
     expect(hexOf(withoutChecksum(encodeReply(reply)))).toBe(capture.response_hex);
     if (reply.kind === "error") expect(reply.error).toBe(capture.response_error);
-    else if ("success" in reply.message)
+    else if ("success" in reply.message) {
       expect(reply.message.success).toBe(capture.response!["Success"] as boolean);
+    }
   });
 });
 
@@ -179,8 +181,9 @@ describe("any message", () => {
     fc.assert(
       fc.property(requests, (message) => {
         const body = encodeRequest(message).subarray(1);
-        for (let end = 0; end < body.length; end += 1)
+        for (let end = 0; end < body.length; end += 1) {
           expect(() => decodeRequest(message.kind, body.subarray(0, end))).toThrow(DecodeError);
+        }
       }),
       { numRuns: 30 },
     );

@@ -341,8 +341,9 @@ function fromAppend(value: Infer<typeof appendRequest>): AppendEntriesRequest {
 }
 
 function fromSnapshot(value: Infer<typeof snapshotRequest>): InstallSnapshotRequest {
-  if (value.SnapshotVersion !== snapshotVersion || value.Configuration === null)
+  if (value.SnapshotVersion !== snapshotVersion || value.Configuration === null) {
     throw new DecodeError(`raft: unsupported snapshot version ${value.SnapshotVersion}`);
+  }
   return {
     kind: "installSnapshot",
     header: fromHeader(value),
@@ -460,8 +461,9 @@ function toHeader(value: Header): HeaderStruct {
 }
 
 function fromHeader({ Addr, ClusterID, ID, ProtocolVersion }: HeaderStruct): Header {
-  if (ID !== "" && Addr !== "" && ClusterID !== "")
+  if (ID !== "" && Addr !== "" && ClusterID !== "") {
     return { protocolVersion: ProtocolVersion, id: serverId(ID), address: Addr, clusterId: ClusterID };
+  }
   return {
     protocolVersion: ProtocolVersion,
     ...(ID === "" ? {} : { id: serverId(ID) }),

@@ -50,11 +50,12 @@ test.each(seeds)(
       settings: { snapshotIntervalMs: 60, snapshotThreshold: 80 },
       transport: ({ id }) => ends.get(id)!.transport,
     });
-    for (const { id } of cluster.members)
+    for (const { id } of cluster.members) {
       ends.set(
         id,
         await openNetEnd({ clock: cluster.clock, resolveAddress: (peer) => ends.get(peer)?.address }),
       );
+    }
     await cluster.start();
     const ledger = { acknowledged: [] as string[], waiting: 0 };
     let proposed = 0;

@@ -243,8 +243,9 @@ export class NetTransport implements Transport {
 
   async #dial(address: string): Promise<Connection> {
     const to = parseHostPort(address);
-    if (to === undefined)
+    if (to === undefined) {
       throw new NetworkError(`no address: ${address}`, { errno: "", address, cause: undefined });
+    }
     return this.#deps.net.connect(to, { timeoutMs: this.#settings.ioTimeoutMs });
   }
 

@@ -211,9 +211,9 @@ export class RequestLane {
     this.#timer = clock.after(Math.max(0, oldest.deadlineMs - clock.monotonicMs()), () => {
       this.#timer = undefined;
       const first = this.#slots[0];
-      if (first !== undefined && first.deadlineMs <= clock.monotonicMs())
+      if (first !== undefined && first.deadlineMs <= clock.monotonicMs()) {
         this.#lost(new ResponseTimeoutError(first.sentMs));
-      else this.#watch();
+      } else this.#watch();
     });
   }
 }

@@ -82,11 +82,13 @@ export class Exchange implements RequestConnection {
     const hasContent = !this.#stream.endAfterHeaders;
     try {
       const text = renderRequestHead(fields);
-      if (text.length > options.headBytesMax)
+      if (text.length > options.headBytesMax) {
         throw new HttpSyntaxError(431, "Request Header Fields Too Large");
+      }
       const repeated = hasContent ? undefined : options.repeats?.find(text, performance.now());
-      if (repeated !== undefined && budget.hold(this, repeated.body.length))
+      if (repeated !== undefined && budget.hold(this, repeated.body.length)) {
         return this.#writer.send(repeated);
+      }
       this.#request = new ConnectionRequest(this, heads.parse(text), text);
     } catch (error) {
       return this.#refuse(error);
@@ -178,13 +180,14 @@ export class Exchange implements RequestConnection {
     const { body } = response;
     const { gzip } = this.#host.options;
     const fail = (): void => this.#reset(constants.NGHTTP2_INTERNAL_ERROR);
-    if (typeof body !== "string" && !(body instanceof Uint8Array))
+    if (typeof body !== "string" && !(body instanceof Uint8Array)) {
       this.#sendParts(request, response, body).catch(fail);
-    else if (!gzip.shouldCompressResponse(request, response, body)) this.#send(request, response, body);
-    else if (body.length <= inlineGzipBytesMax)
+    } else if (!gzip.shouldCompressResponse(request, response, body)) this.#send(request, response, body);
+    else if (body.length <= inlineGzipBytesMax) {
       this.#send(request, withGzipHeader(response), gzip.compress(body));
-    else if (this.#holdResponse(request, body.length))
+    } else if (this.#holdResponse(request, body.length)) {
       gzip.compressLarge(body).then((bytes) => this.#send(request, withGzipHeader(response), bytes), fail);
+    }
   }
 
   #send(request: ConnectionRequest, response: HttpResponse, body: string | Uint8Array): void {

@@ -27,9 +27,9 @@ export function sendHttp2(
     stream.on("response", (fields) => (received = fields));
     stream.on("data", (part: Buffer) => parts.push(part)).on("error", reject);
     stream.on("close", () => {
-      if (received === undefined || stream.rstCode !== 0)
+      if (received === undefined || stream.rstCode !== 0) {
         reject(new Error(`reset with code ${stream.rstCode}`));
-      else resolve({ status: Number(received[":status"]), headers: received, body: Buffer.concat(parts) });
+      } else resolve({ status: Number(received[":status"]), headers: received, body: Buffer.concat(parts) });
     });
     stream.end(body);
   });

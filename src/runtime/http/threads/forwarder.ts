@@ -23,8 +23,9 @@ export class Forwarder {
   }
 
   forward(request: ConnectionRequest): Promise<HttpResponse> {
-    if (this.#request === undefined)
+    if (this.#request === undefined) {
       request.signal.addEventListener("abort", () => this.#send(["aborted", this.#id]));
+    }
     this.#request = request;
     const bytes = request.content.peek(inlineBytesMax);
     const body = bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");

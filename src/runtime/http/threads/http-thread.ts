@@ -82,8 +82,9 @@ export class HttpThread {
     // Wraps as the shared word does.
     const number = (this.#lastNumber = (this.#lastNumber + 1) | 0);
     this.#sockets.set(number, socket);
-    if (tls !== undefined && tls !== this.#certificate)
+    if (tls !== undefined && tls !== this.#certificate) {
       this.#port.send(["certificate", (this.#certificate = tls)]);
+    }
     this.#port.send(["adopt", number, fd, tls !== undefined, received]);
   }
 

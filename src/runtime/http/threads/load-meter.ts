@@ -38,8 +38,9 @@ export class LoadMeter {
       if (window !== lastWindow) Atomics.add(this.words, word.connections, 1);
       lastWindow = window;
       this.#requestCount += 1;
-      if (this.#requestCount % requestsPerWrite === 0)
+      if (this.#requestCount % requestsPerWrite === 0) {
         Atomics.add(this.words, word.requests, requestsPerWrite);
+      }
     };
   }
 

@@ -95,8 +95,9 @@ export class HttpThreads {
     this.#evaluating = undefined;
     this.#load.evaluate();
     this.#quietWindows = this.#load.isBusy ? 0 : this.#quietWindows + 1;
-    if (this.#quietWindows >= idleWindows)
+    if (this.#quietWindows >= idleWindows) {
       for (const thread of this.threads) if (thread.socketCount === 0) this.#group.stop(thread);
+    }
     if (this.threads.size > 0 || this.#load.isBusy) this.#scheduleEvaluation();
   }
 }

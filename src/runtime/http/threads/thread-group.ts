@@ -46,8 +46,9 @@ export class ThreadGroup {
     let least: HttpThread | undefined;
     for (const one of this.#threads) if (one.socketCount < (least?.socketCount ?? Infinity)) least = one;
     const isFull = this.#threads.size >= threadsMax;
-    if (least !== undefined && (isFull || least.socketCount < (isOnDemand ? socketsPerThread : 1)))
+    if (least !== undefined && (isFull || least.socketCount < (isOnDemand ? socketsPerThread : 1))) {
       return least;
+    }
     return (this.#mayStart() ? this.#start() : undefined) ?? least;
   }
 

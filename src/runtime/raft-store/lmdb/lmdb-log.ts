@@ -69,8 +69,9 @@ export class LmdbLog implements Disposable {
     } catch (error) {
       throw toDamage(error, this.#file.path);
     }
-    for (let index = Math.max(first, this.#journaled.firstIndex); index <= lastIndex; index += 1)
+    for (let index = Math.max(first, this.#journaled.firstIndex); index <= lastIndex; index += 1) {
       yield must(this.#journaled.at(index), "the journal's entries end with the log");
+    }
   }
 
   [Symbol.dispose](): void {
@@ -105,8 +106,9 @@ export class LmdbLog implements Disposable {
         acknowledged,
         apply: (commit, { head }) => {
           const after = stateAfter(this.state, commit);
-          if (after === undefined)
+          if (after === undefined) {
             throw new DecodeError(`commit ${head.sequence} does not continue ${tableName}`);
+          }
           this.state = after;
           this.#journaled.add(commit);
         },
@@ -125,8 +127,9 @@ export class LmdbLog implements Disposable {
           this.#seed === undefined ? leaf.value(slot) : withoutChecksum(leaf.value(slot), this.#seed);
         if (encoded === undefined) throw new DecodeError(`the checksum of entry ${next} does not match`);
         const entry = this.#codec.decode(encoded);
-        if (entry.index !== next)
+        if (entry.index !== next) {
           throw new DecodeError(`entry ${entry.index} is in the place of entry ${next}`);
+        }
         yield entry;
         if (next === through) return;
         next += 1;

@@ -89,8 +89,9 @@ export class MdbReader {
   named(tree: Tree): ReadonlyMap<string, Uint8Array> {
     const found = new Map<string, Uint8Array>();
     for (const page of this.#pages(tree)) {
-      for (const at of recordsOf(page))
+      for (const at of recordsOf(page)) {
         found.set(fromUtf8.decode(keyAt(page, at)).replace(/\0$/u, ""), this.#value(page, at));
+      }
     }
     return found;
   }
@@ -113,12 +114,13 @@ export class MdbReader {
     }
     for (let slot = 0; slot < keys.length; slot += 1) {
       const below = keys[slot + 1] ?? range.below;
-      if (below > from)
+      if (below > from) {
         yield* this.#descend(
           childAt(page, nodeAt(slot), tree),
           { from: keys[slot] ?? range.from, below },
           from,
         );
+      }
     }
   }
 
@@ -147,16 +149,19 @@ export class MdbReader {
     if (
       (!isInline && flags !== nodeFlags.overflow) ||
       start + (isInline ? size : overflowReferenceBytes) > pageBytes
-    )
+    ) {
       throw damagedPage(page.number);
+    }
     if (isInline) return undefined;
     const count = uint64(view, start + 16);
-    if (headerBytes + size > count * pageBytes || uint64(view, start + 8) > this.#transaction)
+    if (headerBytes + size > count * pageBytes || uint64(view, start + 8) > this.#transaction) {
       throw damagedPage(page.number);
+    }
     const number = uint64(view, start);
     const header = viewOf(this.#read(number * pageBytes, headerBytes));
-    if (!this.#isPage(header, number, pageFlags.overflow) || header.getUint32(20, true) !== count)
+    if (!this.#isPage(header, number, pageFlags.overflow) || header.getUint32(20, true) !== count) {
       throw damagedPage(number);
+    }
     return number;
   }
 
@@ -167,8 +172,9 @@ export class MdbReader {
     const offsetsEnd = headerBytes + view.getUint16(20, true);
     const nodesStart = headerBytes + view.getUint16(22, true);
     const isPage = this.#isPage(view, number, depth === 1 ? pageFlags.leaf : pageFlags.branch);
-    if (!isPage || offsetsEnd % 2 !== 0 || offsetsEnd > nodesStart || nodesStart > pageBytes)
+    if (!isPage || offsetsEnd % 2 !== 0 || offsetsEnd > nodesStart || nodesStart > pageBytes) {
       throw damagedPage(number);
+    }
     const nodes: number[] = [];
     let lowest = Infinity;
     for (let offset = headerBytes; offset < offsetsEnd; offset += 2) {
@@ -190,8 +196,9 @@ export class MdbReader {
   #read(at: number, length: number): Uint8Array {
     if (!Number.isSafeInteger(at + length)) throw new DecodeError("it refers to a page that cannot exist");
     const bytes = this.#file.read(at, length);
-    if (bytes.length < length)
+    if (bytes.length < length) {
       throw new DecodeError(`it ends before page ${Math.floor((at + bytes.length) / pageBytes)}`);
+    }
     return bytes;
   }
 }

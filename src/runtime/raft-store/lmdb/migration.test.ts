@@ -92,8 +92,9 @@ test.each([
     const isDone = folder.steps < step;
     end(folder);
     // An older release finds either its own files, or the stub.
-    if (!hasStub(folder))
+    if (!hasStub(folder)) {
       expect(killed.every(([name, bytes]) => Bun.deepEquals(folder.read(name), bytes))).toBe(true);
+    }
     expectWhole(await openOn(folder.restart()), 101, 640);
     expectWhole(await openOn(folder.losePower(false, () => false)), 101, 640);
     if (isDone) return expect(step).toBeGreaterThan(10);

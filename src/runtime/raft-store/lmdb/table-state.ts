@@ -58,8 +58,9 @@ export function decodeEarlierState(
   let first: number | undefined;
   let last = base;
   for (const key of keys) {
-    if (!Number.isSafeInteger(key) || (first === undefined ? key <= base : key !== last + 1))
+    if (!Number.isSafeInteger(key) || (first === undefined ? key <= base : key !== last + 1)) {
       throw new DecodeError(`entry ${key} follows entry ${last}`);
+    }
     first ??= key;
     last = key;
   }

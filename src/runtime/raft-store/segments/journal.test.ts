@@ -84,8 +84,9 @@ test.each(["zeros", "an older record"])(
     const image = files.get(first)!;
     const start = 2 * blockBytes;
     const stale = new Uint8Array(image.length);
-    if (behind !== "zeros")
+    if (behind !== "zeros") {
       for (const at of [start, start + blockBytes]) stale.set(image.subarray(0, blockBytes), at);
+    }
     for (let end = start; end < start + lengthAt(image, start); end += end < start + 100 ? 1 : 13) {
       const torn = stale.slice();
       torn.set(image.subarray(0, end));
@@ -103,10 +104,11 @@ describe("recovery rejects a corrupt acknowledged record", () => {
   test("for any corrupt byte, if another record follows", async () => {
     const files = await killedAfter(three);
     const image = files.get(first)!;
-    for (let at = blockBytes; at < blockBytes + lengthAt(image, blockBytes); at += 1)
+    for (let at = blockBytes; at < blockBytes + lengthAt(image, blockBytes); at += 1) {
       expect(await recover(new Map(files).set(first, image.with(at, image[at]! ^ 0x10)))).toBe(
         `${damage} 2 cannot be read`,
       );
+    }
   });
 
   test("anywhere in the older segment, if the newer one has a record", async () => {
@@ -157,8 +159,9 @@ describe("the size of the files", () => {
     const folder = new FaultyFolder();
     const store = await openOn(folder, largeSegmentBytes);
     await store.commit(sized(1, 10));
-    for (let at = 1; at < 800; at += 1)
+    for (let at = 1; at < 800; at += 1) {
       await store.commit({ changes: [change({ hardState: { term: term(at), votedFor: "a" } })] });
+    }
     await store.close();
     expect(totalOf(folder)).toBeLessThan(3 * largeSegmentBytes);
     expect((await openOn(folder)).hardState).toEqual({ term: term(799), votedFor: "a" });

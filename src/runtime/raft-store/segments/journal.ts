@@ -47,8 +47,9 @@ export class Journal implements JournalPosition {
    * system's error. The caller passes the position to `advance`. For `mayBlock`, see `LogCommit`.
    */
   append(commit: EncodedCommit, mayBlock = true): RecordRange | Promise<RecordRange> {
-    if (this.offset >= this.#files.options.segmentBytes && this.next !== undefined)
+    if (this.offset >= this.#files.options.segmentBytes && this.next !== undefined) {
       [this.active, this.offset, this.next] = [this.next, 0, undefined];
+    }
     const { active: segment, offset: start } = this;
     const file = this.#files.get(segment);
     const { record } = commit;
@@ -73,8 +74,9 @@ export class Journal implements JournalPosition {
   verifyFrom(start: number): void {
     const file = this.#files.get(this.active);
     let reached = start;
-    for (const { end } of consecutiveRecords({ file, start }, this.#files.options.nonce, this.offset))
+    for (const { end } of consecutiveRecords({ file, start }, this.#files.options.nonce, this.offset)) {
       reached = end;
+    }
     if (reached !== this.offset) throw damageOf(`the record at byte ${reached} cannot be read`, file.path);
   }
 

@@ -113,8 +113,9 @@ export class LogLayout {
         bytes: commit.bytes,
       });
     }
-    if ((this.#extents[0]?.last ?? Infinity) < after.firstIndex)
+    if ((this.#extents[0]?.last ?? Infinity) < after.firstIndex) {
       this.#extents = clip(this.#extents, after.firstIndex, Infinity);
+    }
     this.#state = after;
   }
 
@@ -123,8 +124,9 @@ export class LogLayout {
     const from = this.#extents.findIndex((one) => one.segment === segment);
     const through = this.#extents.findLastIndex((one) => one.segment === segment);
     const last = this.#extents[through]?.last;
-    if (last !== undefined)
+    if (last !== undefined) {
       this.#extents.splice(from, through + 1 - from, ...clip(copy, this.#state.firstIndex, last));
+    }
   }
 
   #append(added: Extent): void {

@@ -87,8 +87,9 @@ export function readManifestFile(folder: LogFolder, name: string): Manifest | St
   try {
     const bytes = folder.read(name);
     const text = bytes && withoutChecksum(bytes);
-    if (text === undefined)
+    if (text === undefined) {
       throw new DecodeError(bytes === undefined ? "it is missing" : "its checksum does not match");
+    }
     const { format, nonce, state, ...rest } = JSON.parse(fromUtf8.decode(text)) as ManifestJson;
     refuseNewerFormat(format, path);
     const hardState = { ...state.hardState, votedFor: state.hardState.votedFor };

@@ -33,8 +33,9 @@ export function readExtent(file: ReadableFile, extent: Extent, format: RecordFor
   const damage = toDamage(head.error ?? new DecodeError(problem), file.path);
   if (!isDamage(damage)) throw damage;
   let run = head;
-  for (let at = start; run.end < end && at < end; run = readRun(file, { ...extent, start: at }, format))
+  for (let at = start; run.end < end && at < end; run = readRun(file, { ...extent, start: at }, format)) {
     at = Math.max(at, run.end) + blockBytes;
+  }
   return { entries: isLast(run) ? run.entries : [], leading, damage };
 }
 
@@ -54,8 +55,9 @@ function readRun(
           if (entry.index < first || entry.index > last) continue;
           // An index that comes again follows a truncation.
           const position = entry.index - (entries[0]?.index ?? Infinity);
-          if (position !== entries.length)
+          if (position !== entries.length) {
             entries.length = position >= 0 && position < entries.length ? position : 0;
+          }
           entries.push(entry);
         }
       }

@@ -215,11 +215,11 @@ class OperationReader {
     this.#endEntries();
     const value = this.#uint64();
     if (kind === kinds.hardState) this.#push({ hardState: { term: term(value), votedFor: this.#vote() } });
-    else if (kind === kinds.repair)
+    else if (kind === kinds.repair) {
       this.#addToHardState({ repair: { index: logIndex(value), term: term(this.#uint64()) } });
-    else if (kind === kinds.clusterId)
+    } else if (kind === kinds.clusterId) {
       this.#addToHardState({ clusterId: fromUtf8.decode(this.#take(value)) });
-    else if (kind === kinds.restartAfter) this.#push({ restartAfter: logIndex(value) });
+    } else if (kind === kinds.restartAfter) this.#push({ restartAfter: logIndex(value) });
     else if (kind === kinds.truncateFrom) this.#push({ truncateFrom: logIndex(value) });
     else if (kind === kinds.compactThrough) this.#compactThrough = logIndex(value);
     else throw new DecodeError(`raft journal: unknown operation ${kind}`);
@@ -227,8 +227,9 @@ class OperationReader {
 
   commit(): LoggedCommit {
     this.#endEntries();
-    if (this.#at !== this.#record.length)
+    if (this.#at !== this.#record.length) {
       throw new DecodeError("raft journal: trailing bytes after the last operation");
+    }
     return {
       changes: this.#changes,
       compactThrough: this.#compactThrough,
@@ -275,8 +276,9 @@ class OperationReader {
   }
 
   #take(length: number): Uint8Array {
-    if (length > this.#record.length - this.#at)
+    if (length > this.#record.length - this.#at) {
       throw new DecodeError("raft journal: a record ends too early");
+    }
     this.#at += length;
     return this.#record.subarray(this.#at - length, this.#at);
   }

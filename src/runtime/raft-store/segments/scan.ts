@@ -104,8 +104,9 @@ export function replayJournal(replay: Replay): StorageError | undefined {
       }
     }
     path = paths;
-    if (acknowledged > sequence || from.some((position) => hasLaterRecord(position, nonce, sequence)))
+    if (acknowledged > sequence || from.some((position) => hasLaterRecord(position, nonce, sequence))) {
       throw new DecodeError(`the acknowledged commit ${sequence + 1} cannot be read`);
+    }
     return undefined;
   } catch (error) {
     const damage = toDamage(error, path);

@@ -147,8 +147,9 @@ export class SegmentStore implements LogStore {
     let lagMs: number = markerLagMs.inline;
     try {
       const written = stored.journal.append(logged, commit.mayBlock);
-      if (written instanceof Promise)
+      if (written instanceof Promise) {
         lagMs = commit.mayBlock === false ? markerLagMs.replicated : markerLagMs.onlyCopy;
+      }
       stored.add(logged, written instanceof Promise ? await written : written, after);
       this.#hasDiscarded ||= after.firstIndex !== firstIndex;
     } catch (error) {
@@ -200,8 +201,9 @@ export class SegmentStore implements LogStore {
       // Someone may have removed the directory, or clients may hold all descriptors.
       if (isDamage(error) || isMissing(error)) return void this.#fail(toDamage(error, this.#path));
       if (!["EMFILE", "ENFILE"].includes(errnoOf(error))) this.#fail(error);
-      if (this.#retryAtMs === 0)
+      if (this.#retryAtMs === 0) {
         this.#deps.log.error("failed to checkpoint the raft log", { error: messageOf(error) });
+      }
       this.#hasDiscarded = true;
       this.#retryAtMs = performance.now() + this.#deps.retryMs;
     }
@@ -259,8 +261,9 @@ export class SegmentStore implements LogStore {
     try {
       this.#stored.verify();
     } catch (error) {
-      if (!isDamage(error))
+      if (!isDamage(error)) {
         return log.warn("failed to verify the raft log at the stop", { error: messageOf(error) });
+      }
       log.error("found damaged data at the stop: repairing it", { error: error.message });
       this.#damage = error;
       await this.#replaceFiles(logIndex(0)).catch((cause: unknown) => {

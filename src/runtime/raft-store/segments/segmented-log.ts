@@ -159,8 +159,9 @@ export class SegmentedLog {
     const { folder } = this.files.options;
     verifyManifestFile(folder, manifestName, state.sequence);
     if (this.#hasManifestCopy) verifyManifestFile(folder, manifestCopyName, state.sequence);
-    for (const file of this.files.all.values())
+    for (const file of this.files.all.values()) {
       if (!file.isPresent) throw damageOf("it was removed, replaced or cut short", file.path);
+    }
     this.journal.verifyFrom(this.journal.active === active ? offset : 0);
   }
 

@@ -29,8 +29,9 @@ export class FaultyFolder implements LogFolder {
   #unsynced: ((names: Names) => void)[] = [];
 
   constructor(files: Iterable<readonly [string, Uint8Array]> = []) {
-    for (const [name, bytes] of files)
+    for (const [name, bytes] of files) {
       this.#names.set(name, { cached: bytes.slice(), durable: bytes.slice() });
+    }
     this.#durableNames = new Map(this.#names);
   }
 

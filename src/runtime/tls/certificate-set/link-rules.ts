@@ -31,21 +31,25 @@ export function* linkProblems(
       const names = missing.map((role) => `${role}Auth`).join(" and ");
       yield problem("extended-key-usage", `the extended key usage of ${link.label} lacks ${names}`);
     }
-    for (const id of link.critical.filter((one) => !supportedCritical.has(one)))
+    for (const id of link.critical.filter((one) => !supportedCritical.has(one))) {
       yield problem("critical-extension", `${link.label} has the unsupported critical extension ${id}`);
+    }
   }
 }
 
 function* leafProblems({ certificate, label, usage }: Link): Iterable<CertificateProblem> {
-  if (usage?.digitalSignature === false)
+  if (usage?.digitalSignature === false) {
     yield problem("key-usage", `the key usage of ${label} lacks digitalSignature`);
+  }
   const key = parsed(() => certificate.publicKey);
   const type = key?.asymmetricKeyType ?? "unknown";
   const { namedCurve = type, modulusLength = 0 } = key?.asymmetricKeyDetails ?? {};
-  if (type === "rsa" && modulusLength < rsaBitsMin)
+  if (type === "rsa" && modulusLength < rsaBitsMin) {
     yield problem("key-type", `${label} has an RSA key of only ${modulusLength} bits`);
-  if (type !== "rsa" && type !== "ed25519" && !curves.has(namedCurve))
+  }
+  if (type !== "rsa" && type !== "ed25519" && !curves.has(namedCurve)) {
     yield problem("key-type", `${label} has an unsupported type of key (${namedCurve})`);
+  }
 }
 
 function* authorityProblems(
@@ -55,17 +59,20 @@ function* authorityProblems(
 ): Iterable<CertificateProblem> {
   const { label, usage, pathLength = Infinity } = link;
   const isLegacyRoot = isLast && (usage !== undefined || (link.isVersionOne && isSelfIssued(link)));
-  if (!(link.isAuthority ?? isLegacyRoot) || usage?.keyCertSign === false)
+  if (!(link.isAuthority ?? isLegacyRoot) || usage?.keyCertSign === false) {
     yield problem("not-authority", `${label} may not sign certificates`);
+  }
   // Self-issued intermediates are exempt from both constraints (RFC 5280 sections 6.1.3 and 6.1.4).
   const constrained = below.filter((one, depth) => depth === 0 || !isSelfIssued(one));
-  if (constrained.length - 1 > pathLength)
+  if (constrained.length - 1 > pathLength) {
     yield problem("path-length", `${label} allows only ${pathLength} intermediate CAs below it`);
+  }
   for (const issued of constrained) {
     const violation =
       checkNames(issued, link) ?? checkWildcards(issued, link) ?? checkOtherNames(issued, link);
-    if (violation !== undefined)
+    if (violation !== undefined) {
       yield problem("name-constraints", `${label} may not sign ${issued.label}: ${violation}`);
+    }
   }
 }
 

@@ -39,11 +39,13 @@ export function checkOtherNames(
         .filter((base) => base.type === type)
         .map((base) => parsed(() => form.matches?.(content, base.content))),
     );
-    if ([...permitted, ...excluded].includes(undefined))
+    if ([...permitted, ...excluded].includes(undefined)) {
       return `the TLS library cannot apply a name constraint to its ${form.label}`;
+    }
     if (excluded.includes(true)) return `its ${form.label} is excluded by a constraint`;
-    if (permitted.length > 0 && !permitted.includes(true))
+    if (permitted.length > 0 && !permitted.includes(true)) {
       return `its ${form.label} is not permitted by any constraint`;
+    }
   }
   return undefined;
 }

@@ -55,10 +55,12 @@ const extension = (id: string, value: Uint8Array, isCritical = false): Uint8Arra
 function generalName(name: string): Uint8Array {
   const [form, value = ""] = name.split("=");
   if (form === "CN") return der(contextTag(4), nameOf(value));
-  if (form === "UPN")
+  if (form === "UPN") {
     return der(contextTag(0), oid("2b060104018237140203"), der(contextTag(0), der(0x0c, Buffer.from(value))));
-  if (form === "EMAIL" || form === "URI")
+  }
+  if (form === "EMAIL" || form === "URI") {
     return der(contextTag(form === "URI" ? 6 : 1, false), Buffer.from(value));
+  }
   if (/^[\d./]+$/u.test(name)) return der(contextTag(7, false), Uint8Array.from(name.split(/[./]/u), Number));
   return der(contextTag(name.includes("://") ? 6 : 2, false), Buffer.from(name));
 }

@@ -46,8 +46,9 @@ function awsSettings(given: JsonObject): AwsSettings {
   const { key, leafTtlMs } = common;
   const isKnown = key.type === "ec" ? key.bits === 256 : key.bits === 2048 || key.bits === 4096;
   if (!isKnown) throw new CaSettingsError("AWS PCA only supports P256 EC curve, or RSA 2048/4096");
-  if (leafTtlMs < dayMs)
+  if (leafTtlMs < dayMs) {
     throw new CaSettingsError("AWS PCA doesn't support certificates that are valid for less than 24 hours");
+  }
   return { ...common, existingArn: values.text("ExistingARN"), deletesOnExit: values.flag("DeleteOnExit") };
 }
 
@@ -83,8 +84,9 @@ export class AwsProvider implements CaProvider {
     this.#arn = arn || (await this.#create());
     const status = await this.#status();
     if (status === "ACTIVE") return;
-    if (status !== "PENDING_CERTIFICATE")
+    if (status !== "PENDING_CERTIFICATE") {
       throw new CaError(`the configured PCA is not active: status is ${status}`);
+    }
     if (!this.#config.isPrimary) return;
     const certificate = await this.#issue(await this.#ownRequest(), templates.root, this.#settings.rootTtlMs);
     await this.#call("ImportCertificateAuthorityCertificate", { Certificate: base64(certificate) });
@@ -137,8 +139,9 @@ export class AwsProvider implements CaProvider {
       return { certificate: text("Certificate"), chain: text("CertificateChain") };
     } catch (error) {
       // A CA that is not signed yet has no certificate.
-      if (error instanceof AwsError && error.kind === "InvalidStateException")
+      if (error instanceof AwsError && error.kind === "InvalidStateException") {
         return { certificate: "", chain: "" };
+      }
       throw error;
     }
   }
@@ -178,8 +181,9 @@ export class AwsProvider implements CaProvider {
       });
     } catch (error) {
       // The only limit here is the request rate. Agents retry on this message.
-      if (error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException"))
+      if (error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException")) {
         throw new CaError(codes.signRate.text, { cause: error });
+      }
       throw error;
     }
   }

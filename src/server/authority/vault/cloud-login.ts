@@ -48,8 +48,9 @@ export async function awsLogin(text: Param, { deps, stopped }: LoginContext): Pr
         ? machine.run(program)
         : Promise.reject(new CaError("credential_process is not run for a 'filename' value")),
   };
-  if ((text("access_key") === "") !== (text("secret_key") === ""))
+  if ((text("access_key") === "") !== (text("secret_key") === "")) {
     throw new CaError("give both 'access_key' and 'secret_key', or neither");
+  }
   const credentials =
     credentialsOf(text, ["access_key", "secret_key", "session_token"]) ??
     (await webIdentityCredentials(host)) ??
@@ -113,7 +114,8 @@ async function readMetadata(
 ): Promise<string> {
   const call = { method: "GET", url, headers, body: "", bypassProxy: true, timeoutMs: metadataTimeoutMs };
   const { status, body } = await deps.host.http(call);
-  if (status !== 200)
+  if (status !== 200) {
     throw new CaError(`the metadata service returned status ${status} for ${new URL(url).pathname}`);
+  }
   return body;
 }

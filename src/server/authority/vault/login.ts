@@ -35,8 +35,9 @@ export async function loginRequest(
     return text(name);
   };
   const fromFile = async (name: string): Promise<string> => (await host.readFile(needed(name))).trim();
-  if (byUser.includes(type))
+  if (byUser.includes(type)) {
     return { path: `${path}/${encodeURIComponent(needed("username"))}`, body: params };
+  }
   if (type === "oci") return { path: `${path}/${encodeURIComponent(needed("role"))}`, body: params };
   if (plainMethods.includes(type)) return { path, body: params };
   if (type === "approle") {
@@ -55,8 +56,9 @@ export async function loginRequest(
   if (proofParams.get(type)?.some((name) => text(name) !== "") === true) return { path, body: params };
   if (type === "aws") return { path, body: await awsLogin(text, context) };
   if (type === "azure") return { path, body: await azureLogin({ text, needed }, context) };
-  if (type === "gcp" && text("type") === "gce")
+  if (type === "gcp" && text("type") === "gce") {
     return { path, body: await gceLogin(needed("role"), context) };
+  }
   if (type === "gcp") throw new CaError(`auth method "gcp" needs the type "gce" or a 'jwt' value`);
   if (type === "alicloud") throw new CaError("missing 'identity_request_url' value");
   throw new CaError(`auth method ${JSON.stringify(type)} is not supported`);

@@ -58,9 +58,9 @@ export class VaultProvider implements CaProvider {
   async #prepareIntermediate(): Promise<void> {
     const { intermediate, intermediateTtlMs, leafTtlMs } = this.#settings;
     const config = { max_lease_ttl: renderGoDurationMs(intermediateTtlMs) };
-    if ((await this.#client.text(intermediate, "ca/pem")) === undefined)
+    if ((await this.#client.text(intermediate, "ca/pem")) === undefined) {
       await this.#mount(intermediate, "intermediate CA backend for Consul Connect", config);
-    else await this.#optional(() => this.#client.write(mountsOf(intermediate), "tune", config));
+    } else await this.#optional(() => this.#client.write(mountsOf(intermediate), "tune", config));
     await this.#client.write(intermediate, `roles/${leafRole}`, {
       allow_any_name: true,
       allowed_uri_sans: "spiffe://*",
@@ -92,16 +92,18 @@ export class VaultProvider implements CaProvider {
     const { root, rootTtlMs } = this.#settings;
     let pem = await this.#client.text(root, "ca/pem");
     const ttl = renderGoDurationMs(rootTtlMs);
-    if (pem === undefined)
+    if (pem === undefined) {
       await this.#mount(root, "root CA backend for Consul Connect", {
         max_lease_ttl: ttl,
         default_lease_ttl: ttl,
       });
-    if (pem === undefined || pem.trim() === "")
+    }
+    if (pem === undefined || pem.trim() === "") {
       pem = textOf(
         await this.#client.write(root, "root/generate/internal", this.#newAuthority()),
         "certificate",
       );
+    }
     const chain = (await this.#client.text(root, "ca_chain")) ?? "";
     return withLineEnd(chain.trim() === "" ? pem : chain);
   }
@@ -181,8 +183,9 @@ export class VaultProvider implements CaProvider {
       );
     } catch (error) {
       // A Vault rate limit quota. Agents retry on this message.
-      if (error instanceof VaultError && error.status === 429)
+      if (error instanceof VaultError && error.status === 429) {
         throw new CaError(codes.signRate.text, { cause: error });
+      }
       throw error;
     }
   }
@@ -203,8 +206,9 @@ export class VaultProvider implements CaProvider {
   async crossSign(certificate: string): Promise<string> {
     const { root } = this.#settings;
     const rootPem = (await this.#client.text(root, "ca/pem")) ?? "";
-    if (rootPem === "" || readCertificate(rootPem).notAfterMs < this.#deps.clock.wallMs())
+    if (rootPem === "" || readCertificate(rootPem).notAfterMs < this.#deps.clock.wallMs()) {
       throw new CaError("root certificate is expired");
+    }
     const signed = await this.#client.write(root, "root/sign-self-issued", { certificate });
     return withLineEnd(textOf(signed, "certificate"));
   }

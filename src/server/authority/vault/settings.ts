@@ -43,10 +43,12 @@ export function vaultSettings(given: JsonObject): VaultSettings {
   const refuse = (reason: string): never => {
     throw new CaSettingsError(reason);
   };
-  if (token === "" && login === undefined)
+  if (token === "" && login === undefined) {
     refuse("must provide a Vault token or configure a Vault auth method");
-  if (token !== "" && login !== undefined)
+  }
+  if (token !== "" && login !== undefined) {
     refuse("only one of Vault token or Vault auth method can be provided, but not both");
+  }
   const namespace = values.text("Namespace");
   const mount = (path: string, mountNamespace: string): VaultMount => ({
     path: `${canonicalPath(path)}/`,
@@ -84,7 +86,8 @@ function loginOf(given: JsonObject | undefined): VaultLogin | undefined {
   const type = stringMember(given, "Type") || stringMember(given, "type");
   const mountPath = stringMember(given, "MountPath") || stringMember(given, "mount_path") || type;
   const params = given["Params"] ?? given["params"] ?? {};
-  if (typeof params !== "object" || params === null || Array.isArray(params))
+  if (typeof params !== "object" || params === null || Array.isArray(params)) {
     throw new CaSettingsError("error decoding config: the Params of AuthMethod must be an object");
+  }
   return { type, mountPath, params: params as JsonObject };
 }

@@ -93,14 +93,16 @@ export class VaultToken {
   #adopt(lease: Lease): void {
     this.#lease = lease;
     this.#timer?.[Symbol.dispose]();
-    if (lease.ttlMs > 0 && (lease.isRenewable || this.#settings.login !== undefined))
+    if (lease.ttlMs > 0 && (lease.isRenewable || this.#settings.login !== undefined)) {
       this.#schedule(Math.max(refreshDelayMinMs, lease.ttlMs * refreshShare), 0);
+    }
   }
 
   #schedule(delayMs: number, failures: number): void {
     this.#timer?.[Symbol.dispose]();
-    if (!this.#context.stopped.aborted)
+    if (!this.#context.stopped.aborted) {
       this.#timer = this.#context.deps.clock.after(delayMs, () => void this.#refresh(failures));
+    }
   }
 
   async #refresh(failures: number): Promise<void> {
@@ -119,13 +121,14 @@ export class VaultToken {
 
   async #renewConfigured(): Promise<void> {
     const lease = await this.#renew();
-    if (lease.ttlMs < this.#lease.ttlMs)
+    if (lease.ttlMs < this.#lease.ttlMs) {
       this.#context.deps.log.warn(
         "The Vault token nears its max TTL: use a periodic token or an AuthMethod",
         {
           expires_in: `${lease.ttlMs / 1_000}s`,
         },
       );
+    }
     this.#adopt(lease);
   }
 

@@ -68,11 +68,13 @@ export function vaultTransport(
 
 function redirectTarget(from: string, { status, headers }: HttpReply): string {
   const location = headers["location"] ?? "";
-  if (location === "" || !URL.canParse(location, from))
+  if (location === "" || !URL.canParse(location, from)) {
     throw new CaError(`Vault returned status ${status} without a valid Location`);
+  }
   const target = new URL(location, from);
-  if (new URL(from).protocol === "https:" && target.protocol !== "https:")
+  if (new URL(from).protocol === "https:" && target.protocol !== "https:") {
     throw new CaError(`Vault's redirect to ${target.origin} would cause protocol downgrade`);
+  }
   return target.href;
 }
 

@@ -104,8 +104,9 @@ export class ReplicationGuard {
         next.origin !== record.origin ||
         next.bootstrapId !== record.bootstrapId ||
         foreign.size < record.foreign.size
-      )
+      ) {
         await writeProvenance(consensus, kind, next);
+      }
       const held = objects.filter(({ outcome }) => outcome === "lost");
       this.#report(kind, new Map(held.map(({ fingerprint, label }) => [fingerprint, label])));
       return new Set(held.map(({ id }) => id));
@@ -137,8 +138,9 @@ export class ReplicationGuard {
       for (const [kind, held] of this.#held) {
         const record = this.#record(kind);
         const foreign = new Set([...record.foreign].filter((fingerprint) => !held.has(fingerprint)));
-        if (foreign.size < record.foreign.size)
+        if (foreign.size < record.foreign.size) {
           await writeProvenance(consensus, kind, { ...record, foreign });
+        }
       }
       log.info("an operator has resumed replication", { objects: Count });
     });
@@ -179,12 +181,13 @@ export class ReplicationGuard {
     const added = [...held]
       .filter(([fingerprint]) => before?.has(fingerprint) !== true)
       .map(([, label]) => label);
-    for (let at = 0; at < added.length; at += objectsPerLogLine)
+    for (let at = 0; at < added.length; at += objectsPerLogLine) {
       log.error("replication is paused for objects that did not come from the primary datacenter", {
         primary: primaryDatacenter,
         objects: added.slice(at, at + objectsPerLogLine).join(", "),
         remedy: "proconsul operator resume-replication -dry-run",
       });
+    }
   }
 }
 

@@ -30,8 +30,9 @@ export function nextRoleChange(selection: VoterSelection): RoleChange {
     .find((one) => mayDemote(selection, one));
   if (demoted !== undefined) return { kind: "demote", server: demoted };
   const successor = selected.find(({ keepsRoles }) => keepsRoles) ?? selected[0];
-  if (selection.voters.has(leader) || successor === undefined || !selected.every(isWorking))
+  if (selection.voters.has(leader) || successor === undefined || !selected.every(isWorking)) {
     return { kind: "none" };
+  }
   return { kind: "transfer", server: successor };
 }
 

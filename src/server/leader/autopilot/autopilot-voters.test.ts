@@ -343,8 +343,9 @@ test("any cluster converges under faults, and no demotion costs the quorum", () 
   fc.assert(
     fc.property(fc.array(server, { maxLength: 9 }), fc.array(fault), settings, (servers, faults, chosen) => {
       const model = new Model({ ...zones, ...chosen }, "a");
-      for (const [at, { zone, build, voter }] of servers.entries())
+      for (const [at, { zone, build, voter }] of servers.entries()) {
         model.add(`${zone}${at}`, build).get(`${zone}${at}`).voter = voter;
+      }
       const ids = [...model.servers.keys()];
       for (const [at, condition, rounds] of faults) {
         const id = ids[at % ids.length] ?? "";
@@ -355,8 +356,9 @@ test("any cluster converges under faults, and no demotion costs the quorum", () 
       const voters = model.voters.split(" ");
       const regular = ids.filter((id) => !id.startsWith("r"));
       expect(voters.filter((id) => id.startsWith("r"))).toEqual([]);
-      if (regular.length > 2)
+      if (regular.length > 2) {
         expect(voters.length).toBeGreaterThanOrEqual(Math.min(regular.length, Math.max(3, chosen.minQuorum)));
+      }
       const zonesOf = (some: readonly string[]): string[] =>
         some
           .map((id) => id.charAt(0))

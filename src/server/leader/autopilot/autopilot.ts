@@ -194,8 +194,9 @@ export class Autopilot implements Disposable {
       server === undefined ||
       servers.some((one) => one.id === id) ||
       !serversFormQuorum(consensus.status())
-    )
+    ) {
       return;
+    }
     const { info, member } = server;
     if (featureLevelOf(member) >= features.clusterId.level) {
       const stats = await this.#deps.raftStats(info);
@@ -205,10 +206,11 @@ export class Autopilot implements Disposable {
         stats.ClusterID !== "" &&
         consensus.status().clusterId === undefined &&
         consensus.gate.has(features.clusterId)
-      )
+      ) {
         throw new JoinRefusedError(
           `server ${info.name} has a cluster ID, and must wait until this cluster has one, which needs all its peers to respond`,
         );
+      }
     }
     const { leader, peers } = await this.#deps.membershipOf(info).catch(() => unknownMembership);
     const isOurs = (other: string): boolean => servers.some((one) => one.address === other);
@@ -432,8 +434,9 @@ export class Autopilot implements Disposable {
     const minQuorum = keepsThird ? raised : settings.minQuorum;
     for (const action of plan(minQuorum)) {
       // The server may have returned during the previous removal.
-      if (plan(minQuorum).some(({ id, kind }) => id === action.id && kind === action.kind))
+      if (plan(minQuorum).some(({ id, kind }) => id === action.id && kind === action.kind)) {
         await this.#execute(action);
+      }
     }
   }
 

@@ -23,11 +23,13 @@ export async function writeBootstrapEntries(
     if (readConfigEntry(store, { kind: entry.Kind, name }) !== undefined) continue;
     const request = { Datacenter: settings.datacenter, Entry: entry, Op: "upsert-cas", Token: "" };
     try {
-      if (entry.Kind === "service-intentions" && authority === undefined)
+      if (entry.Kind === "service-intentions" && authority === undefined) {
         throw new RpcError("intentions require the service mesh to be enabled");
+      }
       refuseIfConsulPanics({ server, scope: store }, entry);
-      if (await proposeConfigEntry(consensus, { ...request, Stamp: changeStamp(server) }))
+      if (await proposeConfigEntry(consensus, { ...request, Stamp: changeStamp(server) })) {
         log.info("wrote config entry", { kind: entry.Kind, name });
+      }
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       log.error("failed to write config entry", { kind: entry.Kind, name, error: error.message });

@@ -64,8 +64,9 @@ function refuseIf(problem: string | undefined): void {
 
 /** Normalizes an entry and validates its name. Intentions require the service mesh. Throws `RpcError`. */
 function normal({ authority }: ServerContext, given: ConfigEntry, { scope }: Caller): ConfigEntry {
-  if (given.Kind === "service-intentions" && authority === undefined)
+  if (given.Kind === "service-intentions" && authority === undefined) {
     throw new RpcError(codes.connectOff.text);
+  }
   if (given.Kind === "service-intentions") requireMigratedIntentions(scope);
   const entry = normalizeEntry({ ...given, Namespace: namespaceOf(given) || scope.namespace });
   refuseIf(nameProblem(entry));
@@ -97,8 +98,9 @@ const apply = endpoint({
     checkEntryLimits(caller.scope, Entry);
     refuseIf(costProblem(Entry));
     refuseIf(entryProblem(Entry));
-    if (Entry.Kind === "inline-certificate")
+    if (Entry.Kind === "inline-certificate") {
       for (const reason of certificateProblems(Entry)) refuseIf(reason);
+    }
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
     const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
@@ -211,8 +213,9 @@ const list = endpoint({
   handle: async (server, request, caller) => {
     const { Kind, Filter } = request;
     if (Kind !== "") knownKind(Kind);
-    if (Filter !== "" && Kind !== "service-defaults")
+    if (Filter !== "" && Kind !== "service-defaults") {
       throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
+    }
     const passes = repeatedRowFilter({ server, caller }, request, ServiceDefaults);
     const filter =
       passes &&

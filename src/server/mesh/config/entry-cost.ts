@@ -41,8 +41,9 @@ function patternsOf(entry: ConfigEntry): readonly string[] {
         typeof value === "string" &&
         value !== "" &&
         (name.endsWith("Regex") || (isRegexMatch && name === "Value"))
-      )
+      ) {
         patterns.push(value);
+      }
     }
   }
   return patterns;

@@ -88,11 +88,12 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
   });
   const there = await primary.call(configEntryListAll, request, round.listing);
   const isPart = there.ResultsFilteredByACLs;
-  if (isPart)
+  if (isPart) {
     log.warn("the replication token cannot read all config entries; skipping local deletions", {
       effect: "unreadable entries and intentions are not replicated",
       remedy: "grant it operator:read, and service:read on all services of all namespaces",
     });
+  }
   // A namespace's arrival requests another round.
   const listed = byKey(
     there.Entries.filter(

@@ -53,13 +53,16 @@ export const intentionApply = endpoint({
     const { authority, primary } = server;
     if (authority === undefined) throw new RpcError(codes.connectOff.text);
     const given = withNamespaces(request.Intention ?? Intention.zero, scope);
-    if (given.SourcePeer !== "")
+    if (given.SourcePeer !== "") {
       throw new RpcError("SourcePeer field is not supported on this endpoint. Use config entries instead");
+    }
     // Intentions are global and written in the primary datacenter.
-    if (primary !== undefined)
+    if (primary !== undefined) {
       return callPrimary({ server, caller: { scope, signal } }, methods.intentionApply, request);
-    if (request.Mutation !== null)
+    }
+    if (request.Mutation !== null) {
       throw new RpcError("Mutation field is internal only and must not be set via RPC");
+    }
     const startMs = server.clock.monotonicMs();
     const change = await job.run(changeOf({ server, scope }, authorizer, { op: request.Op, given }));
     requireMigratedIntentions(scope);
@@ -136,8 +139,9 @@ function* present(
   operation: { readonly id: string; readonly verb: string },
 ): SlicedWork<Intention> {
   const found = yield* intentionById(scope, operation.id);
-  if (found === undefined)
+  if (found === undefined) {
     throw new RpcError(`Cannot ${operation.verb} non-existent intention: '${operation.id}'`);
+  }
   demandWrite(authorizer, found);
   return found;
 }
@@ -148,8 +152,9 @@ function* update(
   given: Intention,
 ): SlicedWork<Change> {
   const found = yield* present(scope, authorizer, { id: given.ID, verb: "modify" });
-  if (destinationOf(found) !== destinationOf(given))
+  if (destinationOf(found) !== destinationOf(given)) {
     throw new RpcError("Cannot modify Destination partition/namespace/name for an intention once it exists.");
+  }
   const Value = legacySource(server, given, found.ID);
   return { op: "update", mutation: mutationOf(given, { ID: found.ID, Value }) };
 }
@@ -213,8 +218,11 @@ async function write(
     if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
     const Op = isGone ? "delete-cas" : "upsert-cas";
     const Stamp = changeStamp(server, { caller: { authorizer } });
-    if (await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "", Stamp }))
+    if (
+      await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "", Stamp })
+    ) {
       return;
+    }
   }
   throw new RpcError(`the intentions of ${name} are being modified concurrently: try again`);
 }
@@ -223,8 +231,9 @@ async function write(
 function checkGrowth(entry: ServiceIntentions, before: ServiceIntentions | undefined): void {
   if (namespaceOf(entry) === "" || before === undefined) return;
   const bytes = encodeMsgpack(ServiceIntentions, entry).length;
-  if (bytes > entryBytesMax && bytes > encodeMsgpack(ServiceIntentions, before).length)
+  if (bytes > entryBytesMax && bytes > encodeMsgpack(ServiceIntentions, before).length) {
     throw new RpcError(
       `${codes.quotaExceeded.text}: the intentions of one destination may have ${entryBytesMax} bytes`,
     );
+  }
 }

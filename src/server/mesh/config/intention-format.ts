@@ -123,6 +123,7 @@ async function copyLegacy(
     if (remote === undefined) await proposeIntention(context.consensus, { Op: "delete", Intention: local });
     else if (remote.UpdatedAt === local.UpdatedAt) wanted.delete(local.ID);
   }
-  for (const one of wanted.values())
+  for (const one of wanted.values()) {
     await proposeIntention(context.consensus, { Op: "update", Intention: one });
+  }
 }

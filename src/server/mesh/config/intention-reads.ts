@@ -70,8 +70,9 @@ function* unsortedIntentions(scope: Scope): SlicedWork<Intention[]> {
 
 /** Returns the intentions whose destination is exactly `name`. Has read the scope when it returns. */
 export function intentionsTo(scope: Scope, name: string): MaybeSliced<readonly Intention[]> {
-  if (hasLegacyIntentions(scope))
+  if (hasLegacyIntentions(scope)) {
     return startWork(intentionsWhere(scope, (one) => foldName(destinationOf(one)) === foldName(name)));
+  }
   const entry = readConfigEntry(scope, { kind: "service-intentions", name });
   return entry === undefined ? [] : expander(scope)(entry);
 }

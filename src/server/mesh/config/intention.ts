@@ -140,14 +140,16 @@ const get = endpoint({
         named &&
         foldNamespace(named.DestinationNS) !== caller.authorizer.tokenNamespace &&
         !mayRead(caller.authorizer, named)
-      )
+      ) {
         throw new PermissionDeniedError();
+      }
       const found = yield* asSliced(find(request, scope));
       if (
         found === undefined ||
         (found.DestinationNS !== "*" && isStranger(caller.authorizer, foldNamespace(found.DestinationNS)))
-      )
+      ) {
         throw new RpcError(codes.intentionNotFound.text);
+      }
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
       return { index, value: found };
     }
@@ -198,15 +200,17 @@ const match = endpoint({
   handle: async (server, request, caller) => {
     requireMesh(server);
     const { Type: side, Entries } = request.Match ?? { Type: "", Entries: null };
-    if (side !== "source" && side !== "destination")
+    if (side !== "source" && side !== "destination") {
       throw new RpcError(`invalid intention match type: ${side}`);
+    }
     const names = (Entries ?? []).map(({ Name, Namespace }) =>
       qualify(Namespace || caller.scope.namespace, Name),
     );
-    if (names.length > tenantNamesMax && caller.authorizer.tokenNamespace !== "")
+    if (names.length > tenantNamesMax && caller.authorizer.tokenNamespace !== "") {
       throw new RpcError(
         `${codes.quotaExceeded.text}: a token outside the default namespace may match ${tenantNamesMax} names at once`,
       );
+    }
     for (const name of names) if (name !== "") enforce(caller.authorizer, intentionRead, name);
     const read = function* (scope: Scope): SlicedWork<ReadResult<Matches>> {
       const { authorizer } = caller;
@@ -225,8 +229,9 @@ const match = endpoint({
     const stable = withStableIndex(read, { statesOf: statesOfMatches });
     const { value, meta } = await blockingRead({ server, caller }, request, stable);
     // Destinations are found in any letter case.
-    for (const one of side === "destination" ? value.flat() : [])
+    for (const one of side === "destination" ? value.flat() : []) {
       if (one.DestinationName !== anyService) enforce(caller.authorizer, intentionRead, destinationOf(one));
+    }
     // Clients expect nil for no matches.
     return { Matches: value.map((found) => (found.length === 0 ? null : found)), ...meta };
   },

@@ -25,11 +25,13 @@ function sourceOf(one: Intention): SourceIntention {
 /** Drops other namespaces, and a wildcard namespace that repeats a pair. Source: Consul's leader_intentions_ce.go. */
 function* inDefaultNamespace(intentions: readonly Intention[]): SlicedWork<Iterable<Intention>> {
   const byPair = new Map<string, Intention>();
-  for (const accepted of [/^(?:default)?$/iu, /^(?:default|\*)?$/iu])
+  for (const accepted of [/^(?:default)?$/iu, /^(?:default|\*)?$/iu]) {
     yield* forEachSliced(intentions, (one) => {
-      if (accepted.test(one.SourceNS) && accepted.test(one.DestinationNS))
+      if (accepted.test(one.SourceNS) && accepted.test(one.DestinationNS)) {
         getOrCreate(byPair, JSON.stringify([one.SourceName, one.DestinationName]), () => one);
+      }
     });
+  }
   return byPair.values();
 }
 
@@ -54,6 +56,7 @@ export const legacyRowsPerYield = 16;
 
 /** Throws `RpcError` until the migration has ended, which would skip a destination that has an entry. */
 export function requireMigratedIntentions(scope: Scope): void {
-  if (hasLegacyIntentions(scope))
+  if (hasLegacyIntentions(scope)) {
     throw new RpcError("Intentions are read only while being upgraded to config entries");
+  }
 }

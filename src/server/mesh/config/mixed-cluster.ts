@@ -24,8 +24,9 @@ export function refuseUnenforceable(
     entry.Kind !== "exported-services" &&
     (entry.Namespace === "default" || entry.Namespace === "*") &&
     before?.Namespace !== entry.Namespace
-  )
+  ) {
     requireNamespacedMesh({ server, scope }, `A reference to another namespace in ${entry.Kind}`);
+  }
   const restriction = restrictionOf(entry);
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;
   // `propose` refuses the entry then, and names the server.
@@ -74,8 +75,9 @@ export function requireNamespacedMesh({ server, scope }: ScopedContext, subject:
     ...inMesh,
     ...(server.wideAreaMembers?.() ?? []),
   ]);
-  if (agent !== undefined)
+  if (agent !== undefined) {
     throw new RpcError(
       `${subject} requires all agents in the mesh to run a current Proconsul: ${agent} does not, and cannot tell namespaces apart. Replace that agent`,
     );
+  }
 }

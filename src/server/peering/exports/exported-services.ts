@@ -107,8 +107,9 @@ const chainsPerYield = 8;
 /** Returns each exported service with its consumers, both sorted. A consumer's peering need not exist yet. */
 export function exportsByService(scope: Scope): MaybeSliced<Exports> {
   const index = Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope));
-  if (!entryIn(scope).some(({ Name }) => isWildcardName(Name)) || !isLargeMesh(scope))
+  if (!entryIn(scope).some(({ Name }) => isWildcardName(Name)) || !isLargeMesh(scope)) {
     return { index, value: completeWork(collectExports(scope)) };
+  }
   for (const one of namespaceScopes(scope)) one.dependOn(catalogTopics.serviceNames);
   return afterWork(collectExports(scope.coveredBy(configEntries.topic).frozen()), (value) => ({
     index,

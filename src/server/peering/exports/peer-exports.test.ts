@@ -30,8 +30,9 @@ async function listen(
   const peering = await cluster.link("east");
   let received: string[] = [];
   void (async () => {
-    for await (const { id, message } of exports.follow(peering, url, new AbortController().signal))
+    for await (const { id, message } of exports.follow(peering, url, new AbortController().signal)) {
       received.push(`${id}: ${inShort(url, message)}`);
+    }
   })();
   return {
     told: async () => {

@@ -34,8 +34,9 @@ class World {
         return { [Symbol.dispose]: () => undefined };
       },
     };
-    for await (const { id, message } of watchResources(options, this.end.signal))
+    for await (const { id, message } of watchResources(options, this.end.signal)) {
       this.told.push(`${id}=${new TextDecoder().decode(message)}`);
+    }
   }
 
   #source(name: string): Source {

@@ -13,8 +13,9 @@ const addressesMessage = structMessage(ServerAddresses);
 /** Returns the peering with new addresses, or `undefined` if they are unchanged. Throws `RpcError` or `DecodeError`. */
 export function readServerAddresses(peering: Peering, message: Uint8Array): Peering | undefined {
   const PeerServerAddresses = addressesMessage.decode(message).Addresses ?? [];
-  if (!isDialer(peering))
+  if (!isDialer(peering)) {
     throw new RpcError("this cluster does not dial the peer, and needs no addresses of it");
+  }
   if (PeerServerAddresses.length === 0) throw new RpcError("the peer has no server addresses");
   const wrong = PeerServerAddresses.find((address) => parseHostPort(address) === undefined);
   if (wrong !== undefined) throw new RpcError(`${quoteGo(wrong)} is not a valid server address`);

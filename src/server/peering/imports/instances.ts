@@ -53,8 +53,9 @@ export function* readInstances(
   yield* forEachSliced(found, ({ node, service }) => {
     const name = foldName(node.Node);
     const key = rowKey(name, service.ID);
-    if (keys.has(key))
+    if (keys.has(key)) {
       throw refused(`instance ${quoteGo(service.ID)} of node ${quoteGo(name)} is duplicated`);
+    }
     keys.add(key);
     nodes.set(name, node);
     if (node.ID === "") return;
@@ -80,8 +81,9 @@ function readInstance(
   const { Service, Checks: checks } = completeRegistration(request, Datacenter);
   const problem = Service === null ? "a service has no name" : serviceProblem(Service, localName(name));
   if (Service === null || problem !== undefined) throw refused(problem ?? "");
-  if ([Node, ID, Service.ID].some((one) => one.includes(reserved)))
+  if ([Node, ID, Service.ID].some((one) => one.includes(reserved))) {
     throw refused("a name has a NUL character");
+  }
   const peerFields = { PeerName, CreateIndex: 0, ModifyIndex: 0 };
   const service = {
     ...storedService(Service, 0, 0),
@@ -98,16 +100,18 @@ function readInstance(
 }
 
 function serviceProblem(service: NodeService, wanted: string): string | undefined {
-  if (foldName(service.Service) !== foldName(wanted))
+  if (foldName(service.Service) !== foldName(wanted)) {
     return `an instance of ${quoteGo(service.Service)} was sent as an instance of ${quoteGo(wanted)}`;
+  }
   return serviceMetaProblem(service);
 }
 
 /** Maps unknown statuses to critical, such as the "maintenance" that Consul servers send. */
 function readCheck(check: HealthCheck, { ID, Service, Tags }: NodeService): HealthCheck {
   const isOfNode = check.ServiceID === "";
-  if (!isOfNode && check.ServiceID !== ID)
+  if (!isOfNode && check.ServiceID !== ID) {
     throw refused(`a check of ${quoteGo(check.ServiceID)} was sent with ${quoteGo(ID)}`);
+  }
   const isHealthy = check.Status === "passing" || check.Status === "warning";
   const known = { ...check, Status: isHealthy ? check.Status : "critical", LastTransition: 0 };
   return isOfNode ? known : { ...known, ServiceName: Service, ServiceTags: Tags };

@@ -268,10 +268,11 @@ test("namespaces share an imported node, also after a snapshot, until the last i
     Policy: null,
   });
   const names = ["web", "a/web", "default/a/web"];
-  for (const ID of names)
+  for (const ID of names) {
     await services(ID, [
       { Node: Node.make({ Node: "n" }), Service: NodeService.make({ ID, Service: ID }), Checks: [] },
     ]);
+  }
   const idsIn = (scope: Scope): unknown =>
     ["", "a"].map((one) => listInstances(scope.peer("west").in(one)).map(({ row }) => row.ID));
   const restored = new StateStore();

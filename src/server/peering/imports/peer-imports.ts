@@ -113,8 +113,9 @@ export function openPeerImports(server: Importer): PeerImports {
             currentPeering(server, peering),
             resource.message,
           );
-          if (PeeringTrustBundle !== undefined)
+          if (PeeringTrustBundle !== undefined) {
             refuse(await propose(server.consensus, trustBundleWrite, { PeeringTrustBundle }));
+          }
           return;
         }
         case resourceUrl.serverAddresses: {
@@ -217,8 +218,9 @@ async function write(server: Importer, peering: Peering, changes: readonly Chang
   currentPeering(server, peering);
   const byNamespace = new Map<string, Map<string, readonly ImportedInstance[]>>();
   const all = await server.clock.slicer.run(allSliced(changes.map((change) => asSliced(change.wanted()))));
-  for (const [name, instances] of all.flatMap((wanted) => [...wanted]))
+  for (const [name, instances] of all.flatMap((wanted) => [...wanted])) {
     getOrCreate(byNamespace, namespacePart(name), () => new Map()).set(localName(name), instances);
+  }
   for (const [namespace, wanted] of byNamespace) {
     if (namespaceProblem(server.store, namespace) !== undefined) continue;
     const bound = { ...server, store: server.store.in(namespace), consensus: consensusIn(server, namespace) };

@@ -107,8 +107,9 @@ function isSameRow<T extends object>(row: T, made: T): boolean {
     if (
       !isTaggedAddresses ||
       !isSameValue(withoutVirtualIps(taggedAddressesOf(row)), withoutVirtualIps(taggedAddressesOf(made)))
-    )
+    ) {
       return false;
+    }
   }
   return true;
 }

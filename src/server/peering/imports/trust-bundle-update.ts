@@ -27,13 +27,15 @@ export function readTrustBundle(
 ): PeeringTrustBundle | undefined {
   const given = bundleMessage.decode(message);
   const { TrustDomain, ExportedPartition } = given;
-  if (!trustDomainForm.test(TrustDomain))
+  if (!trustDomainForm.test(TrustDomain)) {
     throw new RpcError(`the peer has no usable trust domain: ${quoteGo(TrustDomain)}`);
+  }
   const RootPEMs = (given.RootPEMs ?? []).map(plainRoots);
   if (RootPEMs.length === 0) throw new RpcError("the peer has no root certificates");
   const holder = holderOf(scope, { ...given, RootPEMs }, Name);
-  if (holder !== undefined)
+  if (holder !== undefined) {
     throw new RpcError(`the trust domain ${quoteGo(TrustDomain)} belongs to ${holder}, with other roots`);
+  }
   const PeerName = Name;
   const bundle = PeeringTrustBundle.make({ TrustDomain, PeerName, Partition, RootPEMs, ExportedPartition });
   const known = getTrustBundle(scope, Name).value;
@@ -63,8 +65,9 @@ function holderOf(scope: Scope, bundle: PeeringTrustBundle, peer: string): strin
   const isOther = (roots: readonly string[]): boolean =>
     !roots.some((root) => (bundle.RootPEMs ?? []).some((one) => one.trim() === root.trim()));
   const localDomain = trustDomainOf(readCaConfig(scope)?.ClusterID ?? "");
-  if (isSame(localDomain) && isOther(readCaRoots(scope).roots.map(({ RootCert }) => RootCert)))
+  if (isSame(localDomain) && isOther(readCaRoots(scope).roots.map(({ RootCert }) => RootCert))) {
     return "this cluster";
+  }
   const found = listTrustBundles(scope).value.find(
     ({ PeerName, TrustDomain, RootPEMs }) =>
       PeerName !== peer && isSame(TrustDomain) && isOther(RootPEMs ?? []),

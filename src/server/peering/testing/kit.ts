@@ -36,8 +36,9 @@ export class TestCluster {
   async trust(...pems: readonly string[]): Promise<void> {
     const Roots = pems.map((RootCert, at) => CaRoot.make({ ID: `root-${at}`, RootCert, Active: at === 0 }));
     const Index = readCaRoots(this.store).index;
-    if ((await proposeCa(this.consensus, { Op: "set-roots", Index, Roots })) !== true)
+    if ((await proposeCa(this.consensus, { Op: "set-roots", Index, Roots })) !== true) {
       throw new Error("the roots were refused");
+    }
   }
 
   async write(json: JsonObject): Promise<void> {

@@ -49,8 +49,9 @@ export function trafficHistoryOf(
             readSeries,
           ),
         );
-        if (found.some(([, values]) => values.some((value) => value !== null)))
+        if (found.some(([, values]) => values.some((value) => value !== null))) {
           return { value: { startMs, stepMs, values: Object.fromEntries(found) }, index: "0" };
+        }
       }
       return { value: { startMs, stepMs, values: {} }, index: "0" };
     },

@@ -133,8 +133,9 @@ function viewOf(unsorted: readonly ServerRow[], failureTolerance: number): Clust
 
 /** Rates the cluster. A single server has no redundancy by design, which is no failure. */
 export function healthOfCluster(view: ClusterView): "passing" | "warning" | "critical" {
-  if (!view.hasLeader || view.hasMismatch === true || (view.lost.length > 0 && view.failureTolerance === 0))
+  if (!view.hasLeader || view.hasMismatch === true || (view.lost.length > 0 && view.failureTolerance === 0)) {
     return "critical";
+  }
   return view.lost.length > 0 || (view.failureTolerance === 0 && view.voterCount > 1) ? "warning" : "passing";
 }
 

@@ -79,16 +79,18 @@ async function parseFile(text: string): Promise<unknown> {
 }
 
 function toEntry(row: unknown): Entry {
-  if (typeof row !== "object" || row === null)
+  if (typeof row !== "object" || row === null) {
     throw new DecodeError("expected an object with a key and a value");
+  }
   // Field names are case-insensitive, as in Go, which also writes such files.
   const members = new Map(Object.entries(row).map(([name, value]) => [name.toLowerCase(), value as unknown]));
   const key = members.get("key");
   if (typeof key !== "string" || key === "") throw new DecodeError("the key is missing");
   const given = members.get("flags") ?? 0n;
   const flags = Number.isSafeInteger(given) ? BigInt(given as number) : given;
-  if (typeof flags !== "bigint" || BigInt.asUintN(64, flags) !== flags)
+  if (typeof flags !== "bigint" || BigInt.asUintN(64, flags) !== flags) {
     throw new DecodeError("flags must be an unsigned 64-bit integer");
+  }
   const item = parseWithheldItem(members.get("item"), key);
   const isCounter = members.get("iscounter") === true;
   return { key, flags, value: valueOf(members), ...(item && { item }), ...(isCounter && { isCounter }) };
@@ -98,7 +100,8 @@ function valueOf(members: ReadonlyMap<string, unknown>): Uint8Array {
   const text = members.get("text");
   if (typeof text === "string") return encoder.encode(text);
   const value = members.get("value") ?? "";
-  if (typeof value !== "string" || text !== undefined)
+  if (typeof value !== "string" || text !== undefined) {
     throw new DecodeError("the value must be a string; quote it");
+  }
   return fromBase64(value);
 }

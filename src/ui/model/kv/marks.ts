@@ -13,9 +13,11 @@ export function markHits(text: string, words: readonly string[]): readonly Marke
   // Lowercasing changes the length of a few letters, which would shift the offsets.
   if (lower.length !== text.length) return [{ text, isHit: false }];
   const isHit = new Uint8Array(text.length);
-  for (const word of words.map((one) => one.toLowerCase()).filter((one) => one !== ""))
-    for (let at = lower.indexOf(word); at !== -1; at = lower.indexOf(word, at + 1))
+  for (const word of words.map((one) => one.toLowerCase()).filter((one) => one !== "")) {
+    for (let at = lower.indexOf(word); at !== -1; at = lower.indexOf(word, at + 1)) {
       isHit.fill(1, at, at + word.length);
+    }
+  }
   const parts: MarkedPart[] = [];
   for (let from = 0; from < text.length;) {
     const change = isHit.indexOf(isHit[from] === 1 ? 0 : 1, from);

@@ -55,8 +55,9 @@ export function mergeTexts(
   for (let next = 0; next < all.length;) {
     const from = all[next]?.from ?? 0;
     let to = from;
-    for (; next < all.length && (all[next]?.from ?? 0) <= to; next += 1)
+    for (; next < all.length && (all[next]?.from ?? 0) <= to; next += 1) {
       to = Math.max(to, all[next]?.to ?? 0);
+    }
     const range = { from, to };
     const [own, others] = sides.map((hunks) => versionOf(base, hunks, range));
     const old = base.slice(from, to);
@@ -123,8 +124,9 @@ export function compareTexts(left: string, right: string): readonly ComparedLine
   };
   for (const { from, to, lines } of hunksOf(before, right.split("\n"))) {
     same(from, false);
-    for (let line = 0; line < Math.max(to - from, lines.length); line += 1)
+    for (let line = 0; line < Math.max(to - from, lines.length); line += 1) {
       rows.push({ kind: "changed", left: before.slice(from, to)[line], right: lines[line] });
+    }
     at = to;
   }
   same(before.length, true);

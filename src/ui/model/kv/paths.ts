@@ -27,8 +27,9 @@ export function labelOf(path: string): string {
 /** Returns the ancestor folders of a path, outermost first, without the root. */
 export function foldersTo(path: string): readonly string[] {
   const folders: string[] = [];
-  for (let at = path.indexOf("/"); at !== -1 && at < path.length - 1; at = path.indexOf("/", at + 1))
+  for (let at = path.indexOf("/"); at !== -1 && at < path.length - 1; at = path.indexOf("/", at + 1)) {
     folders.push(path.slice(0, at + 1));
+  }
   return folders;
 }
 

@@ -33,19 +33,21 @@ test("a counter keeps its mark in a file, also over a key with its value", async
   const number = { key: "number", value: bytes("5"), flags: 0n };
   const entries = [{ ...number, key: "hits", isCounter: true }, number];
   const present = new Map(entries.map(({ key }) => [key, toPair({ Key: key, Value: btoa("5") })]));
-  for (const file of [renderJsonFile(entries), await renderYamlFile(entries)])
+  for (const file of [renderJsonFile(entries), await renderYamlFile(entries)]) {
     expect(planImport(compareEntries(await readKeyFile(Buffer.from(file)), present))).toMatchObject([
       [{ key: "hits", isCounter: true }],
     ]);
+  }
 });
 
 test("a dead letter keeps its state in a file, an undo and a move, unless it leaves its queue", async () => {
   const [key, item] = ["q/00000000000000070000", { state: "dead", attempts: 3 } as const];
   const entries = [{ key, value: new Uint8Array(), flags: 0n, item }];
-  for (const file of [renderJsonFile(entries), await renderYamlFile(entries)])
+  for (const file of [renderJsonFile(entries), await renderYamlFile(entries)]) {
     expect(planImport(compareEntries(await readKeyFile(Buffer.from(file)), new Map()))).toMatchObject([
       [{ item }],
     ]);
+  }
   const letter = { ...toPair({ Key: key }), Item: item };
   expect(planRestore([letter], 0)).toMatchObject([[{ item }]]);
   const transfers = [`other/${key}`, "name"].map((to) => ({ pair: letter, to }));

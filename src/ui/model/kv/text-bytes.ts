@@ -24,8 +24,9 @@ function withBreaks(text: string, before: string, breaks: readonly string[]): st
     const count = value.length;
     const old = breaks.slice(at, at + count);
     if (!added) at += count;
-    if (!removed)
+    if (!removed) {
       for (let line = 0; line < count; line += 1) ends.push((added ? replaced : old)[line] ?? commonest);
+    }
     replaced = removed ? old : [];
   }
   return lines
@@ -42,7 +43,8 @@ function mostFrequent(breaks: readonly string[]): string {
 function encode(text: string, encoding: Encoding): Uint8Array {
   if (encoding === "utf-8") return encoder.encode(text);
   const bytes = new DataView(new ArrayBuffer(text.length * 2));
-  for (let at = 0; at < text.length; at += 1)
+  for (let at = 0; at < text.length; at += 1) {
     bytes.setUint16(at * 2, text.charCodeAt(at), encoding === "utf-16le");
+  }
   return new Uint8Array(bytes.buffer);
 }

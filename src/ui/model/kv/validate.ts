@@ -40,8 +40,9 @@ async function yamlProblem(text: string): Promise<Found> {
     visit(document, {
       Node: (_, node) => {
         if (!isAlias(node)) anchors.add(node.anchor);
-        else if (!anchors.has(node.source))
+        else if (!anchors.has(node.source)) {
           found ??= { message: `Unresolved alias *${node.source}`, at: node.range?.[0] ?? 0 };
+        }
       },
     });
     if (found !== undefined) return found;

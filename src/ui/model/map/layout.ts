@@ -154,8 +154,9 @@ function columnsByDistance(order: readonly Vertex[], rowsMax: number): readonly 
 
 /** Sweeps back and forth, moving each vertex towards the mean row of its neighbours. */
 function assignRows(columns: readonly Vertex[][], height: number): void {
-  for (const vertices of columns)
+  for (const vertices of columns) {
     vertices.forEach((vertex, at) => (vertex.row = ((at + 0.5) * height) / vertices.length - 0.5));
+  }
   for (let sweep = 0; sweep < sweepCount; sweep += 1) {
     for (const vertices of sweep % 2 === 0 ? columns : columns.toReversed()) {
       const wishes = vertices

@@ -115,8 +115,9 @@ function useView(): {
   const fallback = useCluster();
   const members = useLive(serverMembers).value.value ?? [];
   const problem = survey.freshness.value.problem?.kind;
-  if (!useIsLocalDatacenter() || problem === "absent" || problem === "denied" || problem === "missing")
+  if (!useIsLocalDatacenter() || problem === "absent" || problem === "denied" || problem === "missing") {
     return { view: fallback, findings: undefined, source: autopilot };
+  }
   const found = survey.value.value;
   return {
     view: found && viewOfDiagnosis(found, members, autopilot.value.value),

@@ -148,8 +148,9 @@ function IntentionForm({
       row={row}
       draft={draft}
       toRequest={(value) => {
-        if (value.outcome === "requests" && value.permissions.length === 0)
+        if (value.outcome === "requests" && value.permissions.length === 0) {
           throw new ClientUseError(words.noPermission);
+        }
         return value;
       }}
       onCreated={(written) => router.go({ page: "intention", id: intentionId(endpointsOf(written)) })}

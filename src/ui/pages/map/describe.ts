@@ -23,8 +23,9 @@ export function useDescriber(): Describer {
   const { language, router } = useUi();
   const format = new Intl.NumberFormat(languageTags[language.value], { maximumSignificantDigits: 3 });
   const health = ({ row, id, name, members }: MapService): string => {
-    if (members !== undefined)
+    if (members !== undefined) {
       return words.group(members.length, members.filter((one) => isFailing(healthOf(one))).length);
+    }
     if (row === undefined || row.total === 0) return id === name ? words.absent : words.remote;
     if (row.isDown) return words.down;
     return row.worst !== row.health ? words.sidecar : renderShare(row, language.value);

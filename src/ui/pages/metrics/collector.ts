@@ -13,8 +13,9 @@ export function Collector({
 }): null {
   const { live } = useUi();
   useStream("metrics", async (signal) => {
-    for await (const metrics of agentMetricsStream(live.agent, signal))
+    for await (const metrics of agentMetricsStream(live.agent, signal)) {
       setHour((known) => withInterval(known, metrics));
+    }
   });
   return null;
 }

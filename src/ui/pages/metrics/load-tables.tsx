@@ -68,7 +68,7 @@ function Caller({
   const { Operation: operation, Node: node, Address, AccessorID: id, Description } = row;
   if (isRemainder(row)) return <span class="quiet">{words.remainder}</span>;
   if (part === "operation") return <span class="mono">{operation}</span>;
-  if (part === "node")
+  if (part === "node") {
     return (
       <>
         <NodeLink node={node} address={Address} />
@@ -79,6 +79,7 @@ function Caller({
         )}
       </>
     );
+  }
   if (id === "") return <span class="quiet">–</span>;
   return (
     <a href={router.href({ page: "accessItem", tab: "tokens", id })} title={id}>

@@ -62,8 +62,9 @@ export function InstanceButtons({ row }: { readonly row: InstanceRow }): JSX.Ele
   const live = useLive(overridesOf({ node: row.node }));
   const [action, setAction] = useState<Action>();
   const records = live.value.value;
-  if (records === undefined)
+  if (records === undefined) {
     return live.freshness.value.problem === undefined ? null : <Maintenance row={row} canDrain={false} />;
+  }
   const subject = subjectOf(row.instance);
   const current = findEntry(records, subject, "Weight");
   return (

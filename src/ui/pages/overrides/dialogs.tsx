@@ -127,8 +127,9 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
     });
   };
   // The second confirmation is a new dialog with the focus on Cancel, so a repeated Enter does not force the drain.
-  if (isForcing)
+  if (isForcing) {
     return <ForceDialog name={name} refusal={refusal.current} onAct={() => write(true)} onClose={onClose} />;
+  }
   return (
     <ConfirmDialog
       title={labels.setTitle(name)}

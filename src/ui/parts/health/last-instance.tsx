@@ -37,8 +37,9 @@ export function LastInstanceWarning({
   const all = useLive(instancesOf(service, "")).value.value?.map(toInstanceRow);
   if (all === undefined) return null;
   const rest = all.filter((row) => !leaving.some(({ node, id }) => node === row.node && id === row.id));
-  if (rest.length === 0 && !staysRegistered)
+  if (rest.length === 0 && !staysRegistered) {
     return <p class="page-alert is-critical">{words.last(service)}</p>;
+  }
   return leaving.some(serves) && !rest.some(serves) ? (
     <p class="page-alert is-critical">{words.lastHealthy(service)}</p>
   ) : null;

@@ -44,10 +44,12 @@ export class WriteOrder {
     for (const { extent, name } of targets) {
       search(this.#lines[extent].get(name));
       if (extent === "node") continue;
-      for (const [prefix, line] of this.#lines.tree)
+      for (const [prefix, line] of this.#lines.tree) {
         if (name.startsWith(prefix) || (extent === "tree" && prefix.startsWith(name))) search(line);
-      if (extent === "tree")
+      }
+      if (extent === "tree") {
         for (const [key, line] of this.#lines.key) if (key.startsWith(name)) search(line);
+      }
     }
     return [...found];
   }

@@ -186,8 +186,9 @@ export class WriteQueue {
       order.refusedSinceMs = undefined;
       return reply;
     } catch (error) {
-      if (this.#deps.place === "client" && !(error instanceof AbandonedError))
+      if (this.#deps.place === "client" && !(error instanceof AbandonedError)) {
         order.isSuspended = isUnavailable(error);
+      }
       throw error;
     } finally {
       order.forwarded.delete(position);

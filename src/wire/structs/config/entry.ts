@@ -64,10 +64,11 @@ function decodeEntry(reader: MsgpackReader, kind: string): ConfigEntry {
   const codec = codecOfKind(kind);
   if (kind !== "proxy-defaults") return codec.decode(reader);
   const entry = ProxyDefaults.decode(reader.embedded());
-  if (reader.origin !== "stored" && hasNullItem(entry.Config))
+  if (reader.origin !== "stored" && hasNullItem(entry.Config)) {
     throw new DecodeError(
       "a list in the Config of proxy-defaults holds null, which Consul's servers cannot read",
     );
+  }
   return entry;
 }
 

@@ -10,8 +10,9 @@ import type { IntentionJWTRequirement, IntentionPermission } from "./intentions.
 
 /** Returns the name of the first such setting in the entry, if any. */
 export function restrictionOf(entry: ConfigEntry): string | undefined {
-  if (entry.Kind === "service-intentions")
+  if (entry.Kind === "service-intentions") {
     return restrictionOfPermissions((entry.Sources ?? []).flatMap((source) => source?.Permissions ?? []));
+  }
   if (entry.Kind === "api-gateway") return first(ofGateway(entry));
   return entry.Kind === "http-route" || entry.Kind === "tcp-route" ? first(ofRoute(entry)) : undefined;
 }

@@ -46,18 +46,20 @@ export class Bucket {
         `<ListBucketResult>${keys.map((key) => `<Contents><Key>${key}</Key></Contents>`).join("")}${rest}</ListBucketResult>`,
       );
     }
-    if (query.has("uploads"))
+    if (query.has("uploads")) {
       return reply(
         200,
         "<InitiateMultipartUploadResult><UploadId>u+1</UploadId></InitiateMultipartUploadResult>",
       );
+    }
     if (query.has("partNumber")) {
       const etag = `"tag${query.get("partNumber")}"`;
       this.#parts.set(etag, body);
       return reply(200, "", { etag });
     }
-    if (query.get("uploadId") === "u+1")
+    if (query.get("uploadId") === "u+1") {
       return method === "POST" ? this.#join(name, body, /<ETag>(.*?)</gu) : reply(204);
+    }
     return (
       this.#object(name, { method, body, range: headers["range"] }) ??
       (method === "DELETE" ? reply(204) : reply(404))
@@ -90,14 +92,16 @@ export class Bucket {
     { origin, pathname, searchParams: query }: URL,
   ): TransferReply {
     const name = query.get("name") ?? decodeURIComponent(pathname.split("/o/")[1] ?? "");
-    if (query.get("uploadType") === "resumable")
+    if (query.get("uploadType") === "resumable") {
       return reply(200, "", { location: `${origin}/session?name=${name}` });
+    }
     if (pathname === "/session") {
       const [, first, total] = /^bytes (\d+)-\d+\/(\d+)$/u.exec(headers["content-range"] ?? "") ?? [];
       // Stores less than it was sent, as the service may.
       this.#upload = joinBytes([this.#upload.subarray(0, Number(first)), body.subarray(0, 7)]);
-      if (this.#upload.length < Number(total))
+      if (this.#upload.length < Number(total)) {
         return reply(308, "", { range: `bytes=0-${this.#upload.length - 1}` });
+      }
       this.objects.set(name, this.#upload);
       return reply(200);
     }

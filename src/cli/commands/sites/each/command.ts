@@ -93,8 +93,9 @@ async function runEach(context: Context, findEntry: FindEntry): Promise<number> 
 function skippedOf(context: Context, invocation: Invocation, sites: readonly LoadedSite[]): readonly Site[] {
   const names = context.flags.skip.flatMap((list) => list.split(",")).map((name) => name.trim());
   const unknown = names.find((name) => !sites.some((site) => site.name === name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandFailure(`Invalid -skip: no selected site has the name ${JSON.stringify(unknown)}`);
+  }
   const sources = sites.filter((site) => !names.includes(site.name) && isOwnSource(site, invocation));
   if (sources.length > 0) context.err(`Skipping the mirror's source: ${namesOf(sources)}`);
   return sites.filter((site) => names.includes(site.name) || sources.includes(site));
@@ -167,12 +168,14 @@ const writeVerbs: Readonly<Record<WriteOutcome, string>> = {
 };
 
 function reportWrites(context: Context, failures: Results["failures"]): void {
-  for (const [outcome, verb] of Object.entries(writeVerbs))
+  for (const [outcome, verb] of Object.entries(writeVerbs)) {
     reportFailures(
       context,
       failures.filter(({ write }) => write === outcome),
       verb,
     );
-  if (failures.some(({ write }) => write === "unknown"))
+  }
+  if (failures.some(({ write }) => write === "unknown")) {
     context.err('The write was sent once, and may still arrive. Check these sites with "mirror list".');
+  }
 }

@@ -62,7 +62,7 @@ export function groupsOf(
 /** Indents the sites' text, so that it cannot pass for a heading. */
 export function printGroups({ out }: Pick<CommandContext, "out">, groups: readonly Group[]): void {
   const printLines = (text: string, mark: string): void => {
-    if (text !== "")
+    if (text !== "") {
       out(
         text
           .replace(/\n$/u, "")
@@ -70,6 +70,7 @@ export function printGroups({ out }: Pick<CommandContext, "out">, groups: readon
           .map((line) => (line === "" ? line : mark + line))
           .join("\n"),
       );
+    }
   };
   for (const { sites, exitCode, stdout, stderr } of groups) {
     const code = exitCode === 0 ? "" : `, exit code ${exitCode}`;

@@ -21,8 +21,9 @@ const stdinPaths = ["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
 /** Rejects with `CommandFailure`. */
 export async function parseInvocation(words: readonly string[], findEntry: FindEntry): Promise<Invocation> {
   const line = splitCommandLine(words, (name) => findEntry(name) !== undefined);
-  if (line.name === "" || words[0]?.startsWith("-") === true)
+  if (line.name === "" || words[0]?.startsWith("-") === true) {
     throw new CommandFailure("Missing COMMAND after --, such as: sites each -- members");
+  }
   const entry = findEntry(line.name);
   const name = entry?.name ?? line.name;
   const allowance = allowedCommands.get(name);
@@ -30,14 +31,17 @@ export async function parseInvocation(words: readonly string[], findEntry: FindE
   const command = must(await entry?.load(), "an allowed command exists");
   const { uses } = readCommandFlags(name, command, line.argv);
   for (const [flag, text] of uses) {
-    if (connectionFlags.includes(flag))
+    if (connectionFlags.includes(flag)) {
       throw new CommandFailure(`Cannot pass -${flag}: the file of sites sets each site's connection`);
-    if (allowance.refusedFlags?.includes(flag) === true)
+    }
+    if (allowance.refusedFlags?.includes(flag) === true) {
       throw new CommandFailure(
         `Cannot run "${name} -${flag}" at each site: that flag makes it write or wait`,
       );
-    if (stdinPaths.includes(text) || (text === "-" && /(?:^|-)file$/u.test(flag)))
+    }
+    if (stdinPaths.includes(text) || (text === "-" && /(?:^|-)file$/u.test(flag))) {
       throw new CommandFailure(`Cannot pass standard input to each site: give -${flag} a file`);
+    }
   }
   return { name, kind: allowance.kind, command, argv: line.argv, uses };
 }

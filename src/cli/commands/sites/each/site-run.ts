@@ -131,8 +131,9 @@ export class SiteRun {
       if (isWrite) this.#write = writeOutcomeOf(reply.status);
       return { status: reply.status, header: (header) => reply.header(header), body: this.#bounded(reply) };
     } catch (error) {
-      if (isWrite && error instanceof NetworkError && error.errno === "ECONNREFUSED")
+      if (isWrite && error instanceof NetworkError && error.errno === "ECONNREFUSED") {
         this.#write = "not-applied";
+      }
       throw this.#recorded(error);
     }
   }

@@ -49,8 +49,9 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
   const plans = answersOf(outcomes).map(({ value }) => value);
   const failures = [...survey.failures, ...failuresOf(outcomes)];
   report.plan(claim, plans);
-  if (failures.length > 0)
+  if (failures.length > 0) {
     return report.end({ outcome: earlier === undefined ? "refused" : "stopped", reason: "", failures });
+  }
   if (earlier === undefined && plans.every(({ changeCount }) => changeCount === 0)) {
     const text = "Every site already has these files";
     if (survey.records().size === 0) return report.skip("unchanged", text);
@@ -82,10 +83,11 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
 function requireGates(gates: readonly string[], plans: readonly SitePlan[]): void {
   const seen = plans.flatMap(({ health, record }) => [...health, ...(record?.Baseline ?? [])]);
   const absent = gates.find((gate) => seen.every((one) => one.Service !== gate || servingCount(one) === 0));
-  if (absent !== undefined)
+  if (absent !== undefined) {
     throw new CommandFailure(
       `Error! No site has a healthy instance of ${escapeInline(absent)}, so it cannot be a gate`,
     );
+  }
 }
 
 /** Refuses a gate command that does not succeed before the next change, since it would then revert a good one. */
@@ -104,10 +106,11 @@ async function tryCommand(
   });
   // After a change, a failure is for the soak to judge.
   const isSoaking = plans.some(({ record }) => record?.Stage === "applied") && changed.length > 0;
-  if ((status === "unknown" && needsVerdict) || (status === "unhealthy" && !isSoaking))
+  if ((status === "unknown" && needsVerdict) || (status === "unhealthy" && !isSoaking)) {
     throw new CommandFailure(
       `Error! The gate command must succeed before a wave begins: ${escapeInline(text)}`,
     );
+  }
 }
 
 /** A run that continues has the gates and times of the last one, unless its flags name others. */
@@ -129,13 +132,15 @@ function claimOf(
   if (Gates.includes("")) throw new CommandFailure("Error! -gate needs the name of a service");
   if (line?.trim() === "") throw new CommandFailure("Error! -gate-command needs a command");
   if (GraceMs < 0 || SoakMs < 0) throw new CommandFailure("Error! -soak and -grace must not be negative");
-  if (!(TolerancePercent >= 0 && TolerancePercent < 100))
+  if (!(TolerancePercent >= 0 && TolerancePercent < 100)) {
     throw new CommandFailure("Error! -tolerate-percent must be at least 0, and less than 100");
+  }
   // A record never holds the command, or a site could run its own on this machine.
-  if (earlier?.HasGateCommand === true && !HasGateCommand && !flags["allow-unproven"])
+  if (earlier?.HasGateCommand === true && !HasGateCommand && !flags["allow-unproven"]) {
     throw new CommandFailure(
       "Error! This roll-out began with -gate-command. Pass it again, or -allow-unproven",
     );
+  }
   return {
     ID,
     Run: earlier === undefined ? toHex(host.randomBytes(8)) : runOf(earlier),

@@ -36,11 +36,13 @@ each site remembers the last ${pastRolloutsMax} roll-outs to the prefix, without
   flags: rolloutFlags,
   run: async (context) => {
     const { list, revert, abandon, yes, "dry-run": isDryRun } = context.flags;
-    if ([list, revert, abandon].filter(Boolean).length > 1)
+    if ([list, revert, abandon].filter(Boolean).length > 1) {
       throw new CommandFailure("Error! Use only one of -list, -revert and -abandon");
+    }
     if (list) return listRollouts(context);
-    if (isJsonWanted(context.flags) && !yes && !isDryRun)
+    if (isJsonWanted(context.flags) && !yes && !isDryRun) {
       throw new CommandFailure("Error! -format=json needs -yes or -dry-run");
+    }
     if (revert || abandon) return end(context, await surveyPrefix(context, lastPrefix(context)));
     const source = await loadSource(context);
     return advance(context, await surveyPrefix(context, source.prefix), source);
@@ -61,14 +63,16 @@ async function end(context: Context, surveyed: Surveyed): Promise<number> {
   const { abandon } = context.flags;
   const stages = [...survey.records().values()].map(({ Stage }) => Stage);
   const prefix = escapeInline(scope.prefix);
-  if (stages.length === 0 && survey.failures.length === 0)
+  if (stages.length === 0 && survey.failures.length === 0) {
     throw new CommandFailure(
       `Error! No roll-out to ${prefix} is unfinished. To undo a finished one, roll out the earlier files`,
     );
-  if (!abandon && stages.includes("done") && !stages.includes("reverted"))
+  }
+  if (!abandon && stages.includes("done") && !stages.includes("reverted")) {
     throw new CommandFailure(
       `Error! The roll-out to ${prefix} has passed all waves. Remove its records with -abandon`,
     );
+  }
   report.planEnd(abandon ? "abandon" : "revert");
   return execute(context, surveyed, (run) =>
     abandon ? run.removeRecords("abandoned") : run.revert("an operator asked for it"),

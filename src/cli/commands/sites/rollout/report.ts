@@ -64,11 +64,13 @@ export class RolloutReport {
 
   plan(claim: RolloutRecord, plans: readonly SitePlan<Summary>[]): void {
     const groups = new Map<Summary, Site[]>();
-    for (const { summary, site } of plans)
+    for (const { summary, site } of plans) {
       if (summary !== undefined) getOrCreate(groups, summary, () => []).push(site);
+    }
     this.#groups = [...groups];
-    if (plans.some(({ record }) => record !== undefined))
+    if (plans.some(({ record }) => record !== undefined)) {
       this.say(`Continuing the roll-out that began at ${claim.StartedAt}${claim.By && `, by ${claim.By}`}`);
+    }
     for (const [{ lines }, sites] of groups) {
       this.say(`At ${namesOf(sites)}:`);
       if (!this.#isJson) for (const line of lines) this.#context.out(`  ${line}`);
@@ -78,17 +80,19 @@ export class RolloutReport {
     this.say(
       `Until the end, readers of ${recordsRoot}${this.#subject.prefix} at a site see its earlier values`,
     );
-    for (const warning of new Set([...groups.keys()].flatMap(({ warnings }) => warnings)))
+    for (const warning of new Set([...groups.keys()].flatMap(({ warnings }) => warnings))) {
       this.#context.err(warning);
+    }
     for (const warning of gateWarnings(claim, plans)) this.#context.err(escapeInline(warning));
     const denied = plans.filter(({ writeDenial }) => writeDenial !== undefined);
     const denial = denied[0]?.writeDenial;
-    if (denial !== undefined)
+    if (denial !== undefined) {
       this.#context.err(
         escapeInline(
           `Warning: write access was not checked at ${namesOf(denied.map(({ site }) => site))}. A real run needs a token that may write: ${denial}`,
         ),
       );
+    }
   }
 
   /** Shows what `-revert` or `-abandon` will do. */
@@ -103,12 +107,13 @@ export class RolloutReport {
     if (changed.length > 0) this.say(`These sites ${effect}: ${namesOf(changed)}`);
     const { standings } = this.#subject.survey;
     const ended = sites.filter((site) => standings.has(site) && standings.get(site)?.record === undefined);
-    if (action === "revert" && ended.length > 0)
+    if (action === "revert" && ended.length > 0) {
       this.#context.err(
         escapeInline(
           `Warning: these sites have no record of it, so their keys stay as they are: ${namesOf(ended)}`,
         ),
       );
+    }
   }
 
   /** Counts a site's answer. */
@@ -171,8 +176,9 @@ export class RolloutReport {
     const isUnfinished = outcome === "stopped" || outcome === "reverting";
     for (const state of isUnfinished ? (["changed", "unknown"] as const) : []) {
       const some = sites.filter((site) => stateOf(site) === state);
-      if (some.length > 0)
+      if (some.length > 0) {
         this.say(`${state === "changed" ? "Changed" : "Possibly changed"}: ${namesOf(some)}`);
+      }
     }
     if (skipped.length > 0) this.say(`Skipped: ${skipped.join(", ")}`);
     const isFailure = outcome === "reverted" && !flags.revert;
@@ -185,15 +191,17 @@ export class RolloutReport {
     ]);
     if (isUnfinished || isFailure || outcome === "refused") err(escapeInline(`Error! ${text}`));
     else this.say(failures.length > 0 ? text : `Success! ${text}`);
-    if (failures.length > 0 && !isUnfinished && outcome !== "refused")
+    if (failures.length > 0 && !isUnfinished && outcome !== "refused") {
       err(
         escapeInline(
           `Error! Records may remain under ${recordsRoot}${prefix}. Run the command again to remove them`,
         ),
       );
+    }
     // A claim that timed out can still arrive.
-    if (outcome === "refused" && this.#hasClaimed)
+    if (outcome === "refused" && this.#hasClaimed) {
       err("Warning: a failed site may keep this roll-out's claim. If that blocks another one, use -abandon");
+    }
     if (failures.length > 0 || isUnfinished) return 1;
     return isFailure ? revertedExit : 0;
   }

@@ -25,8 +25,9 @@ export interface Surveyed {
 
 export async function surveyPrefix(context: Context, prefix: string): Promise<Surveyed> {
   const skip = skippedOf(context.flags);
-  if (prefix === "" || prefix.startsWith(recordsRoot))
+  if (prefix === "" || prefix.startsWith(recordsRoot)) {
     throw new CommandFailure(`Error! PREFIX must not be the whole store, or lie under ${recordsRoot}`);
+  }
   const selected = await loadSites(context, "write");
   const sites = selected.filter(({ name }) => !skip.includes(name));
   if (sites.length === 0) throw new CommandFailure("Error! -skip leaves no site");
@@ -37,15 +38,17 @@ export async function surveyPrefix(context: Context, prefix: string): Promise<Su
   const recorded = new Set(survey.active().flatMap(({ Sites }) => Sites));
   const isSelected = (name: string): boolean => selected.some((site) => site.name === name);
   const unknown = skip.find((name) => !isSelected(name) && !recorded.has(name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandFailure(`Error! -skip names ${escapeInline(unknown)}, which is not among the sites`);
+  }
   const missing = [...recorded].filter((name) => !isSelected(name) && !skip.includes(name));
-  if (missing.length > 0 && !context.flags.abandon)
+  if (missing.length > 0 && !context.flags.abandon) {
     throw new CommandFailure(
       escapeInline(
         `Error! The unfinished roll-out to ${prefix} also covers ${missing.join(", ")}. Select these sites too, or -skip them`,
       ),
     );
+  }
   return {
     survey,
     sites,

@@ -41,12 +41,14 @@ const loopbackHost = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/iu;
 
 export function handleRequest({ secret, files, overview }: ServedPage, request: PageRequest): Page {
   const { method, target, headers } = request;
-  if (!loopbackHost.test(headers["host"] ?? ""))
+  if (!loopbackHost.test(headers["host"] ?? "")) {
     return refusal(403, "Open this page at 127.0.0.1 or localhost.");
+  }
   const [, given = "", name] = /^\/([^/?]*)(?:\/([^?]*))?/u.exec(target) ?? [];
   if (isForeign(request, (name ?? "") === "")) return refusal(403, "Other web pages cannot use this page.");
-  if (!isSameSecret(given, secret))
+  if (!isSameSecret(given, secret)) {
     return refusal(404, 'Open the URL that "sites ui" printed. It changes with each start.');
+  }
   if (method !== "GET") return refusal(405, "This page is read-only.", { Allow: "GET" });
   // The page's URLs are relative.
   if (name === undefined) return refusal(307, "The URL ends with a slash.", { Location: `/${secret}/` });

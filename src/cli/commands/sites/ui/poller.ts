@@ -69,10 +69,12 @@ export class SitePoller implements Disposable {
       (site) => !this.#polling.has(site) && ageMs(this.#outcomes.get(site), nowMs) >= intervalMs,
     );
     if (due.length > 0) this.#start((signal) => this.#poll(due, signal));
-    if (prefixes.length > 0 && !this.#isComparing && ageMs(this.#comparison, nowMs) >= driftIntervalMs)
+    if (prefixes.length > 0 && !this.#isComparing && ageMs(this.#comparison, nowMs) >= driftIntervalMs) {
       this.#start((signal) => this.#compare(signal));
-    for (const site of this.#sites)
+    }
+    for (const site of this.#sites) {
       if (unexpired(this.#outcomes.get(site), nowMs) === undefined) this.#rollouts.set(site, undefined);
+    }
     return {
       nowMs,
       sitesFile: this.#options.sitesFile,
@@ -110,9 +112,9 @@ export class SitePoller implements Disposable {
       this.#outcomes.set(outcome.site, { ...times, value: outcome });
       if (outcome.kind === "answered") this.#lastAnswerMs.set(outcome.site, times.startMs);
       if (outcome.kind === "failed") this.#rollouts.set(outcome.site, undefined);
-      else if (outcome.value.leader === "")
+      else if (outcome.value.leader === "") {
         this.#rollouts.set(outcome.site, { kind: "unknown", reason: noLeader });
-      else this.#start((stop) => this.#rollouts.refresh(outcome.site, { clock, timeoutMs, signal: stop }));
+      } else this.#start((stop) => this.#rollouts.refresh(outcome.site, { clock, timeoutMs, signal: stop }));
     };
     await siteStatuses(sites, { clock, timeoutMs, signal, onOutcome });
   }

@@ -38,16 +38,18 @@ export class RolloutCache {
     this.#reading.delete(site);
     for (const outcome of outcomes) {
       if (outcome.kind === "failed") this.set(site, { kind: "unknown", reason: outcome.reason });
-      else if (outcome.value !== previous || !this.#facts.has(site.name))
+      else if (outcome.value !== previous || !this.#facts.has(site.name)) {
         this.set(site, { kind: "known", value: outcome.value });
+      }
     }
   }
 
   /** `undefined` forgets the site. */
   set({ name }: Site, fact: Fact<RolloutReading> | undefined): void {
     const old = this.#facts.get(name);
-    if (old === fact || (old?.kind === "unknown" && fact?.kind === "unknown" && old.reason === fact.reason))
+    if (old === fact || (old?.kind === "unknown" && fact?.kind === "unknown" && old.reason === fact.reason)) {
       return;
+    }
     if (fact === undefined) this.#facts.delete(name);
     else this.#facts.set(name, fact);
     this.#summary = undefined;

@@ -129,8 +129,9 @@ export class TestPool {
     let spoke = false;
     for (const bytes of serf.broadcasts({ overheadBytes: 3, bytesMax: 1_400 })) {
       spoke = true;
-      for (const other of this.#nodes.values())
+      for (const other of this.#nodes.values()) {
         if (other.serf !== serf) other.serf.userMessage(bytes, monotonicMs(this.#nowMs));
+      }
     }
     for (const effect of serf.takeEffects().list) {
       if (effect.kind !== "send") {
@@ -138,9 +139,11 @@ export class TestPool {
         continue;
       }
       spoke = true;
-      for (const other of this.#nodes.values())
-        if (hostPort(other.swim.address) === hostPort(effect.to))
+      for (const other of this.#nodes.values()) {
+        if (hostPort(other.swim.address) === hostPort(effect.to)) {
           other.serf.userMessage(effect.bytes, monotonicMs(this.#nowMs));
+        }
+      }
     }
     return spoke;
   }

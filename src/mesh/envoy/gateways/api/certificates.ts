@@ -69,8 +69,9 @@ function listenerOffers(
   const entries = portCertificates.map(({ entry }) => entry);
   // Only Envoy can read the hosts of a certificate file. It selects by SNI too, and falls back to the first.
   const hasFiles = entries.some(({ Kind }) => Kind === "file-system-certificate");
-  if (hasFiles || (portCertificates.length === 1 && !gateway.TLS.Enabled))
+  if (hasFiles || (portCertificates.length === 1 && !gateway.TLS.Enabled)) {
     return forAll(ownCertificates(entries, identity.source), first.entry.Name);
+  }
   // A host covered by two certificates gets the one that expires last.
   const special = portCertificates
     .toSorted((a, b) => (b.notAfterMs ?? 0) - (a.notAfterMs ?? 0))

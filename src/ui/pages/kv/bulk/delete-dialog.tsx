@@ -58,7 +58,8 @@ export function DeleteDialog({
 /** Executes steps without a dialog. Returns the number that succeeded. */
 async function changeAll(agent: AgentApi, steps: readonly KvStep[]): Promise<number> {
   let doneCount = 0;
-  for await (const part of kvChange(agent, steps))
+  for await (const part of kvChange(agent, steps)) {
     doneCount += part.filter(({ refusal }) => refusal === undefined).length;
+  }
   return doneCount;
 }

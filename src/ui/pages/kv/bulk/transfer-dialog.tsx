@@ -61,8 +61,9 @@ export function TransferDialog({
         const count = renderCount(done.length, language.value);
         notices.notify(isMove ? words.manyMoved(count, done.length) : words.manyCopied(count, done.length));
         // Follows the open key or folder to its new place.
-        if (isAlone && act !== "copy" && pathOf(router.address.peek().route) === first)
+        if (isAlone && act !== "copy" && pathOf(router.address.peek().route) === first) {
           router.go(routeOf(cursorOf(typedPath(typed), { chosen: first, key: first, isAlone })));
+        }
       }}
     >
       <Destination

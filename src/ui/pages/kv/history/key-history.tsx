@@ -41,8 +41,9 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
         const requested = (side: string): KvVersion | undefined =>
           found.find(({ Version }) => String(Version) === query.get(side));
         const to = requested("to") ?? found[0];
-        if (to === undefined || recording !== "on")
+        if (to === undefined || recording !== "on") {
           return <NoHistory recording={recording} empty={words.noVersions} />;
+        }
         const compared = { to, from: requested("from") ?? found[found.indexOf(to) + 1] };
         return (
           <>

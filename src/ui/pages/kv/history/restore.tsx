@@ -63,8 +63,9 @@ function RestoreDialog({
   const earlier = useLive(versionValues(key, [version]));
   const pair = current?.pair;
   const restore = async (): Promise<void> => {
-    if (!(await kvRevert(live.agent, { ...target, cas: pair?.ModifyIndex ?? 0 })))
+    if (!(await kvRevert(live.agent, { ...target, cas: pair?.ModifyIndex ?? 0 }))) {
       throw new Error(words.notRestored(key));
+    }
     notices.notify(words.restored(key));
   };
   return (

@@ -77,8 +77,9 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
       <Loaded live={live}>
         {(state) => {
           if (isWriting) return <EditPane name={name} pair={state.pair} onClose={() => write(false)} />;
-          if (showsHistory)
+          if (showsHistory) {
             return <KeyHistory name={name} pair={state.pair} disabledReason={disabledReason} />;
+          }
           return <Known state={state} name={name} onWrite={() => write(true)} />;
         }}
       </Loaded>

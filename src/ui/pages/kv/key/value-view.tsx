@@ -16,8 +16,9 @@ type View = "text" | "formatted" | "hex" | "base64";
 
 function viewsOf(value: Uint8Array, key: string): Readonly<Partial<Record<View, () => string>>> {
   const form = formOf(value);
-  if (form.kind === "bytes")
+  if (form.kind === "bytes") {
     return { hex: () => renderHexTable(value), base64: () => foldBase64(toBase64(value)) };
+  }
   const { text: stored } = form;
   const formatted = syntaxOf(stored, key) === "json" ? formatJson(stored) : undefined;
   if (formatted === undefined || formatted === stored) return { text: () => stored };

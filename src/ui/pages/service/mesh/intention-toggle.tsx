@@ -30,8 +30,9 @@ export function IntentionToggle({
   };
   const href = router.href({ page: "intention", id: intentionId(ends) });
   const health = <ActionBadge outcome={HasPermissions ? "requests" : Allowed ? "allow" : "deny"} />;
-  if (HasPermissions)
+  if (HasPermissions) {
     return <div class="neighbour-action">{HasExact ? <a href={href}>{health}</a> : health}</div>;
+  }
   return (
     <div class="neighbour-action">
       <button

@@ -50,8 +50,9 @@ export function* gatewayProblems(entry: APIGateway): Problems {
   const byPort = new Map<number, APIGatewayListener>();
   for (const listener of listeners) {
     const other = byPort.get(listener.Port) ?? listener;
-    if (portSettingsOf(other) !== portSettingsOf(listener))
+    if (portSettingsOf(other) !== portSettingsOf(listener)) {
       yield `listeners ${quoteGo(other.Name)} and ${quoteGo(listener.Name)} cannot be merged`;
+    }
     byPort.set(listener.Port, listener);
   }
   for (const listener of listeners) yield* listenerProblems(listener);
@@ -75,8 +76,9 @@ function portSettingsOf(listener: APIGatewayListener): string {
 }
 
 function* policyProblems(listener: APIGatewayListener): Problems {
-  for (const name of listener.Protocol === "tcp" ? requestSettings : [])
+  for (const name of listener.Protocol === "tcp" ? requestSettings : []) {
     if (!isUnset(listener[name])) yield `${name} is not supported when using TCP`;
+  }
   yield* jwtProblems(listener.Override?.JWT, "Override.JWT");
   yield* jwtProblems(listener.Default?.JWT, "Default.JWT");
   yield* headerSizeProblems(listener.MaxRequestHeadersKB);
@@ -92,8 +94,9 @@ function isUnset(value: unknown): boolean {
 
 function* listenerTlsProblems({ TLS: listenerTls }: APIGatewayListener, { TLS: all }: APIGateway): Problems {
   yield* sdsProblems(listenerTls.SDS);
-  if ((listenerTls.SDS?.CertResource ?? "") !== "" && (listenerTls.Certificates ?? []).length > 0)
+  if ((listenerTls.SDS?.CertResource ?? "") !== "" && (listenerTls.Certificates ?? []).length > 0) {
     yield "TLS.SDS and TLS.Certificates are mutually exclusive";
+  }
   // Inherited cipher suites are no conflict: they have no effect with TLS 1.3.
   yield* tlsProblems({
     TLSMinVersion: listenerTls.MinVersion || all.TLSMinVersion,
@@ -103,8 +106,9 @@ function* listenerTlsProblems({ TLS: listenerTls }: APIGatewayListener, { TLS: a
 }
 
 function* sdsProblems(sds: GatewayTLSSDSConfig | null): Problems {
-  if (sds !== null && (sds.ClusterName === "") !== (sds.CertResource === ""))
+  if (sds !== null && (sds.ClusterName === "") !== (sds.CertResource === "")) {
     yield "TLS.SDS requires both ClusterName and CertResource";
+  }
 }
 
 export function* certificateFileProblems(entry: FileSystemCertificate): Problems {
@@ -112,8 +116,9 @@ export function* certificateFileProblems(entry: FileSystemCertificate): Problems
   for (const name of ["Certificate", "PrivateKey"] as const) {
     if (entry[name] === "") yield `${name} is required: the path of a PEM file on the gateway's machine`;
     // Keeps a pasted private key out of the state and of Envoy's error messages.
-    if (/[\n\0]|-----BEGIN/u.test(entry[name]))
+    if (/[\n\0]|-----BEGIN/u.test(entry[name])) {
       yield `${name} must be a path; use an inline-certificate for PEM text`;
+    }
   }
 }
 
@@ -123,15 +128,18 @@ function* listenerProblems({
   Port: port,
   TLS,
 }: APIGatewayListener): Problems {
-  if (protocol !== "tcp" && !httpLike.includes(protocol))
+  if (protocol !== "tcp" && !httpLike.includes(protocol)) {
     yield `unsupported listener protocol ${quoteGo(protocol)}, must be one of 'tcp', 'http', 'http2', or 'grpc'`;
+  }
   if (protocol === "tcp" && host !== "") yield "hostname specification is not supported when using TCP";
   if (port <= 0 || port > 65_535) yield `listener port ${port} not in the range 1-65535`;
-  if (host.replace(/^\*\./u, "").includes("*"))
+  if (host.replace(/^\*\./u, "").includes("*")) {
     yield `host ${quoteGo(host)} is not valid, a wildcard specifier is only allowed as the left-most label`;
+  }
   for (const { Kind: kind, Name: name } of TLS.Certificates ?? []) {
-    if (!certificateKinds.some((known) => known === kind))
+    if (!certificateKinds.some((known) => known === kind)) {
       yield `unsupported certificate kind: ${quoteGo(kind)}, must be 'inline-certificate' or 'file-system-certificate'`;
+    }
     if (name === "") yield "certificate reference must have a name";
   }
   const { MinVersion: TLSMinVersion, MaxVersion: TLSMaxVersion, CipherSuites } = TLS;

@@ -60,8 +60,9 @@ function* listedProblems(entry: ServiceDefaults): Problems {
     const who = one.Name === "" ? ":" : `${one.Name}:${one.Peer}`;
     yield* first(upstreamProblems(one, true), `error in upstream override for ${who}: `);
   }
-  if (upstreams?.Defaults)
+  if (upstreams?.Defaults) {
     yield* first(upstreamProblems(upstreams.Defaults, false), "error in upstream defaults: ");
+  }
   if (destination !== null) yield* destinationProblems(destination);
   yield* extensionProblems(entry.EnvoyExtensions);
 }
@@ -84,12 +85,15 @@ function* passiveCheckProblems(check: NonNullable<UpstreamConfig["PassiveHealthC
   const isShare = (value: number | null): boolean => value === null || value <= 100;
   const start = "passive health check";
   if (check.Interval < 0) yield `${start} interval cannot be negative`;
-  if (!isShare(check.EnforcingConsecutive5xx))
+  if (!isShare(check.EnforcingConsecutive5xx)) {
     yield `${start} enforcing_consecutive_5xx must be a percentage between 0 and 100`;
-  if (!isShare(check.EnforcingConsecutiveGatewayFailure))
+  }
+  if (!isShare(check.EnforcingConsecutiveGatewayFailure)) {
     yield `${start} enforcing_consecutive_gateway_failure must be a percentage between 0 and 100`;
-  if (!isShare(check.MaxEjectionPercent))
+  }
+  if (!isShare(check.MaxEjectionPercent)) {
     yield `${start} max_ejection_percent must be a percentage between 0 and 100`;
+  }
   if ((check.BaseEjectionTime ?? 0) < 0) yield `${start} base_ejection_time cannot be negative`;
 }
 
@@ -101,8 +105,9 @@ export function* limitProblems(limits: NonNullable<UpstreamConfig["Limits"]>): P
 }
 
 function* balanceProblems(direction: "inbound" | "outbound", value: string): Problems {
-  if (value !== "" && value !== "exact_balance")
+  if (value !== "" && value !== "exact_balance") {
     yield `invalid value for balance_${direction}_connections: ${value}`;
+  }
 }
 
 function* destinationProblems(destination: NonNullable<ServiceDefaults["Destination"]>): Problems {
@@ -110,8 +115,9 @@ function* destinationProblems(destination: NonNullable<ServiceDefaults["Destinat
   if (addresses.length === 0) yield "Destination must contain at least one valid address";
   for (const [at, address] of addresses.entries()) {
     if (addresses.indexOf(address) < at) yield `Duplicate address '${address}' is not allowed`;
-    else if (parseIp(address) === undefined && !isHostName(address))
+    else if (parseIp(address) === undefined && !isHostName(address)) {
       yield `Destination address '${address}' is invalid Could not validate address ${address} as an IP or Hostname`;
+    }
   }
   const { Port: port } = destination;
   if (port < 1 || port > 65_535) yield `Invalid Port number ${port}`;
@@ -125,8 +131,9 @@ export function isHostName(text: string): boolean {
 }
 
 function* mutualTlsProblems({ MutualTLSMode: mode }: { readonly MutualTLSMode: string }): Problems {
-  if (!["", "strict", "permissive"].includes(mode))
+  if (!["", "strict", "permissive"].includes(mode)) {
     yield `Invalid MutualTLSMode ${quoteGo(mode)}. Must be one of "", "strict", or "permissive".`;
+  }
 }
 
 export function normalizeProxyDefaults(entry: ProxyDefaults): ProxyDefaults {
@@ -146,11 +153,13 @@ export function* proxyDefaultsProblems(entry: ProxyDefaults): Problems {
   yield* asMultiError(metaProblems(entry.Meta));
   const name = "envoy_hcp_metrics_bind_socket_dir";
   const folder = entry.Config?.[name];
-  if (typeof folder === "string" && Buffer.byteLength(folder) > socketFolderLengthMax)
+  if (typeof folder === "string" && Buffer.byteLength(folder) > socketFolderLengthMax) {
     yield `Config: ${name} length ${Buffer.byteLength(folder)} exceeds max ${socketFolderLengthMax}`;
+  }
   yield* asMultiError(extensionProblems(entry.EnvoyExtensions));
-  if (!["", "sequential", "order-by-locality"].includes(entry.FailoverPolicy?.Mode ?? ""))
+  if (!["", "sequential", "order-by-locality"].includes(entry.FailoverPolicy?.Mode ?? "")) {
     yield "Failover-policy mode must be one of '', 'sequential', or 'order-by-locality'";
+  }
   if ((entry.PrioritizeByLocality?.Mode ?? "") !== "") yield localityRefusal;
   yield* mutualTlsProblems(entry);
 }
@@ -161,11 +170,13 @@ function* accessLogProblems(logs: ProxyDefaults["AccessLogs"]): Problems {
   const isFile = logs.Type === "file";
   if (isFile && logs.Path === "") yield "path must be specified when using file type access logs";
   if (!["", "file", "stderr", "stdout"].includes(logs.Type)) yield `invalid access log type: ${logs.Type}`;
-  if (logs.JSONFormat !== "" && logs.TextFormat !== "")
+  if (logs.JSONFormat !== "" && logs.TextFormat !== "") {
     yield "cannot specify both access log JSONFormat and TextFormat";
+  }
   if (!isFile && logs.Path !== "") yield "path is only valid for file type access logs";
-  if (logs.JSONFormat !== "" && tryParseJson(logs.JSONFormat) === undefined)
+  if (logs.JSONFormat !== "" && tryParseJson(logs.JSONFormat) === undefined) {
     yield "invalid access log json for JSON format";
+  }
 }
 
 /** Oldest first, after `TLS_AUTO`, which leaves the choice to Envoy. */
@@ -188,8 +199,9 @@ export function* meshProblems(entry: Mesh): Problems {
   if (incoming !== null) yield* first(tlsProblems(incoming), "error in incoming TLS configuration: ");
   if (outgoing !== null) yield* first(tlsProblems(outgoing), "error in outgoing TLS configuration: ");
   const normalization = entry.HTTP?.Incoming?.RequestNormalization ?? null;
-  if (normalization !== null)
+  if (normalization !== null) {
     yield* first(normalizationProblems(normalization), "error in incoming HTTP configuration: ");
+  }
 }
 
 /** The values of Envoy's enums. */
@@ -207,19 +219,23 @@ const normalizationActions = {
 function* normalizationProblems(settings: RequestNormalization): Problems {
   for (const name of ["PathWithEscapedSlashesAction", "HeadersWithUnderscoresAction"] as const) {
     const known = normalizationActions[name];
-    if (settings[name] !== "" && !known.includes(settings[name]))
+    if (settings[name] !== "" && !known.includes(settings[name])) {
       yield `no matching ${name} found for ${settings[name]}, please specify one of [${known.join(", ")}]`;
+    }
   }
 }
 
 export function* tlsProblems(tls: MeshDirectionalTLSConfig): Problems {
   const { TLSMinVersion: min, TLSMaxVersion: max } = tls;
-  for (const version of [min, max])
-    if (version !== "" && !tlsVersions.includes(version))
+  for (const version of [min, max]) {
+    if (version !== "" && !tlsVersions.includes(version)) {
       yield `no matching TLS version found for ${version}, please specify one of [${tlsVersions.join(", ")}]`;
+    }
+  }
   const [low, high] = [tlsVersions.indexOf(min), tlsVersions.indexOf(max)];
-  if (low > 0 && high > 0 && high < low)
+  if (low > 0 && high > 0 && high < low) {
     yield `configuring max version ${max} less than the configured min version ${min} is invalid`;
+  }
   const suites = tls.CipherSuites ?? [];
   if (suites.length > 0 && min === "TLSv1_3") {
     const where = "connections negotiated with TLS 1.2 or earlier";

@@ -35,13 +35,16 @@ export function* extensionProblems(given: readonly EnvoyExtension[] | null): Pro
 function* problemsOf(extension: EnvoyExtension): Problems {
   const { Name: name } = extension;
   if (name === "") yield ": Name is required";
-  for (const member of ["EnvoyVersion", "ConsulVersion"] as const)
-    if (extension[member] !== "")
+  for (const member of ["EnvoyVersion", "ConsulVersion"] as const) {
+    if (extension[member] !== "") {
       yield* decodeProblems(() => parseVersionConstraint(extension[member]), `.${member}: `);
+    }
+  }
   yield* first(argumentProblems(extension), `[${name}]: `);
   // Checked on writes only: Consul 1.16 stores any value, and such an extension must keep guarding inbound requests.
-  if (name === "builtin/ext-authz")
+  if (name === "builtin/ext-authz") {
     yield* first(listenerTypeProblems(readArguments(ExtAuthzArguments, extension.Arguments)), `[${name}]: `);
+  }
 }
 
 /** Validates an extension's name and arguments. Yields at most one error. */
@@ -87,8 +90,9 @@ const directions: readonly string[] = ["inbound", "outbound"];
 
 function* luaProblems({ Script, ProxyType, Listener }: LuaArguments): Problems {
   if (Script === "") yield "missing Script value";
-  if (!isSidecar(ProxyType) && ProxyType !== "api-gateway")
+  if (!isSidecar(ProxyType) && ProxyType !== "api-gateway") {
     yield `unexpected ProxyType ${quoteGo(ProxyType)}`;
+  }
   if (!directions.includes(Listener)) yield `unexpected Listener ${quoteGo(Listener)}`;
 }
 
@@ -98,13 +102,15 @@ function* lambdaProblems({ ARN }: LambdaArguments): Problems {
 
 /** An empty `ListenerType` means inbound. */
 function* listenerTypeProblems({ ListenerType }: ExtAuthzArguments | OtelArguments): Problems {
-  if (ListenerType !== "" && !directions.includes(ListenerType))
+  if (ListenerType !== "" && !directions.includes(ListenerType)) {
     yield `unsupported ListenerType ${quoteGo(ListenerType)}, expected "inbound" or "outbound"`;
+  }
 }
 
 function* otelProblems(given: OtelArguments): Problems {
-  if (!isSidecar(given.ProxyType))
+  if (!isSidecar(given.ProxyType)) {
     yield `unsupported ProxyType ${quoteGo(given.ProxyType)}, only "connect-proxy" is supported`;
+  }
   yield* listenerTypeProblems(given);
   const { GrpcService: grpc, BufferFlushInterval: flush, RetryPolicy: retry } = given.Config;
   if (grpc === null) yield "Config.GrpcService must be set";
@@ -123,8 +129,9 @@ function* otelProblems(given: OtelArguments): Problems {
 }
 
 function* authzProblems({ ProxyType, Config: config }: ExtAuthzArguments): Problems {
-  if (!isSidecar(ProxyType))
+  if (!isSidecar(ProxyType)) {
     yield `unsupported ProxyType ${quoteGo(ProxyType)}, only "connect-proxy" is supported`;
+  }
   const { GrpcService: grpc, HttpService: http, StatusOnError: status } = config;
   if ((grpc === null) === (http === null)) yield "exactly one of GrpcService or HttpService must be set";
   const [where, problems] =
@@ -149,8 +156,9 @@ function* targetProblems(
   if (uri !== "") {
     const address = parseHostPort(uri);
     if (address === undefined) yield `invalid format for Target.URI ${quoteGo(uri)}: expected host:port`;
-    else if (!["localhost", "127.0.0.1", "::1"].includes(address.host))
+    else if (!["localhost", "127.0.0.1", "::1"].includes(address.host)) {
       yield `invalid host for Target.URI ${quoteGo(uri)}: expected "localhost", "127.0.0.1", or "::1"`;
+    }
   }
   const prefix = `failed to parse Target.Timeout ${quoteGo(timeout)} as a duration: `;
   if (timeout !== "") yield* decodeProblems(() => parseGoDuration(timeout), prefix);
@@ -170,8 +178,9 @@ function* httpProblems(service: ExtAuthzHttp): Problems {
     ["AuthorizationRequest.AllowedHeaders", request?.AllowedHeaders] as const,
     ...Object.entries(response ?? {}).map(([name, one]) => [`AuthorizationResponse.${name}`, one] as const),
   ];
-  for (const [name, matchers] of lists)
+  for (const [name, matchers] of lists) {
     yield* first(asMultiError(matcherProblems(matchers ?? [])), `validation failed for ${name}: `);
+  }
 }
 
 function* matcherProblems(matchers: readonly StringMatcher[]): Problems {
@@ -184,24 +193,30 @@ function* matcherProblems(matchers: readonly StringMatcher[]): Problems {
 
 function* wasmProblems({ Protocol, ProxyType, ListenerType, PluginConfig }: WasmArguments): Problems {
   const { Runtime: runtime, Code: code } = PluginConfig.VmConfig;
-  if (!["tcp", "http"].includes(Protocol))
+  if (!["tcp", "http"].includes(Protocol)) {
     yield `unsupported Protocol ${quoteGo(Protocol)}, expected "tcp" or "http"`;
-  if (!isSidecar(ProxyType))
+  }
+  if (!isSidecar(ProxyType)) {
     yield `unsupported ProxyType ${quoteGo(ProxyType)}, only "connect-proxy" is supported`;
-  if (!directions.includes(ListenerType))
+  }
+  if (!directions.includes(ListenerType)) {
     yield `unsupported ListenerType ${quoteGo(ListenerType)}, expected "inbound" or "outbound"`;
-  if (!["", "v8", "wamr", "wavm", "wasmtime"].includes(runtime))
+  }
+  if (!["", "v8", "wamr", "wavm", "wasmtime"].includes(runtime)) {
     yield `unsupported runtime ${quoteGo(runtime)}`;
+  }
   const { Service: service, URI: uri } = code.Remote.HttpURI;
   const isLocal = code.Local.Filename !== "";
-  if (isLocal === (service.Name !== "" || uri !== ""))
+  if (isLocal === (service.Name !== "" || uri !== "")) {
     yield "VmConfig.Code must provide exactly one of Local or Remote data source";
+  }
   if (!isLocal) yield* remoteProblems(code.Remote);
 }
 
 function* remoteProblems({ HttpURI, SHA256, RetryPolicy }: RemoteCode): Problems {
-  if (HttpURI.Service.Name === "" || HttpURI.URI === "")
+  if (HttpURI.Service.Name === "" || HttpURI.URI === "") {
     yield "both Service and URI are required for Remote data sources";
+  }
   if (SHA256 === "") yield "SHA256 checksum is required for Remote data sources";
   const { BaseInterval: base, MaxInterval: most } = RetryPolicy.RetryBackOff;
   const durations = [
@@ -209,9 +224,11 @@ function* remoteProblems({ HttpURI, SHA256, RetryPolicy }: RemoteCode): Problems
     ["RetryBackOff.BaseInterval", base, ""],
     ["RetryBackOff.MaxInterval", most, ""],
   ] as const;
-  for (const [name, text, how] of durations)
-    if (text !== "")
+  for (const [name, text, how] of durations) {
+    if (text !== "") {
       yield* decodeProblems(() => parseGoDuration(text), `failed to parse ${name} ${quoteGo(text)}${how}: `);
+    }
+  }
   if (RetryPolicy.NumRetries < 0) yield "RetryPolicy.NumRetries must be greater than or equal to 0";
 }
 

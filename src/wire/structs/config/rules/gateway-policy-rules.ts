@@ -10,9 +10,11 @@ export function* jwtProblems(jwt: IntentionJWTRequirement | null | undefined, er
   for (const [at, { Name, VerifyClaims }] of (jwt?.Providers ?? []).entries()) {
     const provider = `${errorPrefix}.Providers[${at}]`;
     if (Name === "") yield `${provider}.Name is required`;
-    for (const [index, { Path }] of (VerifyClaims ?? []).entries())
-      if (Path === null || Path.length === 0 || Path.includes(""))
+    for (const [index, { Path }] of (VerifyClaims ?? []).entries()) {
+      if (Path === null || Path.length === 0 || Path.includes("")) {
         yield `${provider}.VerifyClaims[${index}].Path must have at least one element, and no empty one`;
+      }
+    }
   }
 }
 
@@ -25,8 +27,9 @@ const countMax = 2 ** 32 - 1;
 export function* targetLimitProblems(limits: UpstreamConfig["Limits"], errorPrefix: string): Problems {
   if (limits === null) return;
   yield* first(limitProblems(limits), `${errorPrefix}: `);
-  for (const name of ["MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests"] as const)
+  for (const name of ["MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests"] as const) {
     if ((limits[name] ?? 0) > countMax) yield `${errorPrefix}.${name} must be at most ${countMax}`;
+  }
 }
 
 export const enterpriseText = (name: string): string =>

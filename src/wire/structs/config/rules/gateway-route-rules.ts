@@ -50,8 +50,9 @@ export function* tcpRouteProblems(entry: TCPRoute): Problems {
   if ((entry.Services ?? []).length > 1) yield "tcp-route currently only supports one service";
   yield* parentProblems(entry.Parents);
   yield* asMultiError(metaProblems(entry.Meta));
-  for (const [at, target] of (entry.Services ?? []).entries())
+  for (const [at, target] of (entry.Services ?? []).entries()) {
     yield* first(targetProblems(target), `Service[${at}], `);
+  }
 }
 
 export function* httpRouteProblems(entry: HTTPRoute): Problems {
@@ -62,8 +63,9 @@ export function* httpRouteProblems(entry: HTTPRoute): Problems {
   yield* parentProblems(entry.Parents);
   yield* asMultiError(metaProblems(entry.Meta));
   for (const [at, { Matches }] of (entry.Rules ?? []).entries()) {
-    for (const [matchIndex, match] of (Matches ?? []).entries())
+    for (const [matchIndex, match] of (Matches ?? []).entries()) {
       yield* first(matchProblems(match), `Rule[${at}], Match[${matchIndex}], `);
+    }
   }
   for (const [at, rule] of (entry.Rules ?? []).entries()) yield* first(ruleProblems(rule), `Rule[${at}], `);
   yield* certificateProblems(entry);
@@ -84,18 +86,23 @@ function* filterProblems({
   if (Filters.ExtAuthz !== null) yield enterpriseText("Filters.ExtAuthz");
   if ((Filters.ExtProc ?? []).length > 0) yield enterpriseText("Filters.ExtProc");
   yield* retryConditionProblems(Filters.RetryFilter?.RetryOn ?? null, "Filters.RetryFilter");
-  for (const name of ["RequestTimeout", "IdleTimeout"] as const)
+  for (const name of ["RequestTimeout", "IdleTimeout"] as const) {
     if ((Filters.TimeoutFilter?.[name] ?? 0) < 0) yield `Filters.TimeoutFilter.${name} cannot be negative`;
+  }
   yield* jwtProblems(Filters.JWT, "Filters.JWT");
   yield* gatewayRateProblems(Filters.RateLimits, "Filters.RateLimits");
   // Envoy would reject the routes of the whole listener.
   for (const { Add, Set: set, Remove } of ResponseFilters.Headers ?? []) {
-    for (const name of [...Object.keys({ ...Add, ...set }), ...(Remove ?? [])])
-      if (!headerName.test(name) || name.toLowerCase() === "host")
+    for (const name of [...Object.keys({ ...Add, ...set }), ...(Remove ?? [])]) {
+      if (!headerName.test(name) || name.toLowerCase() === "host") {
         yield `ResponseFilters cannot change the header ${quoteGo(name)}`;
-    for (const [name, value] of [...Object.entries(Add ?? {}), ...Object.entries(set ?? {})])
-      if (/[\r\n\0]/u.test(value))
+      }
+    }
+    for (const [name, value] of [...Object.entries(Add ?? {}), ...Object.entries(set ?? {})]) {
+      if (/[\r\n\0]/u.test(value)) {
         yield `ResponseFilters has a control character in the header ${quoteGo(name)}`;
+      }
+    }
   }
 }
 
@@ -110,11 +117,13 @@ function* targetProblems({ Limits, TLS }: RouteTarget): Problems {
 /** SNI selects the certificate before a rule is known, so all targets of a route must agree on it. */
 function* certificateProblems({ Rules, Hostnames }: HTTPRoute): Problems {
   const all = (Rules ?? []).flatMap(({ Services }) => Services ?? []).flatMap(({ TLS }) => TLS?.SDS ?? []);
-  if (all.length > 0 && (Hostnames ?? []).length === 0)
+  if (all.length > 0 && (Hostnames ?? []).length === 0) {
     yield "a route whose service sets TLS.SDS must have Hostnames";
+  }
   const clusters = new Set(all.flatMap(({ ClusterName }) => ClusterName || []));
-  if (clusters.size > 1 || new Set(all.map(({ CertResource }) => CertResource)).size > 1)
+  if (clusters.size > 1 || new Set(all.map(({ CertResource }) => CertResource)).size > 1) {
     yield "the services of a route must not set different TLS.SDS certificates";
+  }
 }
 
 const headerMatchTypes = ["exact", "prefix", "regex", "suffix", "present"];
@@ -124,19 +133,24 @@ function* matchProblems({ Method: method, Query, Headers, Path: path }: HTTPMatc
   if (method !== "" && !httpMethods.has(method)) yield `Method contains an invalid method ${quoteGo(method)}`;
   for (const [at, { Name, Match }] of (Query ?? []).entries()) {
     if (Name === "") yield `Query[${at}], missing required Name field`;
-    if (!queryMatchTypes.includes(Match))
+    if (!queryMatchTypes.includes(Match)) {
       yield `Query[${at}], match type should be one of present, exact, or regex`;
+    }
   }
   for (const [at, { Name, Match, Value, Invert }] of (Headers ?? []).entries()) {
     if (Name === "") yield `Headers[${at}], missing required Name field`;
     // Proxies get no condition for an empty value, so the rule would match the requests that it is to exclude.
-    if (Invert && Value === "" && Match !== "present")
+    if (Invert && Value === "" && Match !== "present") {
       yield `Headers[${at}], an inverted match requires a Value`;
-    if (!headerMatchTypes.includes(Match))
+    }
+    if (!headerMatchTypes.includes(Match)) {
       yield `Headers[${at}], match type should be one of present, exact, prefix, suffix, or regex`;
+    }
   }
-  if (!["exact", "prefix", "regex"].includes(path.Match))
+  if (!["exact", "prefix", "regex"].includes(path.Match)) {
     yield "Path, match type should be one of exact, prefix, or regex";
-  if (path.Match !== "regex" && !path.Value.startsWith("/"))
+  }
+  if (path.Match !== "regex" && !path.Value.startsWith("/")) {
     yield `Path, ${path.Match} type match doesn't start with '/': ${quoteGo(path.Value)}`;
+  }
 }

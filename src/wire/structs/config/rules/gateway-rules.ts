@@ -45,11 +45,13 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
   const where = `(listener on port ${Port})`;
   const services = Services ?? [];
   const isHttp = httpLike.includes(Protocol);
-  if (!isHttp && Protocol !== "tcp")
+  if (!isHttp && Protocol !== "tcp") {
     yield `protocol must be 'tcp', 'http', 'http2', or 'grpc'. '${Protocol}' is an unsupported protocol`;
+  }
   if (services.length === 0) yield `No service declared for listener with port ${Port}`;
-  if (!isHttp && services.length > 1)
+  if (!isHttp && services.length > 1) {
     yield `Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2' ${where}`;
+  }
   if (TLS !== null) yield* tlsProblems(TLS);
   const seen = new Set<string>();
   for (const service of services) {
@@ -61,15 +63,18 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
         (one) => Object.keys(one ?? {}).length === 0,
       );
       const location = `(service ${quoteGo(name)} on listener on port ${Port})`;
-      if (!isEmpty && !isHttp)
+      if (!isEmpty && !isHttp) {
         yield `${direction} headers only valid for http, http2 and grpc protocols ${location}`;
+      }
     }
     if (!isHttp && name === "*") yield `Wildcard service name is only valid for protocol = 'http' ${where}`;
-    if (!isHttp && hosts.length > 0)
+    if (!isHttp && hosts.length > 0) {
       yield `Associating hosts to a service is not supported for the ${Protocol} protocol ${where}`;
+    }
     if (name === "") yield `Service name cannot be blank ${where}`;
-    if (name === "*" && hosts.length > 0)
+    if (name === "*" && hosts.length > 0) {
       yield `Associating hosts to a wildcard service is not supported ${where}`;
+    }
     const qualified = qualify(service.Namespace || namespace, name);
     if (seen.has(qualified)) yield `Service ${name} cannot be added multiple times ${where}`;
     seen.add(qualified);
@@ -86,16 +91,19 @@ function* sdsProblems(gateway: IngressGateway, listener: IngressListener, servic
   const needsCluster = "TLS.SDS.ClusterName is required if CertResource is set";
   const needsResource = "TLS.SDS.CertResource is required if ClusterName is set for";
   if (ofGateway.ClusterName === "" && ofGateway.CertResource !== "") yield needsCluster;
-  if (ofGateway.ClusterName !== "" && ofGateway.CertResource + ofListener.CertResource === "")
+  if (ofGateway.ClusterName !== "" && ofGateway.CertResource + ofListener.CertResource === "") {
     yield `${needsResource} gateway (${where})`;
-  if (ofListener.ClusterName !== "" && ofListener.CertResource === "")
+  }
+  if (ofListener.ClusterName !== "" && ofListener.CertResource === "") {
     yield `${needsResource} listener (${where})`;
+  }
   const clusters = ofListener.ClusterName + ofGateway.ClusterName;
   if (ofListener.CertResource !== "" && clusters === "") yield `${needsCluster} (${where})`;
   if (ofService.CertResource === "") return;
   const location = `(service ${quoteGo(service.Name)} on ${where})`;
-  if ((service.Hosts ?? []).length === 0)
+  if ((service.Hosts ?? []).length === 0) {
     yield `A service specifying TLS.SDS.CertResource must have at least one item in Hosts ${location}`;
+  }
   if (ofService.ClusterName + clusters === "") yield `${needsCluster} ${location}`;
 }
 
@@ -106,8 +114,9 @@ function* hostProblems(host: string, hasTls: boolean): Problems {
     return;
   }
   const name = host.replace(/^\*\./u, "");
-  if (name.includes("*"))
+  if (name.includes("*")) {
     yield `Host ${quoteGo(host)} is not valid, a wildcard specifier is only allowed as the leftmost label`;
+  }
   if (!isHostName(name)) yield `Host ${quoteGo(host)} must be a valid DNS hostname`;
 }
 
@@ -115,8 +124,9 @@ export function* terminatingProblems(entry: TerminatingGateway): Problems {
   yield* asMultiError(metaProblems(entry.Meta));
   const seen = new Set<string>();
   const credentials = [entry.CredentialInjection, ...(entry.Services ?? []).map((one) => one.Credential)];
-  if (credentials.some((block) => Object.values(block ?? {}).some((value) => value !== "")))
+  if (credentials.some((block) => Object.values(block ?? {}).some((value) => value !== ""))) {
     yield "CredentialInjection and Services[].Credential are Consul Enterprise features, which Proconsul does not support";
+  }
   for (const { Name: name, Namespace, CAFile, CertFile, KeyFile } of entry.Services ?? []) {
     if (name === "") yield "Service name cannot be blank.";
     const qualified = qualify(Namespace || entry.Namespace, name);
@@ -145,8 +155,9 @@ export function* exportProblems(entry: ExportedServices): Problems {
     (Consumers ?? []).map((one, location) => ({ ...one, path: `Services[${at}].Consumers[${location}]` })),
   );
   for (const { path: location, Partition, SamenessGroup } of consumers) {
-    if (Partition !== "" && Partition !== "default")
+    if (Partition !== "" && Partition !== "default") {
       yield `${location}: partitions are an enterprise-only feature`;
+    }
     if (SamenessGroup !== "") yield `${location}: sameness-groups are an enterprise-only feature`;
   }
   for (const [at, { Name, Consumers }] of services) {
@@ -154,8 +165,9 @@ export function* exportProblems(entry: ExportedServices): Problems {
     if ((Consumers ?? []).length === 0) yield `Services[${at}]: must have at least one consumer`;
   }
   for (const { path: location, Partition, Peer } of consumers) {
-    if (Peer !== "" && Partition !== "")
+    if (Peer !== "" && Partition !== "") {
       yield `${location}: must define at most one of Peer, Partition, or SamenessGroup`;
+    }
     if (Peer === "*") yield `${location}: exporting to all peers (wildcard) is not supported`;
   }
 }

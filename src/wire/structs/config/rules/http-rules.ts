@@ -14,8 +14,9 @@ export function upperCase(given: readonly string[] | null): readonly string[] | 
 export function* methodProblems(given: readonly string[] | null, errorPrefix: string): Problems {
   for (const [at, method] of (given ?? []).entries()) {
     if (!httpMethods.has(method)) yield `${errorPrefix}Methods contains an invalid method ${quoteGo(method)}`;
-    if ((given ?? []).indexOf(method) < at)
+    if ((given ?? []).indexOf(method) < at) {
       yield `${errorPrefix}Methods contains ${quoteGo(method)} more than once`;
+    }
   }
 }
 
@@ -28,11 +29,13 @@ interface Paths {
 export function* pathProblems(match: Paths, errorPrefix: string, separator: " " | "."): Problems {
   for (const name of ["PathExact", "PathPrefix"] as const) {
     const path = match[name];
-    if (path !== "" && !path.startsWith("/"))
+    if (path !== "" && !path.startsWith("/")) {
       yield `${errorPrefix}${separator}${name} doesn't start with '/': ${quoteGo(path)}`;
+    }
   }
-  if ([match.PathExact, match.PathPrefix, match.PathRegex].filter((path) => path !== "").length > 1)
+  if ([match.PathExact, match.PathPrefix, match.PathRegex].filter((path) => path !== "").length > 1) {
     yield `${errorPrefix} should only contain at most one of PathExact, PathPrefix, or PathRegex`;
+  }
 }
 
 interface Named {
@@ -56,10 +59,12 @@ export function* namedProblems(
     if (one.Name === "") yield `${errorPrefix}[${at}] missing required Name field`;
     const { Exact, Regex, Prefix = "", Suffix = "", Contains = "" } = one;
     const texts = [Exact, Regex, Prefix, Suffix, Contains].filter((text) => text !== "");
-    if (texts.length + Number(one.Present) !== 1)
+    if (texts.length + Number(one.Present) !== 1) {
       yield `${errorPrefix}[${at}] should only contain one of ${Contains === "" ? "" : "Contains, "}${matchTypes}`;
-    if (one.IgnoreCase === true && (one.Present || Regex !== ""))
+    }
+    if (one.IgnoreCase === true && (one.Present || Regex !== "")) {
       yield `${errorPrefix}[${at}] should set one of Exact, Prefix, Suffix, or Contains when using IgnoreCase`;
+    }
   }
 }
 

@@ -68,8 +68,9 @@ export function* intentionProblems(entry: ServiceIntentions, writer: IntentionWr
     const errorPrefix = `Sources[${at}]`;
     yield* sourceProblems(source, { path: errorPrefix, isForAll: entry.Name === anyService, writer });
     const namespace = sourceNamespace(entry, source);
-    if (namespace === anyService && source.Name !== anyService)
+    if (namespace === anyService && source.Name !== anyService) {
       yield `${errorPrefix}.Name: exact value cannot follow wildcard namespace`;
+    }
     const name = `${source.Peer === "" ? "" : `peer(${quoteGo(source.Peer)}) `}${quoteGo(qualify(namespace, source.Name))}`;
     if (seen.has(name)) yield `${errorPrefix} defines ${name} more than once`;
     seen.add(name);
@@ -77,8 +78,9 @@ export function* intentionProblems(entry: ServiceIntentions, writer: IntentionWr
 }
 
 function* wildcardProblems(name: string, peer = ""): Problems {
-  if (name !== anyService && name.includes("*"))
+  if (name !== anyService && name.includes("*")) {
     yield "Name: wildcard character '*' cannot be used with partial values";
+  }
   if (peer.includes("*")) yield "Peer: cannot use wildcard '*' in peer";
 }
 
@@ -102,25 +104,32 @@ function* sourceProblems(
 ): Problems {
   const permissions = source.Permissions ?? [];
   if (source.Name === "") yield `${errorPrefix}.Name is required`;
-  if (source.SamenessGroup !== "")
+  if (source.SamenessGroup !== "") {
     yield `${errorPrefix}.SamenessGroup: Sameness groups are a Consul Enterprise feature. `;
+  }
   for (const problem of wildcardProblems(source.Name, source.Peer)) yield `${errorPrefix}.${problem}`;
-  if (Buffer.byteLength(source.Description) > descriptionLengthMax)
+  if (Buffer.byteLength(source.Description) > descriptionLengthMax) {
     yield `${errorPrefix}.Description exceeds maximum length ${descriptionLengthMax}`;
+  }
   if (writer === "legacy") {
     if (source.Peer !== "") yield `${errorPrefix}.Peer cannot be set by legacy intentions`;
     for (const problem of metaProblems(source.LegacyMeta)) yield `${errorPrefix}.${problem}`;
-  } else if (Object.keys(source.LegacyMeta ?? {}).length > 0)
+  } else if (Object.keys(source.LegacyMeta ?? {}).length > 0) {
     yield `${errorPrefix}.LegacyMeta must be omitted`;
-  if (permissions.length === 0 && !isDecision(source.Action))
+  }
+  if (permissions.length === 0 && !isDecision(source.Action)) {
     yield `${errorPrefix}.Action must be set to 'allow' or 'deny'`;
-  if (permissions.length > 0 && source.Action !== "")
+  }
+  if (permissions.length > 0 && source.Action !== "") {
     yield `${errorPrefix}.Action must be omitted if Permissions are specified`;
-  if (permissions.length > 0 && isForAll)
+  }
+  if (permissions.length > 0 && isForAll) {
     yield `${errorPrefix}.Permissions cannot be specified on intentions with wildcarded destinations`;
+  }
   if (source.Type !== "consul") yield `${errorPrefix}.Type must be set to 'consul'`;
-  for (const [at, one] of permissions.entries())
+  for (const [at, one] of permissions.entries()) {
     yield* permissionProblems(one, `${errorPrefix}.Permissions[${at}]`);
+  }
 }
 
 function* permissionProblems({ Action, HTTP: http, JWT }: IntentionPermission, start: string): Problems {
@@ -134,7 +143,8 @@ function* permissionProblems({ Action, HTTP: http, JWT }: IntentionPermission, s
   yield* namedProblems(http.Header, `${errorPrefix}.Header`, headerMatchTypes);
   yield* methodProblems(http.Methods, `${errorPrefix}.`);
   const paths = http.PathExact + http.PathPrefix + http.PathRegex;
-  if (paths === "" && (http.Header ?? []).length + (http.Methods ?? []).length === 0)
+  if (paths === "" && (http.Header ?? []).length + (http.Methods ?? []).length === 0) {
     yield `${errorPrefix} should not be empty`;
+  }
   yield* tokenProblems(JWT);
 }

@@ -25,37 +25,45 @@ function* keySetProblems({ Local: local, Remote: remote }: JSONWebKeySet): Probl
   if (countOf([local, remote]) !== 1) yield "must specify exactly one of Local or Remote JSON Web key set";
   if (remote !== null) yield* remoteProblems(remote);
   if (local === null) return;
-  if (countOf([local.JWKS, local.Filename]) !== 1)
+  if (countOf([local.JWKS, local.Filename]) !== 1) {
     yield "must specify exactly one of String or filename for local keyset";
-  if (!/^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/u.test(local.JWKS) || local.JWKS.includes("_"))
+  }
+  if (!/^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/u.test(local.JWKS) || local.JWKS.includes("_")) {
     yield "JWKS must be valid base64 encoded string";
+  }
 }
 
 const discoveryTypes: readonly string[] = ["", "STRICT_DNS", "STATIC", "LOGICAL_DNS", "EDS", "ORIGINAL_DST"];
 
 function* remoteProblems({ URI, RetryPolicy, JWKSCluster: cluster }: RemoteJWKS): Problems {
   if (URI === "") yield "Remote JWKS URI is required";
-  if (!URL.canParse(URI) && !URI.startsWith("/"))
+  if (!URL.canParse(URI) && !URI.startsWith("/")) {
     yield `Remote JWKS URI is invalid: parse ${quoteGo(URI)}: invalid URI for request, uri: ${URI}`;
+  }
   const backoff = RetryPolicy?.RetryPolicyBackOff ?? null;
-  if (backoff !== null && backoff.MaxInterval !== 0 && backoff.BaseInterval > backoff.MaxInterval)
+  if (backoff !== null && backoff.MaxInterval !== 0 && backoff.BaseInterval > backoff.MaxInterval) {
     yield "retry policy backoff's MaxInterval should be greater or equal to BaseInterval";
+  }
   if (cluster === null) return;
-  if (!discoveryTypes.includes(cluster.DiscoveryType))
+  if (!discoveryTypes.includes(cluster.DiscoveryType)) {
     yield `unsupported jwks cluster discovery type: ${quoteGo(cluster.DiscoveryType)}`;
+  }
   const trust = cluster.TLSCertificates;
   if (trust === null) return;
   const start = "must specify exactly one of:";
-  if (countOf([trust.CaCertificateProviderInstance, trust.TrustedCA]) !== 1)
+  if (countOf([trust.CaCertificateProviderInstance, trust.TrustedCA]) !== 1) {
     yield `${start} CaCertificateProviderInstance or TrustedCA for JKWS' TLSCertificates`;
+  }
   const ca = trust.TrustedCA;
-  if (ca !== null && countOf([ca.Filename, ca.EnvironmentVariable, ca.InlineString, ca.InlineBytes]) !== 1)
+  if (ca !== null && countOf([ca.Filename, ca.EnvironmentVariable, ca.InlineString, ca.InlineBytes]) !== 1) {
     yield `${start} Filename, EnvironmentVariable, InlineString or InlineBytes for JWKS' TrustedCA`;
+  }
 }
 
 function* locationProblems({ Header, QueryParam, Cookie }: JWTLocation): Problems {
-  if (countOf([Header, QueryParam, Cookie]) !== 1)
+  if (countOf([Header, QueryParam, Cookie]) !== 1) {
     yield "must set exactly one of: JWT location header, query param or cookie";
+  }
   if (Header?.Name === "") yield "JWT location header name must be specified";
   if (Cookie?.Name === "") yield "JWT location cookie name must be specified";
   if (QueryParam?.Name === "") yield "JWT location query param name must be specified";

@@ -16,10 +16,12 @@ export function* metaProblems(meta: Readonly<Record<string, string>> | null): Pr
   const pairs = Object.entries(meta ?? {});
   if (pairs.length > pairsMax) yield `Meta exceeds maximum element count ${pairsMax}`;
   for (const [key, value] of pairs) {
-    if (Buffer.byteLength(key) > keyLengthMax)
+    if (Buffer.byteLength(key) > keyLengthMax) {
       yield `Meta key ${quoteGo(key)} exceeds maximum length ${keyLengthMax}`;
-    if (Buffer.byteLength(value) > valueLengthMax)
+    }
+    if (Buffer.byteLength(value) > valueLengthMax) {
       yield `Meta value for key ${quoteGo(key)} exceeds maximum length ${valueLengthMax}`;
+    }
   }
 }
 

@@ -9,8 +9,9 @@ const tokensMax = 2 ** 32 - 1;
 
 /** `null` and 0 leave Envoy's default of 60 KiB. */
 export function* headerSizeProblems(sizeKb: number | null): Problems {
-  if (sizeKb !== null && (sizeKb < 0 || sizeKb > headersKbMax))
+  if (sizeKb !== null && (sizeKb < 0 || sizeKb > headersKbMax)) {
     yield `MaxRequestHeadersKB must be between 0 and ${headersKbMax}, not ${sizeKb}`;
+  }
 }
 
 export function* rateLimitProblems(limits: RateLimits | null): Problems {
@@ -19,8 +20,9 @@ export function* rateLimitProblems(limits: RateLimits | null): Problems {
   yield* rateProblems(limits.InstanceLevel, where);
   for (const [at, route] of (limits.InstanceLevel.Routes ?? []).entries()) {
     const errorPrefix = `${where}.Routes[${at}]`;
-    if (route.PathExact + route.PathPrefix + route.PathRegex === "")
+    if (route.PathExact + route.PathPrefix + route.PathRegex === "") {
       yield `${errorPrefix} must contain one of PathExact, PathPrefix, or PathRegex`;
+    }
     yield* pathProblems(route, errorPrefix, ".");
     yield* regexProblems(route.PathRegex, `${errorPrefix}.PathRegex`);
     if (route.RequestsPerSecond === 0) yield `${errorPrefix}.RequestsPerSecond must be greater than 0`;
@@ -29,11 +31,14 @@ export function* rateLimitProblems(limits: RateLimits | null): Problems {
 }
 
 export function* rateProblems(rate: RequestRate, errorPrefix: string): Problems {
-  for (const name of ["RequestsPerSecond", "RequestsMaxBurst"] as const)
-    if (rate[name] < 0 || rate[name] > tokensMax)
+  for (const name of ["RequestsPerSecond", "RequestsMaxBurst"] as const) {
+    if (rate[name] < 0 || rate[name] > tokensMax) {
       yield `${errorPrefix}.${name} must be between 0 and ${tokensMax}`;
-  if (rate.RequestsPerSecond === 0 && rate.RequestsMaxBurst > 0)
+    }
+  }
+  if (rate.RequestsPerSecond === 0 && rate.RequestsMaxBurst > 0) {
     yield `${errorPrefix}.RequestsPerSecond must be greater than 0 if RequestsMaxBurst is set`;
+  }
 }
 
 /** Envoy would reject the whole route configuration, which also carries the intentions. */

@@ -19,8 +19,9 @@ export function* resolverProblems(entry: ServiceResolver): Problems {
   yield* asMultiError(metaProblems(entry.Meta));
   yield* subsetProblems(entry);
   const isSubset: IsSubset = (name) => Object.hasOwn(entry.Subsets ?? {}, name);
-  if (entry.DefaultSubset !== "" && !isSubset(entry.DefaultSubset))
+  if (entry.DefaultSubset !== "" && !isSubset(entry.DefaultSubset)) {
     yield `DefaultSubset ${quoteGo(entry.DefaultSubset)} is not a valid subset`;
+  }
   if ((entry.PrioritizeByLocality?.Mode ?? "") !== "") yield localityRefusal;
   const failovers = Object.entries(entry.Failover ?? {});
   if (entry.Redirect !== null) {
@@ -28,10 +29,12 @@ export function* resolverProblems(entry: ServiceResolver): Problems {
     if (failovers.length > 0) yield "Redirect and Failover cannot both be set";
     yield* redirectProblems(entry.Redirect, entry.Name, isSubset);
   }
-  for (const [subset, failover] of failovers)
+  for (const [subset, failover] of failovers) {
     yield* failoverProblems(failover, { subset, name: entry.Name, isSubset });
-  for (const name of ["ConnectTimeout", "RequestTimeout"] as const)
+  }
+  for (const name of ["ConnectTimeout", "RequestTimeout"] as const) {
     if (entry[name] < 0) yield `Bad ${name} '${renderDuration(entry[name])}', must be >= 0`;
+  }
   if (entry.LoadBalancer !== null) yield* balancerProblems(entry.LoadBalancer);
 }
 
@@ -79,8 +82,9 @@ function* redirectProblems(redirect: ServiceResolverRedirect, name: string, isSu
   if (Peer !== "" && Datacenter !== "") yield "Redirect.Peer cannot be set with Redirect.Datacenter";
   if (Service === "" && ServiceSubset !== "") yield "Redirect.ServiceSubset defined without Redirect.Service";
   if (Service === "" && Peer !== "") yield "Redirect.Peer defined without Redirect.Service";
-  if (ServiceSubset !== "" && Service === name && redirect.Namespace === "" && !isSubset(ServiceSubset))
+  if (ServiceSubset !== "" && Service === name && redirect.Namespace === "" && !isSubset(ServiceSubset)) {
     yield `Redirect.ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
+  }
 }
 
 function* failoverProblems(
@@ -97,15 +101,17 @@ function* failoverProblems(
     const fieldList = "Service, ServiceSubset, Namespace, Targets, SamenessGroup, or Datacenters";
     yield `${errorPrefix}: one of ${fieldList} is required`;
   }
-  if ((failover.Policy?.Mode ?? "") !== "")
+  if ((failover.Policy?.Mode ?? "") !== "") {
     yield `${errorPrefix}: Setting failover policies requires Consul Enterprise`;
+  }
   if (
     ServiceSubset !== "" &&
     (Service === "" || Service === name) &&
     failover.Namespace === "" &&
     !isSubset(ServiceSubset)
-  )
+  ) {
     yield `${errorPrefix}: ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(Service)}`;
+  }
   if (targets.length > 0) {
     if (datacenters.length > 0) yield `${errorPrefix}: Targets cannot be set with Datacenters`;
     if (ServiceSubset !== "") yield `${errorPrefix}: Targets cannot be set with ServiceSubset`;
@@ -114,12 +120,14 @@ function* failoverProblems(
   for (const [at, target] of targets.entries()) {
     const start = `${errorPrefix}.Targets[${at}]: `;
     yield* first(enterpriseProblems(target), start);
-    if (target.Peer !== "" && target.ServiceSubset !== "")
+    if (target.Peer !== "" && target.ServiceSubset !== "") {
       yield `${start}Peer cannot be set with ServiceSubset`;
+    }
     if (target.Peer !== "" && target.Datacenter !== "") yield `${start}Peer cannot be set with Datacenter`;
     const isOwn = (target.Service === "" || target.Service === name) && target.Namespace === "";
-    if (target.ServiceSubset !== "" && isOwn && !isSubset(target.ServiceSubset))
+    if (target.ServiceSubset !== "" && isOwn && !isSubset(target.ServiceSubset)) {
       yield `${start}ServiceSubset ${quoteGo(target.ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
+    }
   }
   if (datacenters.includes("")) yield `${errorPrefix}.Datacenters: found empty datacenter`;
 }
@@ -131,28 +139,35 @@ function* balancerProblems(balancer: LoadBalancer): Problems {
   const policy = quoteGo(balancer.Policy);
   if (!policies.includes(balancer.Policy)) yield `Bad LoadBalancer policy: ${policy} is not supported`;
   const odd = `specified for incompatible load balancing policy ${policy}`;
-  if (balancer.Policy !== "ring_hash" && balancer.RingHashConfig !== null)
+  if (balancer.Policy !== "ring_hash" && balancer.RingHashConfig !== null) {
     yield `Bad LoadBalancer configuration. RingHashConfig ${odd}`;
-  if (balancer.Policy !== "least_request" && balancer.LeastRequestConfig !== null)
+  }
+  if (balancer.Policy !== "least_request" && balancer.LeastRequestConfig !== null) {
     yield `Bad LoadBalancer configuration. LeastRequestConfig ${odd}`;
+  }
   const rules = balancer.HashPolicies ?? [];
-  if (rules.length > 0 && !hashing.includes(balancer.Policy))
+  if (rules.length > 0 && !hashing.includes(balancer.Policy)) {
     yield `Bad LoadBalancer configuration: HashPolicies specified for non-hash-based Policy: ${policy}`;
-  for (const [at, rule] of rules.entries())
+  }
+  for (const [at, rule] of rules.entries()) {
     yield* first(hashProblems(rule), `Bad LoadBalancer HashPolicy[${at}]: `);
+  }
 }
 
 function* hashProblems(rule: NonNullable<LoadBalancer["HashPolicies"]>[number]): Problems {
   const field = quoteGo(rule.Field);
-  if (!["", "cookie", "header", "query_parameter"].includes(rule.Field))
+  if (!["", "cookie", "header", "query_parameter"].includes(rule.Field)) {
     yield `${field} is not a supported field`;
-  if (rule.SourceIP && rule.Field !== "")
+  }
+  if (rule.SourceIP && rule.Field !== "") {
     yield `A single hash policy cannot hash both a source address and a ${field}`;
+  }
   if (rule.SourceIP && rule.FieldValue !== "") yield "A FieldValue cannot be specified when hashing SourceIP";
   if (rule.Field !== "" && rule.FieldValue === "") yield `Field ${field} was specified without a FieldValue`;
   if (rule.FieldValue !== "" && rule.Field === "") yield "FieldValue requires a Field to apply to";
   if (rule.CookieConfig === null) return;
   if (rule.Field !== "cookie") yield `cookie_config provided for ${field}`;
-  if (rule.CookieConfig.Session && rule.CookieConfig.TTL !== 0)
+  if (rule.CookieConfig.Session && rule.CookieConfig.TTL !== 0) {
     yield "a session cookie cannot have an associated TTL";
+  }
 }

@@ -51,8 +51,9 @@ function* routeProblems(
   }
   if (destination === null) return;
   const hasPrefix = http !== null && http.PathExact + http.PathPrefix !== "";
-  if (destination.PrefixRewrite !== "" && !hasPrefix)
+  if (destination.PrefixRewrite !== "" && !hasPrefix) {
     yield `${errorPrefix} cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix`;
+  }
   yield* retryConditionProblems(destination.RetryOn, errorPrefix);
 }
 
@@ -96,8 +97,9 @@ export function* splitterProblems(entry: ServiceSplitter): Problems {
     if (seen.has(target)) yield `split destination occurs more than once: ${target}`;
     seen.add(target);
   }
-  for (const [at, { Weight }] of splits.entries())
+  for (const [at, { Weight }] of splits.entries()) {
     if (Weight < 0) yield `Splits[${at}] has the negative weight ${Weight}`;
+  }
   const sum = splits.reduce((total, { Weight }) => total + hundredths(Weight), 0);
   if (sum !== totalWeight) yield `the sum of all split weights must be 100, not ${(sum / 100).toFixed(6)}`;
 }
