@@ -11,6 +11,12 @@ export interface BlockingRequest {
   readonly MaxQueryTime?: number;
 }
 
+/**
+ * The `MaxQueryTime` of a query that must not block, since 0 selects the default wait. It is also a signal between
+ * agents: a follower passes such a query to the leader, unless it is stale.
+ */
+export const shortestWaitNs = 1;
+
 /** After a shorter time, the server still applies its own limits, which may differ from this agent's. */
 const limitedAfterMs = 2_000;
 
@@ -30,5 +36,5 @@ export function withWaitSpent<Q>(request: Q, spentMs: number, limits: WaitLimits
   const isLimited = limits !== undefined && MinQueryIndex > 0 && spentMs >= limitedAfterMs;
   const waitNs = isLimited ? queryWaitMs({ MaxQueryTime }, limits) * millisecondNs : MaxQueryTime;
   if (waitNs <= 0) return request;
-  return { ...request, MaxQueryTime: Math.max(1, Math.round(waitNs - spentMs * millisecondNs)) };
+  return { ...request, MaxQueryTime: Math.max(shortestWaitNs, Math.round(waitNs - spentMs * millisecondNs)) };
 }

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { secondNs } from "../lib/duration.ts";
-import { withWaitSpent, type WaitLimits } from "../domain/wait-spent.ts";
+import { withWaitSpent, type WaitLimits, shortestWaitNs } from "../domain/wait-spent.ts";
 import type { ReadRequest } from "./replica-reads.ts";
 
 /** Not 0, so that a caller that never lowers its index does not spin. */
@@ -60,7 +60,7 @@ export class IndexVerifier {
     // Only the leader can tell a server that lags from a rebuilt one. A stale read must work without it.
     const current =
       AllowStale && indexOf(reply) < MinQueryIndex
-        ? await send({ ...request, AllowStale: false, MaxQueryTime: 1 }).catch(() => undefined)
+        ? await send({ ...request, AllowStale: false, MaxQueryTime: shortestWaitNs }).catch(() => undefined)
         : reply;
     if (current !== undefined && indexOf(current) !== MinQueryIndex) return current;
     return send(withWaitSpent(request, this.#clock.monotonicMs() - startMs, this.#limits));

@@ -9,7 +9,7 @@ import { moveJitterMs } from "../wire/rpc/freshness.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import { isIdempotent, type RpcMethod } from "../wire/rpc/method.ts";
-import { withWaitSpent } from "../domain/wait-spent.ts";
+import { withWaitSpent, shortestWaitNs } from "../domain/wait-spent.ts";
 import { isServerFailure } from "../wire/rpc/error-text.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
@@ -84,7 +84,7 @@ export async function readStale<Q, R>(deps: ReplicaReadDeps, read: StaleRead<Q, 
   const { Index = MinQueryIndex } = (reply ?? {}) as ReadReply;
   if (Index >= MinQueryIndex || read.signal?.aborted === true) return reply;
   // The leader's index is lower too only after a restore, which the client must see.
-  return sendToVoters({ ...request, AllowStale: false, MaxQueryTime: 1 });
+  return sendToVoters({ ...request, AllowStale: false, MaxQueryTime: shortestWaitNs });
 }
 
 /** Returns `undefined` if there is no healthy replica, or if it fails or lags. */

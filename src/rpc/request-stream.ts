@@ -7,7 +7,7 @@
  */
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import * as codes from "../domain/errors/codes.ts";
-import { isBlocking } from "../domain/wait-spent.ts";
+import { isBlocking, shortestWaitNs } from "../domain/wait-spent.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -485,5 +485,5 @@ export class RequestStream {
 /** A query that has timed out would block again, past its caller's deadline, and hold the budget meanwhile. */
 function withoutWait(request: unknown): unknown {
   const canBlock = typeof request === "object" && request !== null && "MaxQueryTime" in request;
-  return canBlock ? { ...request, MaxQueryTime: 1 } : request;
+  return canBlock ? { ...request, MaxQueryTime: shortestWaitNs } : request;
 }

@@ -1,4 +1,5 @@
 /** Reads one subscriber's changes and snapshots from the servers. See docs/internals/streams.md. */
+import { shortestWaitNs } from "../../domain/wait-spent.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode, isUnknownMethod } from "../../domain/errors/match.ts";
 import { streamProgressTimeoutMs } from "../../domain/watches/stream-limits.ts";
@@ -42,7 +43,7 @@ export async function readStream(deps: SourceDeps, request: StreamRequest): Prom
   if (!isOutdated(reply, request)) return reply;
   reply.rest?.cancel();
   // Waits for an election like any read, and fails without a leader.
-  return readOnce(deps, { ...request, AllowStale: false, MaxQueryTime: 1 });
+  return readOnce(deps, { ...request, AllowStale: false, MaxQueryTime: shortestWaitNs });
 }
 
 async function readOnce(deps: SourceDeps, request: StreamRequest): Promise<SourceReply> {

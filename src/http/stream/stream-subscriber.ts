@@ -1,4 +1,5 @@
 /** One stream subscriber: long-polls a server for changes and watches user events. */
+import { shortestWaitNs } from "../../domain/wait-spent.ts";
 import { type SlicedWork, bytesPerYield } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { UserEvent } from "../../agent/events.ts";
@@ -94,7 +95,7 @@ export class StreamSubscriber {
     if (read === undefined) return undefined;
     // A resuming client gets an immediate reply, so it knows that it is connected even if nothing changed.
     const resumes = start !== undefined && start.index > 0;
-    this.#reply = await read(resumes ? { ...this.#resume(), MaxQueryTime: 1 } : {});
+    this.#reply = await read(resumes ? { ...this.#resume(), MaxQueryTime: shortestWaitNs } : {});
     return this.#reply;
   }
 
@@ -150,7 +151,7 @@ export class StreamSubscriber {
   /** Reports whether the next changes have left the change log. Otherwise saves the reply for the next iteration. */
   async #isBehind(): Promise<boolean> {
     if (this.#deps.read === undefined) return false;
-    const next = await this.#poll({ MaxQueryTime: 1 });
+    const next = await this.#poll({ MaxQueryTime: shortestWaitNs });
     if (next.kind === "reply" && next.reply.IsLate) {
       next.reply.rest?.cancel();
       return true;

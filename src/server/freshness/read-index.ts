@@ -7,7 +7,7 @@
  * request only until it is sent.
  */
 import { isUnknownMethod } from "../../domain/errors/match.ts";
-import { isBlocking, withWaitSpent } from "../../domain/wait-spent.ts";
+import { isBlocking, withWaitSpent, shortestWaitNs } from "../../domain/wait-spent.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { serversFormQuorum } from "../../ports/consensus.ts";
 import { healthServiceNodes } from "../../wire/rpc/methods.ts";
@@ -49,7 +49,7 @@ export class ReadIndex {
     if (method.name !== healthServiceNodes.name || !isBlocking(request)) return false;
     const { AllowStale, RequireConsistent, MaxQueryTime } = request as ReadOptions;
     // With the shortest wait, an agent asks for the leader's own result.
-    return !AllowStale && !RequireConsistent && MaxQueryTime !== 1 && this.#isUsable();
+    return !AllowStale && !RequireConsistent && MaxQueryTime !== shortestWaitNs && this.#isUsable();
   }
 
   /** Resolves with the rest of the call. Without `hasReadIndex`, it must be forwarded. */

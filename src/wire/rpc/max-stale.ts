@@ -1,4 +1,5 @@
 /** Enforces `MaxStaleDuration`, which Consul's servers ignore. */
+import { shortestWaitNs } from "../../domain/wait-spent.ts";
 import type { RetainedReply } from "./dependency.ts";
 import type { Rpc, RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
@@ -21,7 +22,7 @@ export function exceedsMaxStale(request: unknown, reply: unknown): boolean {
 
 /** Returns the request that replaces a reply that is too stale. A blocking query has had its wait. */
 export function toLeaderRead<Q>(request: Q): Q {
-  return { ...request, AllowStale: false, MaxStaleDuration: 0, MaxQueryTime: 1 };
+  return { ...request, AllowStale: false, MaxStaleDuration: 0, MaxQueryTime: shortestWaitNs };
 }
 
 /** Returns an `Rpc` that repeats a read at the leader if its reply is too stale. */
