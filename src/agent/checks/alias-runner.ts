@@ -13,6 +13,7 @@ import { catalogNodeServices, healthNodeChecks } from "../../wire/rpc/methods.ts
 import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
+import type { PollResult } from "./poll.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
 import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
@@ -112,7 +113,7 @@ class LocalAlias implements CheckRunner {
     const checks = [...state.checksOf(target, true), ...this.#followDrain()];
     const result = aliasStatus(checks, { serviceId, node: "", exists, ownNode });
     this.#timer = clock.after(refreshMs, () => this.#evaluate());
-    state.updateCheck(checkId, result.status, result.output);
+    report(this.#deps, this.#options, result);
   }
 }
 
@@ -163,7 +164,7 @@ class RemoteAlias implements CheckRunner {
     if (this.#abort.signal.aborted) return;
     const ownNode = state.check(checkId)?.Node ?? "";
     const result = aliasStatus(checks, { serviceId, node, exists, ownNode });
-    state.updateCheck(checkId, result.status, result.output);
+    report(this.#deps, this.#options, result);
   }
 
   /** Tolerates a single failure. Returns the delay before the retry. */
@@ -171,7 +172,7 @@ class RemoteAlias implements CheckRunner {
     // An agent that has yet to join knows nothing that would replace the result from before its restart.
     if (this.#index === 0 && hasCode(error, noServers)) return backoff.firstMs;
     const output = `Failure checking aliased node or service: ${messageOf(error)}`;
-    if (retry > 0) this.#deps.state.updateCheck(this.#options.checkId, "critical", output);
+    if (retry > 0) report(this.#deps, this.#options, { status: "critical", output });
     return backoffMs(backoff, retry);
   }
 
@@ -193,6 +194,16 @@ class RemoteAlias implements CheckRunner {
       return true; // The main query reports failures.
     }
   }
+}
+
+/** Stores a result, and logs a change to a failing status. */
+function report({ state, log }: RunnerDeps, { checkId }: AliasOptions, { status, output }: PollResult): void {
+  if (status !== "passing" && status !== state.check(checkId)?.Status) {
+    // The output of the aliased check may hold secrets.
+    log.warn(`Check is now ${status}`, { check: checkId, error: output.replace(/(?<=" failing): .*/su, "") });
+  }
+
+  state.updateCheck(checkId, status, output);
 }
 
 interface AliasTarget {

@@ -9,7 +9,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { CheckIo, DockerReply, DockerRequest } from "./io.ts";
 import { capturedText, plainText } from "./poll-runner.ts";
-import type { Poll } from "./poll.ts";
+import { exitResult, type Poll } from "./poll.ts";
 
 /** Consul has no timeout, but a hung container must not block its check forever. */
 const timeoutDefaultMs = 30_000;
@@ -22,8 +22,7 @@ export function dockerPoll(io: CheckIo, check: CheckType, outputBytesMax: number
     const id = await exec.create(check.ScriptArgs ?? [], signal);
     const output = await exec.start(id, signal);
     const code = await exec.exitCode(id, signal);
-    const status = code === 0 ? "passing" : code === 1 ? "warning" : "critical";
-    return { status, output: capturedText(output) };
+    return exitResult(code, capturedText(output));
   };
 }
 

@@ -5,7 +5,7 @@ import type { CapturedOutput } from "../../lib/collections/tail-buffer.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { redactPassword } from "../../wire/http/client-url.ts";
 import type { CheckIo, CommandResult } from "./io.ts";
-import { networkTimeoutMs, type Poll, type PollResult } from "./poll.ts";
+import { exitResult, failureReason, networkTimeoutMs, type Poll, type PollResult } from "./poll.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
 import type { StatusCounter } from "./status-counter.ts";
 
@@ -52,17 +52,23 @@ export class PollRunner implements CheckRunner {
   }
 
   /** Uses Consul's messages, which operators search for. An unchanged status is logged at debug level. */
-  #log(result: string, status: string | undefined): void {
+  #log(polled: PollResult, status: string | undefined): void {
     const { log } = this.#deps;
     const { checkId } = this.#options;
-    const about = { check: checkId, status: result };
+    const result = polled.status;
+    const reason = result === "passing" ? {} : { error: failureReason(polled) };
+
     if (status === undefined) {
       const what = result === "critical" ? "failed" : "passed";
       const threshold = result === "critical" ? "warning/failure" : "success";
-      log.warn(`Check ${what} but has not reached ${threshold} threshold`, about);
+      log.warn(`Check ${what} but has not reached ${threshold} threshold`, {
+        check: checkId,
+        status: result,
+        ...reason,
+      });
     } else if (status === "passing" || status === this.#loggedStatus) {
-      log.debug("Check status updated", { check: checkId, status });
-    } else log.warn(`Check is now ${status}`, { check: checkId });
+      log.debug("Check status updated", { check: checkId, status, ...reason });
+    } else log.warn(`Check is now ${status}`, { check: checkId, ...reason });
     this.#loggedStatus = status;
   }
 
@@ -88,7 +94,7 @@ export class PollRunner implements CheckRunner {
       return;
     }
     const status = result.final === true ? result.status : counter.next(result.status);
-    this.#log(result.status, status);
+    this.#log(result, status);
     if (status !== undefined) this.#deps.state.updateCheck(checkId, status, result.output);
     this.#onResult();
     if (result.rest !== undefined) {
@@ -121,7 +127,7 @@ export function httpPoll(io: CheckIo, check: CheckType, outputBytesMax: number):
     const statusLine = `${status} ${statusText}`.trim();
     const text = `HTTP ${method} ${redactPassword(url)}: ${statusLine} Output: ${decodeOutput(output.tail)}`;
     if (status >= 200 && status <= 299) return { status: "passing", output: text };
-    return { status: status === 429 ? "warning" : "critical", output: text };
+    return { status: status === 429 ? "warning" : "critical", output: text, reason: `HTTP status ${status}` };
   };
 }
 
@@ -158,10 +164,9 @@ export function scriptPoll(io: CheckIo, check: CheckType, outputBytesMax: number
     if (timedOut) {
       const late = `Timed out (${renderDuration(timeoutMs * millisecondNs)}) running check`;
       const fullOutput = text === "" ? late : `${late}\n\n${text}`;
-      return { status: "critical", output: fullOutput, final: true, rest: gone };
+      return { status: "critical", output: fullOutput, reason: late, final: true, rest: gone };
     }
-    if (exitCode === 0) return { status: "passing", output: text };
-    return { status: exitCode === 1 ? "warning" : "critical", output: text };
+    return exitResult(exitCode, text);
   };
 }
 

@@ -8,6 +8,8 @@ const timeoutDefaultMs = 10_000;
 export interface PollResult {
   readonly status: string;
   readonly output: string;
+  /** Replaces `output` in the log. Required if that has a response body or what a program printed. */
+  readonly reason?: string;
   readonly final?: boolean;
   /** Resolves when leftover work ends. The next probe waits for it, so that probes do not pile up. */
   readonly rest?: Promise<void> | undefined;
@@ -17,4 +19,23 @@ export type Poll = (signal: AbortSignal) => Promise<PollResult>;
 /** Returns the timeout of a network probe, which is independent of the interval. */
 export function networkTimeoutMs(check: CheckType): number {
   return check.Timeout > 0 ? check.Timeout / millisecondNs : timeoutDefaultMs;
+}
+
+const reasonLengthMax = 512;
+/** Errors quote URLs and the peer's bytes. gRPC's `desc = "…"` quotes another error, which the group captures. */
+const quotedText = /desc = "([^"]*)"$|"(?:[^"\\]|\\.)*"?/gsu;
+
+/** Returns why a probe failed, for the log. Omits quoted text, since any part of a URL or header can be a secret. */
+export function failureReason({ output, reason = output }: PollResult): string {
+  return reason
+    .replaceAll(quotedText, (_all, inner?: string) => inner ?? "[hidden]")
+    .slice(0, reasonLengthMax);
+}
+
+/** Exit code 0 passes, 1 warns, everything else is critical. */
+export function exitResult(exitCode: number | undefined, output: string): PollResult {
+  if (exitCode === 0) return { status: "passing", output };
+
+  const reason = exitCode === undefined ? "ended by a signal" : `exit code ${exitCode}`;
+  return { status: exitCode === 1 ? "warning" : "critical", output, reason };
 }

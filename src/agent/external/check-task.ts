@@ -7,7 +7,7 @@ import type { ExternalProbe } from "../../wire/external/assignment.ts";
 import { refusedAddressText } from "../../wire/external/networks.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
-import type { PollResult } from "../checks/poll.ts";
+import { failureReason, type PollResult } from "../checks/poll.ts";
 import type { MonitorDeps } from "./deps.ts";
 import { externalPoll } from "./probes.ts";
 
@@ -47,6 +47,12 @@ export class CheckTask {
   /** The latest known row. */
   get check(): HealthCheck {
     return this.#check;
+  }
+
+  /** Reason of the latest result for the log, unless it passes. */
+  get failure(): string | undefined {
+    const result = this.#result;
+    return result === undefined || result.status === "passing" ? undefined : failureReason(result);
   }
 
   stop(): void {
@@ -115,11 +121,11 @@ export class CheckTask {
     const intervalMs = Math.max(intervalMinMs, givenMs > 0 ? givenMs : intervalDefaultMs);
     await pause(clock, random(Math.ceil(Math.min(intervalMs, firstDelayMaxMs))), signal);
     while (!signal.aborted) {
-      const { status, output } = await poll(signal).catch((error: unknown) => ({
+      const result = await poll(signal).catch((error: unknown) => ({
         status: "critical",
         output: messageOf(error),
       }));
-      this.#record({ status, output: output.slice(0, 2 * outputBytesMax).toWellFormed() });
+      this.#record({ ...result, output: result.output.slice(0, 2 * outputBytesMax).toWellFormed() });
       await pause(clock, intervalMs, signal);
     }
   }

@@ -16,6 +16,7 @@ class World extends LeaseWorld {
   readonly down = new Set<string>();
   /** The monitors that probed each target. */
   readonly probes = new Map<string, Set<string>>();
+  readonly logged: object[] = [];
 
   async monitor(
     nodeName: string,
@@ -35,7 +36,11 @@ class World extends LeaseWorld {
     const stop = new AbortController();
     const config = { ...defaults, ...settings };
     const { rpc, clock } = this;
-    const rest = { log: silentLog, metrics: noMetrics, outputBytesMax: 4096, outputIntervalMs: 300_000 };
+    const log = {
+      ...silentLog,
+      info: (message: string, fields?: object) => void this.logged.push({ message, ...fields }),
+    };
+    const rest = { log, metrics: noMetrics, outputBytesMax: 4096, outputIntervalMs: 300_000 };
     const local = { config, nodeName, datacenter: "dc1", token: () => token, rpc, io, icmp, clock };
     void runMonitor({ ...local, ...rest, resolve: async (host) => [host], random: () => 0 }, stop.signal);
     return stop;
@@ -99,6 +104,13 @@ test("results are written in one batch, only when they change, and again after a
   world.down.add("x:80").add("y:80");
   await world.owners();
   expect([world.check("y", "c")?.Status, world.lastIndex]).toEqual(["critical", lastIndex + 1]);
+  expect(world.logged).toContainEqual({ message: "external check is now passing", node: "y", check: "c" });
+  expect(world.logged).toContainEqual({
+    message: "external check is now critical",
+    node: "y",
+    check: "c",
+    error: "i/o timeout",
+  });
   world.down.clear();
   await world.owners();
   await world.external("x");

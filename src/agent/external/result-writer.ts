@@ -72,7 +72,10 @@ export class ResultWriter {
       const about = { node: row.Node, check: row.CheckID };
       this.denied.delete(task);
       task.written(row);
-      if (row.Status !== before.Status) log.info(`external check is now ${row.Status}`, about);
+      if (row.Status !== before.Status) {
+        const error = task.failure;
+        log.info(`external check is now ${row.Status}`, error === undefined ? about : { ...about, error });
+      }
       if (ops.length === 1) continue;
       task.discard();
       log.info(

@@ -78,7 +78,11 @@ describe("Docker checks", () => {
     { code: 1, status: "warning" },
     { code: 2, status: "critical" },
   ])("exit code $code is $status", async ({ code, status }) => {
-    expect(await poll("web", code)).toEqual({ status, output: "0123456789" });
+    expect(await poll("web", code)).toEqual({
+      status,
+      output: "0123456789",
+      ...(code !== 0 && { reason: `exit code ${code}` }),
+    });
   });
 
   test("sends create, start and inspect requests in order", async () => {
