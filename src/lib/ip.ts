@@ -135,3 +135,8 @@ export function packIp(text: string): Uint8Array | undefined {
   const ip = parseIp(text);
   return ip === undefined || !isIpv4(ip) ? ip : ip.subarray(12);
 }
+
+/** Returns the addresses to try for a host. As in Go, `::` also reaches a listener that has only IPv4. */
+export function dialedAddresses(host: string): readonly string[] {
+  return parseIp(host)?.every((byte) => byte === 0) === true ? [host, "0.0.0.0"] : [host];
+}

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { createServer, type AddressInfo } from "node:net";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { dialFirst, dialTarget } from "./dial.ts";
+import { dialAddresses, dialFirst, dialTarget } from "./dial.ts";
 import { haveLoopbackRange } from "../../../tools/harness/host-needs.ts";
 
 const never = new AbortController().signal;
@@ -39,4 +39,11 @@ test.if(haveLoopbackRange())("connects to the reachable one of several addresses
   expect(await rejection(dialFirst(addresses, port, never))).toThrow(
     `dial tcp 127.251.0.1:${port}: connect: connection refused`,
   );
+});
+
+test("[::] falls back to IPv4, unless that address is not allowed", async () => {
+  const target = { host: "::", port: 1 };
+  expect(await dialAddresses("tcp", target, never)).toEqual(["::", "0.0.0.0"]);
+  expect(await dialAddresses("tcp", { ...target, isAllowed: (one) => one === "::" }, never)).toEqual(["::"]);
+  expect(await dialAddresses("tcp", { ...target, host: "::1" }, never)).toEqual(["::1"]);
 });

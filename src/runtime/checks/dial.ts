@@ -1,15 +1,10 @@
 /** Opens plaintext and TLS connections for checks. Error messages match Go's. */
 import { existsSync, readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import {
-  checkServerIdentity,
-  connect as tlsConnect,
-  createSecureContext,
-  type PeerCertificate,
-  type SecureContext,
-} from "node:tls";
+import { connect as tlsConnect, createSecureContext, type SecureContext } from "node:tls";
 import type { CheckTls, Restricted } from "../../agent/checks/io.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { dialedAddresses } from "../../lib/ip.ts";
 import { once } from "../../lib/once.ts";
 import { portInServices } from "../net/host-files.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
@@ -18,6 +13,8 @@ import { peerNames } from "./peer-names.ts";
 import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 import { createHostResolver, type ResolveHost } from "../net/addresses.ts";
+import { widenOffer } from "../tls/client-offer.ts";
+import { serviceNameProblem } from "../tls/host-names.ts";
 import { listedAuthorities } from "../tls/system-authorities.ts";
 
 /** Happy Eyeballs delay before the next address is tried in parallel. Source: RFC 8305, section 5. */
@@ -66,7 +63,7 @@ export async function dialAddresses(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   try {
-    const addresses = await resolveHost(host, signal);
+    const addresses = (await resolveHost(host, signal)).flatMap(dialedAddresses);
     if (isAllowed === undefined) return addresses;
     if (!addresses.some(isAllowed)) throw new Error(`${host}: ${refusedAddressText}`);
     return addresses.filter(isAllowed);
@@ -167,7 +164,7 @@ export function startTls(
       rejectUnauthorized: !choice.skipVerify,
       // As in Go, an intermediate CA can be a trust anchor.
       allowPartialTrustChain: true,
-      checkServerIdentity: (_name, certificate) => nameProblem(names, certificate),
+      checkServerIdentity: (_name, certificate) => serviceNameProblem(names, certificate),
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
       secureContext: selectContext(material, choice),
     });
@@ -189,14 +186,10 @@ export function startTls(
   });
 }
 
-/** Returns `undefined` if the certificate matches one of the names. */
-function nameProblem(names: readonly string[], certificate: PeerCertificate): Error | undefined {
-  const problems = names.map((name) => checkServerIdentity(name, certificate));
-  return problems.includes(undefined) ? undefined : problems[0];
-}
-
+/** `HIGH` is the default of the runtime's secure contexts. */
+const offer = widenOffer("HIGH");
 const systemContext = once(() => createContext({}));
-const unverifiedContext = once(() => createSecureContext());
+const unverifiedContext = once(() => createSecureContext(offer));
 
 /** Skips loading the CAs for a check that verifies nothing and has no other TLS settings. */
 function selectContext(material: TlsMaterial, { skipVerify }: CheckTls): SecureContext {
@@ -213,6 +206,7 @@ export function contextOf(material: TlsMaterial): SecureContext {
 
 function createContext({ ca, cert, key, limits }: TlsMaterial): SecureContext {
   return createSecureContext({
+    ...offer,
     ...limits,
     ...(cert === undefined || key === undefined ? {} : { cert, key }),
     ca: ca === undefined ? listedAuthorities() : [...ca],

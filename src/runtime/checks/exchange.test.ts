@@ -166,6 +166,15 @@ describe("through a proxy of the environment", () => {
     ]);
   });
 
+  test.each([
+    ["site.test", "GET http://site.test/a site.test "],
+    ["a b/c", "GET http://web.test/a a b/c "],
+  ])("puts a valid Host header into the request line: %s", async (host, line) => {
+    const env = { HTTP_PROXY: `127.0.0.1:${portOf(proxy)}` };
+    await send("http://web.test/a", { headers: { Host: [host] } }, { env });
+    expect(seen.at(-1)).toBe(line);
+  });
+
   test("reports the proxy's refusal", async () => {
     const env = { HTTPS_PROXY: `127.0.0.1:${portOf(proxy)}` };
     expect(await send("https://other.test/", {}, { env })).toBe('Get "https://other.test/": Not For You');

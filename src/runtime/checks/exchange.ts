@@ -62,7 +62,9 @@ export async function exchange(
   try {
     if (forwarder !== undefined) {
       const fields = [...request.fields, ...Object.entries(proxyAuthorization(forwarder))];
-      const absoluteUrl = `http://${authorityOf(url)}${request.target}`;
+      // A proxy replaces `Host` with the host of the request line (RFC 9112, section 3.2.2).
+      const authority = /^[\w.:[\]-]+$/u.test(request.authority) ? request.authority : authorityOf(url);
+      const absoluteUrl = `http://${authority}${request.target}`;
       return await sendHttp1({ ...request, target: absoluteUrl, fields }, socket);
     }
     if (url.scheme === "http") return await sendHttp1(request, socket);

@@ -4,10 +4,14 @@ import { Readable } from "node:stream";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { ResponseParser, type ResponseHead } from "../../wire/http/response-parser.ts";
+import { closeGracefully } from "./close.ts";
 import { fieldValue, type HeaderField, type HttpProbeResponse, type HttpRequest } from "./http-request.ts";
 
 /** Resolves with the head of the response. The connection is closed at the end of the body. */
 export function sendHttp1(request: HttpRequest, socket: Socket): Promise<HttpProbeResponse> {
+  // Plain text has no closing message.
+  const close = (): void => ("encrypted" in socket ? closeGracefully(socket) : void socket.destroy());
+
   return new Promise((resolve, reject) => {
     const received = new Readable({ read: () => void socket.resume() });
     // Joined for each read: a body of tiny chunks would otherwise cost a promise for each.
@@ -31,12 +35,12 @@ export function sendHttp1(request: HttpRequest, socket: Socket): Promise<HttpPro
       if (bytes.length > 0 && !received.push(bytes)) socket.pause();
       if (parser.head !== undefined && !hasResponse) {
         hasResponse = true;
-        resolve({ ...toProbeResponse(parser.head), body: body(), close: () => void socket.destroy() });
+        resolve({ ...toProbeResponse(parser.head), body: body(), close });
       }
       if (failure === undefined && !parser.isDone) return;
       isOver = true;
       received.push(null);
-      socket.destroy();
+      close();
       if (failure !== undefined) reject(failure);
     };
     const fail = (error: Error): void => advance(() => (failure = error));

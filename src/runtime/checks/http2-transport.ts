@@ -1,52 +1,75 @@
 /** Sends one HTTP/2 request over a TLS connection. */
 import { STATUS_CODES } from "node:http";
-import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
+import type { ClientHttp2Stream, IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import type { Socket } from "node:net";
+import { PassThrough } from "node:stream";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { openSession } from "../net/http2-client.ts";
+import { closeGracefully } from "./close.ts";
+import { openCheckSession } from "./http2-session.ts";
 import type { HttpProbeResponse, HttpRequest } from "./http-request.ts";
 
 /** HTTP/2 forbids these. Source: RFC 9113, section 8.2.2. */
 const connectionHeaders: ReadonlySet<string> = new Set([
   "connection",
+  "http2-settings",
   "keep-alive",
   "proxy-connection",
   "upgrade",
 ]);
-/** The runtimes' defaults, 128 fields and 64 KB, are far below Go's. */
-const limits = { maxHeaderListPairs: 100_000, settings: { maxHeaderListSize: 10 * 1024 * 1024 } };
 
 /** Resolves with the head of the response. */
 export function sendHttp2(request: HttpRequest, socket: Socket): Promise<HttpProbeResponse> {
   return new Promise((resolve, reject) => {
-    // The authority is unused: the connection exists, and the request names its own.
-    const session = openSession("https://localhost", socket, limits);
+    const session = openCheckSession("https", socket);
     session.on("error", reject);
     session.on("close", () => reject(new Error("EOF")));
     const endStream = request.body.length === 0;
     const stream = session.request(headersOf(request), { endStream });
     const close = (): void => {
       session.destroy();
-      socket.destroy();
+      closeGracefully(socket);
     };
     stream.on("error", reject);
     stream.on("close", () => reject(new Error("EOF")));
-    socket.once("close", close);
     stream.on("response", (headers) => {
       const status = Number(headers[":status"]);
       const location = headers.location as ByteString | undefined;
       const statusText = STATUS_CODES[status] ?? "";
-      resolve({ status, statusText, location, headers: joined(headers), body: stream, close });
+      resolve({ status, statusText, location, headers: joined(headers), body: bodyOf(stream), close });
     });
     if (!endStream) stream.end(request.body);
   });
+}
+
+/** Starts to read at once: the runtime destroys a complete stream that has no reader, and a later one gets an error. */
+function bodyOf(stream: ClientHttp2Stream): AsyncIterable<Uint8Array> {
+  const received = stream.pipe(new PassThrough());
+  let failure: Error | undefined;
+  stream.on("error", (error) => {
+    failure = error;
+  });
+  stream.on("close", () => {
+    if (!stream.readableEnded || stream.rstCode > 0) failure ??= new Error("unexpected EOF");
+    stream.unpipe(received);
+    received.end();
+  });
+
+  async function* body(): AsyncGenerator<Uint8Array> {
+    yield* received as AsyncIterable<Uint8Array>;
+    if (failure !== undefined) throw failure;
+  }
+  return body();
 }
 
 function headersOf({ method, authority, target, fields }: HttpRequest): OutgoingHttpHeaders {
   const values = new Map<string, string[]>();
   for (const [given, value] of fields) {
     const name = given.toLowerCase();
-    if (!connectionHeaders.has(name)) values.set(name, [...(values.get(name) ?? []), value]);
+    if (connectionHeaders.has(name) || (name === "te" && value !== "trailers")) continue;
+    // Go sends only the first.
+    if (name === "user-agent" && values.has(name)) continue;
+
+    values.set(name, [...(values.get(name) ?? []), value]);
   }
   const pseudo = { ":method": method, ":scheme": "https", ":authority": authority, ":path": target };
   return { ...pseudo, ...Object.fromEntries(values) };

@@ -8,10 +8,12 @@ import type { NetAddress } from "../../lib/net.ts";
 import { proxyOf } from "../../lib/proxy-environment.ts";
 import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { HealthRequest, HealthResponse } from "../../wire/grpc/health.ts";
-import { GrpcExchange, grpcHeaders, openSession } from "../net/http2-client.ts";
+import { GrpcExchange, grpcHeaders } from "../net/http2-client.ts";
+import { closeGracefully } from "./close.ts";
 import { Deadline } from "./deadline.ts";
 import { dialTarget, startTls, type Resolving } from "./dial.ts";
 import type { HttpEnvironment } from "./exchange.ts";
+import { openCheckSession } from "./http2-session.ts";
 import { grpcAuthority } from "./peer-names.ts";
 import { dialThroughProxy } from "./proxy.ts";
 import type { TlsMaterial } from "./tls.ts";
@@ -177,15 +179,15 @@ async function withSession<T>(
     }
     stage = "preface";
     const scheme = probe.tls === undefined ? "http" : "https";
-    // A call names its own authority.
-    const session = openSession(`${scheme}://localhost`, socket);
+    const session = openCheckSession(scheme, socket);
     session.on("remoteSettings", () => (stage = "session"));
     return await inSession(session, deadline.signal, use);
   } catch (error) {
     if (error instanceof GrpcCallError) throw error;
     throw failed(stage, deadline.isOver ? timeoutText : networkErrorMessage(error, probe.address));
   } finally {
-    socket?.destroy();
+    if (stage === "handshake") socket?.destroy();
+    else if (socket !== undefined) closeGracefully(socket);
   }
 }
 

@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import type { CheckTls } from "../../agent/checks/io.ts";
 import type { NetAddress } from "../../lib/net.ts";
 import { authorityOf } from "../../wire/http/client-url.ts";
+import { bareName } from "../tls/host-names.ts";
 import type { TlsMaterial } from "./tls.ts";
 
 interface PeerNames {
@@ -32,9 +33,4 @@ export function grpcAuthority(
   // A node name can have characters that an authority cannot.
   if (name === undefined || /[^\w.:[\]-]/u.test(name)) return dialed;
   return isIP(name) === 6 ? `[${name}]` : name;
-}
-
-/** Drops the brackets and zone of an IPv6 address, and the final dot of a name. Certificates and SNI have none. */
-function bareName(name: string): string {
-  return name.includes(":") ? name.replaceAll(/^\[|%.*$|\]$/gu, "") : name.replace(/\.$/u, "");
 }

@@ -3,6 +3,7 @@ import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
 import type { TcpProbe, UdpProbe } from "../../agent/checks/io.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
+import { closeGracefully } from "./close.ts";
 import { Deadline } from "./deadline.ts";
 import { dial, dialAddresses, dialTarget, startTls, type Resolving } from "./dial.ts";
 import type { TlsMaterial } from "./tls.ts";
@@ -21,14 +22,15 @@ export async function probeTcp(
   };
   using deadline = new Deadline(probe.timeoutMs, signal);
   const socket = await dial(target, deadline.signal);
+  if (!probe.tls) return void socket.destroy();
+
   try {
-    if (!probe.tls) return;
     const choice = { serverName: probe.tlsServerName, skipVerify: probe.tlsSkipVerify };
-    await startTls(socket, { material: tls, choice, host: target.host }, deadline.signal);
+    const secured = await startTls(socket, { material: tls, choice, host: target.host }, deadline.signal);
+    closeGracefully(secured.socket);
   } catch (error) {
-    throw new Error(networkErrorMessage(error, probe.address), { cause: error });
-  } finally {
     socket.destroy();
+    throw new Error(networkErrorMessage(error, probe.address), { cause: error });
   }
 }
 

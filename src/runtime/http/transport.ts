@@ -8,6 +8,7 @@ import * as https from "node:https";
 import { isIP } from "node:net";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { DEFAULT_CIPHERS } from "node:tls";
 import type {
   HttpEndpoint,
   HttpReply,
@@ -18,21 +19,46 @@ import type {
 } from "../../client/http/transport.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
+import { dialedAddresses } from "../../lib/ip.ts";
+import { widenOffer } from "../tls/client-offer.ts";
+import { bareName, serviceNameProblem } from "../tls/host-names.ts";
 import { listedAuthorities } from "../tls/system-authorities.ts";
 
+/** Accepts bare line feeds, folded lines and 10 MiB of headers, as Go does. */
+const parserOptions = { insecureHTTPParser: true, maxHeaderSize: 10 * 1024 * 1024 };
+
 function tlsOptions(endpoint: HttpEndpoint, tls: TlsMaterial): https.AgentOptions {
-  const serverName = tls.serverName ?? (endpoint.kind === "tcp" ? endpoint.host : "localhost");
+  const host = bareName(endpoint.kind === "tcp" ? endpoint.host : "localhost");
+  const serverName = bareName(tls.serverName ?? host);
+  // Only a DNS name replaces the host.
+  const names = isIP(serverName) === 0 ? [serverName || host] : [serverName, host];
+
   // Listing the CAs would slow every command by 10 ms.
   const ca = tls.authorities ?? (process.env["SSL_CERT_DIR"] === undefined ? undefined : listedAuthorities());
   return {
     // As in Go, an intermediate CA can be a trust anchor.
     allowPartialTrustChain: true,
     rejectUnauthorized: tls.verify,
+    checkServerIdentity: (_name, certificate) => serviceNameProblem(names, certificate),
+    ...widenOffer(DEFAULT_CIPHERS),
     // SNI allows only hostnames. An IP address is verified without being sent.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     ...(ca === undefined ? {} : { ca: [...ca] }),
     ...(tls.certificate === undefined ? {} : { cert: tls.certificate }),
     ...(tls.key === undefined ? {} : { key: tls.key }),
+  };
+}
+
+/** Makes an agent try each address of `::`. The runtime tries several only for a name. */
+function dialOptions(endpoint: HttpEndpoint): http.AgentOptions {
+  const addresses = endpoint.kind === "tcp" ? dialedAddresses(endpoint.host) : [];
+  if (addresses.length < 2) return {};
+
+  const found = addresses.map((address) => ({ address, family: isIP(address) }));
+  return {
+    host: "localhost",
+    autoSelectFamily: true,
+    lookup: (_name, _options, done) => process.nextTick(done, null, found),
   };
 }
 
@@ -62,13 +88,13 @@ class NodeHttpTransport implements HttpTransport {
   constructor(endpoint: HttpEndpoint, tls: TlsMaterial) {
     this.#secure = endpoint.secure;
     this.#pairFiles = tls.pairFiles;
-    const secure = endpoint.secure ? tlsOptions(endpoint, tls) : {};
+    const options = { keepAlive: true, ...dialOptions(endpoint) };
     this.#agent = endpoint.secure
-      ? new https.Agent({ keepAlive: true, ...secure })
-      : new http.Agent({ keepAlive: true });
+      ? new https.Agent({ ...options, ...tlsOptions(endpoint, tls) })
+      : new http.Agent(options);
     const where =
       endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port };
-    this.#base = { ...where, ...secure, agent: this.#agent };
+    this.#base = { ...where, ...parserOptions, agent: this.#agent };
   }
 
   async send(request: HttpRequest): Promise<HttpReply> {

@@ -5,7 +5,8 @@ import type { Connection } from "../../lib/net.ts";
 import { once } from "../../lib/once.ts";
 import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { toDuplex } from "./connection-duplex.ts";
-import { withValidAuthority } from "./grpc-authority.ts";
+import { AuthorityRewriter } from "../../wire/grpc/authority-rewriter.ts";
+import { withRewrittenHeaders } from "./http2-rewriting.ts";
 import type { GrpcServerOptions } from "./grpc-server.ts";
 
 export interface GrpcSessionOptions extends GrpcServerOptions {
@@ -43,7 +44,7 @@ export function openGrpcSessions(
   );
   return {
     accept: (connection) => {
-      const stream = withValidAuthority(connection);
+      const stream = withRewrittenHeaders(connection, new AuthorityRewriter());
       open.add(stream);
       counted?.(open.size, true);
       stream.on("error", () => undefined);

@@ -12,7 +12,7 @@ import type { Connection } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { createHandshakeServer } from "./handshake-server.ts";
-import { matchesHost } from "./peer-certificate.ts";
+import { matchesHost } from "./host-names.ts";
 import { peerClosedMessage, handshakeErrorMessage, handshakeTimeoutMessage } from "./error-messages.ts";
 import { startTimer } from "../timer.ts";
 

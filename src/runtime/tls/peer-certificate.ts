@@ -1,11 +1,11 @@
 /** Inspects and verifies the certificate of a TLS peer. */
 import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import { DecodeError, unlessThrown } from "../../lib/errors.ts";
 import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../domain/spiffe.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import { verifyErrorMessage } from "./error-messages.ts";
+import { matchesHost } from "./host-names.ts";
 
 /** The fields used here. The `node:tls` types omit that a peer may have no certificate. */
 type PeerChain = Partial<Pick<PeerCertificate, "raw">> & { readonly issuerCertificate?: PeerChain };
@@ -58,13 +58,6 @@ function chainOf(socket: TLSSocket): readonly ChainCertificate[] {
     if (one.issuerCertificate === one) break;
   }
   return chain;
-}
-
-/** Matches the host against the SANs only, ignoring the common name, as Go does. */
-export function matchesHost(host: string, raw: Uint8Array): boolean {
-  const options = { subject: "never", partialWildcards: false } as const;
-  const certificate = new X509Certificate(raw);
-  return (isIP(host) === 0 ? certificate.checkHost(host, options) : certificate.checkIP(host)) !== undefined;
 }
 
 /** Checks that the peer has a certificate for `host` from one of `authorities` (DER). Returns the problem, if any. */

@@ -3,168 +3,26 @@
  *
  * grpc-go derives `:authority` from its dial target: it is empty for `consul://`, and a path for some socket targets.
  * Go's server accepts any value. `node:http2` resets such streams and has no option to allow them. No gRPC service here
- * reads the value, so a constant takes its place. All frames but HEADERS and CONTINUATION pass through uncopied.
+ * reads the value, so a constant takes its place.
  */
-import { DecodeError } from "../../lib/errors.ts";
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
-import { sameBytes } from "../../lib/bytes/same-bytes.ts";
-import {
-  encodedBytes,
-  encodeHeaderBlock,
-  HeaderBlockReader,
-  shortString,
-  type HeaderField,
-} from "./hpack.ts";
+import { HeaderRewriter } from "./header-rewriter.ts";
+import { nameMatcher, shortString, type HeaderField } from "./hpack.ts";
 
-const prefaceBytes = 24;
-const frameHeaderBytes = 9;
-/** Default of SETTINGS_MAX_FRAME_SIZE. */
-const frameBytesMax = 16_384;
-/** Limit of one header block, as received (with its frame headers) and as rewritten. */
 export const headerBlockBytesMax = 256 * 1024;
-
-const frameType = { headers: 1, continuation: 9 } as const;
-const flag = { endStream: 0x01, endHeaders: 0x04, padded: 0x08, priority: 0x20 } as const;
 
 /** Index of `:authority` in HPACK's static table. */
 const authorityIndex = 1;
 const authority: HeaderField = { name: authorityIndex, value: shortString("proconsul") };
-/** The name as a literal: plain, and Huffman-coded. */
-const authorityNames = [
-  shortString(":authority"),
-  Uint8Array.of(0x88, 0xb8, 0x3b, 0x53, 0x39, 0xec, 0x32, 0x7d, 0x7f),
-];
+const isAuthority = nameMatcher(":authority", "b83b5339ec327d7f", authorityIndex);
 
-interface FrameHeader {
-  readonly length: number;
-  readonly type: number;
-  readonly flags: number;
-  readonly streamId: number;
-}
-
-/** A header block whose last frame has not arrived. */
-interface OpenBlock {
-  readonly first: FrameHeader;
-  readonly fragments: Uint8Array[];
-  byteCount: number;
-}
-
-/** Rewrites one connection, from its first byte on. */
-export class AuthorityRewriter {
-  readonly #reader = new HeaderBlockReader();
-  /** Bytes still to pass through before the next frame header. */
-  #passCount = prefaceBytes;
-  /** Start of the next frame header, or of the payload of `#frame`. */
-  #held: Uint8Array[] = [];
-  #heldCount = 0;
-  #frame: FrameHeader | undefined;
-  #block: OpenBlock | undefined;
-  #lastStreamId = 0;
-
-  /** Returns the bytes to hand on; they may be views of `bytes`. Throws `DecodeError`, which ends the connection. */
-  push(bytes: Uint8Array): readonly Uint8Array[] {
-    const output: Uint8Array[] = [];
-    for (let at = 0; at < bytes.length;) {
-      const wanted = this.#passCount || (this.#frame?.length ?? frameHeaderBytes) - this.#heldCount;
-      const piece = bytes.subarray(at, at + wanted);
-      at += piece.length;
-      if (this.#passCount > 0) {
-        this.#passCount -= piece.length;
-        output.push(piece);
-        continue;
-      }
-      this.#held.push(piece);
-      this.#heldCount += piece.length;
-      if (piece.length < wanted) break;
-      const joined = joinBytes(this.#held);
-      [this.#held, this.#heldCount] = [[], 0];
-      output.push(
-        ...(this.#frame === undefined ? this.#startFrame(joined) : this.#endFrame(this.#frame, joined)),
-      );
-    }
-    return output;
+export class AuthorityRewriter extends HeaderRewriter {
+  constructor() {
+    super({
+      prefaceBytes: 24,
+      blockBytesMax: headerBlockBytesMax,
+      // Trailers have no pseudo-headers.
+      rewrite: (fields, isFirst) =>
+        isFirst ? [authority, ...fields.filter((field) => !isAuthority(field))] : fields,
+    });
   }
-
-  #startFrame(bytes: Uint8Array): readonly Uint8Array[] {
-    const frame = decodeFrameHeader(bytes);
-    const isContinuation = frame.type === frameType.continuation;
-    const isInOrder =
-      this.#block === undefined
-        ? !isContinuation
-        : isContinuation && frame.streamId === this.#block.first.streamId;
-    if (!isInOrder) throw new DecodeError("http2: header block out of order");
-    if (frame.type !== frameType.headers && !isContinuation) {
-      this.#passCount = frame.length;
-      return [bytes];
-    }
-    if (frame.length > frameBytesMax) throw new DecodeError("http2: frame too large");
-    if (frame.length === 0) return this.#endFrame(frame, new Uint8Array(0));
-    this.#frame = frame;
-    return [];
-  }
-
-  #endFrame(frame: FrameHeader, payload: Uint8Array): readonly Uint8Array[] {
-    this.#frame = undefined;
-    const block = this.#block ?? { first: frame, fragments: [], byteCount: 0 };
-    block.fragments.push(frame.type === frameType.headers ? fragmentOf(frame, payload) : payload);
-    block.byteCount += frameHeaderBytes + payload.length;
-    requireWithinLimit(block.byteCount);
-    this.#block = (frame.flags & flag.endHeaders) === 0 ? block : undefined;
-    return this.#block === undefined ? this.#rewrite(block) : [];
-  }
-
-  #rewrite({ first, fragments }: OpenBlock): readonly Uint8Array[] {
-    const fields = this.#reader.read(joinBytes(fragments));
-    requireWithinLimit(fields.reduce((sum, field) => sum + encodedBytes(field), 0));
-    // A second block on a stream holds trailers, which have no pseudo-headers.
-    const isRequest = first.streamId > this.#lastStreamId;
-    this.#lastStreamId = Math.max(this.#lastStreamId, first.streamId);
-    const rewritten = isRequest ? [authority, ...fields.filter((field) => !isAuthority(field))] : fields;
-    return encodeFrames(first, encodeHeaderBlock(rewritten));
-  }
-}
-
-function requireWithinLimit(byteCount: number): void {
-  if (byteCount > headerBlockBytesMax)
-    throw new DecodeError(`http2: headers above ${headerBlockBytesMax} bytes`);
-}
-
-function isAuthority({ name }: HeaderField): boolean {
-  return typeof name === "number"
-    ? name === authorityIndex
-    : authorityNames.some((one) => sameBytes(one, name));
-}
-
-/** Strips padding and the priority fields, which RFC 9113 deprecates, from the payload of a HEADERS frame. */
-function fragmentOf({ flags }: FrameHeader, payload: Uint8Array): Uint8Array {
-  const isPadded = (flags & flag.padded) !== 0;
-  const start = (isPadded ? 1 : 0) + ((flags & flag.priority) === 0 ? 0 : 5);
-  const end = payload.length - (isPadded ? (payload[0] ?? 0) : 0);
-  if (start > end) throw new DecodeError("http2: padding longer than the frame");
-  return payload.subarray(start, end);
-}
-
-function encodeFrames({ flags, streamId }: FrameHeader, block: Uint8Array): readonly Uint8Array[] {
-  const output: Uint8Array[] = [];
-  for (let at = 0; at === 0 || at < block.length; at += frameBytesMax) {
-    const fragment = block.subarray(at, at + frameBytesMax);
-    const isLast = at + frameBytesMax >= block.length;
-    const header = new Uint8Array(frameHeaderBytes);
-    const view = new DataView(header.buffer);
-    view.setUint32(0, fragment.length * 256 + (at === 0 ? frameType.headers : frameType.continuation));
-    view.setUint8(4, (at === 0 ? flags & flag.endStream : 0) | (isLast ? flag.endHeaders : 0));
-    view.setUint32(5, streamId);
-    output.push(header, fragment);
-  }
-  return output;
-}
-
-function decodeFrameHeader(bytes: Uint8Array): FrameHeader {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, frameHeaderBytes);
-  return {
-    length: view.getUint32(0) >>> 8,
-    type: view.getUint8(3),
-    flags: view.getUint8(4),
-    streamId: view.getUint32(5) & 0x7f_ff_ff_ff,
-  };
 }

@@ -7,6 +7,8 @@
  */
 import { DecodeError } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
+import { sameBytes } from "../../lib/bytes/same-bytes.ts";
+import { fromHex } from "../x509/der.ts";
 
 /** Entries of the static table (appendix A). Dynamic indexes follow them. */
 const staticCount = 61;
@@ -16,6 +18,8 @@ const tableBytesMax = 4_096;
 const entryCountMax = tableBytesMax / 32;
 /** A Huffman code has at most 30 bits, so a longer field cannot fit into the table. */
 const entryBytesMax = tableBytesMax * 4;
+/** Bounds memory: one byte can encode a field. */
+const fieldCountMax = 256 * 1024;
 
 export interface HeaderField {
   /** Index into the static table, or the encoded string with its length prefix. */
@@ -39,6 +43,7 @@ export class HeaderBlockReader {
     const cursor = new Cursor(block);
     const fields: HeaderField[] = [];
     for (let first = cursor.peek(); first !== undefined; first = cursor.peek()) {
+      if (fields.length === fieldCountMax) throw new DecodeError("hpack: too many fields");
       if (first >= 0x80) fields.push(this.#lookUp(cursor.integer(7)));
       else if (first >= 0x40) fields.push(this.#insert(this.#literal(cursor, 6)));
       else if (first < 0x20) fields.push(this.#literal(cursor, 4));
@@ -92,6 +97,18 @@ export function encodeHeaderBlock(fields: readonly HeaderField[]): Uint8Array {
 /** Encodes an ASCII string of at most 126 characters, without Huffman coding. */
 export function shortString(text: string): Uint8Array {
   return Uint8Array.of(text.length, ...new TextEncoder().encode(text));
+}
+
+/** Returns a test for a name in each of its encodings: plain, Huffman-coded (appendix B), and as a static index. */
+export function nameMatcher(
+  text: string,
+  huffmanHex: string,
+  index?: number,
+): (field: HeaderField) => boolean {
+  const coded = fromHex(huffmanHex);
+  const literals = [shortString(text), Uint8Array.of(0x80 | coded.length, ...coded)];
+  return ({ name }) =>
+    typeof name === "number" ? name === index : literals.some((one) => sameBytes(one, name));
 }
 
 class Cursor {

@@ -9,7 +9,7 @@ import { renderSecond } from "../../../wire/x509/check-issued.ts";
 import type { TlsRole } from "../../../wire/x509/extensions.ts";
 import { readConstraints } from "../../../wire/x509/read-constraints.ts";
 import { keyPairProblem, parsed } from "../key-pair.ts";
-import { matchesHost } from "../peer-certificate.ts";
+import { matchesHost } from "../host-names.ts";
 import { buildChain, byValidity } from "./chain.ts";
 import { linkProblems, type Link } from "./link-rules.ts";
 import { labelOf, problem, type CertificateProblem } from "./problem.ts";

@@ -1,14 +1,17 @@
 import { Duplex } from "node:stream";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
-import { AuthorityRewriter } from "../../wire/grpc/authority-rewriter.ts";
+import type { HeaderRewriter } from "../../wire/grpc/header-rewriter.ts";
 
 /**
- * Wraps a client's connection so that `node:http2` accepts its requests whatever their `:authority` is.
+ * Wraps a connection so that `node:http2` reads it through `rewriter`. The wrapper has its `remoteAddress`.
  *
- * The wrapper owns the connection: closing either closes the other. It has the connection's `remoteAddress`.
+ * The wrapper closes with the connection, and then calls `close`, which by default destroys the connection.
  */
-export function withValidAuthority(connection: Duplex): Duplex {
-  const rewriter = new AuthorityRewriter();
+export function withRewrittenHeaders(
+  connection: Duplex,
+  rewriter: HeaderRewriter,
+  close = (): void => void connection.destroy(),
+): Duplex {
   const wrapper = new Duplex({
     read: () => void connection.resume(),
     writev: (chunks: readonly { readonly chunk: Uint8Array }[], done) => {
@@ -17,11 +20,12 @@ export function withValidAuthority(connection: Duplex): Duplex {
     },
     final: (done) => void connection.end(() => done()),
     destroy: (error, done) => {
-      connection.destroy();
+      close();
       done(error);
     },
   });
   connection.on("data", (bytes: Uint8Array) => {
+    if (wrapper.destroyed) return;
     try {
       const output = rewriter.push(bytes);
       if (output.length > 0 && !wrapper.push(joinBytes(output))) connection.pause();
@@ -29,9 +33,12 @@ export function withValidAuthority(connection: Duplex): Duplex {
       wrapper.destroy(error instanceof Error ? error : undefined);
     }
   });
+
+  // Lets the session deliver the last bytes first.
+  const destroySoon = (): void => void setImmediate(() => wrapper.destroy());
   // A session does not close a stream that it did not open when the peer half-closes it.
-  connection.on("end", () => wrapper.destroy());
-  connection.on("close", () => wrapper.destroy());
+  connection.on("end", destroySoon);
+  connection.on("close", destroySoon);
   connection.on("error", () => undefined);
   const remoteAddress = "remoteAddress" in connection ? connection.remoteAddress : undefined;
   return Object.assign(wrapper, { remoteAddress });

@@ -1,0 +1,32 @@
+import { expect, test } from "bun:test";
+import { frame, headerFrames } from "../http/testing/http2-frames.ts";
+import { createResponseRewriter } from "./response-rewriter.ts";
+
+const rewrite = (...frames: readonly Buffer[]): Buffer =>
+  Buffer.concat(createResponseRewriter().push(Buffer.concat(frames)));
+const block = (hex: string): Buffer => frame([1, 4, 1], Buffer.from(hex.replaceAll(" ", ""), "hex"));
+
+test("drops Huffman-coded and indexed names, and keeps later references valid", () => {
+  // Status 200; then "a: b", "upgrade: c" and "content-length: 2", which enter the dynamic table.
+  const first = block("88 40 0161 0162 40 85b6b9ac1c85 0163 5c 0132");
+
+  expect(rewrite(first, block("be bf c0"))).toEqual(
+    Buffer.concat([block("88 00 0161 0162"), block("00 0161 0162")]),
+  );
+});
+
+test("drops what exceeds the runtime's limits, but not the target of a redirect", () => {
+  const [large, location] = [`a: ${"a".repeat(65_000)}`, `location: /${"a".repeat(2_000)}`];
+
+  const rewritten = rewrite(headerFrames([`b: ${"b".repeat(70_000)}`, large, large, large, location]));
+
+  expect(rewritten.equals(headerFrames([large, large, location]))).toBe(true);
+});
+
+test("rejects a flood of one-byte fields", () => {
+  const frames = Array.from({ length: 17 }, () => frame([9, 0, 1], Buffer.alloc(16_384, 0x88)));
+
+  expect(() => rewrite(frame([1, 0, 1], Buffer.of()), ...frames, frame([9, 4, 1], Buffer.of()))).toThrow(
+    "too many fields",
+  );
+});
