@@ -94,6 +94,7 @@ const gatewayPath = new RegExp(`^(?:/ap/${segment})?/gateway/mesh/dc/${segment}$
 export function parseSpiffeId(text: string): SpiffeId {
   const [, scheme = "", host = "", path = ""] = /^([^:/]*):\/\/([^/?#]*)([^?#]*)/u.exec(text) ?? [];
   if (scheme.toLowerCase() !== "spiffe") throw new SpiffeError("SPIFFE ID must have 'spiffe' scheme");
+
   const service = servicePath.exec(path);
   if (service !== null) {
     return {
@@ -105,6 +106,7 @@ export function parseSpiffeId(text: string): SpiffeId {
       service: unescape(service[4] ?? "", "service"),
     };
   }
+
   const agent = agentPath.exec(path);
   if (agent !== null) {
     return {
@@ -115,6 +117,7 @@ export function parseSpiffeId(text: string): SpiffeId {
       agent: unescape(agent[3] ?? "", "node"),
     };
   }
+
   const gateway = gatewayPath.exec(path);
   if (gateway !== null) {
     return {
@@ -124,8 +127,10 @@ export function parseSpiffeId(text: string): SpiffeId {
       datacenter: unescape(gateway[2] ?? "", "datacenter"),
     };
   }
+
   const server = serverPath.exec(path);
   if (server !== null) return { kind: "server", host, datacenter: unescape(server[1] ?? "", "datacenter") };
+
   if (path === "" && host.indexOf(".") > 0) return { kind: "signing", host };
   throw new SpiffeError(`SPIFFE ID is not in the expected format: ${text}`);
 }

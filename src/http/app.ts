@@ -92,29 +92,35 @@ export function createApp(options: AppOptions): App {
     all: headerAdder(canonical(options.responseHeaders)),
     api: headerAdder(options.apiHeaders ?? {}),
   };
+
   const log = new RequestLog(options.context.log, clock);
   const renderings = new Renderings(options.retention ?? new Retention(), options);
   const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
   const isBlocked = prefixMatcher(options.blockedEndpoints);
   warnOfOpenKeyRoutes(options.blockedEndpoints, options.context.log);
+
   const contexts = new RequestContexts({ clock, ...options.context, renderings, slicer, isBlocked });
   const context = contexts.shared;
   const retained = new RetainedResponses({ ...options, context });
   const parked = times && context.clock && new ParkedQueries({ ...context, clock: context.clock, times });
   const tracer = new HttpTracer();
   const setUp: SetUp = { options, table, isBlocked, checkWrite, log, contexts };
+
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));
       return settled(() => ui.handle(request), { complete: headersOf.all, failed });
     }
+
     const resolved = resolveRoute(request, setUp);
     if (!("route" in resolved)) return headersOf.all(resolved);
+
     const onResponse = log.begin(request);
     if (request.repeat !== undefined && log.wants(request)) forbidRepeat(request);
     const running = new RequestJob(slicer, request);
     const { job } = running;
     job.trace = tracer.begin(job, request, resolved.route);
+
     const finish = (response: HttpResponse): HttpResponse => {
       onResponse?.();
       return headersOf.all(headersOf.api(running.finish(response)));
@@ -126,6 +132,7 @@ export function createApp(options: AppOptions): App {
     };
     const complete = (response: HttpResponse): Promise<HttpResponse> | HttpResponse =>
       running.admit(response)?.then(() => finish(response)) ?? finish(response);
+
     const { route } = resolved;
     const handle = (recording?: Recording): Promise<HttpResponse> | HttpResponse =>
       dispatch(request, { route, recording, running }, setUp);

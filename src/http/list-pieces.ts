@@ -98,6 +98,7 @@ export class ListPieces {
     // Concurrent renderings share `known`, and so each other's new pieces.
     const known = (key === undefined ? undefined : this.#lists.get(key)) ?? new Map<string, Piece>();
     if (key !== undefined && known.size === 0) this.#lists.set(key, known);
+
     const used: Pieces = new Map();
     let usedBytes = 0;
     try {
@@ -108,6 +109,7 @@ export class ListPieces {
         const piece = isSliced(found) ? yield* found : found;
         // An agent decodes each reply anew, and one old row would keep the whole old reply in memory.
         if (piece.rows[0] !== rows[at]) piece.rows = rows.slice(at, at + piece.rows.length);
+
         if (key !== undefined && piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
           known.set(cursor, piece);
           used.set(cursor, piece);
@@ -117,6 +119,7 @@ export class ListPieces {
             this.#lists.set(key, known, usedBytes);
           }
         }
+
         at += piece.rows.length;
         yield piece;
       }
@@ -130,6 +133,7 @@ export class ListPieces {
     const { rows, write, isPretty, cursorOf, deflate } = list;
     let end = start;
     const first = cursorOf(rows[start] as T);
+
     // A list without an order has one cursor for all rows.
     const startsPiece = (cursor: string): boolean =>
       cursor !== first && reusable(known.get(cursor), rows, end) !== undefined;
@@ -142,6 +146,7 @@ export class ListPieces {
         if (end === rows.length || writer.length >= this.#limits.lengthMax) break;
       } while (known.size === 0 || !startsPiece(cursorOf(rows[end] as T)));
     };
+
     const depth = start === 0 ? 0 : depthOf(list);
     const pieceOf = (encoded: EncodedText): Piece => ({
       rows: rows.slice(start, end),
@@ -150,6 +155,7 @@ export class ListPieces {
     });
     const encodePiece = (plain: Uint8Array): Piece => pieceOf(encodeText(plain, deflate));
     const indent: WriteJson<Uint8Array> = (writer, compact) => void writer.indented(compact, depth);
+
     return JsonWriter.render(writePiece, undefined, (compact) => {
       const partBytes = this.#limits.lengthMax;
       if (compact.length > 2 * partBytes && (isPretty || deflate !== undefined)) {

@@ -75,10 +75,12 @@ export function wholeResponse<T>(
   const variant = request.isPretty ? `${list.variant} pretty` : list.variant;
   const isArray = Array.isArray(shared);
   assert(isArray || list.writeList !== undefined, "only an array may be cut short and rendered in pieces");
+
   const shown = (): readonly T[] => renderings.retention.derive(shared, `${list.variant} rows`, rows);
   const inPieces = (): Promise<HttpResponse> =>
     piecedResponse(request, context, { ...list, variant, headers, rows: shown });
   if (isArray && shared.length >= piecedRowsMin && shown().length >= piecedRowsMin) return inPieces();
+
   const gzip =
     renderings.gzip?.isAccepted(request.header("accept-encoding")) === true ? renderings.gzip : undefined;
   const encode = (plain: Uint8Array): EncodedBody => encodeBody(plain, gzip);
@@ -86,12 +88,14 @@ export function wholeResponse<T>(
     compact.length > indentedAtOnceBytesMax
       ? afterWork(prettySliced(compact.slice()), encode)
       : JsonWriter.render(writePretty, compact, encode);
+
   const encoded = renderOnce(context, [shared, gzip === undefined ? variant : `${variant} gzip`], () =>
     JsonWriter.render(writeList, rows(), (compact): MaybeSliced<EncodedBody | undefined> => {
       if (isArray && compact.length > smallReplyBytesMax) return undefined;
       return request.isPretty ? encodePretty(compact) : encode(compact);
     }),
   );
+
   const respond = (whole: EncodedBody | undefined): HttpResponse | Promise<HttpResponse> => {
     if (whole === undefined) return inPieces();
     const { body, isGzip } = whole;
@@ -130,12 +134,14 @@ async function piecedResponse<T>(
   const deflate = gzip?.isAccepted(request.header("accept-encoding")) === true ? gzip.deflate : undefined;
   const encoding = deflate === undefined ? variant : `${variant} gzip`;
   const headers = deflate === undefined ? list.headers : { ...list.headers, "Content-Encoding": "gzip" };
+
   // Tokens that see different rows would displace each other's pieces.
   const query = request.search.replace(waitParameters, "").replace(/^&/u, "");
   const key = `${encoding} ${request.path}?${query} ${request.namespace} ${tokenOf(request)}`;
   const rows = list.rows();
   const render = (): SlicedItems<Uint8Array> =>
     pieces.render({ key, rows, write, isPretty: request.isPretty, cursorOf, deflate });
+
   const { job } = request;
   // Each attempt reuses the pieces of the one before.
   const attempt = async (bytesMax: number): Promise<Uint8Array | undefined> =>
@@ -144,6 +150,7 @@ async function piecedResponse<T>(
       : undefined;
   const small = await attempt(smallReplyBytesMax);
   if (small !== undefined) return { status: 200, headers, body: small };
+
   await admitLarge(job);
   job.source ??= { bytes: rows.length * elementBytes };
   return { status: 200, headers, body: (await attempt(wholeBodyBytesMax)) ?? streamBody(job, render()) };
@@ -166,9 +173,11 @@ export async function enclosedListResponse<T>(
     ...givenHeaders,
     ...(deflate && { "Content-Encoding": "gzip" }),
   };
+
   const first = list.cursorOf(list.rows[0] as T);
   const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
   const parts = pieces.render({ ...list, key: list.isShuffled ? undefined : key, isPretty, deflate });
+
   const { job } = request;
   job.source ??= { bytes: list.rows.length * elementBytes };
   if (list.rows.length < streamedRowsMin) return { status: 200, headers, body: await buildBody(job, parts) };

@@ -30,8 +30,10 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
       remoteAddress: request.remoteAddress,
       remotePort: request.remotePort,
     });
+
     const response = app(request.method === "GET" ? request : withSearch(request.search));
     if (!(response instanceof Promise)) return response;
+
     return new Promise((resolve, reject) => {
       const release = (timeout: Promise<HttpResponse>): Promise<void> =>
         Promise.race([app(withSearch(request.search.replaceAll(blockingParameter, ""))), timeout]).then(
@@ -46,6 +48,7 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
       }, reject);
     });
   };
+
   return {
     app: (request) => (mayBlock(request) ? track(request) : app(request)),
     release: async () => {

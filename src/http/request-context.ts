@@ -74,6 +74,7 @@ function addressedSources(
   const namespaceOf = ({ namespace }: Pick<RpcMethod<unknown, unknown>, "namespace">): string =>
     namespace ??
     (request.namespace === "" && tokenOf(request) !== "" ? tokenNamespace : foldNamespace(request.namespace));
+
   const calls = new RequestCalls();
   return {
     metrics,

@@ -94,6 +94,7 @@ function respond(
   { reply, cacheHeaders }: MaybeCached<Fields>,
 ): HttpResponse | Promise<HttpResponse> {
   if (isOpaqueContent(response)) return plainResponse(200, "");
+
   const { reply: select = () => reply, absent } = rpc;
   const value = typeof select === "string" ? reply[select] : select(reply, args);
   const headers = { ...headersOf(rpc, reply), ...cacheHeaders };
@@ -102,12 +103,14 @@ function respond(
     const text = typeof absent === "string" ? absent : absent(args);
     throw new HttpError(404, text, rpc.absentHasHeaders === true ? headers : {});
   }
+
   const codec = response as Codec<unknown>;
   const { form } = codec;
   // ACL rows are decoded for each request, so a slow reader keeps them alive.
   if (Array.isArray(value) && rpc.method.name.startsWith("ACL.")) {
     request.job.source ??= { bytes: estimateBytes(value) };
   }
+
   if (
     rpc.list === undefined &&
     form?.kind === "list" &&
@@ -123,6 +126,7 @@ function respond(
       cursorOf: () => cursorOf(),
     });
   }
+
   if (rpc.list === undefined) return valueResponse(request, [codec, value ?? emptyOf(codec)], headers);
   return listResponse(request, context, {
     shared: value ?? [],

@@ -47,6 +47,7 @@ export function routesOf<P extends Paths>(
   const byPattern = new Map<string, Branch[]>();
   const operations = new Map<string, readonly Entry["operation"][]>();
   const given = handlers as Readonly<Record<string, Readonly<Record<string, Given>>>>;
+
   for (const entry of entriesOf(area)) {
     const { path, method, operation } = entry;
     const one = {
@@ -54,6 +55,7 @@ export function routesOf<P extends Paths>(
     };
     const pattern = patternOf(path);
     operations.set(pattern, [...(operations.get(pattern) ?? []), operation]);
+
     const branch = { end: path.includes("{") ? path.slice(path.lastIndexOf("}") + 1) : "", handlers: one };
     const known = byPattern.get(pattern) ?? [];
     byPattern.set(pattern, known);
@@ -62,6 +64,7 @@ export function routesOf<P extends Paths>(
     if (twin < 0) known.push(branch);
     else known[twin] = { ...branch, handlers: { ...known[twin]?.handlers, ...branch.handlers } };
   }
+
   return [...byPattern].map(([pattern, branches]) => ({
     ...routeOf(pattern, branches),
     ...traitsOf(operations.get(pattern) ?? []),

@@ -23,12 +23,14 @@ export function agentBanner(config: Config, nodeId: string, build: BuildInfo): s
     ["ACL Enabled", String(config.acl.enabled)],
   ];
   const lines = rows.map(([name, value]) => `${name.padStart(22)}: ${value}\n`).join("");
+
   const http = addresses.http[0];
   const url = http?.kind === "tcp" ? `http://${reachable(http)}` : undefined;
   const isDenied = config.acl.enabled && config.acl.defaultPolicy === "deny";
   const tryIt = url === undefined || isDenied ? "" : `==> Try: curl -X PUT -d hello ${url}/v1/kv/greeting\n`;
   const hasUi = url !== undefined && (config.ui.enabled || config.ui.dir !== undefined);
   const openIt = hasUi ? `==> Web UI: ${url}${config.ui.contentPath}\n` : "";
+
   return `==> Starting Proconsul agent...\n${lines}\n${tryIt}${openIt}==> Log data will now stream in as it occurs:\n\n`;
 }
 

@@ -69,6 +69,7 @@ const changedIdWarning =
 /** Runs an agent until a signal, a leave or a failure ends it. Returns the exit code. */
 export async function runAgent(argv: readonly string[], host: CliHost): Promise<number> {
   host.treatOutputAsLog();
+
   let args: AgentArgs;
   let loaded: LoadedConfig;
   try {
@@ -93,6 +94,7 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
     if (error instanceof ConfigError && error.advice !== undefined) host.stderr.write(`${error.advice}\n`);
     return 1;
   }
+
   try {
     using session = new Session(args, loaded, host);
     return await session.run();
@@ -215,21 +217,26 @@ class Session implements Disposable {
     if (given.autoReloadConfig) {
       this.#autoReload = await AutoReload.open({ args: this.#args, config: given }, systemClock);
     }
+
     checkProtocol(given);
     const noSyslog = await this.#openSyslog(given);
     this.#openLogFile(given);
     this.#prepareLogs(given)();
+
     if (given.dataDir !== undefined) {
       this.#undo.add(claimDataDir(given.dataDir));
       markDataFormat(given.dataDir);
     }
     await refuseClone(this.#loaded, this.#args);
+
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
+
     const { config, tokens, warnings } = this.#loaded;
     const previousId = config.dataDir === undefined ? undefined : previousNodeId(config.dataDir);
     const nodeId = nodeIdOf(config);
     const takeOverPidFile = this.#writePidFile(config);
+
     this.#stdoutLines?.flush();
     // No banner with JSON logs: the output must stay parseable.
     if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
@@ -241,6 +248,7 @@ class Session implements Disposable {
     if (previousId !== undefined && previousId !== nodeId) {
       this.#log.warn(changedIdWarning, { previous: previousId });
     }
+
     this.#process = await startAgentProcess({
       host: systemHost(config),
       config,
@@ -264,6 +272,7 @@ class Session implements Disposable {
         this.#end(1);
       },
     });
+
     takeOverPidFile?.();
     if (this.#isReloadPending) this.#reloadNow();
     this.#undo.add(
@@ -274,9 +283,11 @@ class Session implements Disposable {
       this.#log.info("auto-reload: configuration files have changed");
       this.#reloadNow();
     });
+
     await Promise.race([this.#process.serving, ended]);
     // Launchers and test containers for Consul wait for this exact message.
     this.#log.info("Consul agent running!");
+
     const code = await ended;
     this.#ending.abort();
     await notifyService("stopping");
@@ -461,6 +472,7 @@ class Session implements Disposable {
       isEnding = true;
       void leaves().then((graceful) => this.#stopAfterInterlock(graceful));
     };
+
     const listening = onSignals({
       SIGINT: () => end("interrupt", () => this.#leavesAtInterrupt(config)),
       SIGTERM: () => end("terminated", () => Promise.resolve(config.leaveOnTerminate)),

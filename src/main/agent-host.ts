@@ -130,6 +130,7 @@ function stats({
           consul: serverSection(raft, { aclEnabled, bootstrap, knownDatacenters: datacenterCount(pools) }),
           raft: raftSection(raft, nodeId),
         };
+
   return {
     agent: { check_monitors: "0", check_ttls: "0", checks: "0", services: "0" },
     build: { prerelease: "", revision: "", version, version_metadata: "" },

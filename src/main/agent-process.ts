@@ -121,13 +121,16 @@ async function startCore(
   const { rng } = host;
   const { configured, tokens } = deps;
   if (configured !== undefined) tls.use(issuedTls(configured));
+
   const files = host.openFiles(log);
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
+
   const retention = new Retention(Math.min(retainedBytesDefault, host.memoryLimitBytes / 8));
   const isUnsynced = await startsUnsynced(config, files);
   const shared = { log, rng, tls, renewal, retention, ownCertificates: new OwnCertificates(config, tls) };
   const core = await openCore(deps, { ...shared, registry, isUnsynced });
+
   try {
     const { access } = core;
     const current = { config };
@@ -135,6 +138,7 @@ async function startCore(
     tokens.onUpdate(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config, tls);
     const servers = new VersionGate(core.pools.lan, config.datacenter);
+
     const agent = createAgent({
       settings: agentSettings(config, deps.nodeId, deps.build),
       rpc: core.rpc,
@@ -167,6 +171,7 @@ async function startCore(
         },
       },
     });
+
     return await assemble({ ...shared, deps, core, agent, certificates, telemetry, permits, current });
   } catch (error) {
     await core.close();
@@ -195,6 +200,7 @@ function openCore(
     failed: (error: unknown) => failed(error),
     ended,
   };
+
   // A new leader's first writes would delay the listeners. Requests wait for the election.
   if (config.server) return host.startServerCore({ ...coreDeps, defersElection: !config.devMode });
   const clusterIdFile = host.openPrivateFile("cluster-id");
@@ -255,6 +261,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const ending = new AbortController();
   const election = core.firstElection;
   const serving = election?.over ?? Promise.resolve();
+
   const watches = createAgentWatches({ app: heldApp(app, election?.over), config, log, agent, host });
   const watching = watchServers(core, () => {
     agent.serverUp();
@@ -264,6 +271,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const reporting = startReporting(assembly);
   const external = new ExternalChecks({ host, core, agent, log, rng, metrics: telemetry.registry });
   const sweeping = assembly.retention.sweepWith(host.clock);
+
   let clientListeners: ClientListeners | undefined;
   const closeListeners = async (): Promise<void> => {
     ending.abort();
@@ -274,6 +282,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     await clientListeners?.close();
     await agent.stop();
   };
+
   try {
     using _ = agent.registrar.pauseProbes();
     // Restore persisted registrations before the listeners open.
@@ -294,11 +303,13 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     await closeListeners();
     throw error;
   }
+
   const joined = (): void => void serving.then(() => ending.signal.aborted || deps.joined());
   const random = (limit: number): number => rng.below(limit);
   joinPools({ config, core, log, host, joined, random, signal: ending.signal }).catch((error: unknown) =>
     deps.failed(error),
   );
+
   const parts = { reporting, listeners: clientListeners, watches, profiles, external };
   const running: Reloadable = { ...assembly, ...parts };
   return {
@@ -352,6 +363,7 @@ async function applyReload(loaded: ReloadInput, running: Reloadable, applied: ()
     running.watches.prepareReload(next.watches),
     running.external.prepareReload(next, readTls),
   ];
+
   // The callback runs only if the definitions are valid. It runs in the agent's reload queue, so the later of two
   // overlapping reloads wins for all components.
   await agent.reload(agentReload(loaded), () => {
@@ -365,6 +377,7 @@ async function applyReload(loaded: ReloadInput, running: Reloadable, applied: ()
     agent.cache.reload(cacheRate(next));
     running.current.config = next;
   });
+
   await running.renewal.check();
 }
 
@@ -374,6 +387,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
   const { config, host } = deps;
   const log = assembly.log.named("http");
   const ui = openUi(() => current.config, deps.build, { log, retention: assembly.retention });
+
   return createApp({
     routes: [
       ...allRoutes(agent),
@@ -433,17 +447,20 @@ function startReporting({ deps, log, core, agent, telemetry, ownCertificates, rn
     token: () => agent.tokens.agent,
     random,
   });
+
   const reporting = host.reportProcess({
     config,
     clock: host.clock,
     metrics: telemetry.registry,
     version: build.compatibleVersion,
   });
+
   const metrics = telemetry.registry;
   const expiry = new CertificateExpiry(
     { ownCertificates, leaves: agent.leaves, clock: host.clock, metrics, log },
     config,
   );
+
   return {
     prepareReload: (next, readTls) => expiry.prepareReload(next, readTls),
     [Symbol.dispose]: () => {

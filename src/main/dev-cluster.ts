@@ -56,17 +56,20 @@ export async function runTrialCluster(
   }: { readonly argv: readonly string[]; readonly host: CliHost; readonly run: AgentRunner },
 ): Promise<number> {
   if (count > serversMax) throw new DevClusterError(`-dev-cluster supports up to ${serversMax} servers`);
+
   const commonArgs = [...presets, `-bootstrap-expect=${count}`, ...argv, "-dev=false", "-dev-cluster=0"];
   using scratch = openTempDirectory("proconsul-dev-cluster-");
   const data = (folder: string): readonly string[] => [...commonArgs, `-data-dir=${folder}`];
   const { config } = loadAgentConfig({ ...configHost(), args: parseAgentArgs(data(scratch.path)) });
   const given = parseAgentArgs(argv).values["data_dir"];
   const folder = typeof given === "string" && given !== "" ? given : scratch.path;
+
   const servers = Array.from({ length: count }, (_, index) => ({
     name: `server-${index + 1}`,
     ports: portsOf(config, index),
   }));
   host.stdout.write(summary(servers));
+
   const join = servers.map(({ ports }) => `-retry-join=127.0.0.1:${ports.get("serf-lan-port")}`);
   const codes = servers.map(({ name, ports }) => {
     // Disables the other ports by name: a file's `ports.grpc` that means TLS must not open in plaintext.
@@ -74,6 +77,7 @@ export async function runTrialCluster(
     const stdout = labelled(host.stdout, name);
     return run([...data(`${folder}/${name}`), `-node=${name}`, ...portArgs, ...join], { ...host, stdout });
   });
+
   const { promise: failed, resolve: fail } = Promise.withResolvers<number>();
   const all = Promise.all(
     codes.map(async (code) => {

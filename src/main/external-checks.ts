@@ -70,6 +70,7 @@ export class ExternalChecks implements Disposable {
     const { runMonitor } = await import("../agent/external/monitor.ts");
     const { icmpWithFallback } = await import("../agent/external/icmp.ts");
     const { icmpEcho } = await import("../runtime/checks/icmp.ts");
+
     const { host, core, agent, rng, metrics } = this.#deps;
     const log = this.#deps.log.named("external_checks");
     // A proxy would resolve names itself, and so bypass `allowed_networks`.

@@ -40,6 +40,7 @@ export async function openTelemetry(
   const isSentOn = [statsdAddr, statsiteAddr, dogstatsdAddr, prometheusRetentionMs].some(
     (sink) => sink !== undefined,
   );
+
   const hostName = hostname();
   // Without a sink, Consul 1.16 omits the hostname and newer versions include it. Readers of both find their name.
   const withHost = isSentOn ? { gaugeHost: hostName } : { aliasHost: hostName };
@@ -53,6 +54,7 @@ export async function openTelemetry(
   for (const { name, labels } of knownCounters) registry.declareCounter(name, labels);
   const { slicer } = deps.clock;
   if (slicer instanceof Scheduler) registry.addCollector(() => reportBudgets(registry, slicer));
+
   const sinks: Disposable[] = [];
   const open = (address: string | undefined, flavour: StatsdFlavour): void => {
     if (address === undefined) return;
@@ -61,6 +63,7 @@ export async function openTelemetry(
   };
   open(statsiteAddr, { kind: "statsite" });
   open(statsdAddr, { kind: "statsd" });
+
   const dogstatsd: StatsdFlavour = { kind: "dogstatsd", tags: telemetry.dogstatsdTags, hostName };
   if (dogstatsdAddr !== undefined) {
     const problem = await addressProblem(deps.net, dogstatsdAddr);
@@ -69,8 +72,10 @@ export async function openTelemetry(
       sinks.push(retried({ deps, address: dogstatsdAddr, problem }, () => open(dogstatsdAddr, dogstatsd)));
     } else throw new TelemetryError(`failed to initialize telemetry: ${problem}`);
   }
+
   const { load } = deps.clock.slicer;
   load.configure(deps.log, telemetry.slowRequestMs);
+
   return {
     registry,
     reload: (next) => {

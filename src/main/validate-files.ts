@@ -43,6 +43,7 @@ export function validate(
 ): ConfigVerdict {
   const format = formatName === "json" || formatName === "hcl" ? formatName : undefined;
   const host = configHost();
+
   const refusals: string[] = [];
   let ipv4Wildcards: readonly string[] = [];
   let intentionPolicy: ReturnType<typeof intentionPolicyOf>;
@@ -60,6 +61,7 @@ export function validate(
       return line;
     });
   };
+
   try {
     return verdict(() => {
       const { sources, warnings: skipped } = findSources(host.reader, paths, format);
@@ -68,12 +70,14 @@ export function validate(
         .map(parseConfigFile);
       const hasAgent =
         files.length === 0 || files.length < sources.length || files.some(({ isShared }) => isShared);
+
       // Defaults must not make a directory without configuration files pass.
       const options = { format, inspect, defaults: sources.length > 0 ? defaults : {} } as const;
       const warnings = [
         ...(hasAgent ? validateFiles(host, paths, options) : skipped),
         ...conflictWarnings(sources),
       ];
+
       try {
         warnings.push(
           ...buildConfig(
@@ -86,6 +90,7 @@ export function validate(
         if (!(error instanceof MissingSetting)) throw error;
         warnings.push(`snapshot agent: ${error.problem}, unless a flag sets it`);
       }
+
       return {
         kind: "valid",
         warnings,

@@ -102,6 +102,7 @@ class Scanner {
     const start = this.#position();
     const nested = this.#nesting > 0;
     const from = this.#at;
+
     for (;;) {
       const [one, two] = [this.#text[this.#at], this.#text[this.#at + 1]];
       const literal = this.#text.slice(from, this.#at).join("");
@@ -110,6 +111,7 @@ class Scanner {
         else if (literal !== "") this.#emit("literal", literal, start);
         return false;
       }
+
       const isQuote = nested && one === '"';
       if (isQuote || (one === "$" && two === "{")) {
         if (literal !== "") this.#emit(nested ? "string" : "literal", literal, start);
@@ -120,6 +122,7 @@ class Scanner {
         }
         return true;
       }
+
       const isEscape = (one === "$" && two === "$") || (nested && one === "\\" && /^["\\]$/u.test(two ?? ""));
       this.#advance(isEscape ? 2 : 1);
     }
@@ -131,6 +134,7 @@ class Scanner {
       while (blank.test(this.#text[this.#at] ?? "")) this.#advance(1);
       const one = this.#text[this.#at];
       if (one === undefined) return false;
+
       if (one === "}") {
         this.#take("end", 1);
         this.#nesting = Math.max(0, this.#nesting - 1);
@@ -140,6 +144,7 @@ class Scanner {
         this.#take("openQuote", 1);
         return true;
       }
+
       const pair = one + (this.#text[this.#at + 1] ?? "");
       if (pair.length === 2 && symbols.has(pair)) this.#take("symbol", 2);
       else if (symbols.has(one)) this.#take("symbol", 1);

@@ -148,6 +148,7 @@ type Operation = Extract<HilNode, { kind: "operation" }>;
 function typedOperation(node: Operation): Typed {
   const operands: Operands = [typedOf(node.operands[0]), typedOf(node.operands[1])];
   const { operator } = node;
+
   switch (operator) {
     case "&&":
     case "||":

@@ -62,6 +62,7 @@ const idleMs = 1_000;
 export async function runWatch(plan: WatchPlan): Promise<void> {
   const { source, clock, signal } = plan;
   let handledJson: string | undefined;
+
   const outcomes = blockingQueries<{ view: WatchView; isFirst: boolean; isUnchanged: boolean }>({
     clock,
     signal,
@@ -86,11 +87,13 @@ export async function runWatch(plan: WatchPlan): Promise<void> {
       return (await plan.pauseRetry(delayMs, signal)) === "news" ? "reset" : undefined;
     },
   });
+
   for await (const outcome of outcomes) {
     if (outcome.kind === "failure" || outcome.result.isUnchanged) continue;
     const { view, isFirst } = outcome.result;
     if (view.hasNoEvents === true && plan.handlesNoEvents !== true) continue;
     if (!isFirst && view.json === handledJson) continue;
+
     handledJson = view.json;
     await plan.handle(view);
   }

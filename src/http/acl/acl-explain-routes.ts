@@ -57,8 +57,10 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
         const read = tokenRead(request, context);
         const access = accessOf(agent);
         const ways = alternativesOf(agent, requested);
+
         const reply = await context.rpc.call(aclTokenRead, read);
         const ruleInput = await context.slicer.run(authorizerInput(access, read, reply));
+
         return jsonResponse(
           request,
           renderJson(
@@ -117,12 +119,14 @@ function alternativesOf(
     const name = resource === "key" ? utf8ByteString(Name) : Name;
     return [[{ permission, name, names: Prefix || Name === "" ? "all" : "one" }]];
   }
+
   if (Method === "" || Path === "") {
     throw new HttpError(
       400,
       "Specify what to explain: ?right=key:write&name=app/x, or ?method=PUT&path=/v1/kv/app/x",
     );
   }
+
   const ways = requiredPermissions({
     method: Method.toUpperCase(),
     path: Path,
@@ -196,11 +200,13 @@ function* explainOne(
   const target = foldNamespace(
     requested.TargetNamespace || inPath || namespace || ruleInput.tokenNamespace || "",
   );
+
   const evaluated = yield* allSliced(
     ways.map((way) => allSliced(way.map((permissionQuery) => explainIn(ruleInput, permissionQuery, target)))),
   );
   const verdicts =
     evaluated.find((way) => way.every(({ Allowed }) => Allowed === "yes")) ?? evaluated[0] ?? [];
+
   const explanations = new Set(verdicts.map((verdict) => verdict.Allowed));
   const [only = "yes"] = explanations;
   return {

@@ -47,10 +47,12 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
         const reply = await sendCommand(agent, order, { request, context });
         const tapes = reply.Tapes ?? [];
         if (tapes.length === 0) throw new HttpError(404, `No recording exists for token ${order.AccessorID}`);
+
         const needsList = accessOf(agent).settings.keyListPolicy;
         const permissions = mergeRecorded(tapes.flatMap(({ Notes }) => Notes ?? [])).filter(
           ({ Right }) => needsList || Right !== "key:list",
         );
+
         const recording: AclRecording = {
           AccessorID: order.AccessorID,
           Running: tapes.some(({ Running }) => Running),
@@ -62,12 +64,14 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
         };
         return jsonResponse(request, renderJson(AclRecording, recording));
       },
+
       PUT: async (request, context) => {
         const order = parseCommand(request, {
           Order: "start",
           DurationMs: durationOf(request.query.get("for")),
         });
         accessOf(agent);
+
         // Verify the token now, or a mistyped ID would show only when the recording is read.
         const { Token } = await context.rpc.call(
           aclTokenRead,
@@ -79,9 +83,11 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
           }),
         );
         if (Token === null) throw new HttpError(404, "Supplied token does not exist");
+
         await sendCommand(agent, order, { request, context });
         return plainResponse(200, "");
       },
+
       DELETE: async (request, context) => {
         await sendCommand(agent, parseCommand(request, { Order: "stop", DurationMs: 0 }), {
           request,

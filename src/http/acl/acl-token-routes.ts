@@ -127,6 +127,7 @@ async function authorize(
   if (Requests.length > requestsMax) {
     throw new HttpError(400, `Refusing to process more than ${requestsMax} authorizations at once`);
   }
+
   const Datacenter = datacenterOf(request, context);
   const Token = tokenOf(request);
   let decisions: readonly requests.AclAuthorizationResponse[] = [];
@@ -148,6 +149,7 @@ async function authorize(
       throw error instanceof RpcError ? new HttpError(400, error.message) : error;
     }
   }
+
   return jsonResponse(request, renderJson(list(requests.AclAuthorizationResponse), decisions));
 }
 

@@ -91,6 +91,7 @@ function nameFor(
     const value = names[name];
     return value === undefined ? undefined : displayText(decodePath(value));
   };
+
   const isOwn = path.startsWith("/v1/agent/") || path === "/v1/session/create";
   const { resource } = needs[permission];
   switch (resource) {

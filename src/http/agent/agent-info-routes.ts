@@ -34,13 +34,16 @@ export function agentInfoRoutes(agent: Agent, compile: FilterCompiler | undefine
         `Leaving would cost the quorum: ${verdict.Reason}. Try again later, or force it`,
       );
     }
+
     await agent.leave();
     return done();
   };
+
   const reload = async (): Promise<HttpResponse> => {
     await asServerError(() => agent.host.reload());
     return done();
   };
+
   const maintenance: Route["handle"] = (request) => maintain(agent, request);
   const guard = agentGuard(agent);
   return [
@@ -181,11 +184,13 @@ async function* logLines(
     nudge();
   });
   signal.addEventListener("abort", nudge);
+
   try {
     // Some clients wait for a first line, and an idle agent logs nothing.
     log.debug("log monitor started", { level: options.level });
     // An empty chunk flushes the headers, so the client knows that it is connected.
     yield "";
+
     while (!signal.aborted) {
       if (lines.length > 0) yield lines.splice(0).join("");
       else {

@@ -78,6 +78,7 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
   const requestedWaitMs = waitParams(request).MaxQueryTime / millisecondNs;
   const deadlineMs =
     agent.clock.monotonicMs() + Math.min(waitMaxMs, requestedWaitMs > 0 ? requestedWaitMs : waitDefaultMs);
+
   for (;;) {
     // Await only here, so no change is missed between reading the service and watching it.
     const { namespace, authorizer: callerAuthorizer } = await agentTenant(agent, request);
@@ -87,6 +88,7 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
       throw new HttpError(404, `unknown service ID: ${pathSuffix(request)}`);
     }
     requirePermission(callerAuthorizer, "service:read", service.Service);
+
     const current = toAgentService(shownRow(request, service), agent.settings.datacenter);
     const isKnown = known !== "" && hashVersions.some((version) => contentHash(current, version) === known);
     const leftMs = deadlineMs - agent.clock.monotonicMs();
@@ -94,6 +96,7 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
       const shown = withContentHash(current, hashVersionOf(request));
       return valueResponse(request, [AgentService, shown], { "X-Consul-Contenthash": shown.ContentHash });
     }
+
     await pauseOrChange((wake) => agent.state.watchService(id, wake), {
       clock: agent.clock,
       delayMs: leftMs,

@@ -58,6 +58,7 @@ async function listEvents(agent: Agent, request: RoutedRequest): Promise<HttpRes
   const known = knownText === "" ? 0n : BigInt(knownText);
   const deadlineMs =
     agent.clock.monotonicMs() + (requestedWaitMs > 0 ? Math.min(requestedWaitMs, waitMaxMs) : waitMaxMs);
+
   for (;;) {
     // Await only here, so no event is missed between listing and watching.
     const callerAuthorizer = await requestAuthorizer(agent, request);
@@ -66,6 +67,7 @@ async function listEvents(agent: Agent, request: RoutedRequest): Promise<HttpRes
       all: received,
       may: (authorizer, { Name }) => authorizer.may("event:read", Name),
     });
+
     const index = agent.events.indexOf(events);
     const leftMs = deadlineMs - agent.clock.monotonicMs();
     if (known === 0n || index !== known || leftMs <= 0 || request.signal.aborted) {
@@ -74,6 +76,7 @@ async function listEvents(agent: Agent, request: RoutedRequest): Promise<HttpRes
         ...headers,
       });
     }
+
     await pauseOrChange((wake) => agent.events.watch(wake), {
       clock: agent.clock,
       delayMs: leftMs,

@@ -50,6 +50,7 @@ function timed(route: Route, { clock }: MeasuredBy): Route {
     }
     metrics.timer("api.http", clock.monotonicMs() - startMs, known);
   };
+
   return withHandle(route, (request, context) => {
     const startMs = clock.monotonicMs();
     const succeeded = (response: HttpResponse): HttpResponse => {
@@ -60,12 +61,14 @@ function timed(route: Route, { clock }: MeasuredBy): Route {
       done(request.method, startMs, context);
       throw error;
     };
+
     let response: ReturnType<Handle>;
     try {
       response = route.handle(request, context);
     } catch (error) {
       return failed(error);
     }
+
     // `finally` would add three promises to the response's path instead of one.
     return response instanceof Promise ? response.then(succeeded, failed) : succeeded(response);
   });

@@ -110,6 +110,7 @@ export async function callCached<Q extends CacheableRequest, R>(
   if (cache === undefined || !args.UseCache) {
     return { reply: await callServer(request, context, { method: type.method, args }), cacheHeaders: {} };
   }
+
   // The cache does not learn that the server of its blocking query has lost the leader.
   if (hasMaxStale(args)) {
     return {
@@ -117,6 +118,7 @@ export async function callCached<Q extends CacheableRequest, R>(
       cacheHeaders: cacheHeaders(false, 0),
     };
   }
+
   try {
     const { reply, isHit, ageMs } = await cache.get(type, args, request.signal);
     // Requests of all modes share an entry, which names the default one.

@@ -63,23 +63,28 @@ async function explain(agent: Agent, request: RoutedRequest, context: HttpContex
   const Node = displayText(decodePath(slash < 0 ? request.rest : request.rest.slice(0, slash)));
   const ServiceID = slash < 0 ? "" : displayText(decodePath(request.rest.slice(slash + 1)));
   if (Node === "" || ServiceID === "") throw new HttpError(400, "Missing node or service ID");
+
   const { namespace, authorizer } = await agentTenant(agent, request);
   requirePermission(authorizer, "node:read", Node);
   if (!authorizer.maySome("service:read")) throw permissionDenied(authorizer, "service:read", ServiceID);
+
   const args = NodeSpecificRequest.make({ ...readParams(request, context), Node });
   const reply = await callServer(request, context, { method: methods.catalogNodeServices, args });
   const services = reply.NodeServices?.Services ?? {};
   const InCatalog = Object.hasOwn(services, ServiceID);
   const facts = factsOf(agent, { namespace, authorizer }, { Node, ServiceID, InCatalog });
+
   const Service = InCatalog ? (services[ServiceID]?.Service ?? "") : "";
   const instance = { Node: reply.NodeServices?.Node?.Node ?? "", ServiceID, Service };
   const KeptByFloor = Service === "" ? undefined : await floorReason(request, context, instance);
+
   const records = await nodeOverrides(request, context, Node);
   const { Drain = null, Weight = null } = overridesOf(
     records,
     facts,
     InCatalog ? services[ServiceID] : undefined,
   );
+
   const explanation = { ...facts, ...conclusion(facts), KeptByFloor: KeptByFloor ?? "", Drain, Weight };
   return valueResponse(request, [ServiceExplanation, explanation]);
 }
@@ -163,6 +168,7 @@ function factsOf(
 function conclusion(facts: Facts): Pick<Explanation, "ComesBack" | "Why" | "Advice"> {
   const { Node, ServiceID, Agent: status, Owner, Source } = facts;
   const sticky = `PUT /v1/catalog/deregister?sticky with {"Node": ${JSON.stringify(Node)}, "ServiceID": ${JSON.stringify(ServiceID)}}`;
+
   if (Owner === "leader") {
     return {
       ComesBack: true,
@@ -191,6 +197,7 @@ function conclusion(facts: Facts): Pick<Explanation, "ComesBack" | "Why" | "Advi
       Advice: "no action is needed",
     };
   }
+
   const from = Source === "configuration" ? ", from its configuration" : "";
   return {
     ComesBack: true,

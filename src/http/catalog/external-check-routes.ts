@@ -24,6 +24,7 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
     const { namespace, authorizer } = await agentTenant(agent, request);
     // Without it, the list of monitors would be empty, and the reasons wrong.
     requirePermission(authorizer, "key:read", Key);
+
     const { rpc } = context;
     const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
     const [{ Entries }, { Nodes }, { HealthChecks }] = await Promise.all([
@@ -31,6 +32,7 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
       rpc.call(catalogNodes, DCSpecificRequest.make(common), request.signal),
       rpc.call(healthChecksInState, ChecksInStateRequest.make({ ...common, State: "any" }), request.signal),
     ]);
+
     const monitors = parseMonitors(Entries ?? [], kvPath());
     const catalog = { nodes: Nodes ?? [], checks: HealthChecks ?? [] };
     const checks = await context.slicer.run(
@@ -42,5 +44,6 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
     );
     return valueResponse(request, [ExternalChecks, { Monitors: monitors.monitors, Checks: checks }]);
   };
+
   return routesOf(externalCheckApi, { "/v1/operator/external-checks": { GET: list } });
 }

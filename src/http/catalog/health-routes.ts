@@ -38,6 +38,7 @@ async function instances(
     type: healthServicesCache,
     args,
   }).catch(withoutHeaders);
+
   const passing = passingOnly(request, reply);
   const codec = request.query.has("timestamps") ? TimedCheckServiceNode : CheckServiceNode;
   const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};

@@ -16,6 +16,7 @@ export async function* whileAllowed(
   open: (signal: AbortSignal) => AsyncIterable<string>,
 ): AsyncGenerator<string> {
   if (agent.access === undefined) return yield* open(request.signal);
+
   const may = await livePermissionCheck(agent, request);
   const ending = new AbortController();
   const end = (): void => ending.abort();
@@ -23,9 +24,11 @@ export async function* whileAllowed(
     if (may("agent:read", agent.settings.nodeName)) timer = agent.clock.after(checkIntervalMs, check);
     else end();
   };
+
   let timer = agent.clock.after(checkIntervalMs, check);
   request.signal.addEventListener("abort", end);
   if (request.signal.aborted) end();
+
   try {
     for await (const part of open(ending.signal)) {
       if (isKnownDenied(agent, request)) return;

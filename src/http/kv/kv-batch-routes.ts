@@ -46,12 +46,14 @@ async function handle(
   const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
   const { clock } = context;
   if (clock === undefined) throw new HttpError(501, "This agent cannot write batches");
+
   const send = (Ops: readonly KVBatchOp[]): Promise<KVBatchResponse> =>
     context.rpc.call(kvsApplyBatch, { ...common, Ops }).catch((error: unknown) => {
       throw httpErrorOf(batchRefusals, error);
     });
   // Authorizes the token before the body is read.
   let reply = await send([]);
+
   const write = (body: Uint8Array): Promise<KVBatchResponse> => {
     const mustWait = slots.isFull;
     const parseAndSend = async (): Promise<KVBatchResponse> => {
@@ -63,6 +65,7 @@ async function handle(
     return slots.run(parseAndSend, { clock, waitMsMax: slotWaitMsMax, error: busyError });
   };
   if (request.header("content-length") !== "0") reply = await withBody(request, { clock, uploads }, write);
+
   const response = jsonResponse(request, KVBatchResponse.json(reply), indexHeader(reply.Index));
   return reply.Errors === null ? response : { ...response, status: 409 };
 }

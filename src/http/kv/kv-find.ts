@@ -56,9 +56,11 @@ export async function findKeys(
     Limit: Math.min(limitOf(query.get("limit")), rowsMax),
     WithValues,
   });
+
   const found = await context.rpc.call(kvsFind, args, request.signal).catch((error: unknown) => {
     throw refusal(error);
   });
+
   const headers = { ...readHeaders(found), ...searchHeaders(found, args) };
   if (query.has("recurse")) return valueResponse(request, [entriesJson, found.Entries ?? []], headers);
   const rows = found.Keys ?? [];

@@ -59,13 +59,16 @@ function parseRange(request: RoutedRequest, Key: ByteString): Partial<KeyRangeRe
   const given = listParameters.find((name) => query.has(name));
   refuseConflicts(request, [given ?? "at", ...otherReads]);
   const At = query.has("at") ? parseAt(query.get("at")) : 0;
+
   if (!query.has("keys") && !query.has("recurse")) {
     if (given !== undefined) throw new HttpError(400, "?start, ?end and ?reverse require ?recurse or ?keys");
     if (Key === "") throw missingKey();
     return { Key, Rows: "key", At };
   }
+
   const Limit = limitOf(query.get("limit"));
   if (Limit === 0) throw new HttpError(400, 'Invalid limit "0": a page of a range has at least one row');
+
   const bytesOf = (name: string): ByteString => rawParam(search, name) ?? utf8ByteString("");
   return {
     Key,

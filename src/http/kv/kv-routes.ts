@@ -107,6 +107,7 @@ function itemsResponse(
   const entries = reply.Entries ?? [];
   const [first] = entries;
   if (first === undefined) return plainResponse(404, "", headers);
+
   // Servers mark counters from the level of queues on. Gossip shows only the servers of this datacenter.
   const hasMarks =
     datacenterOf(request, context) === context.datacenter &&
@@ -120,6 +121,7 @@ function itemsResponse(
       headers,
     });
   }
+
   if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
   return valueResponse(request, [itemsJson, [withItemCopy(first, hasMarks)]], headers);
 }
@@ -147,6 +149,7 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   if (key === "") throw missingKey();
   checkKeyName(key, context);
   refuseConflicts(request, ["cas", "acquire", "release"]);
+
   const { query } = request;
   const flags = query.has("flags") ? parseUint64(query.get("flags")) : 0n;
   const cas = query.has("cas") ? parseUint(query.get("cas")) : 0;
@@ -159,6 +162,7 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
         : "set";
   const ttl = query.has("ttl") ? ttlNs(query.get("ttl"), context) : 0;
   const session = op === "unlock" ? query.get("release") : query.get("acquire");
+
   checkBodyLength(request, context.kvValueBytesMax, limitHelp);
   const value = await request.body(context.kvValueBytesMax);
   const DirEnt = {
@@ -171,6 +175,7 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
     ModifyIndex: cas,
     ExpiresAt: 0,
   };
+
   if (request.search !== "" && isCoordinationWrite(query)) {
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });
   }

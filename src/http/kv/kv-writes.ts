@@ -51,6 +51,7 @@ export async function coordinationWrite(
   refuseConflicts(request, ["cas", "acquire", "release", ...verbs]);
   const Verb = verbs.find((verb) => query.has(verb));
   if (Verb === undefined || query.has("queue")) return acquireQueued(request, context, write.DirEnt);
+
   const Ops = [TxnOp.make({ KV: parseOp(request, context, TxnKVOp.make({ ...write, Verb })) })];
   const args = TxnRequest.make({
     Datacenter: datacenterOf(request, context),
@@ -58,10 +59,12 @@ export async function coordinationWrite(
     Token: tokenOf(request),
     IdempotencyKey: Verb === "renew" ? "" : parseIdempotencyKey(request),
   });
+
   const { Results, Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
   const refusal = Errors?.[0]?.What;
   if (hasCode(refusal, codes.renewalFailed)) return jsonResponse(request, "false");
   if (refusal !== undefined) throw new HttpError(isDenial(refusal) ? 403 : 409, refusal);
+
   const entry = Results?.[0]?.KV ?? null;
   // The token lost its permission during the write.
   if (entry === null) throw new PermissionDeniedError();
@@ -96,6 +99,7 @@ async function acquireQueued(
     throw new HttpError(400, "?shared and ?limit require ?queue; queue=0s does not wait");
   }
   refuseConflicts(request, ["queue", "ttl"]);
+
   const Limit = query.has("limit") ? parsePositive(query, "limit") : 0;
   const Mode = Limit > 0 || query.has("shared") ? "shared" : "exclusive";
   const fields = {

@@ -24,6 +24,7 @@ export class UploadBudget {
   open(onEvicted: () => void): Upload {
     let held = 0;
     let isOpen = true;
+
     const complete = (): void => {
       isOpen = false;
       this.#evictable.delete(evict);
@@ -37,18 +38,21 @@ export class UploadBudget {
       release();
       onEvicted();
     };
+
     const advance = (bytes: number): void => {
       if (!isOpen) return;
       this.#total += bytes - held;
       held = bytes;
       this.#evictable.delete(evict);
       this.#evictable.add(evict);
+
       for (const oldest of this.#evictable) {
         if (this.#total <= this.#bytesMax) break;
         oldest();
       }
       assert(this.#total <= this.#bytesMax, "uploads stay within their budget");
     };
+
     return { advance, complete, [Symbol.dispose]: release };
   }
 }

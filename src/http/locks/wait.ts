@@ -66,6 +66,7 @@ async function awaitProgress(
 ): Promise<CoordinationReply | undefined> {
   const query = ProgressRequest.make({ Datacenter, Token, Op, Key, Session, Round });
   const MaxQueryTime = Math.max(1, Math.floor(Math.min(waitMs, queryMsMax) * withoutJitter)) * millisecondNs;
+
   try {
     let found = await rpc.call(
       coordinationProgress,

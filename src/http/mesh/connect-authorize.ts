@@ -89,8 +89,10 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
     const { Target, ClientCertURI } = value;
     if (Target === "") throw problem("Target service must be specified");
     const client = parseClientId(ClientCertURI);
+
     const namespace = await agentNamespace(agent, request);
     requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, Target));
+
     const respond = (Authorized: boolean, Reason: string): string =>
       renderJson(ConnectAuthorizeResponse, { Authorized, Reason });
     if (client.partition !== "default") {
@@ -99,6 +101,7 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
         respond(false, `Mismatched partitions: "${client.partition}" != "default"`),
       );
     }
+
     const args = IntentionQueryRequest.make({
       Datacenter: agent.settings.datacenter,
       Match: {
@@ -113,6 +116,7 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
       args,
       request.signal,
     );
+
     const peer = await peerOf(
       agent,
       { host: client.host, Target: qualify(namespace, Target), Token: args.Token },
@@ -123,6 +127,7 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
       { side: "source", party: { name: qualify(client.namespace, client.service), peer } },
       { isAllowedByDefault: allowsUnmatched(agent.settings, agent.access), mayHavePermissions: false },
     );
+
     const reason =
       by === undefined
         ? `Default behavior configured by ${agent.settings.intentionPolicy === undefined ? "ACLs" : "default_intention_policy"}`

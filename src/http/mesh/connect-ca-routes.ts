@@ -152,9 +152,11 @@ async function callersTrust(
 async function leaf(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const service = pathSuffix(request);
   if (service === "") throw new HttpError(500, "URI must be either service, agent, server, or kind");
+
   const namespace = await agentNamespace(agent, request);
   // A cached leaf certificate includes its private key, so authorize every request.
   requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, service));
+
   const { MinQueryIndex, MaxQueryTime } = waitParams(request);
   const wanted = {
     subject: {
@@ -168,9 +170,11 @@ async function leaf(agent: Agent, request: RoutedRequest, context: HttpContext):
     minIndex: MinQueryIndex,
     waitMs: MaxQueryTime / millisecondNs,
   };
+
   const { leaf: found, isHit, ageMs } = await agent.leaves.get(wanted, request.signal);
   // The token may have lost the right during the wait.
   requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, service));
+
   const headers = { "X-Consul-Index": String(found.ModifyIndex), ...cacheHeaders(isHit, ageMs) };
   return jsonResponse(request, renderJson(IssuedCert, found), headers);
 }

@@ -98,6 +98,7 @@ async function change<Data extends ExportData | undefined>(
   const name = nameOf(request);
   const target = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
   const data = await readData(request);
+
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const entry = await readEntry(request, context);
     const groups = groupsOf(entry);
@@ -108,11 +109,13 @@ async function change<Data extends ExportData | undefined>(
         "The exported-services config entry was written directly: change it there, or delete it",
       );
     }
+
     if (data === undefined) groups.delete(name);
     else groups.set(name, data);
     const args = { ...target, Entry: entryOf(groups, entry.ModifyIndex), Op: "upsert-cas" };
     if (await context.rpc.call(methods.configEntryApply, args, request.signal)) return data;
   }
+
   throw new HttpError(409, "The exported-services config entry keeps changing: try again");
 }
 

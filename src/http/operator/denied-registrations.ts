@@ -19,6 +19,7 @@ export async function withDeniedRegistrations(
     memberStatuses[Status] === "alive" && Tags?.[syncDeniedTag] !== undefined ? [Name] : [],
   );
   if (nodes.length === 0) return diagnosis;
+
   // During an outage, each resolution of a token may wait for a timeout.
   const authorizer = await resolveCaller();
   const named = nodes
@@ -27,6 +28,7 @@ export async function withDeniedRegistrations(
     .slice(0, namedNodesMax);
   const rest = named.length < nodes.length ? ` and ${nodes.length - named.length} more` : "";
   const list = named.length === 0 ? "" : `: ${named.join(", ")}${rest}`;
+
   const finding = {
     Kind: "registrations-denied",
     Severity: "warning",

@@ -33,6 +33,7 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
       }),
       findDominantCallers(request, context, agent.clock),
     ]);
+
     const proxies = agent.staleProxies.list();
     const stale =
       proxies.length === 0 ? [] : findStaleProxies(proxies, await requestAuthorizer(agent, request));
@@ -40,16 +41,19 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
     const diagnosis = await withDeniedRegistrations(withCallers, agent.members(), () =>
       requestAuthorizer(agent, request),
     );
+
     const paused = diagnosis.Findings?.find(({ Kind }) => Kind === replicationPausedKind);
     const names = paused === undefined ? "" : await describePausedObjects(request, context);
     const Findings =
       diagnosis.Findings?.map((one) => (one === paused ? { ...one, Fact: one.Fact + names } : one)) ?? null;
     return jsonResponse(request, renderJson(QuorumDiagnosis, { ...diagnosis, Findings }));
   };
+
   const ready = async (request: RoutedRequest): Promise<HttpResponse> => {
     const verdict = await quorum.readiness();
     return { ...jsonResponse(request, renderJson(ReadyVerdict, verdict)), status: verdict.Ready ? 200 : 503 };
   };
+
   const mayStop = async (request: RoutedRequest, kind: "check" | "reserve"): Promise<HttpResponse> => {
     const verdict = await quorum.requestStop({
       kind,
@@ -60,6 +64,7 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
     });
     return jsonResponse(request, renderJson(StopVerdict, verdict));
   };
+
   return routesOf(
     quorumApi,
     {

@@ -40,6 +40,7 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
   const { reply, cacheHeaders } = args.UseCache
     ? await callCached(request, context, { type: preparedQueryCache, args })
     : { reply: await executeOnServer(request, context, args), cacheHeaders: {} };
+
   const nodes = reply.Nodes ?? [];
   // A reply from another datacenter has no consistency level.
   const shown = {
@@ -53,6 +54,7 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
   if (shown.Nodes.length < piecedRowsMin) {
     return valueResponse(request, [PreparedQueryExecuteResponse, shown], headers);
   }
+
   // A string cannot contain the member's name, since its quotes would be escaped.
   const [start, after = ""] = renderJson(PreparedQueryExecuteResponse, { ...shown, Nodes: [] }).split(
     `${nodesMember}[]`,

@@ -71,16 +71,19 @@ export class RequestJob {
     const { body } = response;
     const isWhole = typeof body === "string" || body instanceof Uint8Array;
     this.#upload?.[Symbol.dispose]();
+
     const { trace } = job;
     if (trace !== undefined) {
       trace.hasFailed = response.status >= 400 && response.status !== 404;
       if (isWhole) trace.bytes += body.length;
     }
+
     if ((isWhole && !job.holdsMemory && body.length <= smallReplyBytesMax) || this.#request.signal.aborted) {
       job[Symbol.dispose]();
       trace?.finish();
       return response;
     }
+
     const { signal } = this.#request;
     const end = (): void => {
       signal.removeEventListener("abort", end);
@@ -88,6 +91,7 @@ export class RequestJob {
       job[Symbol.dispose]();
     };
     signal.addEventListener("abort", end);
+
     trace?.open("sending");
     if (!isWhole) return { ...response, body: withEnd(body, end, job) };
     job.source = undefined;

@@ -53,10 +53,12 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
   if (all.some((topic) => pathsOfTopic(topic).some((path) => context.isBlocked?.(path) === true))) {
     throw new HttpError(403, blockedText);
   }
+
   const names = all.filter(isEvents).map((topic) => topic.slice("events:".length));
   const topics = all.filter((topic) => !isEvents(topic)).map(utf8ByteString);
   const changesOnly = request.query.has("changes");
   const base = StreamRequest.make({ ...modeOf(request, context), Topics: topics, ChangesOnly: changesOnly });
+
   const source = { context, clock: agent.clock, signal: request.signal };
   const isWan = usesWan(context, base.Datacenter);
   const read = (options: Partial<StreamRequest>): Promise<SourceReply> => {
@@ -64,6 +66,7 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
     // Another datacenter's snapshot has no further chunks.
     return isWan ? reading.then((reply) => context.slicer.run(translateEvents(reply))) : reading;
   };
+
   const authorizer = async (): Promise<Authorizer> => requestAuthorizer(agent, request);
   const subscriber = new StreamSubscriber({
     renderings: context.renderings,
@@ -75,6 +78,7 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
     changesOnly,
     signal: request.signal,
   });
+
   let first: StreamReply | undefined;
   try {
     first = await subscriber.begin();
@@ -85,6 +89,7 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
     // A browser retries after an error event, but never after a status other than 200.
     return { status: 200, headers: sseHeaders, body: renderError(refused) };
   }
+
   const meta = first === undefined ? {} : metaHeaders(first);
   return { status: 200, headers: { ...sseHeaders, ...meta }, body: subscriber.parts() };
 }

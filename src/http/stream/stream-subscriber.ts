@@ -104,13 +104,16 @@ export class StreamSubscriber {
     const { clock, signal, read } = this.#deps;
     yield* this.#renderReply();
     if (this.#hasFailed) return;
+
     const received = read === undefined ? this.#newUserEvents() : await this.#userEventsAfterSnapshot();
     // The stream may stay idle for long, so confirm the connection with a heartbeat.
     yield read === undefined && received === "" ? renderHeartbeat(this.#id()) : received;
     this.#begun = true;
+
     while (!signal.aborted) {
       const next = await this.#nextAuthorized();
       if (signal.aborted) return;
+
       const sinceMs = clock.monotonicMs();
       switch (next.kind) {
         case "reply":
@@ -128,6 +131,7 @@ export class StreamSubscriber {
           yield renderError(next.error);
           return;
       }
+
       const isSlow = clock.monotonicMs() - sinceMs > slowMs;
       if (isSlow && (await this.#isBehind())) {
         yield renderError("the subscriber is too slow");

@@ -6,6 +6,7 @@ export function pathsOfTopic(topic: string): readonly ApiPath[] {
   const [kind = ""] = topic.split(":", 1);
   // The topic is already decoded.
   const argument = topic.slice(kind.length + 1).replaceAll("%", "%25");
+
   switch (kind) {
     case "kv":
     case "key":

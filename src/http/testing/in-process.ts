@@ -37,6 +37,7 @@ export function clientOf(rpc: Server, signal?: AbortSignal, blockedEndpoints: re
     },
     blockedEndpoints,
   });
+
   return async (line, body = "", token = "") => {
     const [method = "", path = "", search = ""] = line.split(/[ ?]/u);
     const response = await app({
@@ -48,6 +49,7 @@ export function clientOf(rpc: Server, signal?: AbortSignal, blockedEndpoints: re
       signal: signal ?? new AbortController().signal,
       remoteAddress: "10.1.2.3",
     });
+
     const text = response.body instanceof Uint8Array ? Buffer.from(response.body).toString() : response.body;
     return { status: response.status, text: text as string, headers: response.headers };
   };

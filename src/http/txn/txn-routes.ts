@@ -45,12 +45,14 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
   const body = await readBody(received);
   const nextStep = (queue: SlicerQueue): Promise<void> | undefined =>
     body.length > unslicedBytesMax ? slicer.checkpoint(queue) : undefined;
+
   await nextStep("transactions");
   const { request, value } = parseOps(received, body);
   await nextStep("computations");
   const { context } = request;
   const { Ops, Branches } = value;
   const isExtended = isExtendedTxn({ Ops, Branches });
+
   if (Ops?.some(isWrite) !== true) {
     startRead(request.job, request);
     const params = readParams(request, context);
@@ -63,6 +65,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
     await nextStep("renderings");
     return respond(request, { reply, json: readJson, headers: contactHeaders(reply) });
   }
+
   using _reading = txnReads(value).length > 0 ? startResults(request) : undefined;
   const Datacenter = datacenterOf(request, context);
   const reply = await callTxn(request, {
@@ -78,6 +81,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
       Idempotency: null,
     },
   }).catch(rethrowRefusal);
+
   await nextStep("renderings");
   return await respond(request, {
     reply,

@@ -94,6 +94,7 @@ async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Pr
   const { baseUrl, headers, pathAllowlist } = options.settings();
   if (!isUiOn) throw new HttpError(404, "UI is not enabled");
   if (baseUrl === undefined) throw new HttpError(404, "Metrics proxy is not enabled");
+
   const url = urlBelow(baseUrl, request.rest);
   if (url === undefined) throw new HttpError(400, "Invalid path.");
   const path = decodedPath(url);
@@ -101,6 +102,7 @@ async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Pr
     log.error("target URL path is not allowed", { path, path_allowlist: pathAllowlist.join(", ") });
     return plainResponse(403, "");
   }
+
   url.search = withoutOwnTokens(request);
   try {
     const response = await metricsServer(url.href, headersFor(request, headers), request.signal);

@@ -57,6 +57,7 @@ export async function followRoots(
   let attemptCount = 0;
   /** The agent token at the last success. */
   let token = tokens.agent;
+
   const renew = async (): Promise<void> => {
     const used = tokens.agent;
     await identity.renew(signal);
@@ -65,6 +66,7 @@ export async function followRoots(
     dueMs = Math.max(dueOf(deps, identity), clock.wallMs() + lifeMinMs);
     log.info("renewed the certificate of this agent");
   };
+
   await runBlockingQueries({
     clock,
     signal,
@@ -78,6 +80,7 @@ export async function followRoots(
           log.warn("requests fail, and the servers issued no new certificate", { error: messageOf(error) }),
         );
       }
+
       const waitMs = Math.min(waitMaxMs, Math.max(1_000, dueMs - clock.wallMs()));
       const request = DCSpecificRequest.make({
         Datacenter: config.datacenter,
@@ -85,15 +88,18 @@ export async function followRoots(
         MaxQueryTime: Math.round(waitMs) * millisecondNs,
       });
       const roots = await rpc.call(connectCaRoots, request, signal);
+
       hasFailed = false;
       attemptCount = 0;
       token = tokens.agent;
+
       const isOther = roots.ActiveRootID !== identity.activeRootId();
       // Spread out renewals after a root rotation, because servers rate-limit signing.
       if (isOther) dueMs = Math.min(dueMs, clock.wallMs() + deps.random(rotationSpreadMs));
       if (roots.Index !== index || isOther) await identity.useRoots(roots);
       index = roots.Index;
     },
+
     failed: (error) => {
       hasFailed = true;
       // Failures before renewal is due are harmless: no server may be known yet.

@@ -44,6 +44,7 @@ export function openAuthority(deps: OpenAuthorityDeps): CaManager {
   const tools = keyTools;
   const rng = systemRng();
   const caStore = new CaStore(deps);
+
   const open = (provider: string): OpenProvider => {
     const outside = { clock, log: log.named(provider), host, rng, tools, uuid };
     switch (provider) {
@@ -57,6 +58,7 @@ export function openAuthority(deps: OpenAuthorityDeps): CaManager {
         throw new CaError(`could not initialize provider: unknown CA provider ${JSON.stringify(provider)}`);
     }
   };
+
   const shared = { datacenter, clock, log, metrics: deps.metrics, caStore, tools, open };
   const roleDeps = { ...shared, initial: deps.initial, uuid };
   const role = deps.primary === undefined ? new PrimaryCa(roleDeps) : new SecondaryCa(roleDeps, deps.primary);

@@ -26,6 +26,7 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
       .catch((error: unknown) =>
         log.warn("failed to store the auto-config response", { error: messageOf(error) }),
       );
+
   const use = (change: Partial<AutoConfigResponse>): Promise<void> => {
     const next = { ...known, ...change };
     tls.use(issuedTls(next));
@@ -38,6 +39,7 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
     useRoots: (roots) => use({ CARoots: pushedRoots(roots) }),
     renew: async (signal) => use({ Certificate: await renewed(deps, signal) }),
   };
+
   const ending = new AbortController();
   followRoots(deps, identity, ending.signal).catch((error: unknown) =>
     log.error("certificate renewal has stopped", { error: String(error) }),
@@ -45,6 +47,7 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
   const following = lan.onMember(({ kind, member }) => {
     if ((kind === "join" || kind === "update") && isServer(member)) void persist();
   });
+
   return {
     [Symbol.dispose]: () => {
       ending.abort();

@@ -99,6 +99,7 @@ export class ServerCertificate implements Disposable {
     const intermediates = intermediatesOf(ca, chain, nowMs);
     const reason = renewalReason(tls.given.renewed, { ca, intermediates, names, nowMs });
     if (reason === undefined) return;
+
     const { createCertificate } = await import("../../runtime/cli/certificates.ts");
     const { cert, key } = await createCertificate({
       ...names,
@@ -108,6 +109,7 @@ export class ServerCertificate implements Disposable {
       days: lifetimeDays,
       nowMs: Math.min(nowMs, Math.max(nowMs - backdateMs, Date.parse(ca.validFrom))),
     });
+
     const presented = cert + intermediates.join("");
     tls.useRenewed({ cert: presented, key });
     log.info("issued a new certificate for this server", { reason });

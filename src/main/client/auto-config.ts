@@ -131,6 +131,7 @@ async function requestFromServers(
     log.error("AutoConfig.InitialConfiguration RPC failed", { addr, error: error.message });
     return [];
   };
+
   for (const address of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
     for (const server of await addressesOf(deps, address).catch((error: unknown) =>
       logFailure(address, error),
@@ -150,6 +151,7 @@ async function requestFromServers(
       }
     }
   }
+
   throw new AutoConfigError("No server successfully responded to the auto-config request");
 }
 

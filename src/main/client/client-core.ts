@@ -53,16 +53,19 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const lan = await openLanPool(deps);
   const rng = deps.rng.fork("client");
   const random = (limit: number): number => rng.below(limit);
+
   const pool = new RpcPool(
     { net, clock, defer, originHeader: originHeader(lan, config), retention: deps.retention },
     clientPoolOptions,
   );
   const grpc = lazyGrpcCaller(net);
   const following = trackServerFailures({ pool, grpc }, lan);
+
   const routing = { members: lan, datacenter: config.datacenter, random, clock, log: log.named("manager") };
   const router = new Router({ ...routing, ping: (server) => pool.ping(server) });
   const guard = await openClusterGuard({ ...routing, pool, router, file: deps.clusterIdFile });
   const replicas = trackReplicas(deps, { router, pool, lan });
+
   const timeouts = new ConfiguredTimeouts(config);
   const limit = new TokenBucket(callLimit(config));
   const ungated = new ClientRpc({
@@ -81,9 +84,11 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     limit,
     random,
   });
+
   const polling = ungated.startPolling();
   const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
   const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, guard, lan, log, random });
+
   return {
     rpc,
     outages: ungated.outages,
@@ -164,6 +169,7 @@ function clientQuorum(
     datacenter: config.datacenter,
     call: (to, call) => pool.call(to, call),
   };
+
   return {
     diagnose: async () =>
       (await import("../../server/quorum/diagnosis.ts"))

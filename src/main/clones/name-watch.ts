@@ -74,14 +74,17 @@ export class NameWatch implements Disposable {
       .slice(0, peersMax);
     const lists = await lan.readMemberLists(peers, pollTimeoutMs);
     if (this.#isDisposed) return;
+
     this.#setTimer(
       clock.after(
         backoffMs(pollBackoff, Math.floor(this.#pollCount++ / pollsPerStep)),
         () => void this.#poll(),
       ),
     );
+
     const owner = findNameOwner(own, lists);
     if (lists.length === 0 || owner === this.#owner) return;
+
     this.#owner = owner;
     this.#pollCount = 0;
     agent.suspendSync(owner !== undefined);

@@ -22,15 +22,18 @@ export function trackServerFailures(
     pool.lost(address);
     grpc.lost(address);
   };
+
   return members.onMember(({ kind, member }) => {
     const server = parseServer(member);
     if (server === undefined) return;
+
     const before = addresses.get(member.name);
     if (kind === "reap") addresses.delete(member.name);
     else addresses.set(member.name, server.rpc);
     const isInUse = (at: NetAddress): boolean =>
       [...addresses.values()].some((one) => one && hostPort(one) === hostPort(at));
     if (kind === "update" && before !== undefined && !isInUse(before)) lose(before);
+
     if (kind !== "failed") pool.found(server.rpc);
     else if (addresses.size > 1) lose(server.rpc);
     // The only server may just be starved, and no other could take its writes. `ServerMonitor` ends the reads.

@@ -37,6 +37,7 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
     joining.joined();
     await restored;
   }
+
   const { clock } = host;
   const { join } = config;
   const { wan } = core.pools;
@@ -44,6 +45,7 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
   const isFederated = isFederatedByGateways(config);
   const find = (addresses: readonly string[]): Promise<readonly string[]> =>
     resolveJoinAddresses({ clock, log, signal }, addresses);
+
   await Promise.all([
     joinLanPool(joining, () => find(join.retryLan)),
     retryJoin(
@@ -75,6 +77,7 @@ async function joinLanPool(
   const { clock } = host;
   const { lan } = core.pools;
   const { retryLan, retryLanIntervalMs: intervalMs, retryLanAttemptsMax: attemptsMax } = config.join;
+
   using known = await trackKnownServers({ config, lan, log, file: host.openPrivateFile("known-servers") });
   const joined = (): void => {
     if (signal.aborted) return;
@@ -82,10 +85,12 @@ async function joinLanPool(
     joining.joined();
   };
   if (retryLan.length === 0) return joined();
+
   const join = (addresses: readonly string[], problems: readonly string[] = []): Promise<number> =>
     addresses.length + problems.length === 0
       ? Promise.reject(new GossipError(noServersToJoin))
       : announced(log, { pool: "LAN", addresses, join: () => lan.join(addresses, true, problems) });
+
   // A changed `retry_join` is an instruction, like an explicit join.
   let rejoining = known.isChanged ? lan.rejoin() : undefined;
   // A server without a leader needs every peer.
@@ -93,14 +98,17 @@ async function joinLanPool(
     rejoining ??= lan.rejoin();
     return join([...new Set([...(await findConfigured()), ...known.addresses()])]);
   };
+
   const isSoleServer = (): boolean => core.consensus?.status().servers.length === 1;
   using sources = new LanSources({ config, lan, known, clock, signal, isSoleServer, findConfigured, join });
   const joinOne = (): Promise<number> => sources.join();
+
   // Only an attempt that needs the cloud queries expands them.
   const retry = { addresses: retryLan, intervalMs, attemptsMax, find: () => Promise.resolve(retryLan) };
   const joinChanged = async (): Promise<number> => join(await findConfigured());
   await retryJoin({ clock, log }, { ...retry, join: known.isChanged ? joinChanged : joinOne }, signal);
   joined();
+
   await rediscoverServers(clock, serversOf(joining, config.server ? joinAll : joinOne), signal);
 }
 

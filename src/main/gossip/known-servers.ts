@@ -33,19 +33,23 @@ export async function trackKnownServers({ config, lan, file, log }: KnownServers
   const warn = (error: unknown): undefined => {
     log.warn("failed to access the file of known servers", { error: messageOf(error) });
   };
+
   const { retryLan, rejoinAfterLeave } = config.join;
   const remembers = rejoinAfterLeave && retryLan.length > 0;
   // Cloud queries may hold secrets. Version 0.6 accepts the addresses only after the plain list.
   const list = JSON.stringify(retryLan);
   const hash = JSON.stringify(fnv64(new TextEncoder().encode(list)));
+
   const [storedHeader = "", ...stored] = ((await file?.read().catch(warn)) ?? "").split("\n");
   let isRecorded = storedHeader === list || storedHeader === hash;
   const isChanged = !isRecorded && storedHeader !== "";
   let known: readonly string[] = isRecorded && remembers ? stored : [];
+
   const write = (): void => {
     isRecorded = true;
     file?.write([remembers ? list : hash, ...known].join("\n")).catch(warn);
   };
+
   const record = (): void => {
     if (!remembers) return;
     const others = lan.members().filter(({ name, status }) => name !== config.nodeName && status !== "left");
@@ -55,10 +59,12 @@ export async function trackKnownServers({ config, lan, file, log }: KnownServers
     // A new `retry_join` stays an instruction until it has been joined.
     if (isRecorded || !isChanged) write();
   };
+
   record();
   const following = lan.onMember(({ kind, member }) => {
     if (kind !== "reap" && isServer(member)) record();
   });
+
   return {
     isChanged,
     joined: () => (isRecorded ? undefined : write()),

@@ -110,11 +110,13 @@ async function openPool(deps: PoolDeps, plan: PoolPlan): Promise<GossipNode> {
   const { config, log } = deps;
   const role = config.server ? "server" : "client";
   const serfLog = log.named(`${role}.serf.${plan.scope}`);
+
   const folder = config.dataDir === undefined ? undefined : join(config.dataDir, "serf");
   const path = (suffix: string): string | undefined =>
     folder === undefined ? undefined : join(folder, `${plan.files}.${suffix}`);
   const snapshotPath = config.devMode ? undefined : path("snapshot");
   const keyringPath = config.gossip.keyringFile ? path("keyring") : undefined;
+
   const { settings } = plan;
   const tuning = fitSwimTuning(settings);
   const keyring = await openKeyring({
@@ -123,6 +125,7 @@ async function openPool(deps: PoolDeps, plan: PoolPlan): Promise<GossipNode> {
     pool: plan.scope === "lan" ? "LAN" : "WAN",
     log,
   });
+
   return GossipNode.start(
     {
       name: plan.name,

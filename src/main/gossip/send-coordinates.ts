@@ -30,6 +30,7 @@ export function sendCoordinates({
   random,
 }: SendCoordinatesDeps): Disposable {
   if (!config.coordinates) return { [Symbol.dispose]: () => undefined };
+
   const { settings } = config;
   const intervalNs = parseDuration(settings.text("sync_coordinate_interval_min") ?? "");
   const { lan } = core.pools;

@@ -31,6 +31,7 @@ export function lanTags({ config, nodeId, version, logTag }: TagFacts): Readonly
     vsn: String(config.rpcProtocol),
     ...protocolTags,
   };
+
   if (!config.server) {
     const reconnectTimeout = config.settings.text("advertise_reconnect_timeout") ?? "0s";
     return {
@@ -39,6 +40,7 @@ export function lanTags({ config, nodeId, version, logTag }: TagFacts): Readonly
       ...(tryParseGoDurationMs(reconnectTimeout) === 0 ? {} : { rc_tm: reconnectTimeout }),
     };
   }
+
   const { ports } = config;
   return {
     ...serverTags({ config, nodeId, version }),

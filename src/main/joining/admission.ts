@@ -78,10 +78,12 @@ export async function admitMachine(
     throw joinRefusal(`this server is in the datacenter "${datacenter}"`);
   }
   validateJoin(request);
+
   const CAKey = request.Role === "server" ? tls.signingAuthority()?.keyPem : "";
   if (CAKey === undefined) {
     throw new RpcError("this server has no CA key; set tls.internal_rpc.ca_key_file on it");
   }
+
   const tokens = await rpc.call({ ...invitationRedeem, ...(job && { job }) }, request);
   return {
     ...tokens,

@@ -30,6 +30,7 @@ export interface Backup {
 export async function loadBackup(machine: Machine, path: string): Promise<Backup> {
   const managementToken = await readManagementToken(machine);
   const { tree } = parseSource({ name: fileNames.security, format: "hcl", text: machine.securityText ?? "" });
+
   try {
     const archive = await machine.host.files.read(path);
     if (archive.length > archiveBytesMax) throw new SetupError(`it is larger than ${archiveBytesMax} bytes`);
@@ -40,6 +41,7 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
     );
     const store = new StateStore();
     stateMachine(store).restore(state);
+
     const unknownIn = (settings: SettingTree): string[] =>
       ["acl.tokens.agent", "acl.tokens.dns"]
         .map((key) => settingAt(settings, key))
@@ -54,6 +56,7 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
         `it lacks the agent or DNS token in ${stale.name}, which may have been revoked. Remove that setting`,
       );
     }
+
     const token = managementToken === undefined ? undefined : findTokenBySecret(store, managementToken);
     return {
       archive,

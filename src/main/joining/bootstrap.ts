@@ -51,6 +51,7 @@ async function createTokens(machine: Machine, request: TokenRequest): Promise<vo
       signal,
     });
   }
+
   const { config, tokens } = loadWrittenConfig(machine);
   const { nodeName: NodeName, datacenter: Datacenter } = config;
   using api = await openLocalApi(machine, at, managementToken);
@@ -119,6 +120,7 @@ export async function bootstrap(
 ): Promise<void> {
   const { host, configDir, account } = machine;
   await using cleanup = new AsyncDisposableStack();
+
   // Until ACLs are bootstrapped, any caller could claim the management token. So the API is on a private socket.
   const folder = join(
     account === undefined ? tmpdir() : "/run",
@@ -129,12 +131,14 @@ export async function bootstrap(
   cleanup.defer(() => host.files.remove(join(machine.dataDir, "acl-bootstrap-reset")));
   const at = { kind: "unix", path: join(folder, "http") } as const;
   if (formerServers !== undefined) await replaceLog(machine, { setupSocket: at.path, formerServers });
+
   const overrides = [
     `addresses { http = ${JSON.stringify(`unix://${at.path}`)} }`,
     "ports { http = 8500, https = -1, dns = -1, grpc = -1, grpc_tls = -1 }",
     "performance { raft_multiplier = 1 }",
     "leave_on_terminate = false",
   ].map((text) => `-hcl=${text}`);
+
   const stop = new AbortController();
   cleanup.use(host.onInterrupt(() => stop.abort()));
   const agent = await startProcess({
@@ -143,6 +147,7 @@ export async function bootstrap(
     output: "merged",
     account,
   });
+
   let log = "";
   agent.output.on("data", (chunk: Buffer) => (log = (log + chunk.toString()).slice(-logCharsMax)));
   const exited = agent.exited.then(() => stop.abort());
@@ -150,6 +155,7 @@ export async function bootstrap(
     agent.tree.signal("SIGTERM");
     await exited;
   });
+
   const ensureTokens = (): Promise<string | undefined> =>
     poll(machine, (signal) => createTokens(machine, { at, managementToken, signal }), stop.signal);
   let problem = await ensureTokens();
@@ -159,6 +165,7 @@ export async function bootstrap(
       messageOf,
     );
   }
+
   if (problem !== undefined) {
     throw new SetupError(
       `the bootstrap did not finish: ${problem}\nRepeat the command to resume. The agent's log ends with:\n${log}`,

@@ -65,6 +65,7 @@ async function createSecrets(
       `the clock shows ${new Date(nowMs).toISOString()}, which is before this release: set it first`,
     );
   }
+
   const Datacenter = (datacenter ?? user.text("datacenter") ?? (backup?.datacenter || "dc1")).toLowerCase();
   const recoveryToken = randomUUID();
   const settings = securitySettings(machine, {
@@ -79,11 +80,13 @@ async function createSecrets(
     DNSToken: randomUUID(),
   });
   requireNoConflicts(machine, settings);
+
   // An existing CA is never overwritten. The key is written first, so a certificate implies its key.
   const hasAuthority = await host.files.exists(join(configDir, fileNames.ca));
   // Backdated for machines whose clocks are behind.
   const request = { commonName: "", days: caDays, nowMs: nowMs - hourMs, permittedDnsNames: [], uris: [] };
   const pair = hasAuthority ? undefined : await host.certificates.createAuthority(request);
+
   return {
     ...(pair && { [fileNames.caKey]: pair.key, [fileNames.ca]: pair.cert }),
     [fileNames.recoveryToken]: `${recoveryToken}\n`,
@@ -231,6 +234,7 @@ async function printNextCommands(
   const addressFlag = httpFlag(machine);
   const flags = directoryFlag(machine);
   const tokenPath = join(configDir, fileNames.managementToken);
+
   if (awaitsRestore) {
     out(
       `Warning: ${awaitsRestoreText}. Until then it talks to no other agent, and refuses reads and writes.`,
@@ -260,6 +264,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     // A record of 0.6 may also be that of a rebuild or a join, so it justifies no new log.
     (progress.startedBy === "init" || (progress.startedBy === "" && log.kind === "usable")) &&
     previous.strings("retry_join").length === 0;
+
   const flag = options.restore === undefined ? (options.isEmpty ? "empty" : undefined) : "restore";
   const hasOtherVoters = (readKnownVoters(dataDir) ?? []).length > 0;
   const step = initStep({
@@ -271,6 +276,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     hasLiveVoter: log.kind === "none" && (await hasLiveVoter(machine, readKnownVoters(dataDir) ?? [])),
     flag,
   });
+
   switch (step) {
     case "create":
     case "rebuild":
@@ -308,6 +314,7 @@ export async function initCluster(context: SetupContext, options: InitOptions): 
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
   await refuseClone(machine);
+
   const { previous, configDir, securityText, flags } = machine;
   if (securityText !== undefined) {
     if (previous.bool("server") === false) {
@@ -325,6 +332,7 @@ export async function initCluster(context: SetupContext, options: InitOptions): 
       }
     }
   }
+
   const hasChanged = await converge(machine, options);
   const awaitsRestore = (await readRestoreMarker(machine.dataDir)) !== undefined;
   const result = await startAgent(machine, { hasChanged, awaitsRestore });

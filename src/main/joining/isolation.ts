@@ -63,6 +63,7 @@ export async function withIsolation<Deps extends IsolationDeps>(
   const marker = dataDir === undefined ? undefined : await readRestoreMarker(dataDir);
   if (dataDir === undefined || marker === undefined) return start(deps);
   log.warn(awaitsRestoreText, { suggested_action: awaitsRestoreRemedies(config.nodeName).join(" ") });
+
   // `cluster init` creates tokens, and removes the marker itself once all its steps are done.
   const isSetup = config.addresses.http.some((at) => at.kind === "unix" && at.path === marker.setupSocket);
   const allowed = isSetup ? /^(?:Status|ACL)\./u : /^Status\.|^Operator\.RaftGetConfiguration$/u;
@@ -70,6 +71,7 @@ export async function withIsolation<Deps extends IsolationDeps>(
   let isOpen = false;
   const allows = (method: string): boolean => isOpen || allowed.test(method);
   const core = await start({ ...deps, net: gatedNet(deps.net, () => isOpen) });
+
   const snapshots: SnapshotService = {
     // Scheduled backups of the empty state would replace the good ones.
     save: (target) => (isOpen ? core.snapshots.save(target) : refuse()),
@@ -84,6 +86,7 @@ export async function withIsolation<Deps extends IsolationDeps>(
         onReport,
       );
       if (isOpen || isSetup) return raise;
+
       // No write is acknowledged while the marker says that the log may be replaced.
       await removeRestoreMarker(dataDir);
       isOpen = true;
@@ -92,6 +95,7 @@ export async function withIsolation<Deps extends IsolationDeps>(
       return raise;
     },
   };
+
   return {
     ...core,
     rpc: gatedRpc(core.rpc, allows),

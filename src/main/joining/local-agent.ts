@@ -186,6 +186,7 @@ async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<vo
     out("Without a plaintext HTTP listener, the agent's health is not checked: see /v1/agent/ready.");
     return;
   }
+
   using api = await openLocalApi(machine, listener, tokens.agent ?? "");
   using dns = await openLocalApi(machine, listener, tokens.dns ?? "");
   const check = async (signal: AbortSignal): Promise<void> => {
@@ -194,12 +195,14 @@ async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<vo
     await requireHealthy(machine, api.client, signal);
     if (tokens.dns) await readOwnToken(dns.client, { signal });
   };
+
   const problem = await poll(machine, check, hasUnit ? undefined : AbortSignal.timeout(runningTimeoutMs));
   if (problem !== undefined) {
     throw new SetupError(
       `the node is not healthy yet: ${problem}\nThe agent keeps trying. See ${hasUnit ? '"journalctl -u proconsul"' : "its log"}, and check the firewall in both directions. If its address or files have changed, restart it. Repeat this command to wait again.`,
     );
   }
+
   if (!awaitsRestore) {
     out(`${config.nodeName} is a healthy ${config.server ? "server" : "client"} of ${config.datacenter}.`);
   }
@@ -213,6 +216,7 @@ export async function startAgent(
   const { host, out, configDir, account, hasUnit } = machine;
   const { config } = loadWrittenConfig(machine);
   const wasRunning = isAgentRunning(machine);
+
   if (hasUnit) {
     await systemctl(machine, "enable");
     // The unit has no start timeout, so a blocking start could wait forever.
@@ -223,6 +227,7 @@ export async function startAgent(
     out(wasRunning ? "The agent is running. Its command is:" : `Start the agent${user}:`);
     out(`  ${host.programName} agent -config-dir=${shellWord(configDir)}`);
   }
+
   const Running = hasUnit || wasRunning;
   if (Running) await awaitHealth(machine, awaitsRestore);
   return {

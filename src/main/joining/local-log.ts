@@ -79,10 +79,12 @@ export async function inspectLog(machine: Machine): Promise<LocalLog> {
       `${markerPath(dataDir)} shows that this server keeps its log in etcd, and this command sets up only Raft. Edit the files in ${machine.configDir} instead, and restart the agent`,
     );
   }
+
   if (!(await host.files.exists(raft))) return { kind: "none" };
   if ((await readRestoreMarker(dataDir)) !== undefined) return { kind: "awaits-restore" };
   if (isAgentRunning(machine)) return inspectRunning(machine);
   refuseForeignLog(raft);
+
   try {
     return await withFileErrors(() =>
       withCopiedStores(dataDir, async (stores): Promise<LocalLog> => {

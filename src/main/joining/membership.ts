@@ -73,12 +73,14 @@ export async function checkMembership(
     config.tls.internalRpc.caFile || join(machine.configDir, fileNames.ca),
   );
   if (!authority) return { kind: "stale", cause: "its CA file is missing or empty" };
+
   const keyFile = config.settings.text("tls.internal_rpc.ca_key_file");
   const key = keyFile ? ((await readOptional(machine, keyFile)) ?? "") : undefined;
   const signsFor: SignerCheck = (trusted) => key === undefined || isTrustedSigner(key, authority, trusted);
   if (!signsFor([authority])) {
     return { kind: "stale", cause: `${keyFile} is missing, or matches no CA in its CA file` };
   }
+
   const trust = { authority, serverName: serverNameOf(config.datacenter, config.dns.domain) };
   const tokens = await effectiveTokens(machine);
   const request = {
@@ -88,6 +90,7 @@ export async function checkMembership(
     GossipKeyHash: hashSecret(await effectiveGossipKey(machine)),
   };
   const call = { method: clusterVerify, request, timeoutMs, signal: new AbortController().signal };
+
   const failures: string[] = [];
   const verify = async (server: NetAddress): Promise<readonly Response[]> => {
     try {
@@ -105,10 +108,12 @@ export async function checkMembership(
       return [];
     }
   };
+
   const own = hostPort(config.addresses.rpcAdvertise);
   const known = [...addresses, ...(readKnownVoters(machine.dataDir) ?? [])];
   const others = (await resolveServers([...new Set(known)], [])).filter((one) => hostPort(one) !== own);
   const replies = (await Promise.all(others.map(verify))).flat();
+
   // A server that is cut off still accepts its own credentials, so it comes last.
   const distrust = failures.find((text) => text.includes("x509"));
   if (replies.length === 0 && distrust !== undefined) {
@@ -117,6 +122,7 @@ export async function checkMembership(
   if (replies.length === 0 && config.server && isAgentRunning(machine)) {
     replies.push(...(await verify(config.addresses.rpcAdvertise)));
   }
+
   const id = log.identity?.ClusterID ?? "";
   const ofCluster = replies.filter(({ ClusterID }) => id === "" || [id, ""].includes(ClusterID));
   if (ofCluster.length === 0 && replies.length > 0) throw foreignData(machine, log, replies[0]);

@@ -60,9 +60,11 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
       Findings: [finding("critical", "awaits-restore", { fact, remedy })],
     };
   }
+
   const { joinProblems, nameConflict, isShutDown } = core.pools.lan;
   const overruled = await findOverruledFailures(surveyed.Servers ?? [], core.pools.lan.members(), readable);
   let diagnosis = withFinding(surveyed, overruled);
+
   if (
     nameConflict !== undefined &&
     (isShutDown || agent.clock.monotonicMs() - nameConflict.atMs < conflictAgeMaxMs)
@@ -76,6 +78,7 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
     const fact = `Another node with this agent's ID has claimed its name, ${nodeName}. This agent has stopped gossiping.`;
     diagnosis = withWarning(diagnosis, finding("warning", "name-conflict", { fact, remedy: lostNameRemedy }));
   }
+
   if (diagnosis.Leader !== "") {
     diagnosis = withFinding(diagnosis, await core.findMissingTokens?.(readable));
     const [token] = await checkAgentToken(agent, core);
@@ -89,6 +92,7 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
       }),
     );
   }
+
   if (joinProblems.length === 0 || diagnosis.Servers?.some(({ Name }) => Name !== nodeName)) return diagnosis;
   const failures = joinProblems.map((problem) =>
     finding("critical", "join-failed", { fact: `${problem}.`, remedy: joinRemedy(problem) }),
@@ -126,12 +130,14 @@ export async function checkAgentToken(
 ): Promise<readonly ExposurePoint[]> {
   const secret = agent.tokens.of("agent");
   if (access === undefined || secret === "") return [];
+
   const { nodeName, datacenter } = access.settings;
   const remedy = agentTokenRemedy(nodeName, datacenter);
   const item = (isOpen: boolean, fact: string): readonly ExposurePoint[] => [
     { name: "agent token", title: "agent token", isOpen, fact, remedy },
   ];
   const unknown = item(true, "the agent token is unknown to the servers");
+
   using timeout = new RequestTimeout(agent.clock, new AbortController().signal, tokenTimeoutMs);
   try {
     // Without a server's response, the authorizer would reflect only the down policy.
@@ -142,6 +148,7 @@ export async function checkAgentToken(
       timeout.signal,
     );
     if (Token === null) return unknown;
+
     const authorizer = await onceReplicated(
       async () => access.authorizer(secret),
       agent.clock,

@@ -22,6 +22,7 @@ export function withRejoinAdvice(
       : "";
   const flags = `${isServer ? "-server " : ""}-node=${shellWord(nodeName)}`;
   const advice = `If "cluster init" or "cluster join" set up this machine, run "proconsul cluster invite ${flags}" on a working server instead, and the printed command here.${caution}`;
+
   const reachesServer = servers.some(({ Name, Report }) => Name !== nodeName && Report !== null);
   const Findings =
     diagnosis.Findings?.map((one) =>
@@ -29,6 +30,7 @@ export function withRejoinAdvice(
         ? { ...one, Remedy: `${one.Remedy} ${advice}` }
         : one,
     ) ?? null;
+
   if (!isAlone || !reachesServer) return { ...diagnosis, Findings };
   return withWarning(
     { ...diagnosis, Findings },

@@ -99,15 +99,18 @@ function chooseAddresses(
     flags.bind ?? user.text("bind_addr"),
     flags.advertise ?? user.text("advertise_addr"),
   ];
+
   const bind = givenBind ?? previousBind ?? plan.detectedAddress;
   if (bind === undefined) {
     throw new SetupError("cannot tell which address the other machines reach: give it with -bind");
   }
+
   const isWildcard = bind === "0.0.0.0";
   const advertise = givenAdvertise ?? previousAdvertise ?? (isWildcard ? plan.detectedAddress : undefined);
   const [address = "", given, kept] = isWildcard
     ? [advertise, givenAdvertise, previousAdvertise]
     : [bind, givenBind, previousBind];
+
   if (
     given !== undefined ||
     givenAdvertise === address ||

@@ -41,6 +41,7 @@ export async function requireNoSurvivor(
       if (error instanceof NetworkError) return [];
       throw error;
     });
+
     for (const to of ips.map((ip) => ({ host: ip, port }))) {
       if (!own.includes(hostPort(to)) && (await host.canConnect(to, probeTimeoutMs))) {
         throw new SetupError(
@@ -49,6 +50,7 @@ export async function requireNoSurvivor(
       }
     }
   };
+
   await Promise.all(
     Object.entries(sources).flatMap(([source, list]) =>
       list.filter((address) => !isCloudQuery(address)).map((address) => probe(source, address)),

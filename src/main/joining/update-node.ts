@@ -61,15 +61,18 @@ export async function updateNode(
   const added = findsServers ? [] : others;
   const plan = { ...given, isSameMachine: true, retryJoin: [...previous.strings("retry_join"), ...added] };
   const node = nodeSettings(machine, plan);
+
   // A user's file that sorts later would override a flag.
   const { bind: bind_addr, advertise: advertise_addr } = machine.flags;
   const hasUserAddress = (machine.user.at("bind_addr") ?? machine.user.at("advertise_addr")) !== undefined;
   if ((bind_addr ?? advertise_addr) !== undefined && hasUserAddress) {
     requireNoConflicts(machine, { bind_addr, advertise_addr });
   }
+
   const text = await renderNodeFile(machine, plan);
   const { config } = previewConfig(machine, { [fileNames.node]: text, [fileNames.security]: securityText });
   await requireLocalAddress(config);
+
   // Unlike `nodeText`, the file still has a detected address that is gone.
   const stored = (await readOptional(machine, join(machine.configDir, fileNames.node))) ?? "";
   const hasMoved = notedAddress(text) !== notedAddress(stored);
@@ -82,6 +85,7 @@ export async function updateNode(
     await stopAgent(machine);
     await requireFreePorts(config);
   } else if (added.length === 0 && !hasMoved) return false;
+
   await writeConfigFiles(machine, { [fileNames.node]: text });
   machine.out(`Updated ${fileNames.node}: ${config.nodeName} is at ${config.addresses.advertiseLan}.`);
   return true;

@@ -49,6 +49,7 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
   const rpc = new CachedRpc(deps, () => settings);
   const recursors = new Recursors({ ...common, random: (limit) => deps.random(limit) });
   const sources = new KeyedBuckets(deps.config.limits.dnsRatePerClient);
+
   const serverFor = (token: () => string, retention: Retention | undefined): DnsServer => {
     const resolver = new DnsResolver({
       settings: () => settings,
@@ -71,8 +72,10 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
       compression: () => settings.compression,
     });
   };
+
   const server = serverFor(() => deps.token(), deps.retention);
   const callers = new CallerDns(server, (token) => serverFor(() => token, undefined));
+
   try {
     for (const address of deps.config.addresses.dns) {
       const bound = await server.listen(address);
@@ -82,6 +85,7 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
     await server.close();
     throw error;
   }
+
   return {
     reload: (config) => {
       sources.configure(config.limits.dnsRatePerClient);

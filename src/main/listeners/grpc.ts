@@ -92,12 +92,14 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
   const services = servicesOf(deps);
   const peerServices = peerServicesOf(deps);
   const counts = new ConnectionCounts(deps.metrics);
+
   const openAll = (): GrpcSessions =>
     openSessions(deps, [healthService(services), ...services, ...peerServices], counts);
   const sessions = openAll();
   const plaintext = isShared ? openSharedPlaintext(deps, openAll()) : undefined;
   // Peer clusters are exempt from client certificates, so they get only the peering services.
   const others = peerServices.length === 0 ? undefined : openSessions(deps, peerServices, counts);
+
   const clients = new ClientCounts(config.limits.grpcMaxConnsPerClient);
   const listeners: GrpcListener[] = [];
   const close = async (): Promise<void> => {
@@ -106,6 +108,7 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
     others?.close();
     plaintext?.close();
   };
+
   try {
     for (const address of isShared ? [] : grpc) {
       listeners.push(...(await listen(deps, { address, sessions, clients })));
@@ -117,6 +120,7 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
     await close();
     throw error;
   }
+
   return {
     prepareReload: (next, readTls) => {
       const applyCertificate = certificate.prepareReload(next, readTls);
@@ -200,6 +204,7 @@ function servicesOf(tlsRules: GrpcListenerDeps): readonly GrpcService[] {
   const { clock, log, metrics, admit } = tlsRules;
   const encoder = openEncoder();
   const { compatibleVersion: consulVersion } = buildInfo();
+
   const everywhere = [
     limitedGrpc(dnsService(answerDns), admit),
     discoveryService({
@@ -214,6 +219,7 @@ function servicesOf(tlsRules: GrpcListenerDeps): readonly GrpcService[] {
     }),
   ];
   if (servers === undefined) return everywhere;
+
   const deps = { rpc, datacenter: config.datacenter, access };
   const ofServers = [
     aclService(deps),
@@ -255,6 +261,7 @@ async function listen(deps: GrpcListenerDeps, wanted: Wanted): Promise<readonly 
   const refused = (from: string, reason: string): void =>
     log.named("grpc.external").warn("refused a TLS connection", { from, reason });
   const facts = { port_name: isTls ? "grpc_tls" : "grpc", address: formatListenAddress(address) };
+
   try {
     const listener = await listenGrpc(listenTarget(address, config), {
       sessions,

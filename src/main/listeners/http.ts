@@ -52,6 +52,7 @@ export async function openListeners(
   const listeners: Listener[] = [];
   const callers = new CallerLimits({ clock: host.clock, metrics }, callerRates(config));
   const guarded = callers.guard(app);
+
   const { headerBytesMax, timeouts, offersHttp2 } = config.http;
   const limits = { readTimeouts: timeouts, unreadMs: timeouts.writeMs, headerBytesMax, offersHttp2 };
   const refused = (reason: HttpRefusal): void =>
@@ -61,6 +62,7 @@ export async function openListeners(
     refused: (from: string, reason: string): void =>
       log.named("http").warn("refused a TLS connection", { from, reason }),
   };
+
   const threads = openHttpThreads(deps, { app: guarded, limits, permits, refused, refusedTls: tls.refused });
   const options = {
     ...listenSettings(config),
@@ -70,10 +72,12 @@ export async function openListeners(
     threads,
     retention: deps.retention,
   };
+
   const close = async (): Promise<void> => {
     permits?.revokeAll();
     await Promise.all([...listeners.map((listener) => listener.close()), threads?.close()]);
   };
+
   try {
     for (const address of config.addresses.http) {
       listeners.push(await host.listenHttp(guarded, listenTarget(address, config), options));
@@ -87,6 +91,7 @@ export async function openListeners(
     await close();
     throw error;
   }
+
   return {
     prepareReload: (next, readTls) => {
       const applyCertificate = certificate.prepareReload(next, readTls);

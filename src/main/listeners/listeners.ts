@@ -49,12 +49,14 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
   const close = async (): Promise<void> => {
     for (const one of opened.splice(0).reverse()) await one.close();
   };
+
   try {
     const audit = await openAudit(config, { log, metrics: deps.metrics, identify: accessorOf(agent) });
     if (audit !== undefined) {
       opened.push(audit);
       core.attachAudit?.(audit);
     }
+
     const dns = await openDns({
       config,
       rpc: core.rpc,
@@ -68,8 +70,10 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
       random: (limit) => deps.random(limit),
     });
     opened.push(dns);
+
     const grpc = await openGrpc(deps, { dns, audit });
     opened.push(grpc);
+
     // Open HTTP last, because clients treat an HTTP response as a sign that the agent is up.
     const releasing = releasingApp(app, host.clock);
     const audited = audit === undefined ? releasing.app : auditedApp(releasing.app, audit);
@@ -116,6 +120,7 @@ async function openGrpc(
   if (grpc.length + grpcTls.length === 0) {
     return { prepareReload: () => () => undefined, close: async () => undefined };
   }
+
   const { openGrpcListeners } = await import("./grpc.ts");
   return openGrpcListeners({
     ...certificateDeps(deps),

@@ -31,6 +31,7 @@ export function autoConfigHandler(deps: AutoConfigHandlerDeps): AutoConfigHandle
   if (settings.bool("auto_config.authorization.enabled") !== true) {
     return () => Promise.reject(new RpcError("Auto Config is disabled"));
   }
+
   const keys = tokenKeys(settings, clock);
   return async (request) => {
     if (request.Datacenter !== "" && request.Datacenter !== datacenter) {
@@ -38,6 +39,7 @@ export function autoConfigHandler(deps: AutoConfigHandlerDeps): AutoConfigHandle
         `invalid datacenter ${JSON.stringify(request.Datacenter)} - agent auto configuration cannot target a remote datacenter`,
       );
     }
+
     try {
       await authorize(deps, keys, request);
       const response = await configurationFor(deps, request);
@@ -63,10 +65,12 @@ async function authorize(
     // Keys have an issuer only if they come from OIDC discovery.
     const check = keys.issuer === "" ? checkClaims : checkOidcClaims;
     check(claims, claimRules(config, keys.issuer), clock.wallMs() / 1000);
+
     // The node name is interpolated into assertions, so reject characters that allow injection.
     if (node === "" || /[`'"\s]/u.test(node)) {
       throw new RpcError(`Invalid request field. node = ${JSON.stringify(node)}`);
     }
+
     const selected = selectClaims(claims, {
       values: settings.map("auto_config.authorization.static.claim_mappings"),
       lists: settings.map("auto_config.authorization.static.list_claim_mappings"),
@@ -81,6 +85,7 @@ async function authorize(
     if (!(error instanceof JwtError)) throw error;
     throw new PermissionDeniedError(`Failed JWT authorization: ${error.message}`);
   }
+
   if (csr !== "") checkSigningRequest(csr, node);
 }
 

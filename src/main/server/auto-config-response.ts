@@ -39,6 +39,7 @@ export async function configurationFor(
   const { datacenter, primaryDatacenter, gossip } = config;
   const { verifyOutgoing, verifyServerHostname, cipherSuites, minVersion } = tls.rules;
   const key = lan.primaryKey;
+
   const pushed = PushedConfig.make({
     Datacenter: datacenter,
     PrimaryDatacenter: primaryDatacenter,
@@ -64,6 +65,7 @@ export async function configurationFor(
     },
   });
   if (!config.connectEnabled) return AutoConfigResponse.make({ Config: pushed });
+
   // Sign with the client's token, so its permissions limit the names, as on every renewal.
   const Token = pushed.ACL?.Tokens?.Agent ?? "";
   const issued =

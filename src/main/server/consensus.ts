@@ -56,17 +56,21 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
     publishTermStarts(deps, opened.node, driven.store);
     return opened.node;
   };
+
   if (host !== undefined) return start(host.stores);
   const { dataDir } = config;
   if (dataDir === undefined) {
     return start({ store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) });
   }
+
   const raft = join(dataDir, "raft");
   refuseEtcdMarker(dataDir);
   refuseForeignLog(raft);
+
   const log = deps.log.named("server.raft");
   const reserve = new Reserve(ballastIn(raft), log, () => opened.node?.appliedBytes ?? 0);
   await reserve.makeRoom();
+
   const currentSnapshot = ({ store }: Stores): LogEnd | undefined => {
     const status = opened.node?.raftStatus();
     const end = status && { index: status.snapshotIndex, term: status.snapshotTerm };
@@ -78,6 +82,7 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
       { damage, space: reserve },
     ),
   );
+
   // The node learns of a shortage from a measurement, and must know it before it leads.
   await reserve.makeRoom();
   return Object.assign(node, { reserve });
@@ -95,11 +100,13 @@ async function startRaft(
   // A former member of a larger cluster waits for the others, in `bootstrapAfterFormerCluster`.
   const isFirst = config.bootstrap && (formerVoters ?? []).length === 0 && stores.store.hardState.term === 0;
   const bootstraps = config.devMode || (isFirst && !(await yieldToCluster(deps)));
+
   const opened: { node?: RaftNode } = {};
   const transport =
     deps.cluster === undefined
       ? new MemoryNetwork().connect(address)
       : withOlderCandidates(deps.cluster, store, config.datacenter);
+
   opened.node = await openRaftNode(
     {
       machine,

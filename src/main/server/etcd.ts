@@ -34,6 +34,7 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
   const { endpoints, prefix, leaseTtlMs, username } = etcd;
   const log = deps.log.named("server.etcd");
   if (dataDir !== undefined) refuseRaftData(dataDir);
+
   const loadTls = etcdTlsLoader(etcd.tls);
   const client = new EtcdClient({
     endpoints,
@@ -44,6 +45,7 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
         : async () => ({ name: username, password: await passwordOf(config) }),
     log,
   });
+
   // A quarter of the lease leaves time to try another endpoint twice.
   const space = new LogSpace(client, { prefix, datacenter, probeTimeoutMs: leaseTtlMs / 4 });
   const retry = <T>(attempt: () => Promise<T>): Promise<T> => untilAvailable({ ...deps, log }, etcd, attempt);
@@ -52,6 +54,7 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
     throw error;
   });
   log.info("using the log in etcd", { location: space.location, id: logId });
+
   return {
     logTag: `etcd:${logId}`,
     open: async (machine, peerPositions) => {
@@ -82,6 +85,7 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
           compacts: etcd.compacts,
         },
       });
+
       await retry(() => node.start());
       return node;
     },
@@ -119,6 +123,7 @@ async function untilAvailable<T>(
   const stopping = new AbortController();
   void ended?.then(() => stopping.abort());
   const endMs = clock.monotonicMs() + startupTimeoutMs;
+
   for (let round = 1; ; round += 1) {
     const errors: EtcdError[] = [];
     while (errors.length < endpoints.length) {
@@ -129,9 +134,11 @@ async function untilAvailable<T>(
         errors.push(error);
       }
     }
+
     const reasons = [...new Set(errors.map(({ message }) => message))].join("; ");
     if (errors.every(({ failure }) => failure !== "unavailable")) throw new EtcdError("setup", reasons);
     if (round === 1) log.warn("waiting for etcd", { error: reasons });
+
     await pause(clock, roundPauseMs, stopping.signal);
     if (stopping.signal.aborted) {
       throw new EtcdError("unavailable", `stopped while waiting for etcd: ${reasons}`);

@@ -27,24 +27,29 @@ export function floodJoin(deps: FloodDeps): Disposable {
   let isEnded = false;
   let isBusy = false;
   let isWanted = false;
+
   const flood = async (): Promise<void> => {
     if (isBusy) {
       isWanted = true;
       return;
     }
+
     isBusy = true;
     do {
       isWanted = false;
       await joinMissing(deps);
     } while (isWanted && !isEnded);
     isBusy = false;
+
     timer?.[Symbol.dispose]();
     if (!isEnded) timer = clock.after(floodIntervalMs, () => void flood());
   };
+
   const watching = lan.onMember(({ kind, member }) => {
     if (kind === "join" && parseServer(member) !== undefined) void flood();
   });
   void flood();
+
   return {
     [Symbol.dispose]: () => {
       isEnded = true;

@@ -46,6 +46,7 @@ export function bootstrapAfterFormerCluster(
     const { term, repairFromIndex } = consensus.status();
     return !stopping.signal.aborted && term === 0 && repairFromIndex === 0;
   };
+
   const run = async (): Promise<void> => {
     for (let round = 0; isPristine(); round += 1) {
       const responses = await Promise.all(voters.map((address) => hasLog(deps, address)));
@@ -54,12 +55,14 @@ export function bootstrapAfterFormerCluster(
         log.warn("a server of this one's former cluster is running, disabling bootstrap mode", { server });
         return dropBootstrapTag(deps);
       }
+
       const silent = voters.filter((_, at) => responses[at] === undefined);
       if (silent.length === 0 && (await yieldToCluster(deps))) return;
       if (silent.length === 0 && isPristine()) {
         await consensus.bootstrap?.([{ id, address: hostPort(config.addresses.rpcAdvertise), voter: true }]);
         return consensus.campaignIfAlone?.();
       }
+
       if (round === 0 && silent.length > 0) {
         log.warn(
           `not bootstrapping yet: servers of the former cluster may have its data. ${skippedBootstrapRemedy}`,
@@ -69,6 +72,7 @@ export function bootstrapAfterFormerCluster(
       await pause(clock, retryMs, stopping.signal);
     }
   };
+
   const { clusterId, servers } = consensus.status();
   // Without a cluster ID, only the tag keeps two bootstrapped logs apart.
   if (clusterId !== undefined && servers.some((one) => one.id !== id)) dropBootstrapTag(deps);
@@ -125,6 +129,7 @@ async function findServerWithLog(
     found.push(member.name);
     over.abort();
   };
+
   for (let round = 0; round < searchRounds && found.length === 0; round += 1) {
     for (const address of [...shuffled(addresses, (limit) => deps.rng.below(limit))].slice(0, previewsMax)) {
       void lan.preview(address, (pool) => {
@@ -133,6 +138,7 @@ async function findServerWithLog(
     }
     await pause(deps.clock, retryMs, over.signal);
   }
+
   over.abort();
   return found[0];
 }

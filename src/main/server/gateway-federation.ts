@@ -50,17 +50,20 @@ export function isFederatedByGateways({ settings, server }: Config): boolean {
 export function openGatewayFederation(deps: FederationDeps): GatewayFederation | undefined {
   const { config, net, clock, tls } = deps;
   if (!isFederatedByGateways(config)) return undefined;
+
   const { datacenter, primaryDatacenter } = config;
   const rng = deps.rng.fork("gateways");
   const random = (limit: number): number => rng.below(limit);
   const locator = new GatewayLocator({ datacenter, primaryDatacenter, random });
   locator.configure(config.join.primaryGateways.filter((gateway) => !isCloudQuery(gateway)));
+
   const bound = fromBindAddress(net, config);
   const dial = async (to: RemoteServer, protocol: string, timeoutMs: number): Promise<Connection> => {
     const gateway = locator.pick(to.datacenter);
     if (gateway === undefined || tls === undefined) throw noGateway(to.datacenter);
     return tls.connectByName(bound, await resolved(net, gateway), { ...to, protocol, timeoutMs });
   };
+
   return {
     net: new GatewayNet({ net, clock, datacenter, dial }),
     byName: ({ name, datacenter: wanted = datacenter }, firstByte, timeoutMs) => {

@@ -79,6 +79,7 @@ export function runLeader(
   const { consensus, store, pool, clock, metrics, expiryClock } = context;
   const log = deps.log.named("leader");
   const shared = { consensus, store, pool, clock, metrics, log, expiryClock };
+
   const maintenance = new StateMaintenance({ context, gc, log, survey: () => quorum.survey() });
   const peerStreams = openPeerStreams(deps, context, peering);
   const background = [
@@ -87,6 +88,7 @@ export function runLeader(
     leaseExpiry(context, leases),
   ];
   const reporting = reportUsage(context, () => timers.count());
+
   let { configEntries } = deps.config;
   const duties = runLeaderLoop({
     ...shared,
@@ -120,11 +122,13 @@ export function runLeader(
       authority?.stop();
     },
   });
+
   // The server starts ACL maintenance before it serves as leader, and again after a restore.
   const leading = consensus.onLeadership((isLeading) => {
     if (!isLeading) access.stop();
   });
   const following = followTokens(deps, { context, access });
+
   return {
     peerStreams,
     reload: (next) => {

@@ -42,6 +42,7 @@ export function withCommitWatch(
   const log = deps.log.named("server.raft");
   const raft = raftFolderOf(deps);
   if (raft === undefined) return stores;
+
   const save = async (from: number, historyId?: string): Promise<void> => {
     // The marker trails the commit index, so later entries may have been acknowledged too.
     const scratch = new StateStore();
@@ -49,11 +50,13 @@ export function withCommitWatch(
     const { index: Index, term: Term } = await replayAll({ ...stores, machine });
     const ID = `entries-${from}-to-${Index}-term-${Term}`;
     if (historyId !== undefined && historyId !== historyIdOf(scratch)) return;
+
     const state = sizedChunks(Array.from(machine.snapshot(), (chunk) => new Uint8Array(chunk)));
     const archive = await writeArchive(archiveTools, state, {
       position: { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } },
       modifiedSeconds: Math.floor(clock.wallMs() / 1000),
     });
+
     const path = await storeLostWrites(raft, ID, archive);
     log.error("the leader has lost committed entries: this server saved them in a snapshot", {
       from,
@@ -62,6 +65,7 @@ export function withCommitWatch(
       remedy: "proconsul operator diagnose",
     });
   };
+
   try {
     const marker = openCommitMarker(raft);
     const watching = new CommitWatchingStore({ store, clock, status, save, marker });

@@ -44,6 +44,7 @@ export async function withRepairedStores<T>(
       throw error;
     }
   };
+
   try {
     requireLog(dataDir);
     const folder = await lastSetAside(raft);
@@ -57,6 +58,7 @@ export async function withRepairedStores<T>(
     if (voters === undefined || voters.length === 0 || hasPeersFile(raft)) {
       throw refusal(damage, dataDir, voters === undefined);
     }
+
     const end = readEndMarker(logFolderOf(raft))?.end;
     const repair = end !== undefined && end.index > 0 ? end : firstEntry;
     const path = await setFoldersAside(raft, ["snapshots", "log"]);
@@ -67,6 +69,7 @@ export async function withRepairedStores<T>(
         path,
       },
     );
+
     return attempt(
       await openStores(raft, deps, { term: term(0), votedFor: undefined, repair }),
       damage.message,

@@ -10,6 +10,7 @@ export function readyServers(autopilot: Pick<Autopilot, "view" | "onView">): Rea
   const watching = new Set<() => void>();
   let following: Disposable | undefined;
   let seen = "";
+
   const current = (): readonly ReadyServer[] => listOf(autopilot.view);
   const check = (): void => {
     const found = JSON.stringify(current());
@@ -17,6 +18,7 @@ export function readyServers(autopilot: Pick<Autopilot, "view" | "onView">): Rea
     seen = found;
     for (const one of watching) one();
   };
+
   return {
     current,
     watch: (changed) => {
@@ -25,6 +27,7 @@ export function readyServers(autopilot: Pick<Autopilot, "view" | "onView">): Rea
         following = autopilot.onView(check);
       }
       watching.add(changed);
+
       return {
         [Symbol.dispose]: () => {
           watching.delete(changed);

@@ -56,6 +56,7 @@ export function plannedRecovery(
     () => parseRecoveryMarker(text),
   );
   const marker = { ...parsed, Time: `${new Date(wallMs).toISOString().slice(0, 19)}Z` };
+
   return {
     sourceId: marker.Source,
     end: marker.Source === ownId ? { index: logIndex(marker.Index), term: term(marker.Term) } : undefined,
@@ -100,6 +101,7 @@ export function withoutLostServers(
       (one) => one.info.id === id && one.member.status === "alive",
     )?.info;
     if (info === undefined || cluster === undefined) throw new RaftDataError(`server ${id} is not alive`);
+
     for (let attempt = 1; ; attempt += 1) {
       try {
         return (await cluster.raftStats(info)).LastIndex;
@@ -109,6 +111,7 @@ export function withoutLostServers(
       await pause(clock, statsRetryMs);
     }
   };
+
   return {
     removeServer: (id) => autopilot.removeServer(id),
     addServer: async (server) => {
@@ -122,6 +125,7 @@ export function withoutLostServers(
             "stop it, move its raft directory away and start it again",
         );
       }
+
       return autopilot.addServer(server);
     },
   };

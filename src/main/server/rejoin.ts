@@ -18,16 +18,19 @@ export function checkRejoin(
     if (returnMs !== undefined) quorum.markOverdue(maxMs - Math.abs(clock.wallMs() - returnMs));
     return recordLastSeen(dataDir, { clock, log }, returnMs);
   }
+
   log.warn(
     "this server was offline for longer than server_rejoin_age_max: it stays only if the others were too",
   );
   quorum.markOverdue(maxMs);
+
   const stopping = new AbortController();
   let recording: Disposable | undefined;
   mayRejoin({ survey: () => quorum.survey(), clock }, stopping.signal).then((mayStay) => {
     if (mayStay === false) failed(refusal);
     if (mayStay === true) recording = recordLastSeen(dataDir, { clock, log }, clock.wallMs());
   }, failed);
+
   return {
     [Symbol.dispose]: () => {
       stopping.abort();

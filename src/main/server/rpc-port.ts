@@ -51,6 +51,7 @@ export function openRpcPort(
       clock,
       log: log.named("server.auto_config"),
     });
+
   const limited = limitedService(service, limiter);
   const rpcListener = new RpcListener(
     {
@@ -80,6 +81,7 @@ export function openRpcPort(
       connectionsPerClientMax: clientConnectionsMax(config),
     },
   );
+
   if (config.etcd === undefined) {
     rpcListener.register(raftLeadingByte, transport.accept, { isForServers: true });
   }
@@ -96,6 +98,7 @@ function grpcAcceptor(
   const grpcLog = log.named("server.grpc-api");
   const { datacenter } = config;
   const { admit } = limiter;
+
   const calls = { rpc: service, datacenter, access };
   // Consul followers forward these calls from their public gRPC port unchanged.
   const forwarded = [aclService(calls), connectCaService(calls)].map((one) => limitedGrpc(one, admit));
@@ -104,6 +107,7 @@ function grpcAcceptor(
     metrics,
     labels: internalLabels,
   });
+
   const grpcDeps: GrpcDeps = {
     rpc: service,
     revisionOf: (token) => revisionOf(access, token),

@@ -39,10 +39,12 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
         };
       }),
     );
+
     const retainedIndex = (salvaged.entries.at(-1) ?? snapshot)?.index;
     if (retainedIndex === undefined) {
       throw new DataDirError(`${damage}, and nothing precedes the damage: restore a backup`);
     }
+
     const write = (path: string): Promise<void> => writeLog(path, snapshot, salvaged);
     return {
       damage,
@@ -93,6 +95,7 @@ async function writeLog(
     repair: firstEntry,
     ...(clusterId && { clusterId }),
   };
+
   const store = await openLogStore({ path, codec: entryCodec, log: silentLog, initial });
   try {
     const unchanged = { hardState: undefined, restartAfter: undefined, truncateFrom: undefined };

@@ -42,6 +42,7 @@ export function serverAccess(
       role: "server",
       retention: store.retention,
     });
+
   const writing = primary && new WriteThrough({ primary, clock, onAclWrite: () => remote?.invalidate() });
   const secondary = writing && {
     primary: writing,
@@ -56,6 +57,7 @@ export function serverAccess(
     }),
   };
   if (settings === undefined) return { ...secondary };
+
   const access = new LocalAccess({
     store,
     clock,
@@ -65,8 +67,10 @@ export function serverAccess(
     hasCaughtUp: trackCatchUp(consensus),
     ...(remote === undefined ? {} : { primary: remote }),
   });
+
   const bootstrapReset = config.dataDir === undefined ? undefined : openBootstrapReset(config.dataDir);
   if (bootstrapReset !== undefined) removeUsedReset({ store, log }, bootstrapReset);
+
   return {
     access,
     ...(secondary && { ...secondary, aclReplication: new AclReplicationTracker(clock) }),

@@ -122,11 +122,13 @@ async function assemble(
   for (const client of [grpc, pool]) opened.add(() => client.close());
   const members = opened.adopt(verifyFailures(deps, lan));
   opened.adopt(trackServerFailures({ pool, grpc }, members));
+
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
   const datacenters = openDatacenters(deps, { pool, grpc, timeouts }, { wan, opened });
   const forwarder = leaderForwarder(deps, { pool, grpc, timeouts, status: () => running.consensus.status() });
   const joining = joiningHost(deps);
+
   const running: RunningServer = await startServer({
     ...deps,
     joining: { ...joining, prune: (name) => pruneMember({ lan, wan }, name, config.datacenter) },
@@ -147,6 +149,7 @@ async function assemble(
   opened.add(() => running.close());
   const firstElection = deferredElection(deps, running);
   watchRaftData(deps, running, opened);
+
   const { service, limiter } = meter(deps, running);
   const { access, store } = running.context;
   const secret = (): string => serverSecret(store);
@@ -155,10 +158,12 @@ async function assemble(
   const rpcListener = openRpcPort(deps, { ...handlers, store, consensus: running.consensus });
   opened.add(() => rpcListener.close());
   if (federation !== undefined) opened.adopt(federateByGateways(federation, rpcListener, store));
+
   // Listen last: callers retry a write after a refused connection, but not after a dropped one.
   const listener = await rpcListener.listen(deps.net, config.addresses.rpcBind);
   opened.add(() => listener.close());
   for (const task of startTasks(deps, running, { lan, wan, pool })) opened.adopt(task);
+
   return {
     rpc: limitedService(service, limiter),
     admission: { admit: limiter.admit, rpc: service },
@@ -382,6 +387,7 @@ function awaitServers(
     expect: config.bootstrap ? 1 : expect,
     findCause: async () => leaderlessCause(await quorum.survey()),
   });
+
   const write = consensus.bootstrap?.bind(consensus);
   if (expect <= 1 || write === undefined) return [absence];
   const bootstrap = new BootstrapExpect({

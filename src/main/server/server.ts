@@ -85,15 +85,18 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
   const settings = serverSettings(deps);
   const gated = withFeatureGate(consensus, { pool, settings, store });
+
   const autopilot = openAutopilot(deps, { consensus: gated, store, pool }, () => quorum.isRestartWaiting());
   const coordinates = openCoordinates(deps, gated);
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, deps, index) });
   const timers = createSessionTimers({ clock, log, consensus, expire: (id) => expireSession(context, id) });
+
   const remoteDatacenter = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
   const authority = openAuthority(deps, { consensus: gated, store, primary });
   const peering = openPeering(deps, store);
   const accessible = withRecorder(serverAccess(deps, { store, consensus: gated, primary }), clock);
+
   const context: RootContext = {
     ...requestPath(consensus, { pool, settings, store, clock }),
     settings,
@@ -119,6 +122,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     ...(peering === undefined ? {} : { peering, peerStates: peerStatesOf(deps, () => server) }),
     ...wanContext(deps),
   };
+
   const access = openAclMaintenance(deps, context);
   const verifier = openVerifier(deps, context, { engine: consensus, checkpoints });
   const quorum: ServerQuorum = openQuorum(deps, context, verifier);
@@ -126,10 +130,12 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const leases = new LeaseStore(context);
   const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
   const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
+
   const parts = { autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync };
   const leadership = runLeader(deps, { context, ...parts });
   const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
   const tasks = [cleaner, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
+
   return {
     server,
     context,

@@ -25,10 +25,12 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
       yield chunk;
     }
     terms ??= findTermStarts(splitter.end());
+
     const start = terms?.starts.find((one) => overwrites(one, committed));
     if (overwrites(end, committed)) await deps.save((start ?? end).index);
     else if (start !== undefined) await deps.save(start.index, terms?.historyId);
   }
+
   return {
     ...(snapshots.integrity !== undefined && { integrity: snapshots.integrity }),
     newest: (skipped, accepts) => snapshots.newest(skipped, accepts),
@@ -41,6 +43,7 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
         await deps.save(logs.from);
         return snapshots.write(metadata, chunks, crc);
       }
+
       // Snapshots and logs of Consul and of older releases have no checksums.
       const committed = deps.committedAtRisk(metadata);
       return snapshots.write(

@@ -96,6 +96,7 @@ export async function inspectJoin(machine: Machine, { invitation, addresses }: A
   const log = await inspectLog(machine);
   const stored = await readProgress(machine);
   const identity = log.identity ?? { ClusterID: stored?.clusterId ?? "", LastIndex: 0 };
+
   const inspectCluster = async () => {
     const cluster = await findCluster(addresses, invitation);
     const hasSameId = compareClusters(identity, cluster.identity) === "same";
@@ -104,6 +105,7 @@ export async function inspectJoin(machine: Machine, { invitation, addresses }: A
   // The servers and the CA of a repeated invitation may be gone, so it is checked only if it is needed.
   const isRepeated = stored?.completedBy === invitation.id;
   let found = isRepeated ? undefined : await inspectCluster();
+
   const hasConflict = found !== undefined && found.conflict !== "none";
   const membership = hasConflict ? undefined : await inspectMember(machine, log, addresses);
   const member = {
@@ -114,6 +116,7 @@ export async function inspectJoin(machine: Machine, { invitation, addresses }: A
   if (!keepsCredentials(member)) {
     found ??= await withAdvice(machine, { stored, membership }, inspectCluster());
   }
+
   const owner = (await ownsData(machine, stored)) ? "own" : "other";
   const facts: JoinFacts = {
     ...member,

@@ -185,12 +185,14 @@ async function prepare(machine: Machine, enrollment: Enrollment): Promise<Prepar
     retryJoin: [],
     isSameMachine: stored !== undefined,
   };
+
   // A running agent knows only its present one.
   const recoveryToken =
     (isAgentRunning(machine) && machine.securityText && loadWrittenConfig(machine).tokens.agent_recovery) ||
     randomUUID();
   const config = await previewJoin(machine, plan, { isServer, recoveryToken, Datacenter, Domain });
   if (step === "enroll-unused") await requireUnusedData(machine, log, cluster.identity);
+
   const isMember = step === "enroll-member";
   const lacksTokens = membership?.kind === "stale" && membership.lacksTokens === true;
   const mayRun = isMember && lacksTokens && !needsRestart(machine, config);
@@ -198,10 +200,12 @@ async function prepare(machine: Machine, enrollment: Enrollment): Promise<Prepar
   const keepsRunning =
     (isMember && machine.hasUnit) ||
     (mayRun && (await tryLocalRequests(machine, [apiRoute("GET /v1/agent/self")])));
+
   const isUnidentified = log.kind === "usable" && log.identity === undefined;
   if (isUnidentified || !keepsRunning) await stopAgent(machine);
   // The agent may have received a log or a snapshot before it stopped.
   if (isUnidentified || (await inspectLog(machine)).kind !== log.kind) return undefined;
+
   await requireFreePorts(config, isAgentRunning(machine) ? loadWrittenConfig(machine).config : undefined);
   return { plan, config, recoveryToken, mayRun };
 }
@@ -217,9 +221,11 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
     (step === "enroll-isolated") === (log.kind === "awaits-restore"),
     "only an isolated log is set aside",
   );
+
   const prepared = await prepare(machine, enrollment);
   if (prepared === undefined) return "inspect-again";
   const { plan, config, recoveryToken, mayRun } = prepared;
+
   const progress = { ...(stored ?? newProgress(caHash, "join")), caHash, startedBy: "join" };
   await saveProgress(machine, progress);
   const NodeID = await saveNodeId(machine, config);
@@ -232,12 +238,14 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
     NodeID,
     MachineKey: progress.machineKey,
   });
+
   const settings = securitySettings(machine, { ...reply, isServer, recoveryToken });
   requireNoConflicts(machine, settings);
   if (step === "enroll-isolated") {
     await setDataAside(machine, isolatedFiles);
     await saveNodeId(machine, config);
   }
+
   await replaceStoredSecrets(machine, reply, mayRun);
   await writeReply(machine, reply, {
     [fileNames.recoveryToken]: `${recoveryToken}\n`,
@@ -252,6 +260,7 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
   machine.out(
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
+
   if (isServer) await requireEngine(machine, reply.ExternalLog);
   else {
     await resetClusterChoice(
@@ -281,6 +290,7 @@ async function keepMember(machine: Machine, attempt: Attempt, membership: Member
 async function runStep(machine: Machine, attempt: Attempt, findings: Findings): Promise<Outcome> {
   const { facts, log, identity, membership, cluster } = findings;
   const step = joinStep(facts);
+
   switch (step) {
     case "refuse-cluster":
       throw await conflictError(machine, [
@@ -323,9 +333,11 @@ export async function joinCluster(context: SetupContext, options: JoinOptions): 
   }
   if (options.addresses.length === 0) throw new SetupError("give a server's address with -address");
   if (options.isServer) requireServerSupport();
+
   const machine = await inspectMachine(context);
   warnOfReadOnlyData(machine);
   await refuseClone(machine);
+
   const attempt = { ...options, invitation };
   for (let count = 0; count < inspectionsMax; count++) {
     const outcome = await runStep(machine, attempt, await inspectJoin(machine, attempt));

@@ -54,6 +54,7 @@ function serviceOf(script: Script) {
     AgentToken: randomUUID(),
     DNSToken: randomUUID(),
   });
+
   return testService([
     testMethod(clusterDescribe, async () => {
       await script.onDescribe?.();
@@ -84,11 +85,13 @@ export async function invited(role: JoinRole = "client"): Promise<Invited> {
     tlsConfig(Object.fromEntries(files.map(([name]) => [name, machine.path(name)]))),
     log,
   );
+
   const script: Script = { skewMs: 0, replies: {} };
   const service = serviceOf(script);
   const server = new RpcListener({ service, insecureService: service, snapshots, tls, clock, log, metrics });
   const listener = await server.listen(systemNet, { host: "127.0.0.1", port: 0 });
   const address = hostPort(listener.address);
+
   const terms = {
     role,
     caHash,
