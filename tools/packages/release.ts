@@ -1,10 +1,10 @@
 /**
  * Builds all files of a release into `dist/release`, and publishes nothing:
  *
- *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3] [--native]
+ *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3] [--no-native]
  *
- * `--tag` fails the build unless it names the version, and all sources are committed. `--native` adds an archive of the
- * native build, for this host's platform.
+ * `--tag` fails the build unless it names the version, and all sources are committed. A Linux host adds an archive of
+ * the native build, if its own platform is among those chosen. `--no-native` withholds it.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -33,7 +33,9 @@ async function buildRelease(build: Build, hasNative: boolean): Promise<void> {
   writeFileSync(join(out, `proconsul-client-${version}.tgz`), packNpmPackage(client, timeS));
 
   await writePlatformFiles(build);
-  if (hasNative) await writePlatformFiles({ ...build, platforms: [nativePlatform()], native: "archive" });
+  if (hasNative && build.platforms.includes(nativePlatform())) {
+    await writePlatformFiles({ ...build, platforms: [nativePlatform()], native: "archive" });
+  }
   console.log(`${writeChecksums(out)}in ${out}`);
 }
 
@@ -44,8 +46,9 @@ const { values } = parseArgs({
     platforms: { type: "string" },
     out: { type: "string" },
     tag: { type: "string" },
-    native: { type: "boolean" },
+    native: { type: "boolean", default: process.platform === "linux" },
   },
+  allowNegative: true,
 });
 try {
   checkVersion(root, version, values.tag);
@@ -56,10 +59,7 @@ try {
     console.error(`warning: ${message}`);
   }
   const out = resolve(values.out ?? join(root, "dist/release"));
-  await buildRelease(
-    { root, version, platforms: parsePlatforms(values.platforms), out },
-    values.native === true,
-  );
+  await buildRelease({ root, version, platforms: parsePlatforms(values.platforms), out }, values.native);
 } catch (error) {
   // Only the runtime's own report shows the bundler's errors.
   if (!(error instanceof Error) || error instanceof AggregateError) throw error;
