@@ -15,3 +15,13 @@ test("the changelog's last release is in `lastRelease` and in `releaseLevels`", 
   expect(/^## (\d+\.\d+)\./mu.exec(changelog)?.[1]).toBe(lastRelease.name);
   expect(releaseLevels.get(lastRelease.name)).toBe(lastRelease.level);
 });
+
+test("the upgrade guide has a row for each release", () => {
+  const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+  const guide = read("docs/operate/upgrades.md");
+  const releases = [...read("CHANGELOG.md").matchAll(/^## (\d+\.\d+)\./gmu)].map(([, name = ""]) => name);
+
+  expect(releases).toContain("0.1");
+  for (const name of releases) expect(guide).toContain(`\n| ${name} | ${releaseLevels.get(name)} | `);
+  expect(guide).toContain(`\n| ${lastRelease.name} | ${lastRelease.level} | ${lastRelease.format} | `);
+});
