@@ -148,6 +148,7 @@ function recorded(authorizer: Authorizer, tape: RecordingBuffer, bind: Authorize
   const { namespace, tokenNamespace } = authorizer;
   const add = (entry: RecordedPermission): boolean =>
     tape.add(namespace !== "" && isNamespaced(entry.permission) ? { ...entry, namespace } : entry);
+
   return {
     namespace,
     tokenNamespace,

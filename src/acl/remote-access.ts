@@ -133,12 +133,14 @@ export class RemoteAccess implements Access {
     const lookups = this.#lookups;
     const running = lookups.get(secret);
     if (running !== undefined) return running;
+
     const { clock, settings, outages } = this.#deps;
     const { promise, resolve, reject } = Promise.withResolvers<Authorizer>();
     const timeout =
       settings.datacenter === settings.primaryDatacenter
         ? undefined
         : clock.after(primaryTimeoutMs, () => resolve(this.#fallback(secret, "the request timed out")));
+
     const abandoning = new AbortController();
     const watch = outages?.watch((outage) => {
       if (settings.downPolicy === "deny") return;
@@ -154,6 +156,7 @@ export class RemoteAccess implements Access {
         abandoning.abort();
       }
     });
+
     void this.#fetch(secret, abandoning.signal)
       .finally(() => {
         timeout?.[Symbol.dispose]();
@@ -202,9 +205,11 @@ export class RemoteAccess implements Access {
       Expanded: true,
       KnowsNamespaces: true,
     });
+
     const isInvalidated = (this.#cache.get(secret)?.generation ?? this.#generation) !== this.#generation;
     // An election counts as a stall, which grants the cached authorizer unless a follower has reported a miss.
     if (isInvalidated && outages === undefined) return rpc.call(aclTokenRead, request, signal);
+
     try {
       const reply = await rpc.call(aclTokenRead, { ...request, AllowStale: true }, signal);
       if (!isInvalidated) return reply;
@@ -218,6 +223,7 @@ export class RemoteAccess implements Access {
         throw error instanceof PermissionDeniedError ? error : miss;
       });
     }
+
     return rpc.call(aclTokenRead, request, signal);
   }
 

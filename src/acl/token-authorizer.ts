@@ -58,6 +58,7 @@ export function* tokenAuthorizer(
 ): SlicedWork<Authorizer> {
   requireBoundedRules(token, rows);
   const { datacenter, defaultPolicy, keyListPolicy } = settings;
+
   const linked = { policies: [] as string[], roles: [] as string[] };
   const tracking: PolicyLookup = {
     defaults: rows.defaults,
@@ -70,12 +71,14 @@ export function* tokenAuthorizer(
       return rows.role(id);
     },
   };
+
   const sources = sourcesOf(token, tracking, datacenter);
   const { policies, merged } = yield* cache.compile(sources, namespaceOf(token));
   // The ID of a synthetic policy is derived from its rules.
   const revision = policies
     .map(({ id, isDefault }) => `${isDefault ? "default " : ""}${id}@${rows.policy(id)?.ModifyIndex ?? 0}`)
     .join();
+
   return ruleAuthorizer({
     accessor: token.AccessorID,
     tokenNamespace: namespaceOf(token),
@@ -130,6 +133,7 @@ function policiesOfHolder(
   const isHere = (datacenters: readonly string[] | null): boolean =>
     datacenters === null || datacenters.length === 0 || datacenters.includes(datacenter);
   const namespace = namespaceOf(holder);
+
   const written = links(holder.Policies)
     .flatMap(({ ID: id }) => rows.policy(id) ?? [])
     .filter((policy) => namespaceOf(policy) === namespace && isHere(policy.Datacenters));
@@ -141,6 +145,7 @@ function policiesOfHolder(
     hasBlocks: policy.HasBlocks,
     isGlobal: builtInPolicies.some((one) => one.id === policy.ID),
   }));
+
   for (const { id, name, description, rules, datacenters, isGlobal = false } of syntheticPoliciesOf(holder)) {
     if (isHere(datacenters)) {
       found.push({ id, name, description, namespace, isGlobal, text: rules, hasBlocks: false });

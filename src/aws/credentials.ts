@@ -63,6 +63,7 @@ async function profileCredentials(host: VendorHost): Promise<AwsCredentials | un
     const fail = (problem: string): never => {
       throw new AwsCredentialsError(`AWS profile ${JSON.stringify(name)}: ${problem}`);
     };
+
     const role = {
       arn: profile("role_arn"),
       sessionName: profile("role_session_name"),
@@ -74,11 +75,14 @@ async function profileCredentials(host: VendorHost): Promise<AwsCredentials | un
     if (visited.includes(name)) {
       return (await ownCredentials(host, profile)) ?? fail("source_profile forms a cycle");
     }
+
     const tokenFile = profile("web_identity_token_file");
     if (tokenFile !== "") return assumeRoleWithWebIdentity(host, role, tokenFile);
+
     if (profile("mfa_serial") !== "") fail("mfa_serial is not supported");
     const [parent, source] = [profile("source_profile"), profile("credential_source")];
     if (parent !== "" && source !== "") fail("source_profile and credential_source are mutually exclusive");
+
     if (parent !== "") {
       const keys = await resolve(parent, [...visited, name]);
       return assumeRole(
@@ -92,9 +96,11 @@ async function profileCredentials(host: VendorHost): Promise<AwsCredentials | un
         credentialSources.get(source) ?? fail(`unknown credential_source ${JSON.stringify(source)}`);
       return assumeRole(host, role, (await provider(host)) ?? fail(`${source} has no credentials`));
     }
+
     const keys = await ownCredentials(host, profile);
     return assumeRole(host, role, keys ?? fail("role_arn needs source_profile or credential_source"));
   };
+
   return resolve(selectedProfile(host), []);
 }
 

@@ -81,6 +81,7 @@ async function openInstanceMetadata(host: VendorHost): Promise<(path: string) =>
   const isOn = (name: string): boolean => environment(name).toLowerCase() === "true";
   const unavailable = (): Promise<string> => Promise.resolve("");
   if (isOn("AWS_EC2_METADATA_DISABLED")) return unavailable;
+
   const isIpv6 = environment("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE").toLowerCase() === "ipv6";
   const defaultHost = isIpv6 ? instanceHostIpv6 : instanceHost;
   const base = (environment("AWS_EC2_METADATA_SERVICE_ENDPOINT") || defaultHost).replace(/\/$/u, "");
@@ -98,6 +99,7 @@ async function openInstanceMetadata(host: VendorHost): Promise<(path: string) =>
       throw error;
     }
   };
+
   const token = await send("PUT", "/latest/api/token", { "X-aws-ec2-metadata-token-ttl-seconds": "60" });
   // The IMDSv2 token does not reach containers behind an extra hop; IMDSv1 may still answer them.
   if (token === "" && isOn("AWS_EC2_METADATA_V1_DISABLED")) return unavailable;

@@ -96,11 +96,13 @@ export class CatalogReader {
         reading.calls.address(catalogGatewayServices, namespacePart(gateway)),
         request,
       );
+
       const served = (Services ?? []).filter(
         ({ Service }) => joinName(Service).toLowerCase() === qualify(namespace, service),
       );
       return [gateway, served.map(({ Port }) => Port)];
     };
+
     const { clock } = this.#deps;
     const names = new Set<QualifiedName>();
     await clock.slicer.run(
@@ -110,6 +112,7 @@ export class CatalogReader {
       ),
     );
     const ports = new Map(await Promise.all([...names].map(portsOf)));
+
     const listeners = flatMapSliced(gateways, ({ Service: gateway, ...rest }) =>
       gateway === null
         ? []

@@ -62,6 +62,7 @@ export class DnsServer {
     const listener = await net.listen(at, (connection) => this.#accept(connection));
     this.#closers.push(() => listener.close());
     const bound = { host: at.host, port: listener.address.port };
+
     const serve: ServeDatagram = (bytes, from, socket) => {
       if (!this.#withinRateLimit(from)) {
         const cut = truncatedResponse(bytes);
@@ -72,6 +73,7 @@ export class DnsServer {
         this.#deps.metrics.count("dns.dropped");
         return;
       }
+
       const response = this.#respond(bytes, { network: "udp", address: from.host });
       if (response instanceof Uint8Array) return socket.send(from, response);
       this.#pending += 1;
@@ -80,6 +82,7 @@ export class DnsServer {
         if (answer !== undefined) socket.send(from, answer);
       });
     };
+
     const bindOne = async (): Promise<UdpSocket> => {
       const socket: UdpSocket = await net.bindUdp(bound, (bytes, from) => serve(bytes, from, socket));
       return socket;

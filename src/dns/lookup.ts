@@ -133,9 +133,11 @@ function lookupOf(kind: string, parts: readonly string[], suffixes: readonly str
     if (suffixes.length > 1) return invalid;
     return { kind: "query", query: queryName(parts), datacenter: suffixes[0] };
   }
+
   const { port, rest } = kind === "service" ? splitPort(suffixes) : { port: [], rest: suffixes };
   const locality = parseLocality(rest);
   if (locality === undefined) return invalid;
+
   const last = parts.at(-1) ?? "";
   switch (kind) {
     case "node":

@@ -63,6 +63,7 @@ export class Recursors {
     const bytesMax =
       maxResponseBytes({ type: questions[0]?.type ?? 0, ednsBytes: edns?.udpBytes }, network) +
       udpHeaderBytes;
+
     const timeoutMs = settings.recursorTimeoutMs;
     let isRetry = false;
     const attempts = this.#order(settings).map((recursor) => {
@@ -78,11 +79,13 @@ export class Recursors {
         },
       };
     });
+
     const answer = await failover(
       clock,
       attempts.sort((a, b) => a.rank - b.rank),
     );
     if (answer === undefined) throw new RecursionError("all resolvers failed");
+
     if (answer.length > bytesMax) return truncate(answer);
     return settings.compression ? answer : (decompress(answer, bytesMax) ?? answer);
   }

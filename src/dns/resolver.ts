@@ -105,6 +105,7 @@ export class DnsResolver {
     const settings = this.#deps.settings();
     const [question] = request.questions;
     if (question === undefined) return message(reply(request, rcode.formatError));
+
     const startMs = this.#deps.clock.monotonicMs();
     const name = question.name.toLowerCase();
     if (isInDomain(settings, name)) {
@@ -116,6 +117,7 @@ export class DnsResolver {
       );
       return message(answer);
     }
+
     if (name === "arpa." || name.endsWith(".arpa.")) {
       const answer = await answerReverse({ ...this.#deps, retention: this.#retention }, settings, request);
       this.#deps.metrics.timer(
@@ -125,6 +127,7 @@ export class DnsResolver {
       );
       return answer === undefined ? this.#recurse(request, bytes, network) : message(answer);
     }
+
     if (settings.recursors.length === 0) return message(reply(request, rcode.refused));
     return this.#recurse(request, bytes, network);
   }
@@ -159,6 +162,7 @@ export class DnsResolver {
       sources,
       calls: new RequestCalls(),
     });
+
     const needsSoa = found.code === rcode.nameError || found.isEmpty;
     const full: DnsMessage = {
       ...reply(request, found.code, found.isForSubnet === true ? "subnet" : "everyone"),
@@ -170,6 +174,7 @@ export class DnsResolver {
         : found.authority,
       additional: found.additional,
     };
+
     if (sources !== undefined) this.#plans.retain(bytes, { message: full, settings, token }, sources);
     const { message: fitted, trimmed } = trim(request, full, trimming);
     return trimmed && settings.enableTruncate ? { ...fitted, truncated: true } : fitted;
@@ -260,9 +265,11 @@ export class DnsResolver {
     const wanted = { ...lookup, datacenter, peer, namespace: lookup.locality.namespace };
     const instances = await this.#catalog.instances(queryContext, wanted);
     if (instances.length === 0) return noSuchName;
+
     const isGateway = lookup.variant === "ingress" || lookup.variant === "api-gateway";
     const hasListeners = isGateway && question.type === dnsType.SRV;
     const nodes = hasListeners ? await this.#catalog.listeners(queryContext, wanted, instances) : instances;
+
     const context: RecordContext = {
       settings,
       questionName: question.name,
@@ -429,6 +436,7 @@ export class DnsResolver {
     const { settings, question } = queryContext;
     const names: DnsRecord[] = [];
     const glue: DnsRecord[] = [];
+
     let servers: readonly CheckServiceNode[] = [];
     try {
       const { datacenter } = settings;
@@ -444,17 +452,20 @@ export class DnsResolver {
       if (!(error instanceof ProconsulError)) throw error;
       this.#deps.log.warn("Unable to get list of servers", { error: error.message });
     }
+
     const zone = domainOf(settings, question.name);
     for (const { Node: node } of shuffled(servers, this.#random)) {
       if (node === null || /[^A-Za-z0-9\\-]/u.test(node.Node)) continue;
       const target = `${node.Node}.node.${node.Datacenter}.${zone}`.toLowerCase();
       const ttl = seconds(settings.nodeTtlMs);
       names.push({ name: zone, ttl, data: { kind: "NS", target } });
+
       const any = { ...queryContext, question: { ...question, type: dnsType.ANY } };
       const locality = localityOf(node.Datacenter, "");
       glue.push(...(await this.#nodeRecords(any, node, { name: target, ...locality })));
       if (names.length >= nameserversMax) break;
     }
+
     return { names, glue };
   }
 

@@ -61,10 +61,12 @@ async function nameOfAddress(
     Token: token(),
   };
   const isIt = (other: string): boolean => other === address || sameAddress(other, address);
+
   try {
     const { Nodes: nodes } = await rpc.call(catalogNodes, DCSpecificRequest.make(common));
     const node = await findNodeByAddress({ clock, retention }, nodes ?? [], address);
     if (node !== undefined) return `${node.Node}.node.${node.Datacenter}.${settings.domain}`;
+
     const request = ServiceSpecificRequest.make({ ...common, ServiceAddress: address });
     const { ServiceNodes: services } = await rpc.call(catalogServiceNodes, request);
     const service = services?.find((one) => isIt(one.ServiceAddress));

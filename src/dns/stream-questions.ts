@@ -87,9 +87,11 @@ class QuestionStream {
       return;
     }
     if (this.#isFull) return;
+
     this.#isBusy = true;
     this.#waiting?.[Symbol.dispose]();
     this.#connection.pause();
+
     while (!this.#isFull) {
       const question = this.#questions.shift();
       if (question === undefined) break;
@@ -97,6 +99,7 @@ class QuestionStream {
       const answer = await this.#deps.answer(question);
       if (this.#isClosed) return;
       if (answer !== undefined) this.#isFull = !this.#connection.write(framed(answer));
+
       if (this.#count >= questionsMax) {
         // Bounds the wait for a client that never closes its side.
         this.#armIdleTimer(idleMs);
@@ -106,6 +109,7 @@ class QuestionStream {
         return;
       }
     }
+
     this.#isBusy = false;
     this.#armIdleTimer(idleMs);
     if (this.#isFull) return;

@@ -38,8 +38,10 @@ export async function catchUp(deps: EngineDeps, signal: AbortSignal): Promise<Me
     // Bounds the records in memory. A short gap closes without waiting, so a paused command delays no election.
     if (limit === recordsPerPageMax) await replica.commands.applied();
     if (await applyPage(deps, meta.head.index, limit)) continue;
+
     const isCovered = manifest !== undefined && manifest.position.index > index;
     if (isCovered && (await loadSnapshot(deps, manifest, signal))) continue;
+
     // Keys vanish only when a newer snapshot is published.
     meta = await readCheckedMeta(deps);
     if (meta.manifest?.id === manifest?.id) {
@@ -47,6 +49,7 @@ export async function catchUp(deps: EngineDeps, signal: AbortSignal): Promise<Me
       throw historyError(`${missing} is missing from ${deps.space.location}`);
     }
   }
+
   requireContinuation(replica.position, meta.head);
   return meta;
 }
@@ -72,6 +75,7 @@ async function loadSnapshot(
 ): Promise<boolean> {
   const { id, position, pieceCount, sizeBytes } = manifest;
   requireContinuation(replica.position, position);
+
   const pieces: Uint8Array[] = [];
   const hash = sha256();
   for (let number = 0; number < pieceCount; number += 1) {
@@ -80,8 +84,10 @@ async function loadSnapshot(
     hash.update(piece.value);
     pieces.push(piece.value);
   }
+
   const name = `the snapshot ${id} in ${space.location}`;
   if (hash.hex() !== manifest.sha256) throw historyError(`${name} has a wrong checksum`);
+
   function* decode(): SlicedWork<() => void> {
     return yield* replica.machine.prepare(yield* joinBytesSliced(pieces.splice(0)));
   }
@@ -94,6 +100,7 @@ async function loadSnapshot(
     if (!(cause instanceof DecodeError)) throw cause;
     throw new EtcdError("data", `${name} cannot be restored: ${cause.message}`, { cause });
   }
+
   log.info("loaded snapshot from etcd", { index: position.index, bytes: sizeBytes });
   return true;
 }

@@ -59,12 +59,14 @@ export async function campaign(deps: EngineDeps, meta: Meta): Promise<ElectionWi
   const { client, keys } = space;
   const { probeTimeoutMs } = space.options;
   const { id, address } = options;
+
   const epoch = bytesToHex(rng.bytes(8));
   // Chosen here, because etcd's own IDs exceed 53 bits.
   const leaseId = Number.parseInt(epoch.slice(0, 13), 16) + 1;
   const startMs = clock.monotonicMs();
   const lease = { id: leaseId, ttlSeconds: Math.ceil(options.leaseTtlMs / 1_000) };
   const ttlSeconds = await client.call(leaseGrant, lease, probeTimeoutMs);
+
   const claim = { id, address, epoch, successor: "" };
   const servers = withServer(replica.configuration.servers, { id, address, voter: true });
   const entries = [{ kind: entryKind.servers, data: serversCodec.encode(servers) }];
@@ -83,6 +85,7 @@ export async function campaign(deps: EngineDeps, meta: Meta): Promise<ElectionWi
   };
   // An unused leader lease expires by itself.
   if (!(await client.call(txn, transaction, probeTimeoutMs))) return undefined;
+
   replica.apply(record);
   return { claim, leaseId, expiresMs: startMs + ttlSeconds * 1_000 };
 }

@@ -90,6 +90,7 @@ export class EtcdNode implements Consensus {
     const isLeading = this.#leadership !== undefined;
     const silentMs = this.#contactMs === undefined ? undefined : clock.monotonicMs() - this.#contactMs;
     const leader = isLeading ? options : this.#otherLeader(silentMs);
+
     return {
       role: this.#stop.signal.aborted ? "shutdown" : isLeading ? "leader" : "follower",
       term: position.term,

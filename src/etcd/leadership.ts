@@ -236,6 +236,7 @@ export class Leadership {
       if (this.#isOver) return;
       delayMs = retryMs;
       if (!this.#hasRead) continue;
+
       const startMs = clock.monotonicMs();
       const ttlSeconds = await space.client
         .call(leaseKeepAlive, this.#win.leaseId, space.options.probeTimeoutMs)
@@ -247,6 +248,7 @@ export class Leadership {
       if (this.#isOver) return;
       if (ttlSeconds === 0) throw new EtcdError("unavailable", "the leader's etcd lease has expired");
       if (ttlSeconds === undefined) continue;
+
       this.#expireAt(startMs + ttlSeconds * 1_000);
       this.#renewalProblem = undefined;
       this.#hasRead = false;

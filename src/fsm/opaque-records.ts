@@ -52,6 +52,7 @@ export function tolerantPart<Row, Group extends string, Unique extends string>(
 ): SnapshotPart {
   const { record, key } = table.spec;
   assert(record !== undefined, "the table declares a snapshot record");
+
   const decode = (body: Uint8Array): Row | undefined => {
     try {
       const row = record.codec.decode(new MsgpackReader(body));
@@ -61,11 +62,13 @@ export function tolerantPart<Row, Group extends string, Unique extends string>(
       throw error;
     }
   };
+
   const put = (scope: Scope, body: Uint8Array): void => {
     const row = decode(body);
     if (row === undefined) keepOpaque(scope, record.type, body);
     else table.put(scope, record.indexOf?.(row) ?? 0, row);
   };
+
   return {
     *records(view, lastIndex) {
       yield* opaquePart(record.type).records(view, lastIndex);

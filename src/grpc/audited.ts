@@ -10,6 +10,7 @@ export function auditedGrpc(serve: Serve, audit: AuditLog): Serve {
   return async (call) => {
     const operation = call.path.slice(call.path.lastIndexOf("/") + 1);
     if (!audit.wants(operation, call.path)) return serve(call);
+
     const trail = audit.begin({
       type: "GRPCEvent",
       operation,
@@ -19,12 +20,14 @@ export function auditedGrpc(serve: Serve, audit: AuditLog): Serve {
       host: call.metadata(":authority"),
       secret: call.metadata("x-consul-token"),
     });
+
     let hasEnded = false;
     const end = (status: number, message: string, details?: Uint8Array): void => {
       if (!hasEnded) trail.end(grpcStatusName(status), status === grpcStatus.ok ? undefined : message);
       hasEnded = true;
       call.end(status, message, details);
     };
+
     try {
       await trail.admitted;
     } catch (error) {
@@ -32,6 +35,7 @@ export function auditedGrpc(serve: Serve, audit: AuditLog): Serve {
       end(grpcStatus.unavailable, error.message);
       return;
     }
+
     await serve({ ...call, end });
   };
 }

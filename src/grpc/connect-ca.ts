@@ -51,12 +51,14 @@ export function connectCaService(deps: ConnectCaDeps): GrpcService {
       WatchRoots: streaming(async (call) => {
         await requestOf(call, protoMessage({}));
         await requireToken(deps, call);
+
         const sender = new DedupingSender(call);
         const read = DCSpecificRequest.make({
           Datacenter: datacenter,
           AllowStale: true,
           Token: tokenOf(call),
         });
+
         for (let index = 0; ;) {
           const found = await rpc
             .call(connectCaRoots, { ...read, MinQueryIndex: index }, call.signal)
@@ -69,6 +71,7 @@ export function connectCaService(deps: ConnectCaDeps): GrpcService {
       Sign: unary(SignRequest, async ({ csr }, call) => {
         if (csr === "") throw new GrpcError("invalidArgument", "CSR is required");
         await validateCsr(csr);
+
         const requested = CaSignRequest.make({ Datacenter: datacenter, CSR: csr, Token: tokenOf(call) });
         return SignResponse.encode(
           await rpc.call(connectCaSign, requested, call.signal).catch(throwSignError),

@@ -91,6 +91,7 @@ async function bootstrapParams(
   const namespace = requestedNamespace(request);
   const rpc = namespacedRpc(deps.rpc, namespace);
   const read = { Datacenter: datacenter, Token: token, AllowStale: true };
+
   const node = await nodeNameOf({ ...deps, rpc }, request, read);
   const { NodeServices: found } = await rpc.call(
     catalogNodeServices,
@@ -99,6 +100,7 @@ async function bootstrapParams(
   if (found?.Node === null || found?.Node === undefined) throw new GrpcError("notFound", "node not found");
   const service = ownValue(found.Services ?? {}, request.proxyId || request.serviceId);
   if (service === undefined) throw new GrpcError("notFound", "Service not found");
+
   const { Kind, Proxy } = service;
   const identity = Kind === proxyKind ? Proxy.DestinationServiceName : service.Service;
   return Params.encode({

@@ -27,9 +27,11 @@ export function createGrpcDispatcher(
   { log, metrics, labels = externalLabels }: GrpcDispatcherDeps,
 ): (call: GrpcCall) => Promise<void> {
   const byName = new Map(services.map((service) => [service.name, service]));
+
   let streamCount = 0;
   const counted = async (call: GrpcCall, { isStream, handle: response }: GrpcMethod): Promise<void> => {
     if (!isStream) return response(call);
+
     metrics.count("grpc.server.stream.count", 1, labels);
     streamCount += 1;
     metrics.gauge("grpc.server.streams", streamCount, labels);
@@ -40,10 +42,12 @@ export function createGrpcDispatcher(
       metrics.gauge("grpc.server.streams", streamCount, labels);
     }
   };
+
   return async (call) => {
     metrics.count("grpc.server.request.count", 1, labels);
     const found = methodOf(byName, call.path);
     if (typeof found === "string") return call.end(grpcStatus.unimplemented, found);
+
     try {
       await counted(call, found);
       call.end(grpcStatus.ok, "");

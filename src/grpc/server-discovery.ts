@@ -45,6 +45,7 @@ export function serverDiscoveryService(deps: ServerDiscoveryDeps): GrpcService {
       WatchServers: streaming(async (call) => {
         const { isWan } = await requestOf(call, WatchRequest);
         await requireToken(deps, call);
+
         const sender = new DedupingSender(call);
         let hasChanged = true;
         let wake = (): void => undefined;
@@ -54,11 +55,13 @@ export function serverDiscoveryService(deps: ServerDiscoveryDeps): GrpcService {
         });
         void watching;
         call.signal.addEventListener("abort", () => wake());
+
         while (!call.signal.aborted) {
           if (!hasChanged) {
             await new Promise<void>((resolve) => (wake = resolve));
             continue;
           }
+
           hasChanged = false;
           const found = deps.servers.current();
           const servers = isWan ? await withWanAddresses(deps, found, tokenOf(call)) : found;

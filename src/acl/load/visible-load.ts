@@ -36,6 +36,7 @@ export function visibleLoad(load: LoadMonitor, options: ReportOptions): LoadRepo
     ViaNode: visible(row.ViaNode),
     Description: describe?.(row.AccessorID) ?? "",
   });
+
   // This also moves the window, so it precedes the totals.
   const Busy = Math.round(load.busyShare() * 100) / 100;
   const callers = load[options.table].totals().map((row) =>
@@ -50,6 +51,7 @@ export function visibleLoad(load: LoadMonitor, options: ReportOptions): LoadRepo
       Watches: row.watches,
     }),
   );
+
   return {
     Agents: [{ Name: nodeName, Error: "", Busy, SlowThresholdMs: Math.ceil(load.slow.thresholdMs) }],
     Callers: rankCallers(callers, { by, top: callersMax }).map(withNames),

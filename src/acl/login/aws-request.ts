@@ -71,6 +71,7 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
     }
     return values[0] ?? "";
   };
+
   if (only(entityHeader("Method")) !== "POST") {
     throw new LoginError("the entity details request must be a POST");
   }
@@ -78,6 +79,7 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
   const headers = headersOf(only(entityHeader("Headers")));
   const body = only(entityHeader("Body"));
   const target = targetOf(url, "IAM", settings.IAMEndpoint);
+
   const errorPrefix = `iam_request_headers[${entityHeader("Body")}] error`;
   const parameters = fieldsOf(body, errorPrefix);
   const isUser =
@@ -87,6 +89,7 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
   if (!(isUser && parameters.has("UserName")) && !(isRole && parameters.has("RoleName"))) {
     throw new LoginError(`${errorPrefix}: the request must be for exactly one user or role`);
   }
+
   checkServerId(headers, settings.ServerIDHeaderValue);
   return { url: target, headers: sentHeaders(headers, url), body, action: isUser ? "GetUser" : "GetRole" };
 }

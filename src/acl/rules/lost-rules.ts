@@ -72,10 +72,12 @@ function* lostInRule({ word, resource }: NamedBlock, { keys, value }: HclItem): 
     return;
   }
   if (surplus !== undefined) yield { at: surplus.at, reason: `a rule has one name, not ${keys.length}` };
+
   const seen = new Set<string>();
   for (const member of value.items) {
     const [key] = member.keys;
     if (key === undefined) continue;
+
     const { at } = key;
     const field = wordOf(key);
     if (field === "policy" || (field === "intentions" && resource === "service")) {

@@ -74,6 +74,7 @@ function groupIn(policies: readonly PolicyRules[], namespace: string): readonly 
       getOrCreate(layers, rank, () => []).push(withRules(policy, rules));
     const { rules } = policy.rules;
     const isOwn = (policy.namespace ?? "") === namespace;
+
     if (isOfDefault(policy)) {
       const isLocal = ({ resource }: Rule): boolean =>
         policy.isGlobal !== true && namespacedResources.includes(resource);
@@ -86,8 +87,10 @@ function groupIn(policies: readonly PolicyRules[], namespace: string): readonly 
       if (isOwn) add(exactRank, rules.filter(isLocal));
     } else if (isOwn) add(exactRank, rules.filter(fitsNamespace));
     else continue;
+
     for (const block of blocksFor(policy, namespace)) add(rankOf(block), block.rules.filter(fitsNamespace));
   }
+
   const ordered = [...layers].sort(([one], [other]) => other - one).map(([, layer]) => layer);
   return [...everywhere, ...flatten(ordered)];
 }

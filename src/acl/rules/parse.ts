@@ -196,22 +196,26 @@ function* decodeSections(tree: HclTree, sections: readonly Section[]): SlicedWor
     ) {
       tree.fail(partition.at, 'admin partitions are not supported: the only partition is "default"');
     }
+
     yield;
     const rules = yield* mapSliced(decodeRawRules({ ...tree, items }), checked);
     if (namespace === undefined) {
       outside.push(rules);
       continue;
     }
+
     const { name, isPrefix } = namespace;
     const policy = decodeBlockPolicy({ ...tree, items });
     const level = levelOf(policy);
     if (policy !== "" && (level === undefined || level === "list")) {
       throw new RulesError(`Invalid namespace policy: ${quoteGo(policy)}`);
     }
+
     if (name === "default" && !isPrefix) outside.push(rules.filter((rule) => !fitsNamespace(rule)));
     else checkFit(rules, "a namespace block");
     blocks.push({ name, isPrefix, level, rules: rules.filter(fitsNamespace) });
   }
+
   return { rules: outside.flat(), ...(sections.length > 1 && { blocks }) };
 }
 

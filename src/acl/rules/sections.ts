@@ -30,9 +30,11 @@ export function sectionsOf(tree: HclTree, outer: Section = { items: tree.items }
       items.push(item);
       continue;
     }
+
     if (outer.namespace !== undefined || (kind === "partition" && outer.partition !== undefined)) {
       tree.fail(key.at, `a ${word} block cannot be inside this block`);
     }
+
     const named =
       labels.length === 0 && item.value.kind === "object" ? item.value.items : [{ ...item, keys: labels }];
     for (const {
@@ -42,6 +44,7 @@ export function sectionsOf(tree: HclTree, outer: Section = { items: tree.items }
       if (label === undefined || value.kind !== "object") {
         return tree.fail(key.at, `the block has no name: write ${word} "NAME" { … }`);
       }
+
       const selector = { name: label.value.toLowerCase(), isPrefix: suffix !== undefined, at: label.at };
       if (!/^[a-z0-9_-]*$/u.test(selector.name) || (selector.name === "" && !selector.isPrefix)) {
         tree.fail(
@@ -49,10 +52,12 @@ export function sectionsOf(tree: HclTree, outer: Section = { items: tree.items }
           `no ${kind} is called ${quoteGo(label.value)}: to match all, write ${kind}_prefix ""`,
         );
       }
+
       // JSON's nested objects arrive as further labels.
       const body = rest.length === 0 ? value.items : [{ keys: rest, value }];
       inner.push(...sectionsOf(tree, { ...outer, [kind]: selector, items: body }));
     }
   }
+
   return [{ ...outer, items }, ...inner];
 }

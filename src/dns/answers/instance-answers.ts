@@ -51,24 +51,29 @@ async function addressRecords(
   const seen = new Set<string>();
   const limit = Math.min(choosing.answersMax, context.settings.aRecordLimit ?? Infinity);
   let count = 0;
+
   for (const instance of nodes) {
     if ((count += 1) % instancesPerStep === 0) await choosing.clock.slicer.checkpoint();
+
     const target = targetOf(context, instance);
     if (target.kind === "name" && alias.length > 0) continue;
     const resolved = target.kind === "name" ? await choosing.resolve(target.name, context.ttl) : [];
     const { answers: records } = instanceRecords(context, instance, { target, resolved });
     const first = records[0];
     if (first === undefined) continue;
+
     if (first.data.kind === "CNAME") {
       alias = records;
       continue;
     }
+
     const key = target.kind === "none" || target.kind === "name" ? "" : target.address.bytes.join(".");
     if (seen.has(key)) continue;
     seen.add(key);
     answers.push(...records);
     if (answers.length >= limit) break;
   }
+
   return { answers: answers.length === 0 ? alias : answers, additional: [] };
 }
 
@@ -81,6 +86,7 @@ async function serviceRecords(
   const additional: DnsRecord[] = [];
   const seen = new Set<string>();
   let count = 0;
+
   for (const instance of nodes) {
     if ((count += 1) % instancesPerStep === 0) await choosing.clock.slicer.checkpoint();
     const node = instance.Node;
@@ -88,6 +94,7 @@ async function serviceRecords(
     const key = serviceRecordKey(context, instance);
     if (seen.has(key)) continue;
     seen.add(key);
+
     const target = targetOf(context, instance);
     const resolved = target.kind === "name" ? await choosing.resolve(target.name, context.ttl) : [];
     const records = instanceRecords(context, instance, { target, resolved });
@@ -95,5 +102,6 @@ async function serviceRecords(
     additional.push(...records.additional, ...nodeMetaRecords(context, node));
     if (answers.length >= choosing.answersMax) break;
   }
+
   return { answers, additional };
 }

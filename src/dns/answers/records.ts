@@ -107,6 +107,7 @@ export function instanceRecords(
   const { questionName, questionType, ttl } = context;
   const { target } = found;
   if (target.kind === "none") return nothing;
+
   const isService = questionType === dnsType.SRV;
   if (target.kind === "name") {
     if (isService) {
@@ -115,10 +116,12 @@ export function instanceRecords(
     const alias: DnsRecord = { name: questionName, ttl, data: { kind: "CNAME", target: target.name } };
     return { answers: [alias, ...found.resolved], additional: [] };
   }
+
   if (!isService) {
     const record = addressRecord(questionName, target.address, context);
     return record === undefined ? nothing : { answers: [record], additional: [] };
   }
+
   const ofNode = target.kind === "node" ? nodeName(context, instance.Node?.Node ?? "") : undefined;
   const name = ofNode ?? nameOfAddress(context, target.address);
   const record = addressRecord(name, target.address, context);

@@ -67,15 +67,18 @@ export class NxdomainFastPath {
   async answer(bytes: Uint8Array, asked: SimpleQuery): Promise<Uint8Array | undefined> {
     const { clock, timerLabels } = this.#deps;
     if (zoneTypes.includes(asked.questionType)) return undefined;
+
     const settings = this.#deps.settings();
     if (settings !== this.#settings) {
       this.#settings = settings;
       this.#zones = zonesOf(settings);
     }
+
     for (const zone of this.#zones) {
       const domainAt = asked.questionEnd - questionTailBytes - zone.domain.length;
       const name = nameBefore(bytes, domainAt, zone.domain);
       if (name === undefined) continue;
+
       const startMs = clock.monotonicMs();
       const labels = splitName(name);
       if (branchLocality(labels) !== undefined) return undefined;
@@ -86,11 +89,13 @@ export class NxdomainFastPath {
       // The SOA owner must be lowercase, and here it is a pointer into the question.
       if (bytes.subarray(zoneAt, domainAt).some(isUpperCase)) return undefined;
       if (!(await this.#isMissing(settings, asked.questionType, name))) return undefined;
+
       const timeSeconds = Math.floor(clock.wallMs() / 1_000);
       const answer = write(bytes, asked, { zone, zoneAt, domainAt, timeSeconds, settings });
       this.#deps.metrics.timer("dns.domain_query", clock.monotonicMs() - startMs, timerLabels);
       return answer;
     }
+
     return undefined;
   }
 
@@ -165,6 +170,7 @@ function write(
   const answer = new Uint8Array(questionEnd + soa.length + (hasEdns ? optBytes : 0));
   for (let at = headerBytes; at < questionEnd; at += 1) answer[at] = bytes[at] ?? 0;
   answer.set(soa, questionEnd);
+
   const recursion = settings.recursors.length > 0 ? recursionAvailableFlag : 0;
   const all = responseFlags | recursion | flags;
   answer[0] = id >> 8;
@@ -173,6 +179,7 @@ function write(
   answer[3] = all & 255;
   answer[5] = 1;
   answer[9] = 1;
+
   for (const pointer of pointers) {
     const target = pointer === 0 ? zoneAt : domainAt;
     answer[questionEnd + pointer] = pointerFlag | (target >> 8);
@@ -181,6 +188,7 @@ function write(
   for (let index = 0; index < 4; index += 1) {
     answer[questionEnd + serialAt + index] = (timeSeconds >>> (24 - 8 * index)) & 255;
   }
+
   if (hasEdns) {
     const optAt = questionEnd + soa.length;
     answer[11] = 1;

@@ -56,9 +56,11 @@ export class Catalog {
         const NodeServices = node === null ? null : { Node: node, Services: {} };
         return IndexedNodeServices.make({ NodeServices });
       }
+
       const { ServiceName: service } = request as { readonly ServiceName: string };
       return IndexedCheckServiceNodes.make({ Nodes: service === "web" ? this.nodes : [] });
     };
+
     return {
       call: ({ name }, request) => Promise.resolve(replyTo(name, request) as never),
       retain: ({ name }, request) => {
@@ -106,6 +108,7 @@ export function resolverFixture(
     slicer: untimedSlicer(),
     after: () => ({ [Symbol.dispose]: () => undefined }),
   };
+
   const made: ResolverFixture = {
     settings: { ...testSettings, ...changed },
     clock: now,

@@ -133,23 +133,27 @@ function tokenProblem(
   if (secret === "") return "Missing ACL Token SecretID";
   if (accessor === "") return "Missing ACL Token AccessorID";
   if (isReplicated && token.get("Local")) return "Cannot replicate local tokens";
+
   const toPolicies = resolveLinks(scope, aclPolicies, token.children("Policies", AclLink));
   const toRoles = resolveLinks(scope, aclRoles, token.children("Roles", AclLink));
   if (!allowsMissingLinks) {
     if (toPolicies.missing !== undefined) return `No such policy with ID: ${toPolicies.missing}`;
     if (toRoles.missing !== undefined) return `No such role with ID: ${toRoles.missing}`;
   }
+
   if (isTakenElsewhere(scope, token)) return "The AccessorID or SecretID is already in use";
   const method = token.get("AuthMethod");
   const methodScope = scope.in(foldNamespace(token.get("AuthMethodNamespace")));
   if (method !== "" && !isReplicated && !has(methodScope, aclAuthMethods, method)) {
     return `No such auth method with Name: ${method}`;
   }
+
   const grants = ["ServiceIdentities", "NodeIdentities", "TemplatedPolicies"] as const;
   const hasGrant = (): boolean => grants.some((field) => (token.get(field)?.length ?? 0) > 0);
   if (needsPrivileges && toPolicies.found + toRoles.found === 0 && !hasGrant()) {
     return "Token has no privileges";
   }
+
   const stored = aclTokens.table.get(scope, accessor.toLowerCase());
   if (stored === undefined) return undefined;
   if (!isSameId(scope, stored.get("AccessorID"), accessor)) {
@@ -241,12 +245,14 @@ function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork
   const method = aclAuthMethods.table.delete(scope, index, key);
   if (method === undefined) return;
   const isLocal = method.get("TokenLocality") !== "global";
+
   for (const rule of aclBindingRules.table.scan(scope).walk("")) {
     if (rule.get("AuthMethod").toLowerCase() === key) {
       deleteAll(scope, aclBindingRules, [index, [rule.get("ID")]]);
     }
     yield;
   }
+
   const deleteIfIssued = (token: Encoded<AclToken>): void => {
     const isIssued =
       token.get("AuthMethod").toLowerCase() === key &&

@@ -62,6 +62,7 @@ function spend(
   if (repeated !== undefined && (Replaces === "" || repeated.AgentAccessorID !== Replaces)) return undefined;
   const problem = newUseProblem(scope, invitation, { ...Use, Replaces });
   if (problem !== undefined) return new Refusal(problem);
+
   invitations.put(scope, index, { ...invitation, Used: invitation.Used + 1 });
   invitationUses.put(scope, index, Use);
   for (const token of Tokens ?? []) {
@@ -70,6 +71,7 @@ function spend(
       index,
     });
   }
+
   recordJoin(scope, Use.Node, {
     Index: index,
     Stamp,

@@ -124,14 +124,17 @@ function restore(
       history.restore({ Key, Index, Stamp, Before: owned, IsTransient });
     }
   }
+
   if (HealthJournal !== null) {
     const history = healthHistoryLog.write(scope);
     history.compactAtBytes = HealthJournal.CompactAtBytes;
     for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
   }
+
   for (const delay of LockDelays ?? []) recordLockDelay(scope, delay);
   for (const receipt of Receipts ?? []) restoreReceipt(scope, receipt);
   for (const mark of Sequences ?? []) sequenceMarks.put(scope, 0, mark);
+
   if (Activity !== null) {
     const log = activityLog.write(scope);
     log.compactAtBytes = Activity.CompactAtBytes;

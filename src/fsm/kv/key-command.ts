@@ -94,6 +94,7 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
       const marker = keys.feature?.(body)?.marker;
       if (marker !== undefined) recordLogUse(store, index, marker);
       if (keys.isKeyless?.(body) === true) return apply(store, index, body);
+
       const write = (keysOf: readonly Scope[]): MaybeSliced<Result> => {
         const outcome = recordingKeys(store, { index, stamp: body.Stamp, keysOf }, () =>
           apply(store, index, body),
@@ -106,6 +107,7 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
           return result;
         });
       };
+
       return enter === undefined ? write([store]) : enter(store, body, write);
     },
   };

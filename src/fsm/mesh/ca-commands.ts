@@ -42,6 +42,7 @@ function applyCa(scope: Scope, index: number, request: Encoded<CaRequest>): true
   const op = request.get("Op");
   const config = request.child("Config", CaConfiguration);
   const providerState = request.child("ProviderState", CaProviderState);
+
   switch (op) {
     case "set-config":
       return setConfig(scope, index, { config, isCas: config.get("ModifyIndex") !== 0 });

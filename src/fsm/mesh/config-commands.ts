@@ -47,6 +47,7 @@ export function* applyIntention(
     const result = yield* applyConfigEntry(scope, index, encodeMsgpack(ConfigEntryRequest, change));
     return result === true ? undefined : result;
   }
+
   const row = request.child("Intention", Intention);
   switch (op) {
     case "create":
@@ -123,15 +124,18 @@ function* upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): Sl
   if (missing !== undefined) return new Refusal(missing);
   const refusal = yield* checkGraph(scope, given, false);
   if (refusal !== undefined) return refusal;
+
   const { kind, fields } = given;
   const protocol = kind === "proxy-defaults" ? protocolOf(fields) : "";
   if (protocol === undefined && !hasLegacyRules(scope)) {
     return new Refusal("'protocol' expected type 'string'");
   }
+
   const before = configEntries.get(scope, given.key);
   const isCounted = before === undefined && given.namespace !== anyNamespace;
   const full = isCounted ? newObjectProblem(scope.in(given.namespace), { isReplicated: true }) : undefined;
   if (full !== undefined) return new Refusal(full);
+
   const keepsStatus = given.op !== "upsert-with-status-cas" && hasStatus(kind);
   const stored = fields.with(
     {
@@ -141,6 +145,7 @@ function* upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): Sl
     },
     keepsStatus ? { Status: before?.fields.raw("Status") ?? noStatus } : {},
   );
+
   linkConfig(scope, index, { ...configLinkOf(given), replaced: before && replacedGateway(before, given) });
   configEntries.put(scope, index, given.withFields(stored));
   return true;

@@ -76,6 +76,7 @@ function put(
       `the target ${quoteGoBytes(target)} overlaps ${quoteGoBytes(other.TargetPrefix)} of the mirror ${quoteGo(other.Name)}`,
     );
   }
+
   // Keys that the mirror did not cover before are local ones, which only a first copy guards.
   const kept = existing !== undefined && coversNoMore(given, existing) ? existing : undefined;
   const row: StoredMirror = {
@@ -88,6 +89,7 @@ function put(
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
+
   const stored = restarted(row, index);
   mirrors.put(scope, index, stored);
   return stored;
@@ -107,6 +109,7 @@ function change(mirror: StoredMirror, index: number, command: MirrorCommand): St
     case "pause":
       if (mirror.PausedAt !== 0) return mirror;
       return restarted({ ...mirror, PausedAt: command.Time, Deletion: null, Confirmed: "" }, index);
+
     case "resume":
       if (Confirm !== "" && Confirm !== mirror.Deletion?.ID) {
         return conflict(
@@ -115,14 +118,17 @@ function change(mirror: StoredMirror, index: number, command: MirrorCommand): St
       }
       if (isRunning(mirror)) return mirror;
       return restarted({ ...mirror, PausedAt: 0, Deletion: null, Confirmed: Confirm }, index);
+
     case "feeds":
       return { ...mirror, Feeds: command.Feeds, SourceRestoredAt: command.Time || mirror.SourceRestoredAt };
+
     case "hold":
     case "advance":
       if (Progress === null || !isNextStep(mirror, command)) return changedMeanwhile(mirror.Name);
       return Op === "hold"
         ? restarted({ ...mirror, Deletion: command.Deletion, Confirmed: "" }, index)
         : { ...mirror, Confirmed: "", Progress: { ...Progress, AdvanceIndex: index } };
+
     case "put":
     case "delete":
     default:

@@ -83,6 +83,7 @@ export function withinQuota(
 ): unknown {
   const quota = namespaces.get(store, store.namespace)?.Quota ?? null;
   if (quota === null) return apply();
+
   const before = usageOf(store);
   const drainCount = (): number => checks.scanIndex(store, "drains").size;
   const drainsBefore = drainCount();
@@ -90,6 +91,7 @@ export function withinQuota(
     isMaintenance && quota.Checks > 0
       ? { ...quota, Checks: quota.Checks + surplusChecksMax * before.Instances }
       : quota;
+
   const outcome = store.atomically(
     (): unknown =>
       afterWork(apply(), (result) => {
@@ -102,6 +104,7 @@ export function withinQuota(
       }),
     (result) => result instanceof NamespaceRefusal,
   );
+
   return afterWork(outcome, (result) => {
     if (result instanceof NamespaceRefusal) {
       assert(isSameValue(usageOf(store), before), "a refused write uses no quota");
@@ -114,12 +117,14 @@ export function withinQuota(
 export function namespacesPart(scoped: readonly SnapshotPart[]): SnapshotPart {
   const parts = [...scoped, indexPart];
   const byType = new Map(parts.flatMap(({ restore }) => restore).map((record) => [record.type, record]));
+
   return {
     *records(view, lastIndex) {
       yield* tablePart(namespaces).records(view, lastIndex);
       for (const scope of namespaceScopes(view)) {
         const { namespace } = scope;
         if (namespace === "") continue;
+
         const codec = {
           encode: (writer: MsgpackWriter, inner: SnapshotRecord): void => {
             writeEnvelopeHead(writer, { namespace, type: inner.kind.type });
@@ -133,6 +138,7 @@ export function namespacesPart(scoped: readonly SnapshotPart[]): SnapshotPart {
         }
       }
     },
+
     restore: [
       restoreRecord({ type: namespaceRecordType, codec: Namespace, put: restoreNamespace }),
       restoreRecord({

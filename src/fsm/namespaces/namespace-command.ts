@@ -48,6 +48,7 @@ function upsert(
   if (existing !== undefined && existing.DeletedAt !== 0) {
     return new Refusal(errorText(codes.deletedNamespace, given.Name));
   }
+
   const quota = given.Quota ?? existing?.Quota ?? null;
   const Quota = quota !== null && Object.values(quota).some((limit) => limit > 0) ? quota : null;
   const row = {
@@ -58,9 +59,11 @@ function upsert(
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
+
   // Any row keeps older servers out, so there must be a way to remove this one.
   if (isBuiltIn(row)) namespaces.delete(scope, index, row.Name);
   else namespaces.put(scope, index, row);
+
   if (existing === undefined) {
     const created = scope.in(row.Name);
     openNamespace(created);

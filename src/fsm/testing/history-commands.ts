@@ -26,6 +26,7 @@ export function randomHistoryCommand(rng: Rng, index: number): Uint8Array {
   const op = (Verb: string): TxnOp => TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt: entry() }) });
   const maintain = (fields: Partial<KeyHistoryCommand>): Uint8Array =>
     encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Key, Time, ...fields }));
+
   switch (index === 1 ? 0 : rng.below(14)) {
     case 0: {
       const Rules = [
@@ -39,6 +40,7 @@ export function randomHistoryCommand(rng: Rng, index: number): Uint8Array {
       };
       return encodeCommand(systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
     }
+
     case 1:
       return maintain({ Op: "purge-tree", SkipsCompaction: rng.below(2) === 0 });
     case 2:
@@ -55,6 +57,7 @@ export function randomHistoryCommand(rng: Rng, index: number): Uint8Array {
         kvsCommand,
         KVSRequest.make({ Op: "delete-tree", DirEnt: DirEntry.make({ Key }), Stamp }),
       );
+
     default: {
       const Ops = Array.from({ length: 300 }, () => op(rng.below(4) === 0 ? "delete" : "set"));
       // A lock without a session fails, which rolls the transaction back.

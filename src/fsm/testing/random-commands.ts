@@ -58,10 +58,12 @@ export function randomCommand(rng: Rng, root: Scope, index: number): Uint8Array 
     ? null
     : ChangeStamp.make({ Time: index * 100, ...(index % 2 === 0 && { KeepsAttempts: true }) });
   const draw: Draw = { scope: root.in(name), index, Stamp, pick };
+
   const isGone = namespaces.get(root, name)?.DeletedAt !== 0;
   if (name !== "" && rng.chance(1, isGone ? 2 : 40)) return changeNamespace(draw);
   if (rng.chance(1, 20)) return changeNode(draw);
   if (rng.chance(1, 12)) return transactAcross(draw);
+
   const command = pick(
     acquire,
     acquire,

@@ -63,12 +63,14 @@ export async function assembleGossip(
   const keys = new KeyringHolder(options.keyring, deps.keyringFile);
   const security = securityOf(options, deps, keys);
   const codec = new PacketCodec(security);
+
   // The cores need the bound port, so the sockets open first. Traffic that arrives in between is dropped.
   const later: { cores: Cores | undefined } = { cores: undefined };
   const input = (one: SwimInput): void => later.cores?.input(one);
   const former = new FormerPool(extras.snapshot?.ignored);
   const { inbound, sockets } = await openSockets(options, deps, { codec, security, input, former });
   const client = new StreamClient({ net, clock, metrics, security, localHost: undefined });
+
   const bindPort = sockets.address.port;
   const { swim, serf } = makeCores(options, deps, { bindPort, snapshot: extras.snapshot });
   const joiner = new Joiner({ net, log, portDefault: bindPort, input });
@@ -82,6 +84,7 @@ export async function assembleGossip(
     snapshotFile,
     stop: extras.stop,
   });
+
   const send: GossipSockets["send"] = (to, bytes, node) => sockets.send(to, bytes, node);
   const pings = new Pending<boolean>();
   const outcome = (one: SwimOutcome): void => settle(one, { joiner, pings, carrier });
@@ -96,6 +99,7 @@ export async function assembleGossip(
     input,
     outcome,
   });
+
   const cores = new Cores({
     swim,
     serf,
@@ -120,6 +124,7 @@ async function openSockets(
     metrics,
     deliver: (messages, from) => input({ kind: "datagram", from, messages }),
   });
+
   const inbound: InboundStreams = new InboundStreams({
     clock,
     log,
@@ -131,6 +136,7 @@ async function openSockets(
         ? inbound.reply(request.inboundId, { kind: "error", text: "this agent has moved to another cluster" })
         : input(inputOf(request)),
   });
+
   const sockets = await openGossipSockets(net, options.bind, {
     datagram: (bytes, from) => (former.has(from) ? undefined : packets.take(bytes, from)),
     connection: (connection) => inbound.accept(connection),
@@ -203,6 +209,7 @@ function makeCores(
     coordinates: true,
     ...(snapshot === undefined ? {} : { snapshot }),
   });
+
   const host = options.advertiseHost ?? options.bind.host;
   assert(
     parseIp(host)?.some((byte, index) => byte !== 0 && index > 11) === true,

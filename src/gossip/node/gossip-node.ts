@@ -193,10 +193,12 @@ export class GossipNode implements MemberPool {
     const work = async (): Promise<number> => {
       const problem = cores.serf((serf) => serf.beginJoin(ignoreOld));
       if (problem !== undefined) throw new GossipError(problem);
+
       const { joinedCount, problems: latest } = await joiner.joinAll(addresses);
       const problems = [...failures, ...latest];
       cores.serf((serf) => serf.endJoin(ignoreOld, joinedCount));
       this.#joinProblems = problems;
+
       if (joinedCount === 0 && problems.length > 0) throw new GossipError(renderMultiError(problems));
       if (problems.length > 0 && this.members().length === 1) {
         const error = problems.join("; ");
@@ -207,6 +209,7 @@ export class GossipNode implements MemberPool {
       }
       return joinedCount;
     };
+
     const joining = before.then(work);
     // The next join waits for this one regardless of its result. The caller handles the failure.
     this.#joining = joining.catch(() => undefined);

@@ -52,6 +52,7 @@ export class InboundStreams {
     const { clock, log, metrics, security, timeoutMs } = this.#deps;
     metrics.count("memberlist.tcp.accept");
     log.debug(`memberlist: Stream connection ${from(connection)}`);
+
     if (this.#open.size >= inboundStreamsMax) {
       log.error(`memberlist: Too many pending push/pull requests ${from(connection)}`);
       metrics.count("memberlist.tcp.refused");
@@ -60,10 +61,12 @@ export class InboundStreams {
       connection.destroy();
       return;
     }
+
     this.#lastId += 1;
     const inboundId = this.#lastId;
     const timer = clock.after(timeoutMs, () => connection.destroy());
     this.#open.set(inboundId, { connection, timer });
+
     const assembler = new StreamAssembler(security(), "dialler");
     let isDone = false;
     connection.handle({

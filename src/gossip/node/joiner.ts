@@ -47,6 +47,7 @@ export class Joiner {
         log.warn(`memberlist: Failed to resolve ${text}: ${messageOf(error)}`);
         continue;
       }
+
       for (const target of targets) {
         const problem = await this.joinOne(target);
         if (problem === undefined) joinedCount += 1;
@@ -57,6 +58,7 @@ export class Joiner {
         }
       }
     }
+
     return { joinedCount, problems };
   }
 

@@ -183,6 +183,7 @@ export class SerfEffectRunner {
         return this.memberListeners.notify(effect.event);
       case "userEvent":
         return this.eventListeners.notify(effect.event);
+
       case "query":
         return this.#send(effect.query);
       case "queryAck":
@@ -193,16 +194,19 @@ export class SerfEffectRunner {
       }
       case "queryDone":
         return this.#endQuery(effect.queryId, this.#collected.get(effect.queryId) ?? { refusal: "" });
+
       case "send":
         return cores().input({ kind: "sendUser", to: effect.to, node: effect.node, bytes: effect.bytes });
       case "reconnect":
         return void joiner.joinAll([effect.address]);
       case "announceMeta":
         return cores().input({ kind: "updateMeta", updateId: this.#announcing.shift() ?? 0 });
+
       case "keyOperation":
         return void this.#operate(effect.operationId, effect.operation, effect.key);
       case "keyringAnswered":
         return this.#keyrings.settle(effect.requestId, effect.result);
+
       case "forceLeft":
         return this.#forced.settle(effect.requestId, effect.problem);
       case "leaveSwim":
@@ -214,10 +218,12 @@ export class SerfEffectRunner {
       case "shutdown":
         this.#deps.stop();
         return this.shutdownListeners.notify();
+
       case "snapshotAppend":
         return snapshotFile?.append(effect.text);
       case "snapshotReplace":
         return snapshotFile?.replace(effect.text);
+
       case "log":
         return log[effect.level](effect.message);
       case "count":

@@ -111,12 +111,14 @@ function* prepareLong(
 ): SlicedWork<SizedResource> {
   const { clusterName, policy } = assignment;
   const all = yield* LongAssignment.lbEndpointsOf(assignment);
+
   const hash = createHash("sha256");
   let length = 0;
   const write = (text: string): void => {
     hash.update(text);
     length += text.length;
   };
+
   const pieces: Uint8Array[] = [];
   write(`{"clusterName":${JSON.stringify(clusterName)},"endpoints":[{"lbEndpoints":[`);
   for (let at = 0; at < all.length; at += stepsPerYield) {
@@ -127,6 +129,7 @@ function* prepareLong(
   }
   write(policy === undefined ? "]}]}" : `]}],"policy":${JSON.stringify(policy)}}`);
   const resource = resourceOf(assignment, hash, length);
+
   // Without bytes, the stream encodes the resource itself, and logs why that fails.
   if (pieces.length > 0 && pieces.length === Math.ceil(all.length / stepsPerYield)) {
     const head = encode(resourceTypes.endpoint, JSON.stringify({ clusterName }));

@@ -47,6 +47,7 @@ export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): P
   const ending = new AbortController();
   const end = (): void => ending.abort();
   call.signal.addEventListener("abort", end);
+
   const encode = await deps.encoder();
   const stream = new ProxyStream({ ...deps, call, encode, isSotw });
   const watchProxy = async (proxy: ProxyQuery): Promise<void> => {
@@ -60,6 +61,7 @@ export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): P
       await stream.show(state);
     }
   };
+
   let id = "";
   try {
     await new Promise<void>((resolve, reject) => {

@@ -68,6 +68,7 @@ export class Subscription {
   /** Handles a request. Returns `true` for a NACK. */
   receive({ nonce, refusal, subscribe, unsubscribe, versions }: Request): boolean {
     const isRefused = this.#settle(nonce, refusal !== undefined);
+
     const isFirst = !this.#isOpen;
     this.#isOpen = true;
     if (isFirst) {
@@ -76,6 +77,7 @@ export class Subscription {
         if (!this.#forgotten.has(name)) this.#sentVersions.set(name, version);
       }
     }
+
     for (const name of subscribe) {
       if (name === wildcard) this.#isWildcard = true;
       else {
@@ -85,11 +87,13 @@ export class Subscription {
         if (!isFirst) this.#sentVersions.delete(name);
       }
     }
+
     for (const name of unsubscribe) {
       if (name === wildcard) this.#isWildcard = false;
       this.#names.delete(name);
       if (!this.#isWildcard) this.#sentVersions.delete(name);
     }
+
     return isRefused;
   }
 

@@ -116,12 +116,14 @@ class Binding {
         : `${start}: listener ${SectionName} is not a ${protocolOf(route)} listener`;
     }
     if (fitting.length === 0) return `${start}: no listener has hostnames that match the route`;
+
     const sourceless = fitting.find((one) => routeCertificate(route, one, this.gateway)?.ClusterName === "");
     if (sourceless !== undefined) {
       return `${start}: neither the route, listener ${sourceless.Name} nor the gateway sets TLS.SDS.ClusterName`;
     }
     const open = fitting.filter(({ Port }) => !this.#closedPorts.has(Port));
     if (open.length === 0) return `${start}: the certificates for port ${fitting[0]?.Port} were not found`;
+
     const routeRef = ResourceReference.make({ Kind: route.Kind, Name: route.Name });
     for (const { Name } of open) addTo(this.#routes.get(Name) ?? [], routeRef);
     for (const service of servicesOfRoute(route)) {
@@ -234,6 +236,7 @@ export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOption
   yield* forEachSliced(entries, (one) => getOrCreate(byKind, one.Kind, () => []).push(one));
   const ofKind = <K extends (typeof bindingKinds)[number]>(kind: K): readonly EntryOf<K>[] =>
     (byKind.get(kind) ?? []) as EntryOf<K>[];
+
   const known = { certificates: new Set<string>(), jwtProviders: new Map<string, string | undefined>() };
   for (const kind of certificateKinds) {
     yield* forEachSliced(ofKind(kind), ({ Name }) => known.certificates.add(certificateKey(kind, Name)));
@@ -241,8 +244,10 @@ export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOption
   yield* forEachSliced(ofKind("jwt-provider"), (one) =>
     known.jwtProviders.set(one.Name, unusableProviderReason(one)),
   );
+
   const bindings = new Map<string, Binding>();
   yield* forEachSliced(ofKind("api-gateway"), (one) => bindings.set(nameOf(one), new Binding(one, known)));
+
   const applyConditions = <E extends APIGateway | GatewayRoute>(
     entry: E,
     findings: readonly UntimedCondition[],
@@ -260,6 +265,7 @@ export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOption
     (one) => applyConditions(one.gateway, one.findings()),
     1,
   );
+
   const before = new Map<string, BoundAPIGateway>();
   yield* forEachSliced(ofKind("bound-api-gateway"), (one) => before.set(nameOf(one), one));
   const changedBinding = ([name, binding]: readonly [string, Binding]): BoundAPIGateway | undefined => {
@@ -269,6 +275,7 @@ export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOption
   };
   const bound = yield* collectSliced(bindings, changedBinding, 1);
   const gone = yield* filterSliced(before.values(), (one) => !bindings.has(nameOf(one)));
+
   return { evaluated: [...gateways, ...routes], bound, gone };
 }
 

@@ -49,6 +49,7 @@ function extrasOf(settings: BootstrapSettings, { facts, env, warn }: BootstrapRe
   for (const { cluster } of adminListeners) {
     if (!clusters.some(({ name }) => name === cluster["name"])) clusters.push(cluster);
   }
+
   const sinks = [
     ...statsdSinks(settings, env),
     ...parseUserJson(settings.StatsSinks, "envoy_extra_stats_sinks_json"),
@@ -58,6 +59,7 @@ function extrasOf(settings: BootstrapSettings, { facts, env, warn }: BootstrapRe
     folder === "" ? undefined : collector(collectorSocket(folder, facts.proxyId, facts.namespace));
   // The collector is remote, so flush only once a minute unless there are other sinks.
   const defaultFlushInterval = toCollector !== undefined && sinks.length === 0 ? "60s" : "";
+
   const isPrometheusOpen = settings.PrometheusAddress !== "";
   return {
     clusters: toCollector === undefined ? clusters : [...clusters, toCollector.cluster],
@@ -130,6 +132,7 @@ function plainBootstrap(facts: BootstrapArgs, extras: BootstrapExtras): Message 
   const { proxyId, nodeName, cluster, namespace, partition, admin } = facts;
   const { adminLogs, clusters, listeners, secrets, sinks, tracing, flushInterval } = extras;
   const tenancy = { namespace, partition };
+
   return {
     admin: {
       ...(adminLogs.length === 0 ? { access_log_path: facts.adminLogPath } : { access_log: adminLogs }),
@@ -163,6 +166,7 @@ function agentMessage({ agent, authorities, agentName }: BootstrapArgs): Message
     authorities === ""
       ? {}
       : { validation_context: { trusted_ca: { inline_string: authorities }, ...names } };
+
   const tls = {
     name: "tls",
     typed_config: {
@@ -171,6 +175,7 @@ function agentMessage({ agent, authorities, agentName }: BootstrapArgs): Message
       ...(isDnsName ? { sni: agentName } : {}),
     },
   };
+
   return {
     name: agentCluster,
     ignore_health_on_host_removal: false,

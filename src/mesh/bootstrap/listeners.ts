@@ -29,6 +29,7 @@ export function adminListenerResources(
       `invalid ${adminListener.name} bind address: ${JSON.stringify(adminListener.at)} is not HOST:PORT`,
     );
   }
+
   const { name = selfCluster, port = admin.port } = adminListener.backend ?? {};
   return {
     cluster: staticCluster(name, snakeAddress({ host: admin.host, port })),

@@ -29,9 +29,11 @@ export function* chainProblems(given: Change): Iterable<string> {
   const change = normalizeForValidation(given);
   const { before, entry } = change;
   yield* [...exportProblems(change)].filter((one) => one !== undefined);
+
   const after = changedEntries(before, entry, change.isGone);
   const touched = servicesTouched(change);
   if (touched.size === 0) return;
+
   const chains = new Map<string, CompiledDiscoveryChain>();
   const changed: ChangedChain[] = [];
   for (const name of touched) {
@@ -41,11 +43,13 @@ export function* chainProblems(given: Change): Iterable<string> {
       changed.push({ name, after: chain, before: () => compiled(before, change, name) });
     } else if (compiled(before, change, name) !== chain) yield chain;
   }
+
   // Proxy defaults, intentions and gateways cannot change a chain's targets.
   const { role } = rowOfKind(entry.Kind).chain;
   if (role === "defaults" || role === "routing") {
     yield* [...exportedChainProblems(change, after, changed)].filter((one) => one !== undefined);
   }
+
   for (const gateway of change.listed("ingress-gateway")) {
     yield* listenerProblems(gateway, (name) => chains.get(fold(name)), gateway === entry);
   }

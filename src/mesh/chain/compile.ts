@@ -72,6 +72,7 @@ class Compiler {
     const extensions = [this.#find("proxy-defaults", "global"), serviceDefaults].flatMap(
       (entry) => entry?.EnvoyExtensions ?? [],
     );
+
     return CompiledDiscoveryChain.make({
       ServiceName: localName(service),
       Namespace: spelledNamespace(service),
@@ -160,9 +161,11 @@ class Compiler {
     if (this.#nodes.has(key)) return key;
     const entry = this.#unlessL4Override(this.#find("service-splitter", service));
     if (entry === undefined) return undefined;
+
     const empty = DiscoveryGraphNode.make({ Type: "splitter", Name });
     // Add a placeholder first, since a successor may lead back here.
     this.#add(empty);
+
     this.#splittersDeep += 1;
     if (this.#splittersDeep > splittersMax) {
       throw new ChainError(
@@ -180,6 +183,7 @@ class Compiler {
       };
     });
     this.#splittersDeep -= 1;
+
     return this.#add({ ...empty, Splits, LoadBalancer: this.#hashing(Splits) });
   }
 

@@ -18,6 +18,7 @@ export function flattenSplitters(
     if (node?.Type !== "splitter") return undefined;
     const known = flat.get(key);
     if (known !== undefined) return known;
+
     const splits: DiscoverySplit[] = [];
     for (const split of node.Splits ?? []) {
       const inner = splitsOf(split.NextNode);
@@ -27,9 +28,11 @@ export function flattenSplitters(
       if (inner === undefined) splits.push(split);
       else for (const one of inner) splits.push(joined(split, one));
     }
+
     flat.set(key, splits);
     return splits;
   };
+
   const needed = new Map<string, DiscoveryGraphNode>();
   const todo = [start];
   for (const key of todo) {

@@ -123,10 +123,12 @@ function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
       const linking = leadingTo(Name)
         .flatMap((name) => routingKinds.flatMap((kind) => before(kind, name) ?? []))
         .filter((one) => routingTargets(one).includes(Name));
+
       const dependents = new Set([Name]);
       for (const name of dependents) for (const next of leadingTo(name)) dependents.add(next);
       // A broken chain must not block the writes of unrelated namespaces.
       const affected = new Set([...dependents].map(namespacePart));
+
       return {
         services: [Name, ...linking.map((one) => one.Name)],
         gateways: listed("ingress-gateway"),
@@ -164,11 +166,13 @@ function gathered(find: FindEntry, service: string): FindEntry {
     }
     return names;
   };
+
   const splitters = withBehind(
     "service-splitter",
     router === undefined ? [service] : [router.Name, ...routingTargets(router)],
   );
   const resolvers = withBehind("service-resolver", splitters);
+
   const wanted: Readonly<Record<string, ReadonlySet<string>>> = {
     "service-splitter": splitters,
     "service-resolver": resolvers,

@@ -19,6 +19,7 @@ export function findNilHeaderMerge(
     const next = ServiceSubset === "" ? splitters.get(lowerName(Service)) : undefined;
     return next === undefined || next === owner ? [] : [next];
   };
+
   const reachable = (starts: readonly ServiceSplitter[]): ReadonlySet<ServiceSplitter> => {
     const found = new Set(starts);
     for (const one of found) {
@@ -26,6 +27,7 @@ export function findNilHeaderMerge(
     }
     return found;
   };
+
   // Consul compiles every chain that contains the written entry.
   const roots = [...splitters.values()].filter((one) => reachable([one]).has(written));
   for (const outer of reachable(roots)) {

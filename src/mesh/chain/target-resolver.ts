@@ -115,10 +115,12 @@ export class TargetResolver {
         `service ${quoteGo(Service)} does not have a subset named ${quoteGo(ServiceSubset)}`,
       );
     }
+
     const serviceDefaults = this.#find("service-defaults", Service);
     const proxyDefaults = this.#find("proxy-defaults", "global");
     const externalName = serviceDefaults?.ExternalSNI ?? "";
     if (externalName !== "" && entry !== undefined) assertSimple(entry, Service);
+
     const Name = Peer === "" ? sniOf(targetKey, this.#around.trustDomain) : "";
     const target = DiscoveryTarget.make({
       ...targetKey,
@@ -146,6 +148,7 @@ export class TargetResolver {
           }
         : {}),
     });
+
     this.#targets.set(target.ID, target);
     return target;
   }

@@ -39,11 +39,13 @@ export function* jwtProviderProblems(provider: JWTProvider): Problems {
     }
   }
   if (remote !== null) yield* remoteProblems(remote);
+
   const headers = (provider.Locations ?? []).flatMap(({ Header }) => Header ?? []);
   const texts = headers.flatMap(({ Name, ValuePrefix }) => [Name, ValuePrefix]);
   if ([...texts, provider.Forwarding?.HeaderName ?? ""].some((text) => textProblem(text) !== undefined)) {
     yield "a header of Locations or Forwarding has a control character";
   }
+
   const counts = {
     ClockSkewSeconds: Math.max(0, provider.ClockSkewSeconds),
     "CacheConfig.Size": provider.CacheConfig?.Size ?? 0,

@@ -112,6 +112,7 @@ function lbEndpointOf(
 ): Message | undefined {
   const isDrained = hasDrain(node);
   if (isDrained && instances.hasPanicMode === true) return undefined;
+
   const { address, port } = addressFrom(node, from.here.datacenter);
   // EDS requires IP addresses: one host name would make Envoy reject the whole assignment.
   if (parseIp(address) === undefined) {
@@ -125,6 +126,7 @@ function lbEndpointOf(
     from.warn(`an instance of ${cluster} is omitted, because ${port} is not a port`);
     return undefined;
   }
+
   const { health, weight } = healthOf(node, instances.onlyPassing);
   return {
     endpoint: { address: socketAddress(address, port) },

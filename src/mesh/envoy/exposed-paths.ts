@@ -50,6 +50,7 @@ function pathListener(
     cluster: to.name,
     path: path.Path,
   });
+
   const ranges = [
     { addressPrefix: "127.0.0.0", prefixLen: 8 },
     rangeOf(state.advertiseAddress),
@@ -59,6 +60,7 @@ function pathListener(
   const sourcePrefixRanges = ranges
     .filter((range) => range !== undefined)
     .slice(0, address.includes(":") ? 3 : 2);
+
   const bind = { kind: "port", address, port: path.ListenerPort } as const;
   return {
     ...listener(`exposed_path_${word}`, bind, { direction: "INBOUND", logs: context.logs }),

@@ -28,6 +28,7 @@ export function findGaps(
   const needsLeaf = state.kind !== "terminating-gateway" && state.kind !== "mesh-gateway";
   const secret = needsLeaf && state.leaf.CertPEM === "" ? { requiredSecret: leafName(state.leaf) } : {};
   if (state.missing === undefined) return { resources: made, gaps: secret };
+
   const unknown = new Set<string>();
   const endpoint = new Map(made.endpoint);
   for (const [name, cluster] of made.cluster) {
@@ -35,6 +36,7 @@ export function findGaps(
     unknown.add(name);
     endpoint.set(name, { clusterName: name });
   }
+
   const keeps = (kind: ResourceKind, name: string): boolean => {
     // Envoy drops the endpoints of a cluster that is replaced. A failover step is named by its position, so one
     // that differs may stand for another target.
@@ -46,5 +48,6 @@ export function findGaps(
     if (state.kind !== "connect-proxy") return state.missing === "routes";
     return made[kind].has(name) ? transparentNames.test(name) : !inboundNames.test(name);
   };
+
   return { resources: { ...made, endpoint }, gaps: { ...secret, keeps } };
 }

@@ -64,6 +64,7 @@ export function inboundParts(state: SidecarState, context: ProxyContext): Omit<P
     context.warn("envoy_public_listener_json decides where connections go, also those to a named port");
     return defaultPort;
   }
+
   const targets = [
     ...ports.map(({ Name, Port }) => ({
       suffix: `~port~${escaped(Name)}`,
@@ -73,6 +74,7 @@ export function inboundParts(state: SidecarState, context: ProxyContext): Omit<P
     { suffix: "~unknown_port", port: 0, protocol: anyPort },
   ];
   const copies = targets.map((target) => portParts(state, context, target));
+
   const chains = messagesIn(listener, "filterChains");
   const isPermissive = chains.length > 1;
   // Envoy rejects a listener with two chains of one match, and port numbers may repeat.
@@ -80,6 +82,7 @@ export function inboundParts(state: SidecarState, context: ProxyContext): Omit<P
   const matches = all.map((chain) => JSON.stringify(chain["filterChainMatch"] ?? null));
   const filterChains = all.filter((_, at) => matches.indexOf(matches[at] ?? "") === at);
   const listenerFilters = isPermissive ? [originalDestination, inspectorOf(listener)] : [tlsInspector];
+
   return {
     listener: [{ ...listener, filterChains, listenerFilters }],
     route: [...defaultPort.route, ...copies.flatMap(({ route }) => route)],

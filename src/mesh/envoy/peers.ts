@@ -101,6 +101,7 @@ export function chainToPeer(
     Target: ID,
     Failover: null,
   };
+
   const StartNode = `resolver:${ID}`;
   return CompiledDiscoveryChain.make({
     ServiceName: service,

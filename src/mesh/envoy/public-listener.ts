@@ -39,6 +39,7 @@ export function publicParts(
     protocol,
     callers: state.inboundPeers.length === 0 ? undefined : inboundCallers,
   });
+
   const readers = readersOf(state, protocol);
   const onConnection = connectionRbac(rules);
   const readsRequests = isL7Protocol(protocol);
@@ -48,6 +49,7 @@ export function publicParts(
     { setting: "envoy_public_listener_json", type: "listener" },
     context,
   );
+
   const hasPathRules = state.intentions.some(matchesOnPath) || hasRouteLimits(settings.RateLimits);
   const normalization = normalizationFields(state.mesh, { hasPathRules });
   const limiters = rateLimitFilters(context, readsRequests && override === undefined);
@@ -57,6 +59,7 @@ export function publicParts(
     ...limiters,
     ...(readers.service ? [clientMetadata] : []),
   ];
+
   if (override !== undefined) {
     const onRequest = readsRequests ? [...tokens, requestRbac(rules, state.jwtProviders)] : undefined;
     const locks = {
@@ -68,6 +71,7 @@ export function publicParts(
     };
     return { listener: [secureListener(override, locks)], route: [] };
   }
+
   const filters = [
     ...(readsRequests ? [] : [onConnection]),
     ...connectionLimit(settings.MaxInboundConnections),
@@ -81,6 +85,7 @@ export function publicParts(
       ...(readsRequests ? { httpFilters, ...clientDetails(readers) } : {}),
     }),
   ];
+
   const open = permissiveChain(state, context, cluster);
   const address = [settings.BindAddress, state.service.Address].find((one) => one !== "") ?? "0.0.0.0";
   const port = settings.BindPort === 0 ? state.service.Port : settings.BindPort;
@@ -91,6 +96,7 @@ export function publicParts(
     ...(open.length === 0 ? {} : { listenerFilters: [originalDestination] }),
   };
   if (!readsRequests) return { listener: [made], route: [] };
+
   const host = {
     ...requestHost(routeRbac(rules, state.jwtProviders), context, cluster),
     ...stripXfccFields(readers),
@@ -197,6 +203,7 @@ function secureListener(
       });
     return { chain, filters, read };
   });
+
   const isRead = chains.every(({ read }) => read !== undefined);
   const locked = chains.map(({ chain, filters, read }) => {
     const authorized = (isRead ? read : undefined) ?? [onConnection, ...filters];

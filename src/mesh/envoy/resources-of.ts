@@ -41,6 +41,7 @@ export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): Env
   const routes = mesh?.ValidateClusters === true ? route.map((one) => validated(one, receiver)) : route;
   const secrets = secretsOf(state, receiver);
   receiver.memo.endBuild();
+
   const byName = (messages: readonly Message[], member = "name"): ReadonlyMap<string, ProtoJson> => {
     const named = new Map<string, ProtoJson>();
     for (const message of messages) {
@@ -52,6 +53,7 @@ export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): Env
     }
     return named;
   };
+
   return {
     cluster: byName(cluster),
     endpoint: byName(endpoint, "clusterName"),

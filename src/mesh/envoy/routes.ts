@@ -87,10 +87,12 @@ function weightedClusterFields(
   });
   const total = reachable.reduce((sum, { units }) => sum + units, 0);
   if (total === 0) return undefined;
+
   const shares = reachable.map(({ units }) => Math.floor((units * 10_000) / total));
   const remainder = 10_000 - shares.reduce((sum, share) => sum + share, 0);
   const largest = shares.indexOf(Math.max(...shares));
   const weights = shares.map((share, index) => (index === largest ? share + remainder : share));
+
   // Envoy's weights are integers with a default total of 100.
   const divisor = weights.every((weight) => weight % 100 === 0) ? 100 : 1;
   const clusters = reachable.map(({ name, definition }, index) => ({

@@ -26,22 +26,26 @@ export function sidecarResources(given: SidecarState, receiver: Receiver): Parts
     ...given,
     upstreams: given.upstreams.map((upstream) => forDestinationPort(upstream, context)),
   };
+
   const { memo } = context;
   const { service, proxy, leaf, mesh, jwtProviders } = state;
   const shown = [context, service, leaf.Service, mesh];
   const tls = memo.get("tls", shown, () =>
     outgoingTls({ leaf, source: context.source }, mesh?.TLS?.Outgoing),
   );
+
   const upstreamResources = state.upstreams.map((upstream) => upstreamResourcesOf(upstream, context, tls));
   const plans = upstreamResources.map(({ plan }) => plan);
   // A chain may target the same cluster as a peer upstream. Sort peer upstreams last, so that their settings win.
   const ranked = [...upstreamResources.entries()].toSorted(([, a], [, b]) => rankOf(a) - rankOf(b));
   const transparent =
     proxy.Mode === "transparent" ? transparentParts(state, plans, { context, tls }) : nothing;
+
   const rules = [state.intentions, state.inboundPeers, jwtProviders, state.isAllowedByDefault];
   const checks = [state.advertiseAddress, ...state.exposedChecks];
   const exposed = memo.get("exposed", [context, service, ...checks], () => exposedPaths(state, context));
   const open = memo.get("public", [...shown, ...rules], () => inboundParts(state, context));
+
   const parts = {
     cluster: [
       memo.get("app", [context], () => ownAppCluster(context, proxy)),
@@ -66,6 +70,7 @@ export function sidecarResources(given: SidecarState, receiver: Receiver): Parts
     ],
     route: [...open.route, ...upstreamResources.flatMap(({ route }) => route), ...transparent.route],
   };
+
   const extensions = proxy.EnvoyExtensions ?? [];
   if (extensions.length === 0) return parts;
   return memo.get("extended", [context, ...Object.values(parts).flat()], () =>

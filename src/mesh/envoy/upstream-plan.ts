@@ -69,6 +69,7 @@ export function planOf(state: UpstreamState, context: ProxyContext): UpstreamPla
   const settings = upstreamSettings(upstream.Config, warn);
   const chain = namedChainOf(state, settings);
   const isOfPeer = upstream.DestinationPeer !== "";
+
   const override = (text: string, type: "cluster" | "listener"): Message | undefined => {
     const setting = `envoy_${type}_json`;
     if (text === "" || chain === undefined || chain.Default) {
@@ -77,11 +78,13 @@ export function planOf(state: UpstreamState, context: ProxyContext): UpstreamPla
     warn(`${setting} is ignored, because config entries define the service's discovery chain`);
     return undefined;
   };
+
   const ownCluster = override(settings.EnvoyClusterJSON, "cluster");
   // The peer determines the protocol of its services.
   const protocol = (isOfPeer ? "" : settings.Protocol) || chain?.Protocol || "tcp";
   const ownName = ownCluster?.["name"];
   const cluster = clusterOf({ upstream, chain }, context);
+
   return {
     upstream,
     chain,

@@ -31,14 +31,17 @@ export async function relayRequests(
 ): Promise<void> {
   const duplex = new DuplexRelay(gateway, service);
   const parser = new RequestHeadParser();
+
   try {
     for (;;) {
       const text = await takeHead(duplex);
       if (text === undefined) return duplex.end();
       if (text.startsWith("PRI ")) throw new HttpSyntaxError(505, http2Text);
+
       const { fields } = parser.parse(text);
       const caller = parseXfccUri(fields.get(xfccHeader) ?? "");
       if (caller === undefined || !(await mayCall(caller))) return duplex.refuse(refused);
+
       await duplex.send(bytesOf((text + headEnd) as ByteString));
       await passBody(duplex, fields.framing);
       // After an upgrade, the connection belongs to this caller alone.

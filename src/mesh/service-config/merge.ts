@@ -69,6 +69,7 @@ export function mergeServiceConfig(service: NodeService, defaults: ServiceConfig
     },
     MutualTLSMode: serviceProxy.MutualTLSMode || defaults.MutualTLSMode,
   };
+
   return {
     ...service,
     Proxy: { ...merged, Upstreams: mergeUpstreams(merged, defaults.UpstreamConfigs, namespaceOf(service)) },

@@ -51,6 +51,7 @@ function sharedSettings(
     ...(serviceDefaults === undefined ? {} : ownSettings(serviceDefaults)),
   };
   const paths = serviceDefaults?.Expose.Paths ?? [];
+
   return {
     ...noServiceConfig,
     ProxyConfig: Object.keys(config).length === 0 ? (proxyDefaults?.Config ?? null) : config,
@@ -109,6 +110,7 @@ function upstreamSettings(
       .filter(({ Name }) => Name !== "")
       .map((one) => [nameOf({ ServiceName: splitQualified(one.Name), Peer: one.Peer }), one] as const),
   );
+
   const gateway = (mode: string): JsonObject => (mode === "" ? {} : { mesh_gateway: { Mode: mode } });
   const forAll = defaults && {
     ...settingsOf(defaults),
@@ -121,11 +123,13 @@ function upstreamSettings(
     ...forAll,
     ...gateway(query.MeshGateway.Mode),
   };
+
   const protocol = defaultProtocol(proxyDefaults);
   const named = new Map((query.UpstreamServiceNames ?? []).map((one) => [nameOf(one), one]));
   for (const [name, { Name, Peer }] of overrides) {
     named.set(name, { ServiceName: splitQualified(Name), Peer });
   }
+
   const found = [...named].map(([name, Upstream]): UpstreamSettings => {
     const written =
       Upstream.Peer === "" ? find("service-defaults", joinName(Upstream.ServiceName)) : undefined;
@@ -141,6 +145,7 @@ function upstreamSettings(
     };
     return { Upstream, Config };
   });
+
   const isSet = Object.keys(wildcard).length > 0 || defaults !== undefined;
   return [...(isSet ? [{ Upstream: anyUpstream, Config: wildcard }] : []), ...found].filter(
     ({ Upstream, Config }) => Upstream === anyUpstream || Object.keys(Config ?? {}).length > 0,

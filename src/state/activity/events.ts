@@ -154,6 +154,7 @@ function* eventsOfChanges(
       yield;
       continue;
     }
+
     const { Key, Index, Stamp, Before } = change;
     if (events[0]?.Index !== Index) yield* events.splice(0);
     let next = later.get(Key);
@@ -163,6 +164,7 @@ function* eventsOfChanges(
       later.set(Key, (next = { event: newEvent("key", Index, Stamp), existed: false, exists }));
       events.push(next.event);
     }
+
     const { event, exists } = next;
     next.existed = Before !== null;
     event.Operation = Stamp.Cause || (exists ? (next.existed ? "update" : "create") : "delete");
@@ -170,6 +172,7 @@ function* eventsOfChanges(
     event.Author = author(Stamp);
     event.subject = Key;
   }
+
   yield* events;
 }
 

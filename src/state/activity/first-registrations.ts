@@ -23,6 +23,7 @@ export function* firstRegistrations(
     timeOf: ({ Stamp }) => Stamp.Time,
     select: (entry) => (entry.Kind === kind && entry.Operation !== "update" ? entry : undefined),
   });
+
   const changes = new Map<string, { addedCount: number; firstMs: number }>();
   yield* forEachSliced(entries, ({ Name, Node, Operation, Stamp }) => {
     if (!isVisible(isNode ? { Node: Name, ServiceName: "" } : { Node, ServiceName: Name })) return;
@@ -30,6 +31,7 @@ export function* firstRegistrations(
     change.addedCount += Operation === "create" ? 1 : -1;
     change.firstMs = Stamp.Time;
   });
+
   const rowCount = (name: string): number =>
     isNode
       ? Number(getNode(scope, name) !== undefined)

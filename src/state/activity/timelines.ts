@@ -36,6 +36,7 @@ export function* visitTimelines(
   const report = (timeline: CheckTimeline): void => {
     if (timeline.severities.some((severity) => severity > 0)) visit(timeline);
   };
+
   const isRetained = log.retentionTest();
   const transitions = scanLog(log, {
     timeOf: ({ Time }) => Time,
@@ -46,10 +47,12 @@ export function* visitTimelines(
     const key = ownerKey(transition.Node, `${transition.CheckID}\0${transition.ServiceName}`);
     if (histories.get(key)?.push(transition) === undefined) histories.set(key, [transition]);
   });
+
   for (const history of histories.values()) {
     report(pastOf(scope, history.reverse(), untilMs));
     yield;
   }
+
   const reportPresent = (check: HealthCheck): void => {
     const { Node, ServiceName, Status, LastTransition } = check;
     if (!isVisible(check)) return;

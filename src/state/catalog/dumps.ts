@@ -88,6 +88,7 @@ function collectByNode<T>(
     services.walk(scope)[Symbol.iterator](),
     walkChecks(scope)[Symbol.iterator](),
   ];
+
   return (function* merge() {
     const found: T[] = [];
     let [service, check] = [serviceRows.next(), checkRows.next()];
@@ -99,6 +100,7 @@ function collectByNode<T>(
         if (service.value.node === name) rows.services.push(service.value.row);
         if ((count += 1) % stepsPerYield === 0) yield;
       }
+
       for (; check.done !== true; check = checkRows.next()) {
         const one = check.value;
         if ((count += 1) % stepsPerYield === 0) yield;
@@ -106,6 +108,7 @@ function collectByNode<T>(
         if (owner === name) rows.checks.push(one);
         else if (owner > name) break;
       }
+
       const work = collect(rows, found);
       if (work !== undefined) yield* work;
       yield;

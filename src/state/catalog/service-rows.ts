@@ -51,6 +51,7 @@ export function lookUpService(
   const groups: RowGroup[] = [];
   const samples = connect ? proxySamples(view, service) : [];
   let count = 0;
+
   const add = (owner: Scope, group: RowGroup["group"], value: string): void => {
     groups.push({ namespace: owner === scope ? undefined : owner.namespace, group, value });
     count += services.groupSize(owner, group, value);
@@ -60,8 +61,10 @@ export function lookUpService(
     owner.dependOn(catalogTopics.nodesOf(name));
     if (health) owner.dependOn(catalogTopics.healthOf(name));
   };
+
   if (connect) add(scope, "byTarget", foldName(service));
   for (const { row } of samples) watch(scope, row.Service);
+
   // A terminating gateway may be in another namespace.
   const named: readonly [Scope, string][] = connect
     ? gatewaysFor(scope, service).map((name) => locate(scope, name))
@@ -72,6 +75,7 @@ export function lookUpService(
     const first = connect ? services.first(owner, ["byName", foldName(name)]) : undefined;
     if (first !== undefined) samples.push(first);
   }
+
   return { view: () => view, groups, tags, count, samples };
 }
 

@@ -37,12 +37,14 @@ export function ensureService(
   const existing = registeredService(scope, nodeName, service.ID);
   const shortage = virtualIpProblem(scope, service);
   if (shortage !== undefined) return new Refusal(shortage);
+
   const row = storedService(
     withVirtualIps(scope, index, scope.own(service)),
     existing?.CreateIndex ?? index,
     index,
   );
   if (existing !== undefined && isSameService(scope, existing, row)) return undefined;
+
   if (existing !== undefined && existing.ID !== row.ID) {
     services.delete(scope, index, rowKey(nodeName, existing.ID));
   }
@@ -50,6 +52,7 @@ export function ensureService(
     services.put(scope, index, { node: foldName(node.Node), row });
     return undefined;
   }
+
   if (existing !== undefined && existing.ID !== "" && existing.Service !== row.Service) {
     markAbsent(scope, index, instanceTarget(nodeName, existing));
   }

@@ -41,6 +41,7 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
   if (topic.kind === "nodes") return nodeStateRows(scope);
   if (topic.kind === "health") return instanceRows(scope, topic.service);
   if (topic.kind === "folder") return folderRows(scope, topic.prefix);
+
   if (topic.kind === "kv") {
     return collectRows(kvs.scan(scope, topic.prefix).walk(topic.prefix), (row) => ({
       kind: "key",
@@ -61,6 +62,7 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
     const rows = state === notPassing ? walkChecks(scope, anyFailure) : candidatesInState(scope, state);
     return collectRows(rows, (row) => (isIn(state, row) ? checkRow(row, row) : undefined));
   }
+
   if (topic.kind !== "catalog") return mapSliced(listedRows(scope, topic), (row) => row);
   const hosts = nodes.scan(scope).clone();
   return concatSliced([
@@ -200,23 +202,29 @@ function rowOfTopic(
         topic.kind === "kv" ? key.startsWith(topic.prefix) : topic.kind === "key" && key === topic.key;
       return isWanted ? { kind: "key", key, row: change.after } : undefined;
     }
+
     case "sessions": {
       const known = change.after ?? change.before;
       if (topic.kind !== "sessions" || known === undefined) return undefined;
       return { kind: "session", key: known.ID, node: known.Node, row: change.after };
     }
+
     case "nodes":
       if (topic.kind !== "catalog") return undefined;
       return nodeRow((change.after ?? change.before)?.Node ?? key, change.after);
+
     case "services": {
       const named = change.after ?? change.before;
       if (topic.kind !== "catalog" || named === undefined) return undefined;
       return serviceRow(nameOf(nodeOfRowKey(key)), { row: change.after, named });
     }
+
     case "checks":
       return topic.kind === "checks" ? checkOfState(topic.state, change) : undefined;
+
     case "activity":
       return undefined;
+
     case "configEntries": {
       const named = change.after ?? change.before;
       if (topic.kind !== "config" || named === undefined) return undefined;

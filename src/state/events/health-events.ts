@@ -32,9 +32,11 @@ export function healthEvents(
   const past = new PastTables(scope, commits, names);
   const nameOf = nodeNames(() => scope, commits);
   const events = new Map([...names].map((service): [string, TopicEvent[]] => [service, []]));
+
   for (const { index, changes } of commits) {
     if (past.joinedBytes > joinedBytesMax) return undefined;
     past.advancePast(changes);
+
     const touched = new Set<string>();
     /** The rows that the commit replaced, by row key and service. */
     const former = new Map<string, Map<string, NodeService>>();
@@ -44,6 +46,7 @@ export function healthEvents(
       const rows = former.get(change.key) ?? new Map<string, NodeService>();
       former.set(change.key, rows.set(foldName(change.before.Service), change.before));
     }
+
     for (const key of touched) {
       const changed = past.instance(key);
       const service = changed && foldName(changed.service);
@@ -55,6 +58,7 @@ export function healthEvents(
       }
     }
   }
+
   return events;
 }
 

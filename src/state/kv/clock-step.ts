@@ -35,16 +35,19 @@ export function* applyClockStep(
       kvs.amend(scope, { before, after: { ...before, ExpiresAt } });
       yield;
     }
+
     for (const before of kvs.scanIndex(scope, "withheld").clone().values()) {
       if (before.Item?.State !== "delayed") break;
       const DueAt = Math.max(1, before.Item.DueAt + toMs - fromMs);
       kvs.amend(scope, { before, after: { ...before, Item: { ...before.Item, DueAt } } });
       yield;
     }
+
     yield* stepOverrides(scope, index, toMs - fromMs);
     if (kvHistoryLog.read(scope).timeMs !== 0) kvHistoryLog.write(scope).timeMs = toMs;
     yield;
   }
+
   const steps = appliedClockSteps.write(store);
   steps.list = [...steps.list, { index, byMs: toMs - fromMs }].slice(-clockStepsMax);
 }

@@ -160,6 +160,7 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     const ruleBytes = new Map<KeyHistoryRule, number>();
     const transientRuleBytes = new Map<KeyHistoryRule, number>();
     let transientBytes = 0;
+
     return (change) => {
       let budget = budgets.get(change.Key);
       if (budget === undefined) {
@@ -169,10 +170,12 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
           budgets.set(change.Key, budget);
         }
       }
+
       const { rule } = budget;
       if (budget.index !== change.Index) budget.left -= 1;
       budget.index = change.Index;
       if (budget.left < 0) return false;
+
       transientBytes += transientBytesOf(change);
       const used = change.IsTransient ? transientRuleBytes : ruleBytes;
       const isBeyond =

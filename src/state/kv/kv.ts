@@ -206,6 +206,7 @@ function write(scope: Scope, index: number, change: Write): DirEntry {
     existing.Session === session &&
     existing.ExpiresAt === given.ExpiresAt;
   if (unchanged && change.isForced !== true) return existing;
+
   let entry = scope.own<DirEntry>({
     LockIndex: lockIndex,
     // The versions of a key share one string.
@@ -219,6 +220,7 @@ function write(scope: Scope, index: number, change: Write): DirEntry {
   });
   if (item !== undefined) entry = { ...entry, Item: item };
   if (change.isSum ?? (hasSameContent && existing.IsCounter)) entry = { ...entry, IsCounter: true };
+
   kvs.replace(scope, { key: entry.Key, index, before: existing, after: entry });
   noteKeyChange(scope, index, entry.Key);
   if (changesState) recordLogUse(scope, index, "queue");

@@ -97,9 +97,11 @@ export function* kvReap(scope: Scope, reapIndex: number): SlicedWork<void> {
     freedBytes += overheadBytes + entry[0].length;
     if (due.length <= shortenedMax) due.push(entry);
   }
+
   yield* deletions.dropThrough(reapIndex);
   if (!scope.isDefault) tally.write(scope).bytes -= freedBytes;
   if (due.length > shortenedMax) return raiseFloor(scope, lastIndex);
+
   for (const [key, deletedAt] of due.sort((a, b) => b[1] - a[1])) {
     yield;
     let shared = "";
@@ -110,6 +112,7 @@ export function* kvReap(scope: Scope, reapIndex: number): SlicedWork<void> {
       shared = key.slice(0, length);
       isCovered = (rows.get(other)?.ModifyIndex ?? 0) >= deletedAt;
     }
+
     if (shared !== "" && !isCovered && deletions.peak(shared) < deletedAt) {
       setTombstone(scope, shared, deletedAt);
     }

@@ -64,6 +64,7 @@ export function* kvDeletedKeys(
   const rows = kvs.scan(scope, prefix).clone();
   const isDeleted = (key: string): boolean => key.startsWith(prefix) && isVisible(key) && !rows.has(key);
   const byKey = yield* changesOf(scope, isDeleted);
+
   // Holds at most two pages, so the rest is neither sorted nor rendered.
   let page: string[] = [];
   let bound: string | undefined;
@@ -75,6 +76,7 @@ export function* kvDeletedKeys(
     page = page.sort().slice(0, limit + 1);
     bound = page.at(-1);
   });
+
   const keys: DeletedKey[] = [];
   yield* forEachSliced(page.sort().slice(0, limit), (key) => {
     const deleted = deletedKeyOf(byKey.get(key) ?? []);

@@ -23,6 +23,7 @@ export function* kvWalk(
   let index = deletionIndex(scope, prefix);
   let isComplete = true;
   let seen = 0;
+
   for (let cursor: string | undefined = prefix; cursor !== undefined;) {
     let next: string | undefined;
     rows.scanPrefix(prefix, cursor, (entry) => {
@@ -34,11 +35,13 @@ export function* kvWalk(
     });
     cursor = next;
     if (cursor === undefined || seen < batchRows) continue;
+
     // Copy-on-write clone: isolates the walk from writes during the pause.
     if (isComplete) rows = rows.clone();
     isComplete = false;
     seen = 0;
     yield;
   }
+
   return prefix === "" || index === 0 ? undefined : index;
 }

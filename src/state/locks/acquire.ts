@@ -29,20 +29,24 @@ export function acquireLock(
   const adopted = active.length === 0 ? plainOccupant(scope, index, request) : undefined;
   if (adopted !== undefined) active.push(adopted);
   if (active.length === 0 && mayHaveNewDelay(scope, request)) return progress("stale", index);
+
   const session = request.Session.toLowerCase();
   const earlier = active.find(({ Session }) => Session.toLowerCase() === session);
   const conflict = findConflict(active, earlier, request);
   if (conflict !== undefined) return conflictingUse(request.Key, conflict);
   if (earlier !== undefined && isHolding(earlier)) return progress("done", earlier.ModifyIndex);
+
   const waiter = newWaiter(scope, index, request);
   if (waiter instanceof Refusal) return waiter;
   const isFirst = !active.some((other) => isWaiting(other) && other.CreateIndex < waiter.CreateIndex);
   const isGranted = isFirst && fitsBeside(active.filter(occupiesSlot), waiter);
   if (!isGranted && request.WaitMs === 0) return progress("failed", index);
+
   if (adopted !== undefined) contenders.put(scope, index, adopted);
   contenders.put(scope, index, waiter);
   if (isGranted) scheduleHandover(scope, request.Key);
   completeWork(handOverLocks(scope, index));
+
   const reply = contenderProgress(scope, request);
   assert(
     reply.Status === "done" || reply.Status === "waiting",

@@ -21,12 +21,14 @@ export function arriveAtBarrier(
   const active = activeContenders(scope, Key);
   const [first = request] = active;
   if (entry.Session !== "" || first.Mode !== "barrier") return conflictingUse(Key, "it is a lock");
+
   const completed = parseCounter(entry.Value);
   if (completed === undefined) return conflictingUse(Key, "its value is not a number of rounds");
   if (completed >= Round) return progress("done", entry.ModifyIndex);
   if (first.Limit !== Limit || first.Round !== Round) {
     return conflictingUse(Key, `it awaits ${first.Limit} sessions in round ${first.Round}`);
   }
+
   const earlier = getContender(scope, request);
   if (active.filter((row) => row !== earlier).length + 1 >= Limit) {
     for (const row of [...active, request]) removeContender(scope, index, row);
@@ -35,9 +37,11 @@ export function arriveAtBarrier(
     kvSetCounter(scope, index, { ...entry, Value: encodeCounter(BigInt(Round)) });
     return progress("done", index);
   }
+
   if (request.WaitMs === 0) return progress("failed", index);
   const waiter = newWaiter(scope, index, request);
   if (waiter instanceof Refusal) return waiter;
+
   forgetPassage(scope, request);
   contenders.put(scope, index, waiter);
   return progress("waiting", index);

@@ -52,6 +52,7 @@ function namesOneService({ kind, name }: Omit<ConfigLink, "services">): boolean 
 function linkGateway(scope: Scope, index: number, { name, services, replaced }: WrittenLink): void {
   const before = configLinks.get(scope, linkKey(gatewayKind, name))?.services ?? [];
   if (!isVirtualIpEnabled(scope, gatewayVirtualIpsKey) || replaced?.hasSameServices === true) return;
+
   const addresses = linkedAddresses(scope, index, services);
   for (const { node, row } of instancesOf(...locate(scope, name))) {
     const tagged = Object.entries(row.TaggedAddresses ?? {}).filter(
@@ -62,12 +63,14 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
     if (Object.keys(TaggedAddresses).length > 0 && isSameValue(TaggedAddresses, row.TaggedAddresses)) {
       continue;
     }
+
     const copy = { ...row, Tags: row.Tags ?? [], Meta: row.Meta ?? {} };
     serviceTable.put(scopeOfName(scope, name), index, {
       node,
       row: { ...copy, TaggedAddresses, ModifyIndex: index },
     });
   }
+
   // Consul compares these names exactly, so a gateway whose name changes case still holds its old services.
   const except = (replaced?.name ?? name) === name ? { exceptGateway: name } : {};
   for (const gone of before) {

@@ -42,8 +42,10 @@ export function* changeOverrides(
   const targets = yield* filterSliced(command.Targets ?? [], (target) =>
     setting === null ? Boolean(getOverride(scope, target)?.[kind]) : isPresent(scope, target),
   );
+
   const endangered = Op === "drain" && !command.Force ? yield* endangeredServices(scope, targets) : [];
   if (endangered.length > 0) return { changed: [], endangered };
+
   const note = [setting?.Value, setting?.Reason].filter(Boolean).join(": ");
   const stored: StoredOverride[] = [];
   for (const target of targets) {
@@ -53,6 +55,7 @@ export function* changeOverrides(
     recordOverride(owner, target, { Index: index, Stamp, Operation: Op, note });
     yield;
   }
+
   yield* projectTargets(scope, index, targets);
   const changed = yield* mapSliced(
     stored,

@@ -42,6 +42,7 @@ export function* endangeredServices(
       if (rank > (losses.get(key)?.rank ?? 0)) losses.set(key, { tenant, name: service.Service, rank });
     }
   }
+
   const endangered: EndangeredService[] = [];
   for (const { tenant, name, rank } of losses.values()) {
     let isCovered = false;

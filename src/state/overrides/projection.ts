@@ -158,6 +158,7 @@ export function* projectTargets(
     }
     yield;
   }
+
   for (const group of proxyGroups) {
     for (const { node, row } of services.walkGroup(scope, "byTarget", group)) {
       if (proxiedTarget(node, row) !== undefined) projectInstance(scope, index, { node, service: row });

@@ -116,6 +116,7 @@ export function writePeering(
     if (isRepeated(existing, given)) return undefined;
     if (existing.State === peeringState.deleting) return new Refusal(deletingText);
   }
+
   const row: Peering = {
     ...given,
     State: given.State === peeringState.undefined ? (existing?.State ?? peeringState.pending) : given.State,
@@ -124,12 +125,14 @@ export function writePeering(
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
+
   const secrets = SecretsRequest === null ? undefined : nextSecrets(scope, row, SecretsRequest);
   if (secrets instanceof Refusal) {
     return new Refusal(
       `failed to write peering establishment secret: failed to write peering secret: ${secrets.text}`,
     );
   }
+
   if (!isPeeringLive(row)) peeringSecrets.delete(scope, index, row.ID.toLowerCase());
   peerings.put(scope, index, row);
   if (secrets !== undefined) peeringSecrets.put(scope, 0, secrets);
@@ -246,6 +249,7 @@ function nextSecrets(
   if (given === undefined) return new Refusal("invalid secret write request: unexpected request type <nil>");
   if (given === "") return new Refusal("invalid secret write request: missing secret ID");
   if (peering === undefined) return new Refusal(`unknown peering ${quoteGo(PeerID)} for secret`);
+
   const row = { PeerID, Establishment: null, Stream: null };
   if (isDialer(peering)) {
     // The accepting peer generated the secret and ensures that it is unique.
@@ -254,10 +258,12 @@ function nextSecrets(
     }
     return { ...row, Stream: streamSecrets(given, "") };
   }
+
   if (Establish !== null) return new Refusal("an accepting peer should not have called Establish RPC");
   if (PromotePending === null && !isSecretFree(scope, given)) {
     return new Refusal("peering secret is already in use, retry the operation");
   }
+
   const before = getPeeringSecrets(scope, PeerID);
   const establishment = before?.Establishment?.SecretID ?? "";
   const pending = before?.Stream?.PendingSecretID ?? "";
@@ -265,6 +271,7 @@ function nextSecrets(
   if (GenerateToken !== null) {
     return { ...row, Establishment: { SecretID: given }, Stream: before?.Stream ?? null };
   }
+
   if (ExchangeSecret !== null) {
     if (before === undefined) {
       return new Refusal("cannot exchange peering secret: no known secrets for peering");
@@ -277,6 +284,7 @@ function nextSecrets(
     }
     return { ...row, Stream: streamSecrets(active, given) };
   }
+
   if (before === undefined) return new Refusal("cannot promote pending secret: no known secrets for peering");
   if (pending !== given) return new Refusal("invalid pending stream secret");
   return { ...row, Establishment: before.Establishment, Stream: streamSecrets(given, "") };

@@ -58,6 +58,7 @@ export class QueryTemplate {
   static compile(query: PreparedQuery): QueryTemplate | TemplateProblem {
     const { Type, Regexp } = query.Template;
     if (Type !== knownType) return new TemplateProblem(`Bad Template.Type '${Type}'`);
+
     try {
       const parsed = new Map<string, HilTemplate>();
       mapStrings(query.Service, (path, text) => {
@@ -67,10 +68,12 @@ export class QueryTemplate {
         );
         return text;
       });
+
       const regexp = Regexp === "" ? undefined : GoRegexp.compile(Regexp);
       if (regexp !== undefined && "problem" in regexp) {
         return new TemplateProblem(`Bad Regexp: ${regexp.problem}`);
       }
+
       const baseScope = scopeOf({ query, regexp }, query.Name, "");
       const renders = new Map<string, Render>();
       mapStrings(query.Service, (path, text) => {
@@ -82,6 +85,7 @@ export class QueryTemplate {
         // Each field is evaluated before the next is checked, so errors surface in field order.
         return render(baseScope);
       });
+
       return new QueryTemplate(query, regexp, renders);
     } catch (error) {
       return problemOf(error);
@@ -149,6 +153,7 @@ function mapStrings(service: ServiceQuery, visit: (path: string, text: string) =
             .sort()
             .map((key) => [key, visit(`${path}[${key}]`, meta[key] ?? "")]),
         );
+
   // Evaluated from first to last.
   return {
     ...service,

@@ -59,6 +59,7 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
   if (behavior !== "release" && behavior !== "delete") {
     return new Refusal(`Invalid session behavior: ${behavior}`);
   }
+
   if (getNode(scope, given.Node) === undefined) return new Refusal(codes.missingNode.text);
   for (const checkId of checkIds(given)) {
     const check = getCheck(scope, given.Node, checkId);
@@ -67,6 +68,7 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
       return new Refusal(`Check '${checkId}' is in critical state`);
     }
   }
+
   const session: Session = {
     ...scope.own(given),
     Behavior: behavior,
@@ -74,6 +76,7 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
     ModifyIndex: index,
   };
   sessions.put(scope, index, session);
+
   for (const check of checksFollowing(scope, session)) {
     if (check.Status !== "passing") setSessionCheck(scope, index, { ...check, Status: "passing" });
   }

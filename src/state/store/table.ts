@@ -153,6 +153,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     this.spec = spec;
     this.topic = topicAt(spec.level, spec.name);
     this.index = new LastIndex(spec.name, spec.level, spec.sharedIndex);
+
     const declared = Object.entries<Secondary<Row>["valuesOf"]>({ ...spec.groups, ...spec.unique });
     this.#secondary = new Map(
       declared.map(([name, valuesOf], position) => [
@@ -167,6 +168,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
       ]),
     );
     this.#secondaryList = [...this.#secondary.values()];
+
     this.#slot = slot(
       spec.level,
       () =>
@@ -446,10 +448,12 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     if (bytesOf !== undefined) {
       data.bytes += (after === undefined ? 0 : bytesOf(after)) - (before === undefined ? 0 : bytesOf(before));
     }
+
     for (const index of this.#secondaryList) {
       const former = valuesOf(index, before);
       const current = valuesOf(index, after);
       if (former.length + current.length === 0) continue;
+
       const entries = data.secondary[index.position] as OrderedMap<Row>;
       const suffix = index.isUnique ? "" : keySeparator + key;
       const retained = current.length > 1 ? new Set(current) : undefined;
@@ -460,6 +464,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
         if (index.isCounted) data.addToCount(value, -1);
         scope.fire(topic(index.topic, value));
       }
+
       for (const value of current) {
         entries.set(value + suffix, after as Row);
         if (index.isCounted && !former.includes(value)) data.addToCount(value, 1);

@@ -30,6 +30,7 @@ export function* txnNode(
       if (found instanceof Refusal) return found;
       return found === undefined ? new Refusal(`node ${name} doesn't exist`) : [txnResult({ Node: found })];
     }
+
     case "cas":
       if (casHolds(getNode(scope, Node.Node), Node.ModifyIndex)) {
         return afterCas(scope, yield* setNode(scope, index, Node), () => storedNode(scope, Node));
@@ -37,6 +38,7 @@ export function* txnNode(
       return new Refusal(`failed to set node ${name}, ${codes.staleIndex.text}`);
     case "set":
       return yield* setNode(scope, index, Node);
+
     case "delete-cas":
       if (getNode(scope, Node.Node)?.ModifyIndex !== Node.ModifyIndex) {
         return new Refusal(`failed to delete node ${name}, ${codes.staleIndex.text}`);
@@ -46,6 +48,7 @@ export function* txnNode(
     case "delete":
       yield* deleteNode(scope, index, Node.Node);
       return [];
+
     default:
       return new Refusal(`unknown Node verb ${quoteGo(Verb)}`);
   }
@@ -60,14 +63,17 @@ export function* txnService(
   const { Verb, Node: node, Service } = op;
   const subject = `service ${quoteGo(Service.ID)} on node ${quoteGo(node)}`;
   const found = getService(scope, node, Service.ID);
+
   switch (Verb) {
     case "get":
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Service: found })];
+
     case "cas":
       if (casHolds(found, Service.ModifyIndex)) return setService(scope, index, op);
       return new Refusal(`failed to set ${subject}, ${codes.staleIndex.text}`);
     case "set":
       return setService(scope, index, op);
+
     case "delete-cas":
       if (found?.ModifyIndex !== Service.ModifyIndex) {
         return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
@@ -77,6 +83,7 @@ export function* txnService(
     case "delete":
       yield* deleteService(scope, index, node, Service.ID);
       return [];
+
     default:
       return new Refusal(`unknown Service verb ${quoteGo(Verb)}`);
   }
@@ -88,10 +95,12 @@ export function* txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheck
   const subject = `check ${quoteGo(Check.CheckID)} on node ${quoteGo(Check.Node)}`;
   const unindexed = checkKeyProblem(scope, Check);
   if (unindexed !== undefined) return new Refusal(unindexed);
+
   const found = getCheck(scope, Check.Node, Check.CheckID);
   switch (Verb) {
     case "get":
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Check: found })];
+
     case "cas":
       if (casHolds(found, Check.ModifyIndex)) {
         return afterCas(scope, yield* setCheck(scope, index, op), () => storedCheck(scope, Check));
@@ -99,6 +108,7 @@ export function* txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheck
       return new Refusal(`failed to set ${subject}, ${codes.staleIndex.text}`);
     case "set":
       return yield* setCheck(scope, index, op);
+
     case "delete-cas":
       if (found?.ModifyIndex !== Check.ModifyIndex) {
         return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
@@ -108,6 +118,7 @@ export function* txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheck
     case "delete":
       yield* deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
+
     default:
       return new Refusal(`unknown Check verb ${quoteGo(Verb)}`);
   }

@@ -37,11 +37,13 @@ export function txnKvExtended(
       if (entry !== undefined) return withoutValue(entry);
       return new Refusal(`failed to restore key ${quoteGoBytes(DirEnt.Key)}, ${codes.staleIndex.text}`);
     }
+
     case "check-exists":
       return kvs.has(scope, DirEnt.Key) ? [] : new Refusal(`key ${quoteGoBytes(DirEnt.Key)} doesn't exist`);
     case "check-value":
       if (matchesValue(kvs.get(scope, DirEnt.Key), op)) return [];
       return new Refusal(`failed value check for key ${quoteGoBytes(DirEnt.Key)}`);
+
     default:
       return txnKv(scope, index, op);
   }

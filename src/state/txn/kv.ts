@@ -26,6 +26,7 @@ export function txnKv(
   { Verb, DirEnt }: TxnKVOp,
 ): MaybeSliced<readonly TxnResult[] | Refusal> {
   if (Verb === "set") return withoutValue(kvSet(scope, index, DirEnt));
+
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
     case "cas":
@@ -37,6 +38,7 @@ export function txnKv(
         kvUnlock(scope, index, DirEnt),
         `failed to unlock key ${key}, lock isn't held, or is held by another session`,
       );
+
     case "delete":
       kvDelete(scope, index, DirEnt.Key);
       return [];
@@ -45,6 +47,7 @@ export function txnKv(
     case "delete-cas":
       if (kvDeleteCas(scope, index, DirEnt)) return [];
       return new Refusal(`failed to delete key ${key}, ${codes.staleIndex.text}`);
+
     default:
       return txnKvRead(scope, { Verb, DirEnt });
   }
@@ -56,6 +59,7 @@ function txnKvRead(
   { Verb, DirEnt }: Pick<TxnKVOp, "Verb" | "DirEnt">,
 ): MaybeSliced<readonly TxnResult[] | Refusal> {
   if (Verb === "get-tree") return getTree(scope, DirEnt.Key);
+
   const { entry } = kvGet(scope, DirEnt.Key);
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
@@ -63,6 +67,7 @@ function txnKvRead(
       return entry === undefined ? new Refusal(`key ${key} doesn't exist`) : [txnResult({ KV: entry })];
     case "get-or-empty":
       return [txnResult({ KV: entry ?? { ...scope.own(DirEnt), Value: null } })];
+
     case "check-not-exists":
       return entry === undefined ? [] : new Refusal(`key ${key} exists`);
     case "check-session":
@@ -81,6 +86,7 @@ function txnKvRead(
       return new Refusal(
         `failed index check for key ${key}, current modify index ${entry.ModifyIndex} != ${DirEnt.ModifyIndex}`,
       );
+
     default:
       return new Refusal(`${codes.unknownKvVerb.text} ${quoteGo(Verb)}`);
   }

@@ -56,6 +56,7 @@ export function recordReceipt(
   response: TxnResponse,
 ): void {
   if (Idempotency === null || response.Errors !== null) return;
+
   const { Index } = response;
   // A value that was read must not outlive the purge of its key.
   const hasRows = (Ops ?? []).some(({ KV }) => KV === null || KV.Verb.startsWith("get"));
@@ -65,6 +66,7 @@ export function recordReceipt(
     receipts.find(scope, "byIndex", indexKeyOf(Index))?.ID === Idempotency.ID,
     "a committed write has its receipt (RC3)",
   );
+
   for (let evicted = 0; ; evicted += 1) {
     const rows = receipts.scanIndex(scope, "byIndex");
     assert(rows.size === receipts.scan(scope).size, "each receipt has a log index of its own (RC4)");
@@ -72,6 +74,7 @@ export function recordReceipt(
     if (oldest === undefined) return;
     const isSurplus = rows.size > receiptsMax || receipts.bytes(scope) > receiptsBytesMax;
     if (!isSurplus && (evicted >= expiriesPerWriteMax || !isExpired(oldest, Idempotency.TimeMs))) return;
+
     assert(!isSurplus || rows.size > 1, "a single receipt is within the limits (RC5)");
     assert(isSurplus || oldest.ID !== Idempotency.ID, "a write does not expire its own receipt (RC3)");
     evict(scope, Index, oldest);

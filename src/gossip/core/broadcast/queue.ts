@@ -84,6 +84,7 @@ export class BroadcastQueue {
     const taken: number[] = [];
     const columns = this.#columns;
     let free = bytesMax - overheadBytes;
+
     for (let transmitCount = 0; transmitCount < this.#tiers.length && free > 0; transmitCount += 1) {
       const tier = this.#tiers[transmitCount] as Tier;
       let at = firstFitting(tier, free);
@@ -98,6 +99,7 @@ export class BroadcastQueue {
       }
     }
     this.#size -= taken.length;
+
     // Requeue after the walk. Otherwise the next tier would yield the same message twice in one packet.
     for (const entry of taken) {
       const transmits = (columns.transmits[entry] as number) + 1;

@@ -29,6 +29,7 @@ export function relay(
 ): string | undefined {
   const { relayFactor, inner, members } = options;
   if (relayFactor === 0 || members.length < relayFactor + 1) return undefined;
+
   const bytes = context.encode({
     kind: "relay",
     body: { DestAddr: { IP: packIp(to.host) ?? null, Port: to.port, Zone: "" }, DestName: node },
@@ -38,6 +39,7 @@ export function relay(
   if (bytes.length > queryResponseBytesMax) {
     return `relayed response exceeds limit of ${queryResponseBytesMax} bytes`;
   }
+
   const able = members.filter(
     ({ name, status, protocolMax }) =>
       status === "alive" && protocolMax >= relayProtocolMin && name !== context.nodeName,

@@ -35,11 +35,13 @@ export function lanChecks(self: LanIdentity): MemberCheck {
   /** Size at which IDs of reaped members are dropped. Doubling it keeps the cost per admission constant. */
   let pruneAtSize = pruneSizeMin;
   const logProblem = logChecks(self);
+
   return (members, known) => {
     if (admitted.size >= pruneAtSize) {
       for (const [id, name] of admitted) if (known(name)?.tags["id"] !== id) admitted.delete(id);
       pruneAtSize = Math.max(pruneSizeMin, 2 * admitted.size);
     }
+
     const owners = new Map<string, Member>();
     for (const member of members) {
       // As in Consul, skip a member that has left and has an ID.
@@ -49,8 +51,10 @@ export function lanChecks(self: LanIdentity): MemberCheck {
         identityProblem(member, self);
       if (problem !== undefined) return problem;
     }
+
     const mixed = logProblem(members, known);
     if (mixed !== undefined) return mixed;
+
     for (const [id, { name }] of owners) admitted.set(id, name);
     return undefined;
   };

@@ -262,11 +262,13 @@ export class MemberTable {
       }
       if (member.status === "none") found.push(`${name} has no status`);
     }
+
     for (const row of [...this.#failed, ...this.#left]) {
       if (this.#rows.get(row.member.name) !== row) {
         found.push(`${row.member.name} is gone but still listed as such`);
       }
     }
+
     const list = this.list();
     if (list.length !== this.size || list.some((member) => member !== this.get(member.name))) {
       found.push("the member list is outdated");

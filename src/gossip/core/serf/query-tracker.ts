@@ -91,6 +91,7 @@ export class QueryTracker {
     const local = members.get(context.nodeName);
     if (local === undefined) return "this node is not in the pool yet";
     if (this.#running.size >= queriesMax) return `more than ${queriesMax} concurrent queries`;
+
     const timeoutMs = spec.timeoutMs ?? this.defaultTimeoutMs();
     const query: SerfQuery = {
       LTime: this.clock.time,
@@ -107,6 +108,7 @@ export class QueryTracker {
     };
     const bytes = context.encode({ kind: "query", body: query });
     if (bytes.length > queryBytesMax) return `query exceeds limit of ${queryBytesMax} bytes`;
+
     this.#running.set(nameOf(query), {
       time: query.LTime,
       id: query.ID,
@@ -141,12 +143,14 @@ export class QueryTracker {
       );
     }
     if (verdict !== "new") return { shouldRebroadcast: false, delivered: undefined };
+
     this.#context.count("queries");
     const shouldRebroadcast = (query.Flags & noBroadcastFlag) === 0;
     const host = unpackIp(query.Addr ?? nothing);
     if (host === undefined || !this.#matchesFilters(query.Filters ?? [])) {
       return { shouldRebroadcast, delivered: undefined };
     }
+
     const received: ReceivedQuery = {
       lamportTime: time,
       id: query.ID,

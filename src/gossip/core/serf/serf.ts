@@ -96,6 +96,7 @@ export class Serf implements SwimDelegate {
     this.#tags = start.tags;
     this.#meta = start.codec.encodeTags(start.tags);
     assert(this.#meta.length <= metaBytesMax, "the tags fit into the metadata of a node");
+
     this.#coordinates = start.coordinates ? new CoordinateCache(this.#context) : undefined;
     this.#members = new MemberTable(this.#context, (name) => this.#coordinates?.forget(name));
     this.#events = new EventBuffer(this.#context);
@@ -104,6 +105,7 @@ export class Serf implements SwimDelegate {
       tags: () => this.#tags,
       matches: start.matches,
     });
+
     this.#queues = new BroadcastQueues(this.#context);
     this.#departure = new Departure(this.#context);
     this.#intents = new Intents(this.#context, {
@@ -111,6 +113,7 @@ export class Serf implements SwimDelegate {
       queues: this.#queues,
       departure: this.#departure,
     });
+
     this.#internal = new InternalQueries(this.#context, {
       members: this.#members,
       queries: this.#queries,
@@ -121,6 +124,7 @@ export class Serf implements SwimDelegate {
         this.#context.push({ kind: "shutdown" });
       },
     });
+
     this.#timers = new SerfTimers(this.#context, {
       reap: () => this.#members.reap(),
       reconnect: () => this.#reconnect(),

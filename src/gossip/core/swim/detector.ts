@@ -168,6 +168,7 @@ export class Detector {
           record.node !== name && isDeadOrLeft(record) && nowMs - record.sinceMs > options.gossipToTheDeadMs,
       );
     if (target === undefined) return;
+
     const intervalMs = awareness.scaledMs(options.probeIntervalMs);
     if (intervalMs > options.probeIntervalMs) outbox.count("degraded.probe");
     const seqNo = this.#state.nextSequence();
@@ -182,6 +183,7 @@ export class Detector {
       nackCount: 0,
       hasTcpAck: false,
     };
+
     if (target.kind === "alive") return this.#dissemination.sendWithPiggyback(target, ping);
     // Lifeguard's buddy system: attach the suspect message, so that the target can refute without waiting for gossip.
     const { node, incarnation } = target;
@@ -207,6 +209,7 @@ export class Detector {
     const { address: to, vsn } = lastAliveMessage(target);
     probe.isDirect = false;
     outbox.log("debug", `Failed UDP ping: ${target.node} (timeout reached)`);
+
     const helpers = table.pick(
       options.indirectChecks,
       ({ kind, node }) => kind === "alive" && node !== name && node !== target.node,
@@ -225,6 +228,7 @@ export class Detector {
         sourceNode: name,
       });
     }
+
     const timeoutMs = probe.deadlineMs - nowMs;
     if (!options.streamPings || (vsn[1] ?? 0) < streamPingVersion || timeoutMs <= 0) return;
     outbox.streamPing({

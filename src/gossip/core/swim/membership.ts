@@ -105,15 +105,18 @@ export class Membership {
     const isSelf = received.node === name;
     // A message that was in flight when this node left must not revive it.
     if (isSelf && this.#isLeaving) return;
+
     const address = this.#state.withPort(received.address);
     const known = table.get(received.node);
     const isMove = known !== undefined && !isSameAddress(lastAliveMessage(known).address, address);
     // Fast path: most messages are duplicates, so drop them before validation.
     if (known !== undefined && !isMove && !isNewer(received, known, isSelf)) return;
+
     const problem = this.#validateAlive(received);
     if (problem !== undefined) {
       return outbox.log("warn", `ignoring alive message for '${received.node}': ${problem}`);
     }
+
     const message = intern(address === received.address ? received : { ...received, address });
     if (known === undefined) {
       if (message.incarnation === 0 || !this.#admits(message)) return;
@@ -121,6 +124,7 @@ export class Membership {
     } else if (isMove && !this.#mayMove(known, message)) {
       return;
     }
+
     if (isSelf) this.#handleAliveAboutSelf(message);
     else this.#markAlive(message);
     outbox.count("msg.alive");
@@ -221,6 +225,7 @@ export class Membership {
       );
       return false;
     }
+
     const reclaimMs = options.deadNodeReclaimMs;
     const isFree = isDeadOrLeft(known) && reclaimMs !== undefined && nowMs - known.sinceMs > reclaimMs;
     const isSameId = this.#hasSameId(claim, message);
@@ -233,6 +238,7 @@ export class Membership {
       );
       return true;
     }
+
     if (isSameId && this.moves.hold(message)) {
       // The others accept the new address only from a higher incarnation.
       if (name === this.#state.name && message.incarnation >= known.incarnation) {
@@ -240,6 +246,7 @@ export class Membership {
       }
       return false;
     }
+
     outbox.log(
       "error",
       `Conflicting address for ${name}. Mine: ${formatAddress(claim.address)} Theirs: ${formatAddress(message.address)} Old state: ${state}`,

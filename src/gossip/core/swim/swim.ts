@@ -139,6 +139,7 @@ export class Swim {
     switch (input.kind) {
       case "start":
         return this.#start();
+
       case "datagram":
         for (const message of input.messages) this.#receive(message, input.from);
         return;
@@ -148,6 +149,7 @@ export class Swim {
         return this.#started().exchanges.receive(input.inboundId, input.message, input.from);
       case "streamUser":
         return this.#state.delegate.userMessage(input.bytes, this.#state.nowMs);
+
       case "streamPingAnswered":
         if (input.message.kind === "ack" && input.message.seqNo === input.seqNo) this.#pings.ack(input.seqNo);
         return this.#started().detector.handleStreamResponse(input.seqNo, input.message);
@@ -157,6 +159,7 @@ export class Swim {
         return this.#started().exchanges.handleResponse(input.exchangeId, input.message);
       case "exchangeFailed":
         return this.#started().exchanges.failed(input.exchangeId, input.reason);
+
       case "join":
         return this.#started().exchanges.join({ joinId: input.joinId, to: input.to, node: input.node });
       case "ping":
@@ -184,6 +187,7 @@ export class Swim {
         return this.#relays.ack(message.seqNo);
       case "nack":
         return this.#started().detector.nack(message.seqNo);
+
       case "suspect":
         return this.#membership.suspect(message);
       case "alive":
@@ -196,6 +200,7 @@ export class Swim {
         );
       case "dead":
         return this.#membership.dead(message);
+
       case "user":
         return this.#state.delegate.userMessage(message.bytes, this.#state.nowMs);
       default:

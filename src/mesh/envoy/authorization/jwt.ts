@@ -42,6 +42,7 @@ export function jwtMatcher(
       ),
     ]);
   });
+
   return alternatives.length === 0 ? undefined : logic.some(alternatives);
 }
 
@@ -72,6 +73,7 @@ export function jwtFilters(
       .flatMap((requirement) => requirement?.Providers ?? [])
       .map((provider) => provider.Name),
   );
+
   const known: Record<string, Message> = {};
   for (const name of wanted) {
     const provider = providers.find((one) => one.Name === name);
@@ -82,6 +84,7 @@ export function jwtFilters(
   }
   const names = Object.keys(known).toSorted();
   if (names.length === 0) return [];
+
   const each = names.map((providerName) => ({
     requiresAny: { requirements: [{ providerName }, { allowMissingOrFailed: {} }] },
   }));
@@ -98,6 +101,7 @@ export function providerSettings(provider: JWTProvider, warn: Warn): Message | u
   if (reason !== undefined) warn(`the JWT provider ${provider.Name} is unusable: ${reason}`);
   const keys = reason === undefined ? keysOf(provider.Name, provider.JSONWebKeySet) : undefined;
   if (keys === undefined) return undefined;
+
   const {
     Audiences: audiences,
     Forwarding: forwarding,
@@ -108,6 +112,7 @@ export function providerSettings(provider: JWTProvider, warn: Warn): Message | u
   const headers = locations.flatMap(({ Header: header }) => header ?? []);
   const params = locations.flatMap((location) => location.QueryParam?.Name ?? []);
   const cookies = locations.flatMap((location) => location.Cookie?.Name ?? []);
+
   return {
     ...(provider.Issuer === ""
       ? { headerInMetadata: headerKey(provider.Name) }

@@ -121,6 +121,7 @@ function sourcesOf(
       named: new Map(),
     };
     clusters.set(peer, cluster);
+
     const { callers, named } = cluster;
     if (callers === undefined || patternsOf(name).some((pattern) => named.has(pattern))) continue;
     const others = isWildcardName(name)
@@ -130,6 +131,7 @@ function sourcesOf(
     const who = others.length === 0 ? all : principals.every([all, principals.not(principals.some(others))]);
     named.set(name, { intention, who });
   }
+
   return [...clusters.values()].flatMap(({ named }) => [...named.values()]);
 }
 

@@ -135,6 +135,7 @@ function targetCluster(
   // A peer's endpoints are its gateways, so only failed requests reveal that the instances behind them are down.
   const mayEjectAll =
     parts.mayEjectAll === true || (peerTarget !== undefined && node.Resolver.Failover !== null);
+
   return {
     name: cluster,
     altStatName: cluster,

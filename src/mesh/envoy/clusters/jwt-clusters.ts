@@ -41,6 +41,7 @@ function socketTo(host: string, { JWKSCluster: settings }: RemoteJWKS, systemRoo
     settings?.TLSCertificates ?? {};
   const isName = parseIp(host) === undefined;
   const ownCa = ca === null ? undefined : sourceOf(ca);
+
   const validationContext = {
     // Without a trusted CA, Envoy does not verify the certificate. It ignores the provider instance.
     trustedCa: ownCa ?? { inlineString: systemRoots() },
@@ -56,6 +57,7 @@ function socketTo(host: string, { JWKSCluster: settings }: RemoteJWKS, systemRoo
       ? { matchTypedSubjectAltNames: [{ sanType: isName ? "DNS" : "IP_ADDRESS", matcher: { exact: host } }] }
       : {}),
   };
+
   return extension("tls", "envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext", {
     commonTlsContext: { validationContext },
     ...(isName ? { sni: host } : {}),

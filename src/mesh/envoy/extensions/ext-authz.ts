@@ -30,6 +30,7 @@ export const addAuthz: Extend = (given, { Arguments: settings, Required: isRequi
   if (direction === "inbound" && grpc === null && !isL7Protocol(scope.protocol)) {
     throw new DecodeError("TCP connections can only be authorized by a GrpcService");
   }
+
   const { parts, cluster } = withTarget(given, { target, localCluster, isGrpc: grpc !== null }, scope);
   const common = {
     statPrefix: config.StatPrefix === "" ? "response" : config.StatPrefix,
@@ -42,6 +43,7 @@ export const addAuthz: Extend = (given, { Arguments: settings, Required: isRequi
     http === null
       ? { grpcService: grpcServiceOf(grpc, cluster) }
       : { httpService: httpMembers(http, target, cluster) };
+
   const onRequest = extension("envoy.filters.http.ext_authz", `${filterPackage}.http.ext_authz.v3.ExtAuthz`, {
     ...common,
     ...requestMembers(config),
@@ -49,6 +51,7 @@ export const addAuthz: Extend = (given, { Arguments: settings, Required: isRequi
   });
   const networkType = `${filterPackage}.network.ext_authz.v3.ExtAuthz`;
   const onConnection = extension("envoy.filters.network.ext_authz", networkType, { ...common, ...service });
+
   const at = (fallback: InsertPosition): InsertPosition => (position.Location === "" ? fallback : position);
   // Each upstream has its own protocol.
   return changeFilters(parts, direction, (all) => {

@@ -46,6 +46,7 @@ function lambda({ ARN: arn, PayloadPassthrough, InvocationMode }: LambdaArgument
       invocationMode: InvocationMode === "asynchronous" ? "ASYNCHRONOUS" : "SYNCHRONOUS",
     },
   );
+
   return {
     httpFilters: [call],
     cluster: ({ name, connectTimeout }) => ({

@@ -15,12 +15,14 @@ export const addOtelLogging: Extend = (given, { Arguments: settings }, scope) =>
   const { Config: config, ListenerType } = readArguments(OtelArguments, settings);
   const target = config.GrpcService?.Target ?? null;
   if (target === null) throw new DecodeError("it specifies no collector");
+
   const direction = ListenerType || "inbound";
   const { parts, cluster } = withTarget(
     given,
     { target, localCluster: "local_access_log", isGrpc: true },
     scope,
   );
+
   const flushNs = otelDurationNs(config.BufferFlushInterval) ?? 0;
   const logger = extension("envoy.access_loggers.open_telemetry", loggerType, {
     commonConfig: {
@@ -40,6 +42,7 @@ export const addOtelLogging: Extend = (given, { Arguments: settings }, scope) =>
       ? {}
       : { resourceAttributes: keyValues(config.ResourceAttributes) }),
   });
+
   const withLogger = (manager: Message): Message =>
     withMember(manager, "accessLog", [...messagesIn(manager, "accessLog"), logger]);
   return changeFilters(parts, direction, (all) => withConnectionManager(all, withLogger) ?? all);

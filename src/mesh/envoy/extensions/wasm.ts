@@ -36,6 +36,7 @@ function pluginMembers(plugin: WasmArguments["PluginConfig"], scope: ExtensionSc
   const allowed = Object.keys(restriction.AllowedCapabilities ?? {});
   const { HostEnvKeys: hostEnvKeys, KeyValues: keyValues } = vm.EnvironmentVariables;
   const hasVariables = (hostEnvKeys ?? []).length > 0 || Object.keys(keyValues ?? {}).length > 0;
+
   return {
     name: plugin.Name,
     rootId: plugin.RootID,
@@ -81,6 +82,7 @@ function remoteCode({ HttpURI, SHA256, RetryPolicy }: RemoteCode, scope: Extensi
           },
         }),
   };
+
   return {
     remote: {
       httpUri: {

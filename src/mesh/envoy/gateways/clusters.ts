@@ -45,6 +45,7 @@ export function gatewayCluster(
   const named = hostnameInstances(nodes, from.datacenter).filter((node) =>
     hasHealthy ? isHealthy(node, onlyPassing) : !hasDrain(node),
   );
+
   const type = context.gateway.DnsDiscoveryType === "strict_dns" ? "STRICT_DNS" : "LOGICAL_DNS";
   // Keep Envoy's panic mode: a gateway has no alternative to unhealthy endpoints.
   const { commonLbConfig: _, ...eds } = edsFields(context.source);
@@ -58,6 +59,7 @@ export function gatewayCluster(
       : hostnameClusterFields(name, { ...instances, nodes: named }, { ...from, type })),
     ...more,
   };
+
   if (named.length > 0 || isUnknown) return { cluster, endpoints: [] };
   const isRingHash = more["lbPolicy"] === "RING_HASH";
   return {

@@ -45,11 +45,13 @@ function partsOf(
   const readsRequests = isL7Protocol(protocol);
   // A filter chain without server names would match all connections.
   if (peers.length === 0 || (readsRequests && identity === undefined)) return nothing;
+
   const serverNames = peers.map((bundle) => exportedSni(name, bundle.PeerName, context.here));
   const common = { protocol, label: chainLabel(chain), scope: "mesh_gateway_local_peered.", routeName: name };
   const endpoint = chainEndpoints(chain, { instances, gateways: new Map() }, context);
   const clusters = (tls: ReturnType<typeof outgoingTls>): readonly Message[] =>
     chainClusters(chain, { context, settings: upstreamSettings(null, context.warn), protocol, tls });
+
   if (!readsRequests || identity === undefined) {
     const cluster = onlyCluster(chain);
     if (cluster === undefined) return nothing;
@@ -62,6 +64,7 @@ function partsOf(
       route: [],
     };
   }
+
   const filter = proxyFilter(context, { ...common, cluster: undefined, clientDetails: "SANITIZE_SET" });
   const inboundTls = { protocol, callers: callersOf(peers) };
   return {

@@ -42,6 +42,7 @@ export function ingressGatewayResources(state: IngressGatewayState, receiver: Re
       ingressUpstreamOf(service, { context, defaults: state.entry?.Defaults ?? null }),
     ),
   }));
+
   // A service may be on several listeners; the first defines its clusters.
   const byId = new Map(
     ports
@@ -50,6 +51,7 @@ export function ingressGatewayResources(state: IngressGatewayState, receiver: Re
       .map((one) => [one.plan.id, one]),
   );
   const once = [...byId.values()].toReversed();
+
   const bindAddresses = gatewayBindAddresses(state, gatewaySettings(state.proxy.Config, receiver.warn));
   return {
     cluster: once.flatMap(({ plan }) => upstreamClusters(plan, context, tls)),
@@ -84,6 +86,7 @@ function ingressUpstreamOf(
     PassiveHealthCheck: null,
   };
   const isLimited = Object.values(Limits).some((one) => one !== null);
+
   const PassiveHealthCheck =
     check === null
       ? null
@@ -102,6 +105,7 @@ function ingressUpstreamOf(
           EnforcingConsecutiveGatewayFailure:
             serviceCheck?.EnforcingConsecutiveGatewayFailure ?? check.EnforcingConsecutiveGatewayFailure,
         };
+
   return {
     service,
     ends: upstream,
@@ -137,6 +141,7 @@ function portListener(
 ): readonly Message[] {
   const [first] = ingressUpstreams;
   if (first === undefined) return [];
+
   const bind = { kind: "port", address, port: port.Port } as const;
   const about = { direction: "OUTBOUND", logs: context.logs } as const;
   const common = ingressListenerTls({ ...state, source: context.source }, port);
@@ -145,6 +150,7 @@ function portListener(
     const filters = [upstreamFilter(first.plan, context)];
     return [{ ...listener(first.plan.id, bind, about), filterChains: [{ filters, ...common }] }];
   }
+
   const filter = (table: string): Message =>
     proxyFilter(context, {
       protocol: port.Protocol,
@@ -153,6 +159,7 @@ function portListener(
       routeName: table,
       cluster: undefined,
     });
+
   const all = [...ingressUpstreams.map(({ service }) => service), ...absentServices(port, ingressUpstreams)];
   const special = all.filter(hasOwnCertificate);
   const chains = special.map((service) => ({
@@ -161,6 +168,7 @@ function portListener(
     ...ingressServiceTls(state, port, service),
   }));
   const rest = special.length < all.length ? [{ filters: [filter(String(port.Port))], ...common }] : [];
+
   return [
     {
       ...listener(port.Protocol, bind, about),

@@ -40,6 +40,7 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
   );
   const exported = exportedParts(state, context);
   const dialed = dialedServers(state, context);
+
   const made = [
     ...sniRoutes.map((sniRoute) => gatewayCluster(sniRoute, context)),
     ...services,
@@ -50,6 +51,7 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
     ...exported.flatMap((service) => service.filterChains),
     ...dialed.map(({ filterChain }) => filterChain),
   ];
+
   const clusters = [...made.map(({ cluster }) => cluster), ...exported.flatMap(({ cluster }) => cluster)];
   const { limits } = state;
   const limited = (cluster: Message): Message =>
@@ -57,6 +59,7 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
       ...cluster,
       ...circuitBreakerFields(limits),
     }));
+
   return {
     cluster: limits === null ? clusters : clusters.map(limited),
     endpoint: [
@@ -152,6 +155,7 @@ function gatewayListener(
     const filters = [tcpFilter(context, { scope, label: `${name}.${label}`, cluster })];
     return [{ filterChainMatch: { serverNames: [requested] }, filters }];
   });
+
   return {
     ...listener(name, { kind: "port", address, port }, { direction: "UNSPECIFIED", logs: context.logs }),
     listenerFilters: [tlsInspectorFilter],

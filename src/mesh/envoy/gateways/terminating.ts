@@ -156,6 +156,7 @@ function chainOf(exit: EgressTarget, state: TerminatingGatewayState, context: Ga
   const label = serviceLabel(joinName(link.Service), context.here);
   const tokens = isL7Protocol(protocol) ? jwtFilters(intentions, jwtProviders, context.warn) : [];
   const common = { protocol, label, scope: "upstream.", routeName: routeNameForFilters(tokens, sni) };
+
   const { RateLimits: limits, MaxRequestHeadersKB: maxRequestHeadersKb } = settingsOf(service, context);
   const limiters = hasRateLimits(limits) ? [rateLimitFilter] : [];
   const hasPathRules = intentions.some(matchesOnPath) || hasRouteLimits(limits);
@@ -172,6 +173,7 @@ function chainOf(exit: EgressTarget, state: TerminatingGatewayState, context: Ga
         }),
       ]
     : [connectionRbac(rules), proxyFilter(context, { ...common, cluster: sni })];
+
   return {
     filterChainMatch: { serverNames: [sni, ...exportedNames(exit, context)] },
     filters,

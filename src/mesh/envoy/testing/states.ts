@@ -92,6 +92,7 @@ export function serviceUpstream(
 ): UpstreamState {
   const compiled = compileChain(entriesIn(entries), { service: name, datacenter: "dc1", trustDomain });
   const chain = { ...compiled, AutoVirtualIPs: virtual };
+
   const { DestinationPeer: peer = "" } = upstream;
   const peerKey = peerTargetKeyOf(name, peer);
   const targets =
@@ -102,6 +103,7 @@ export function serviceUpstream(
     return [ID, [Peer === "" ? instance(Service, { datacenter }) : peerInstance(Service, Peer)]] as const;
   });
   const peers = targets.map(({ Peer }) => Peer).filter((one) => one !== "");
+
   return {
     upstream: { ...Upstream.zero, DestinationName: name, LocalBindPort: port, ...upstream },
     isImplied: false,

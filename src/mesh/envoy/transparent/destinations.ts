@@ -38,6 +38,7 @@ export function destinationParts(
     const some = withRequests.filter((target) => target.port === port);
     return { port, some, name: destinationName("~http", String(port), context.here) };
   });
+
   return {
     cluster: targets.map((target) => destinationCluster(target, context, tls)),
     endpoint: targets.flatMap(({ cluster, gateways: nodes }) =>

@@ -63,6 +63,7 @@ function outboundParts(
   });
   const chains = [...virtual, ...destinations.chains, ...direct.map((directRoute) => directRoute.chain)];
   const filterChains = chainsInOrder(chains, context.warn);
+
   const isOpen = state.mesh?.TransparentProxy.MeshDestinationsOnly !== true;
   const hasNames = filterChains.some((chain) => "serverNames" in (chain["filterChainMatch"] as Message));
   const port = state.proxy.TransparentProxy.OutboundListenerPort || defaultOutboundPort;
@@ -80,6 +81,7 @@ function outboundParts(
     filterChains,
     ...(isOpen ? { defaultFilterChain: { filters: [passthroughFilter(context)] } } : {}),
   };
+
   return {
     cluster: [
       ...(isOpen ? [passthroughCluster] : []),

@@ -61,6 +61,7 @@ export class KvModel {
         if (!op.usesCurrentIndex) return false;
         this.#put(op, index, { session: old?.session ?? "", lock: 0 });
         return true;
+
       case "delete":
         this.#delete([op.key], op.key, index);
         return true;
@@ -71,6 +72,7 @@ export class KvModel {
       case "delete-tree":
         this.#delete([...this.entries.keys()], op.key, index);
         return true;
+
       case "lock": {
         const free = old === undefined || old.session === "" || old.session === op.session;
         if (!this.#sessions.has(op.session) || !free) return false;

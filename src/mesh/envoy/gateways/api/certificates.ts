@@ -60,18 +60,21 @@ function listenerOffers(
   const forAll = (context: Message | undefined, label?: string): readonly Offer[] => [
     { label, hosts: [], context },
   ];
+
   const [first] = portCertificates;
   if (first === undefined) {
     const sds = [listener.TLS.SDS, gateway.TLS.SDS].find((one) => (one?.CertResource ?? "") !== "") ?? null;
     if (sds !== null) return forAll(sdsCertificate(sds.CertResource, sds.ClusterName));
     return forAll(gateway.TLS.Enabled || hasTlsOptions(listener.TLS) ? certificates(identity) : undefined);
   }
+
   const entries = portCertificates.map(({ entry }) => entry);
   // Only Envoy can read the hosts of a certificate file. It selects by SNI too, and falls back to the first.
   const hasFiles = entries.some(({ Kind }) => Kind === "file-system-certificate");
   if (hasFiles || (portCertificates.length === 1 && !gateway.TLS.Enabled)) {
     return forAll(ownCertificates(entries, identity.source), first.entry.Name);
   }
+
   // A host covered by two certificates gets the one that expires last.
   const special = portCertificates
     .toSorted((a, b) => (b.notAfterMs ?? 0) - (a.notAfterMs ?? 0))
@@ -82,6 +85,7 @@ function listenerOffers(
       context: ownCertificates([entry], identity.source),
     }));
   const named = special.filter(({ hosts }) => hosts.length > 0);
+
   // Clients without SNI, and the hosts of a missing certificate, get the default.
   const fallback = gateway.TLS.Enabled ? undefined : special[0]?.context;
   const all = named.flatMap(({ hosts }) => hosts);

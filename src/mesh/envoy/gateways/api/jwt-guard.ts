@@ -36,6 +36,7 @@ export function jwtGuardOf(open: RoutedListener, known: readonly JWTProvider[], 
     if (built === undefined) warn(`tokens of ${name} are rejected, because its provider is not configured`);
     else settings.set(name, built);
   }
+
   const usable = (required: Providers): readonly string[] =>
     [...new Set(required.map(({ Name }) => Name))].filter((name) => settings.has(name)).toSorted();
   const groups = requirements.map(usable).filter((names) => names.length > 0);
@@ -43,6 +44,7 @@ export function jwtGuardOf(open: RoutedListener, known: readonly JWTProvider[], 
     providers: sortedRecord([...settings]),
     requirementMap: sortedRecord(groups.map((names) => [requirementName(names), anyOf(names)])),
   });
+
   return {
     filters: [
       ...(groups.length === 0 ? [] : [verification]),

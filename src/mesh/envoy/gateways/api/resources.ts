@@ -64,6 +64,7 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
   const ports = openPorts(state).flatMap((open) =>
     (isL7Protocol(open.listener.Protocol) ? httpPort : tcpPort)(open, { state, backends, context }),
   );
+
   // Chains may share a cluster. Its last definition applies, which should be one with a target's own limits.
   const ordered = [...backends.values()].toSorted((a, b) => Number(a.hasOwnLimits) - Number(b.hasOwnLimits));
   const bindAddresses = gatewayBindAddresses(state, gatewaySettings(state.proxy.Config, receiver.warn));
@@ -82,6 +83,7 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
     ),
     route: ports.flatMap(({ tables }) => tables),
   };
+
   const extensionScope = { isApiGateway: true, protocol: "http", namespace: "", receiver, upstreams: [] };
   return applyExtensions(parts, state.proxy.EnvoyExtensions, extensionScope);
 }
@@ -145,6 +147,7 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
   // Requests without a valid token use up no rate limit.
   const httpFilters = [...guard.filters, ...(isRateLimited(open) ? [rateLimitFilter] : [])];
   const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: context.source });
+
   // Repeats the leader's checks, since a route changes before its binding does.
   const isValid = (route: HTTPRoute): boolean =>
     context.memo.get(`valid ${route.Name}`, [route], () => envoyProblem(route) === undefined) &&
@@ -153,6 +156,7 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
   const routes = open.routes
     .filter((route) => route.Kind === "http-route")
     .map((route) => (isValid(route) ? route : withoutTargets(route)));
+
   // A route with its own certificate is never served in plaintext.
   const plainRoutes = routes.filter(
     (route) => routeCertificate(route, open.listener, state.entry) === undefined,
@@ -161,6 +165,7 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
     socket === undefined && plainRoutes.length < routes.length;
   const tableName = (chain: CertifiedHosts): string =>
     routeNameForFilters(httpFilters, isPartial(chain) ? `${port}_plaintext` : String(port));
+
   const routesOf = (service: string): readonly ChainRoute[] => backends.get(service)?.routes ?? [];
   const tables = distinct(shown, tableName).map((chain) =>
     listenerTable(tableName(chain), isPartial(chain) ? plainRoutes : routes, {
@@ -169,6 +174,7 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
       guard,
     }),
   );
+
   const chainFields = filterChainFields(shown, (chain) =>
     proxyFilter(context, {
       protocol,
@@ -181,6 +187,7 @@ function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): 
       maxRequestHeadersKb: headersKb ?? 0,
     }),
   );
+
   // Envoy rejects a listener on the address of another, so the name must survive a change among the HTTP protocols.
   return [{ name: "http", port, chainFields, tables, providers: guard.providers }];
 }

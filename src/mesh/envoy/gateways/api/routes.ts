@@ -65,12 +65,14 @@ function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: RouteTabl
     const [problem] = conditionProblems(conditions);
     return problem === undefined ? [{ match: routeMatch(conditions), directResponse }] : [];
   }
+
   const total = targets.reduce((sum, { target }) => sum + weightOf(target), 0);
   let covered = 0;
   return targets.flatMap(({ target, at, routes }, index) => {
     covered += weightOf(target);
     const defaultValue = { numerator: Math.round((covered / total) * million), denominator: "MILLION" };
     const share = index === targets.length - 1 ? {} : { runtimeFraction: { defaultValue } };
+
     const [targetFilters, shared] = [target.Filters, rule.Filters];
     const jwt = parts.guard.routeFields(requiredProviders(parts.listener, [targetFilters.JWT, shared.JWT]));
     const limits = buckets.actionFields({
@@ -78,6 +80,7 @@ function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: RouteTabl
       [`${id}/${at}`]: targetFilters.RateLimits,
     });
     const gateway = { conditions, rewrite: targetFilters.URLRewrite?.Path ?? shared.URLRewrite?.Path ?? "" };
+
     return routes.flatMap(({ Match, Destination, action }): readonly Message[] => {
       const inner = Destination ?? ServiceRouteDestination.zero;
       const router = { conditions: Match?.HTTP ?? ServiceRouteHTTPMatch.zero, rewrite: inner.PrefixRewrite };
@@ -100,6 +103,7 @@ function destinationOf(
   const [targetFilters, shared] = [target.Filters, rule.Filters];
   const timeout = (name: "RequestTimeout" | "IdleTimeout"): number =>
     targetFilters.TimeoutFilter?.[name] || shared.TimeoutFilter?.[name] || inner[name];
+
   return {
     ...inner,
     ...(targetFilters.RetryFilter ?? shared.RetryFilter),
