@@ -69,6 +69,7 @@ export function unlessAborted<Value>(
   signals: readonly AbortSignal[],
 ): Promise<Value | undefined> {
   if (signals.some((signal) => signal.aborted)) return Promise.resolve(undefined);
+
   return new Promise((resolve, reject) => {
     const leave = (): void => {
       for (const signal of signals) signal.removeEventListener("abort", giveUp);
@@ -77,6 +78,7 @@ export function unlessAborted<Value>(
       leave();
       resolve(undefined);
     };
+
     for (const signal of signals) signal.addEventListener("abort", giveUp);
     work.then(
       (value) => {

@@ -110,6 +110,7 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
     help,
     run: async (argv, host) => {
       const err = (line: string): void => host.stderr.write(`${line}\n`);
+
       let read: ReadFlags<Table>;
       try {
         read = readCommandLine(definition, argv);
@@ -123,6 +124,7 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         if (definition.flagErrorLine !== undefined) err(definition.flagErrorLine(error.message));
         return 1;
       }
+
       const deferred: (() => void)[] = [];
       const out = (line: string): void => host.stdout.write(`${line}\n`);
       const inline = (text: string): string => inlineFor(host.stdout, text);
@@ -132,6 +134,7 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
           argv: argv.slice(0, argv.length - skipped),
           rest: read.rest.slice(0, read.rest.length - skipped),
         });
+
       let areArgsRead = false;
       try {
         const exitCode = await definition.run({
@@ -147,12 +150,14 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
           table: (rows) => out(renderTable(rows, inline)),
           defer: (fn) => void deferred.push(fn),
         });
+
         // Only a warning: Consul ignores these words too, and scripts may rely on that.
         if (!areArgsRead && read.rest.length > 0) err(ignoredWarning(read.rest.length, hint(0)));
         return exitCode;
       } catch (error) {
         if (!(error instanceof CommandFailure)) throw error;
         err(withoutUrlSecrets(error.message));
+
         // Only a usage error suggests that an option after the child's name was meant for this command.
         const skipped = error.helpTo === undefined ? countChildArguments(definition, argv) : 0;
         const advice = hint(skipped) ?? noAgentHint(error.message, host, read.values);

@@ -19,6 +19,7 @@ export async function httpRequest(
     serverName: undefined,
     verify: true,
   });
+
   const late = new AbortController();
   using _ = clock.after(call.timeoutMs ?? defaultTimeoutMs, () => late.abort());
   try {

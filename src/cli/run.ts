@@ -102,6 +102,7 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
     host.stdout.write(renderOverview(host.programName, ""));
     return 0;
   }
+
   if (line.name === "") {
     const wanted = (name: string): boolean =>
       line.strayFlags.some((flag) => flag.replace(/^--?/u, "") === name);
@@ -112,6 +113,7 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
       return changeCompletion(host, { install, uninstall });
     }
   }
+
   const entry = findEntry(line.name);
   if (entry === undefined) {
     const overview = renderOverview(host.programName, "");
@@ -119,6 +121,7 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
     else await reportUnknown(host, { parent: "", words: [line.name, ...line.argv] }, overview);
     return 127;
   }
+
   const command = await loadCommand(entry, host);
   const page = (): string => renderPage(command.help(host.programName), entry.name);
   const childCount = command.page === undefined ? 0 : countChildArguments(command.page, line.argv);
@@ -126,18 +129,21 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
     host.stdout.write(page());
     return 0;
   }
+
   if (line.strayFlags.length > 0) {
     host.stderr.write(
       `Invalid flags before the subcommand. If these flags are for\nthe subcommand, please put them after the subcommand.\n\n${page()}`,
     );
     return 1;
   }
+
   if (command.helpOnly) {
     const [word = "-"] = line.argv;
     if (word.startsWith("-")) host.stderr.write(page());
     else await reportUnknown(host, { parent: line.name, words: line.argv }, page());
     return 1;
   }
+
   try {
     return await command.run(line.argv, host);
   } catch (error) {

@@ -47,6 +47,7 @@ Words select the events that contain all of them. The index of a key's event is 
       sinceMs: parseTime(since, nowMs),
       untilMs: parseTime(until, nowMs),
     };
+
     const reading = readPages(await connectForList(context), selector, {
       ...staleOption(context.flags),
       limit: Number(limit),
@@ -55,6 +56,7 @@ Words select the events that contain all of them. The index of a key's event is 
       reading,
       (reason) => `Error reading the activity: ${reason}`,
     );
+
     if (!isComplete) context.err("Changes may be missing until all servers run a current Proconsul.");
     if (isJson) {
       printJson(
@@ -65,6 +67,7 @@ Words select the events that contain all of them. The index of a key's event is 
     else {
       context.table([["Time", "Index", "Kind", "Subject", "Change", "By", "Details"], ...events.map(cells)]);
     }
+
     if (total > events.length) {
       context.err(`Showing ${events.length} of ${total} events. Use -limit for more.`);
     }

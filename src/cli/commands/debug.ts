@@ -84,15 +84,18 @@ function checkTimes({ flags: { duration, interval } }: Context): void {
 async function prepare(context: Context, client: Awaited<ReturnType<typeof connect>>): Promise<Plan> {
   const { host, flags: given } = context;
   checkTimes(context);
+
   const self = await orFail(
     agentSelf(client),
     (reason) => `error querying target agent: ${reason}. verify connectivity and agent address`,
   );
   const version = toVersion(self).Config.Version;
+
   const wanted = given.capture.length === 0 ? targets : given.capture;
   const unknown = wanted.find((name) => !isTarget(name));
   if (unknown !== undefined) throw new CommandFailure(`target not found: ${unknown}`);
   let capture = wanted.filter(isTarget);
+
   if (capture.includes("pprof")) {
     const isOn = toDebugConfig(self).DebugConfig.EnableDebug;
     const reason = !isOn
@@ -105,11 +108,13 @@ async function prepare(context: Context, client: Awaited<ReturnType<typeof conne
       capture = capture.filter((name) => name !== "pprof");
     }
   }
+
   const probe = { isNamed: given.capture.length > 0, warn: (line: string) => context.err(line) };
   const loadViews = capture.includes("load")
     ? await probeLoadViews({ client, clock: host.clock }, probe)
     : [];
   if (loadViews.length === 0) capture = capture.filter((name) => name !== "load");
+
   const folder = given.output === "" ? `consul-debug-${fileTime(host.clock.wallMs())}` : given.output;
   if (await host.files.exists(folder)) {
     throw new CommandFailure(`output directory already exists: ${folder}`);
@@ -123,16 +128,19 @@ async function collect(context: Context, capture: Capture, stop: AbortSignal): P
   const { clock } = context.host;
   const stamp = (): string =>
     new Date(clock.wallMs()).toISOString().replace("T", " ").replace("Z", " +0000 UTC");
+
   const over = new AbortController();
   const end = AbortSignal.any([over.signal, stop]);
   const streams = capture.streams(end, stop);
   let count = 0;
   output(context, `Beginning capture interval ${stamp()} (${count})`);
+
   const startMs = clock.monotonicMs();
   const totalMs = Number(context.flags.duration + graceNs) / 1e6;
   const leftMs = (): number => totalMs - (clock.monotonicMs() - startMs);
   using progress = new Progress(context.host);
   progress.begin("Capturing", "time", totalMs);
+
   const intervalMs = Number(context.flags.interval) / 1e6;
   const problems: string[] = [];
   while (!stop.aborted) {
@@ -146,6 +154,7 @@ async function collect(context: Context, capture: Capture, stop: AbortSignal): P
     await pause(clock, intervalMs, stop);
     count += 1;
   }
+
   over.abort();
   if (stop.aborted) problems.push("stopping collection due to shutdown signal");
   problems.push(...(await streams));
@@ -205,24 +214,29 @@ enabled, the token requires agent:read and operator:read.`,
         "==> -since requires hcdiag, a HashiCorp tool that is not part of this program",
       );
     }
+
     const client = await connect(context, "==> Error connecting to Consul agent");
     const plan = await withErrorPrefix("Capture validation failed", prepare(context, client));
     const archiveName = given.archive ? `${plan.folder}.tar.gz` : plan.folder;
+
     output(context, "Starting debugger and capturing static information...");
     info(context, ` Agent Version: '${plan.version}'`);
     info(context, `      Interval: '${renderGoDuration(given.interval)}'`);
     info(context, `      Duration: '${renderGoDuration(given.duration)}'`);
     info(context, `        Output: '${archiveName}'`);
     info(context, `       Capture: '${plan.capture.join(", ")}'`);
+
     const stop = new AbortController();
     const watched = host.onInterrupt(() => stop.abort());
     context.defer(() => watched[Symbol.dispose]());
+
     const seconds = Number((given.duration + graceNs) / secondNs);
     const capture = new Capture({ client, clock: host.clock, files: host.files }, { ...plan, seconds });
     for (const problem of await capture.facts()) context.err(`Static capture failed: ${problem}`);
     if (plan.capture.some((target) => ["metrics", "logs", "pprof", "load"].includes(target))) {
       await collect(context, capture, stop.signal);
     }
+
     const index = {
       Version: archiveVersion,
       AgentVersion: plan.version,
@@ -231,6 +245,7 @@ enabled, the token requires agent:read and operator:read.`,
       Targets: plan.capture,
     };
     await withErrorPrefix("Error creating index document", capture.writeJson("index.json", index));
+
     if (given.archive) {
       await withErrorPrefix(
         "Archive creation failed",

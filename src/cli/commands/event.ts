@@ -33,10 +33,12 @@ It has a name and an optional payload; regular expressions on node, service and 
     if (args.length > 1) {
       throw new CommandFailure("Too many command line arguments.", { helpTo: "stderr" });
     }
+
     const [payload] = args;
     const client = await connect(context);
     // Distinguishes an unreachable agent from a rejected event.
     await orFail(agentIdentity(client), (reason) => `Error querying Consul agent: ${reason}`);
+
     const id = await orFail(
       eventFire(client, {
         name: flags.name,

@@ -23,6 +23,7 @@ export const joinCommand = defineCommand({
     if (context.args.length === 0) {
       throw new CommandFailure("At least one address to join must be specified.", { helpTo: "stderr" });
     }
+
     const client = await connect(context);
     let joined = 0;
     let tried = "";
@@ -45,6 +46,7 @@ export const joinCommand = defineCommand({
       },
       () => `joined by ${joined} of ${context.args.length} addresses; the agent may still try ${tried}`,
     );
+
     if (joined === 0) throw new CommandFailure("Failed to join any nodes.");
     context.out(`Successfully joined cluster by contacting ${joined} nodes.`);
     return 0;

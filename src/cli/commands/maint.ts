@@ -92,6 +92,7 @@ mode. A drain is separate: "services drain" works through any agent, and only "s
     if (isJson && (enable || disable)) {
       throw new CommandFailure("Cannot specify -format=json with -enable or -disable");
     }
+
     const client = await connect(context);
     if (!enable && !disable) {
       const found = await listMaintenance(client);
@@ -100,12 +101,14 @@ mode. A drain is separate: "services drain" works through any agent, and only "s
       await noteDrains(context, client, "");
       return 0;
     }
+
     const what = service === "" ? "node" : "service";
     const target = service === "" ? {} : { serviceId: service };
     await orFail(
       agentMaintenance(client, { enable, reason, ...target }),
       (cause) => `Error ${enable ? "enabling" : "disabling"} ${what} maintenance: ${cause}`,
     );
+
     const state = enable ? "enabled" : "disabled";
     context.out(
       service === ""

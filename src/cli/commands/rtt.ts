@@ -73,12 +73,14 @@ The second node defaults to the agent's own. Names are node names, as "{program}
     if (first === undefined || args.length > 2) {
       throw new CommandFailure("One or two node names must be specified", { helpTo: "stderr" });
     }
+
     const client = await connect(context);
     let second = given;
     if (second === undefined) {
       const self = await orFail(agentIdentity(client), (reason) => `Unable to look up agent info: ${reason}`);
       second = flags.wan ? `${self.nodeName}.${self.datacenter}` : self.nodeName;
     }
+
     const find = flags.wan ? findWan : findLan;
     const { names, coordinates } = await find(client, [first, second]);
     const [a, b] = coordinates;
@@ -86,6 +88,7 @@ The second node defaults to the agent's own. Names are node names, as "{program}
       const missing = a === undefined ? names[0] : names[1];
       throw new CommandFailure(`Could not find a coordinate for node ${JSON.stringify(missing)}`);
     }
+
     const ms = (distanceSeconds(a, b) * 1000).toFixed(3);
     const source = flags.wan ? "WAN" : "LAN";
     if (isJson) printJson(context, { Nodes: names, RTTMs: Number(ms), Coordinates: source });

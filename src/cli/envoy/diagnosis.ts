@@ -113,6 +113,7 @@ function checkCluster(
   const found = dump.clusters.get(cluster);
   const quoted = JSON.stringify(cluster);
   if (found === undefined) return [bad(`No cluster ${quoted} for upstream ${name}`, unknownAdvice)];
+
   const findings = [good(`Cluster ${quoted} for upstream ${name} found`)];
   if (cluster.includes("passthrough~")) {
     return [
@@ -120,6 +121,7 @@ function checkCluster(
       good(`Cluster ${quoted} is a passthrough cluster, skipping endpoint healthiness check`),
     ];
   }
+
   const isJoined = found.parts.length > 0;
   const ends = isJoined ? found.parts : [cluster];
   const what = `${isJoined ? "aggregate cluster" : "cluster"} ${quoted} for upstream ${name}`;

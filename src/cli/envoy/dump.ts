@@ -45,19 +45,23 @@ export function readDump(response: unknown): EnvoyDump {
     sections
       .filter((section) => textField(section, "@type").endsWith(`.${type}`))
       .flatMap((section) => recordsOf(section, list));
+
   const listeners = all("ListenersConfigDump", "dynamic_listeners").map((one) => {
     const listener = recordAt(recordAt(one, "active_state"), "listener");
     return { name: textField(one, "name"), chains: recordsOf(listener, "filter_chains").map(chainOf) };
   });
+
   const routes = all("RoutesConfigDump", "dynamic_route_configs").map((one) => {
     const route = recordAt(one, "route_config");
     return [textField(route, "name"), clustersOfRoute(route)] as const;
   });
+
   const clusters = all("ClustersConfigDump", "dynamic_active_clusters").map((one) => {
     const cluster = recordAt(one, "cluster");
     const parts = textListField(recordAt(recordAt(cluster, "cluster_type"), "typed_config"), "clusters");
     return { name: textField(cluster, "name"), parts };
   });
+
   return {
     listeners,
     routes: new Map(routes),

@@ -25,6 +25,7 @@ export async function maintainRegistration(
   const name = `${proxy.service}-proxy`;
   const id = proxy.idSuffix === "" ? name : `${name}-${proxy.idSuffix}`;
   const checkId = `${id}-ttl`;
+
   const tried = async (what: string, work: () => Promise<unknown>): Promise<boolean> => {
     try {
       await work();
@@ -35,6 +36,7 @@ export async function maintainRegistration(
       return false;
     }
   };
+
   const register = (): Promise<boolean> =>
     tried("registration", () =>
       agentRegisterService(client, {
@@ -55,6 +57,7 @@ export async function maintainRegistration(
     );
   const beat = (): Promise<boolean> =>
     tried("heartbeat", () => send(client, "PUT /v1/agent/check/pass/{id}", { id: checkId }));
+
   let isRegistered = await register();
   if (isRegistered) log("info", "registered Consul service", { service: id });
   while (!signal.aborted) {
@@ -64,5 +67,6 @@ export async function maintainRegistration(
     isRegistered = isRegistered && (await beat());
     if (!isRegistered) isRegistered = await register();
   }
+
   await tried("deregistration", () => agentDeregisterService(client, id));
 }

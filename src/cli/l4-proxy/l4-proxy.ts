@@ -99,6 +99,7 @@ export class L4Proxy {
           })
           .finally(() => this.#open.delete(client));
       });
+
       log("info", "Starting listener", { listener, bind_addr: hostPort(opened.address) });
       return opened;
     } catch (error) {
@@ -114,6 +115,7 @@ export class L4Proxy {
     const { net, log } = this.#deps;
     const identity = this.#identity.current;
     if (identity === undefined) return client.destroy();
+
     const secured = await net.accept(client, identity, handshakeTimeoutMs).catch((error: unknown) => {
       // Debug level: the agent's TCP checks connect without a handshake.
       log("debug", "mTLS handshake with a client failed", {
@@ -123,6 +125,7 @@ export class L4Proxy {
       client.destroy();
     });
     if (secured === undefined) return;
+
     const { connection, peer } = secured;
     const reach = (): Promise<Connection> => net.connect(service, { timeoutMs: connectTimeoutMs });
     if (isGatewayOf(this.#identity.trustDomain, peer.uri)) {
@@ -130,6 +133,7 @@ export class L4Proxy {
         this.#authorize({ ...peer, uri }, handshakeTimeoutMs);
       return relayTo(connection, reach, (server) => relayRequests(connection, server, mayCall));
     }
+
     try {
       if (!(await this.#authorize(peer, handshakeTimeoutMs))) return connection.destroy();
     } catch (error) {

@@ -24,6 +24,7 @@ export function proxyLog(o: {
 }): ProxyLog {
   return (level, message, fields = {}) => {
     if (levels.indexOf(level) < levels.indexOf(o.least)) return;
+
     const time = logTimeNow(o.clock);
     if (o.isJson) {
       return o.write(
@@ -36,6 +37,7 @@ export function proxyLog(o: {
         }),
       );
     }
+
     const facts = Object.entries(fields).map(([name, value]) => {
       const text = String(value);
       return `${name}=${/[\s"=]/u.test(text) || text === "" ? JSON.stringify(text) : text}`;

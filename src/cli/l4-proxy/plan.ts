@@ -78,18 +78,21 @@ export function planOfService(json: JsonRecord): {
 } {
   const service = toRegistration(json);
   if (service.Kind !== "connect-proxy") throw new DecodeError("service is not a valid connect proxy");
+
   const proxy = service.Proxy ?? toProxyConfig({});
   const settings = proxy.Config;
   const ms = (name: string, otherwise: number): number => Number(settings[name] ?? 0) || otherwise;
   const port = service.Port;
   const local = proxy.LocalServicePort;
   const found = proxy.Upstreams.map((one) => upstreamOf(one, service.Namespace));
+
   const inboundListener: L4PublicListener = {
     at: { host: service.Address || "0.0.0.0", port },
     service: { host: proxy.LocalServiceAddress || "127.0.0.1", port: local },
     connectTimeoutMs: ms("local_connect_timeout_ms", defaultTimeouts.serviceMs),
     handshakeTimeoutMs: ms("handshake_timeout_ms", defaultTimeouts.handshakeMs),
   };
+
   return {
     plan: {
       service: proxy.DestinationServiceName,

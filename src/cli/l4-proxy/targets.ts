@@ -61,6 +61,7 @@ function targetOf(
       : // A Connect-native service is its own destination.
         qualify(instance.Namespace, proxy.DestinationServiceName || instance.Service);
   const targetKey = targetKeyOf(localTargets, node.Datacenter);
+
   return {
     at: {
       host: instance.Address || node.Address,

@@ -95,12 +95,14 @@ export class Progress implements Disposable {
   #draw(): void {
     const width = this.#host.screenWidth();
     if (width === undefined || this.#doing === "") return;
+
     const atMs = this.#host.clock.monotonicMs();
     this.#dueMs = Math.max(this.#dueMs, atMs + everyMs);
     this.#samples.push({ atMs, done: this.#done });
     while (this.#samples.length > 2 && atMs - (this.#samples[1]?.atMs ?? atMs) >= rateMs) {
       this.#samples.shift();
     }
+
     const [first = { atMs, done: 0 }] = this.#samples;
     const line = renderProgress(
       {

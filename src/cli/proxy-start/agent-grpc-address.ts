@@ -38,6 +38,7 @@ export async function findAgentGrpcAddress(
   if (/^unix:\/\//iu.test(address)) {
     return { at: address.slice("unix://".length), isTls: hasAuthorities, hostName: "" };
   }
+
   const discovered = address === "" ? await discoverGrpcPort(client, hasAuthorities, err) : undefined;
   const isTls = discovered?.isTls ?? /^https:\/\//iu.test(address);
   const text =
@@ -48,6 +49,7 @@ export async function findAgentGrpcAddress(
   if (parts === undefined) {
     throw new CommandFailure(`Invalid Consul HTTP address: ${JSON.stringify(text)} is not HOST:PORT`);
   }
+
   // Resolves here because Envoy's own name resolution differs between systems.
   const [ip = ""] = await orFail(
     host.resolve(parts.host),

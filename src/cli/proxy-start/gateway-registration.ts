@@ -23,6 +23,7 @@ export function gatewayRegistration(options: GatewayOptions, network: HostNetwor
   const [lan, wan] = [serviceAddress(options.lan, network), serviceAddress(options.wan, network)];
   const tagged = Object.entries({ lan, wan }).filter(([, { Address }]) => Address !== "");
   const settings = bindSettings(options, { lan, wan }, network);
+
   // The gateway runs on the same host as its agent.
   const checked = { host: lan.Address === "" ? "127.0.0.1" : lan.Address, port: lan.Port };
   const check = {
@@ -31,6 +32,7 @@ export function gatewayRegistration(options: GatewayOptions, network: HostNetwor
     Interval: "10s",
     DeregisterCriticalServiceAfter: options.deregisterAfter,
   };
+
   return {
     Kind: options.kind,
     ID: options.id,

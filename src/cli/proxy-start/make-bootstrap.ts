@@ -32,6 +32,7 @@ export async function makeBootstrap(context: EnvoyContext, choice: ProxyChoice):
   const log = (text: string): void => {
     if (flags["enable-config-gen-logging"]) err(`[DEBUG] ${text}`);
   };
+
   const authorities = (await ownAuthorities(context)) ?? settings.tls.authorities?.join("") ?? "";
   const address = flags["grpc-addr"] || (host.env["CONSUL_GRPC_ADDR"] ?? "");
   const grpcListener = await findAgentGrpcAddress(
@@ -40,11 +41,14 @@ export async function makeBootstrap(context: EnvoyContext, choice: ProxyChoice):
   );
   const grpcAddress = typeof grpcListener.at === "string" ? grpcListener.at : hostPort(grpcListener.at);
   log(`the agent's gRPC listener is ${grpcAddress}, ${grpcListener.isTls ? "with" : "without"} TLS`);
+
   const trust = await agentTrust(context, grpcListener, { authorities, tls: settings.tls });
   if (!flags.bootstrap) await warnIfUnreachable(context, grpcListener);
   await warnWithoutToken(context, client);
+
   const proxy = await proxyFacts(client, { id, node: flags["node-name"] });
   log(`${id} is registered as a ${proxy.kind} named ${proxy.service}`);
+
   const facts: BootstrapArgs = {
     ...proxyIdentity(proxy, settings),
     proxyId: id,

@@ -124,6 +124,7 @@ export function recoveryFiles(plan: RecoveryPlan): { readonly peers: string; rea
 function checkSurvivors(survivors: PlanInput["reports"]): void {
   const [source] = survivors;
   if (source === undefined) refuse("A plan needs the data directory or report of at least one server.");
+
   const idsOf = ({ ID, Configuration }: DataReport): string[] => [ID, ...Configuration.map((one) => one.ID)];
   for (const one of survivors) {
     if (one.LastIndex === 0 || one.Configuration.length === 0) {
@@ -132,12 +133,14 @@ function checkSurvivors(survivors: PlanInput["reports"]): void {
     if (survivors.some((other) => other !== one && other.ID === one.ID)) {
       refuse(`The server ${one.ID} is given twice.`);
     }
+
     if (/[^!-~]/u.test(one.Address) || parseHostPort(one.Address) === undefined) {
       refuse(`The server ${one.ID} needs a valid RPC address: add -address=${one.ID}=HOST:PORT.`);
     }
     if (survivors.some((other) => other !== one && other.Address === one.Address)) {
       refuse(`Two survivors have the address ${one.Address}. Correct one with -address=ID=HOST:PORT.`);
     }
+
     const foreign = survivors.find((other) => areOtherClusters(other.ClusterID, one.ClusterID));
     if (foreign !== undefined) {
       refuse(
@@ -170,10 +173,12 @@ function confirmedLost(
   const isMember = ({ ID }: { readonly ID: string }): boolean => members.some((one) => one.ID === ID);
   const isCalled = ({ ID, Address }: RecoveryPlan["Lost"][number], name: string): boolean =>
     [ID, Address, ...catalog.flatMap((one) => (one.ID === ID ? [one.Name, one.Address] : []))].includes(name);
+
   const outsider = named.find((name) => !absent.some((one) => isCalled(one, name)));
   if (outsider !== undefined) {
     refuse(`-lost names ${outsider}, which is not an absent member of this cluster.`);
   }
+
   const lost = absent.filter((one) => named.some((name) => isCalled(one, name)));
   const forgotten = absent.filter((one) => isMember(one) && !lost.includes(one));
   if (forgotten.length > 0) {
@@ -182,6 +187,7 @@ function confirmedLost(
         `Add their reports. If their data is gone, confirm it with ${forgotten.map(({ Address }) => `-lost=${Address}`).join(" ")}`,
     );
   }
+
   return lost.map(({ ID, Address }) => ({ ID, Address })).toSorted((a, b) => (a.ID < b.ID ? -1 : 1));
 }
 

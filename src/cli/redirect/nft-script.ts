@@ -26,6 +26,7 @@ export function nftScript(given: Redirection): string | undefined {
     exceptOutboundNetworks.every(isNetwork) &&
     (dns.address === "" || (parseIp(dns.address) !== undefined && !dns.address.includes(":")));
   if (!isNumeric) return undefined;
+
   const except = (match: string, values: readonly string[]): readonly string[] =>
     values.map((value) => `${match} ${value.replace(":", "-")} return`);
   const networks = ["127.0.0.1", ...exceptOutboundNetworks.filter((network) => !network.includes(":"))];
@@ -36,10 +37,12 @@ export function nftScript(given: Redirection): string | undefined {
     ...except("tcp dport", exceptOutboundPorts),
     `meta l4proto tcp redirect to :${given.outboundPort}`,
   ];
+
   const prerouting = [
     ...except("tcp dport", exceptInboundPorts),
     `meta l4proto tcp redirect to :${given.inboundPort}`,
   ];
+
   // Deleting a table that does not exist is an error, so it is added first.
   const reset = [`add table ${table}`, `delete table ${table}`, `add table ${table}`];
   return [...reset, ...chain("output", output), ...chain("prerouting", prerouting), ""].join("\n");

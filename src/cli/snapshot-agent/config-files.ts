@@ -103,10 +103,12 @@ export function readLayers(
       warn(`${path} is skipped: ${found.reason}`);
       return [];
     }
+
     if (found.kind === "directory") {
       const names = isListed ? [] : found.names.filter((name) => /\.(?:json|hcl)$/iu.test(name)).sort();
       return names.flatMap((name) => read(`${path.replace(/\/$/u, "")}/${name}`, true));
     }
+
     let text: string;
     try {
       text = decodeTextFile(found.bytes());
@@ -115,6 +117,7 @@ export function readLayers(
     }
     return parseConfigFile({ name: path, format, text }).layers;
   };
+
   const layers = paths.flatMap((path) => read(path, false));
   if (paths.length > 0 && layers.length === 0) {
     throw configError(`no JSON or HCL file in ${paths.join(", ")} has a "snapshot_agent" object`);

@@ -49,10 +49,12 @@ export function buildConfig(
   const client = readSection(topKeys, { layers, flags, nested });
   const log = readSection(sections.log, { layers: below(layers, "log"), flags });
   const snapshot = readSection(sections.snapshot, { layers: below(layers, "snapshot"), flags });
+
   const level = parseLogLevel(log.level);
   if (level === undefined) {
     throw configError(`the log level ${JSON.stringify(log.level)} is not trace, debug, info, warn or error`);
   }
+
   const { interval } = snapshot;
   if (interval > 0 && interval < 1_000) throw configError("the interval must be 0, or at least 1s");
   if (snapshot.max_age > 0 && snapshot.max_age <= interval) {
@@ -61,6 +63,7 @@ export function buildConfig(
   if (interval > 0 && (snapshot.service === "" || snapshot.lock_key === "")) {
     throw configError("service and lock_key must not be empty");
   }
+
   const max_age = snapshot.max_age || (interval === 0 ? oneShotMaxAgeMs : 2 * interval + 5 * minuteMs);
   return {
     client,
@@ -153,6 +156,7 @@ function readDestinations(
   env: Environment,
 ): Pick<SnapshotAgentConfig, "destinations" | "warnings"> {
   const single = storageKinds.map((kind) => readDestination(kind, { layers: below(layers, kind), flags }));
+
   const lists = below(layers, "backup_destinations");
   assertKnown(lists, storageKinds);
   const listed = lists.flatMap(({ where, values }) =>
@@ -164,6 +168,7 @@ function readDestinations(
       );
     }),
   );
+
   const configured = single.filter(isConfigured);
   if (listed.length > 0 && configured[0] !== undefined) {
     throw configError(`backup_destinations cannot be combined with ${configured[0].kind} or its flags`);
@@ -171,9 +176,11 @@ function readDestinations(
   const remote = configured.filter(({ kind }) => kind !== "local_storage");
   const chosen = [listed, remote, single.slice(0, 1)].find((some) => some.length > 0) ?? [];
   const destinations = chosen.map((one) => checked(one, env));
+
   const identities = destinations.map(identityOf);
   const repeated = destinations.find((one, at) => identities.indexOf(identityOf(one)) < at);
   if (repeated !== undefined) throw configError(`backup_destinations lists ${labelOf(repeated)} twice`);
+
   const isLocalUnused = remote.length > 0 && remote.length < configured.length;
   const unused = `local_storage is unused beside ${remote[0]?.kind}; list both in backup_destinations`;
   return { destinations, warnings: isLocalUnused ? [unused] : [] };
@@ -201,9 +208,11 @@ function checked(destination: Destination, env: Environment): Destination {
   const need = (value: string, name: string): void => {
     if (value === "") throw new MissingSetting(`${destination.kind} needs ${name}`);
   };
+
   switch (destination.kind) {
     case "local_storage":
       return { ...destination, path: expandHome(destination.path || ".", env) };
+
     case "aws_storage":
       need(destination.s3_bucket, "s3_bucket");
       if (destination.access_key_id !== "") need(destination.secret_access_key, "secret_access_key");
@@ -217,6 +226,7 @@ function checked(destination: Destination, env: Environment): Destination {
         throw configError('an S3 key must not have the segment "." or ".."');
       }
       return { ...destination, s3_key_prefix: destination.s3_key_prefix.replaceAll(/^\/+|\/+$/gu, "") };
+
     case "azure_blob_storage":
       need(destination.account_name, "account_name");
       need(destination.container_name, "container_name");
@@ -225,9 +235,11 @@ function checked(destination: Destination, env: Environment): Destination {
         need(destination.tenant_id, "tenant_id");
       }
       return destination;
+
     case "google_storage":
       need(destination.bucket, "bucket");
       return destination;
+
     default:
       return unreachable(destination);
   }

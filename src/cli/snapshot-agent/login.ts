@@ -63,6 +63,7 @@ export class Login {
         headers: { ...request.headers, "X-Consul-Token": token },
       });
       if (reply.status !== 403 && reply.status !== 500) return reply;
+
       const body = await readAll(reply.body);
       const refusal = {
         status: reply.status,
@@ -71,10 +72,12 @@ export class Login {
       };
       const isOver = stop.aborted || request.signal?.aborted === true;
       if (isOver || !hasCode(new TextDecoder().decode(body), codes.aclNotFound)) return refusal;
+
       if (host.clock.monotonicMs() - atMs < replicationMs) {
         await pause(host.clock, replicationRetryMs, stop);
         continue;
       }
+
       if (this.#grant === granting) this.#grant = undefined;
       if (isRenewed) return refusal;
       isRenewed = true;

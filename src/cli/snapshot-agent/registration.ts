@@ -94,6 +94,7 @@ export class Registration {
       this.#isRegistered = true;
       this.#hasSavingCheck = false;
     }
+
     const state = this.#saving?.();
     if (state === undefined) {
       if (this.#hasSavingCheck) {
@@ -102,6 +103,7 @@ export class Registration {
       this.#hasSavingCheck = false;
       return;
     }
+
     const check = {
       ID: savingId,
       ServiceID: this.#id,
@@ -111,6 +113,7 @@ export class Registration {
     };
     if (!this.#hasSavingCheck) await this.#send({ ...apiRoute("PUT /v1/agent/check/register"), json: check });
     this.#hasSavingCheck = true;
+
     await this.#send({
       ...apiRoute("PUT /v1/agent/check/update/{id}", { id: savingId }),
       json: { Status: state.status, Output: state.output },

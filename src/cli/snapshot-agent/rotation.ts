@@ -31,16 +31,20 @@ export class Rotation {
     const [deleted, failures]: [string[], string[]] = [[], []];
     const spared = new Map<string, string[]>();
     if (this.#retain === 0 || staticName !== "") return { deleted, spared, failures };
+
     const spare = (name: string, reason: string): void =>
       void spared.set(reason, [...(spared.get(reason) ?? []), name]);
+
     const newest = backupName(id);
     const names = [...new Set(await store.list("consul-"))].filter(isBackupName).sort();
     this.#origins = new Map([...this.#origins].filter(([name]) => names.includes(name))).set(newest, origin);
     // If these counted, a clock that was set back would make each backup delete the one before it.
     for (const name of names.filter((one) => one > newest)) spare(name, "their time is ahead of this clock");
+
     const older = new Set(names.filter((name) => name < newest));
     const surplus = (): readonly string[] =>
       [...older].slice(0, Math.max(0, older.size - (this.#retain - 1)));
+
     let isShared = false;
     const inspect = async (some: readonly string[]): Promise<void> => {
       for (const name of some) {
@@ -52,6 +56,7 @@ export class Rotation {
           older.delete(name);
           continue;
         }
+
         const reason = unrelatedReason(found, origin);
         if (reason === undefined) continue;
         spare(name, reason);
@@ -59,9 +64,11 @@ export class Rotation {
         isShared = true;
       }
     };
+
     await inspect(surplus());
     // In a shared destination, the newer backups may be another cluster's too.
     if (isShared) await inspect([...older]);
+
     for (const name of surplus()) {
       // A hold on one object must not stop the rotation of the others.
       const failure = await attempt(store.remove(name));

@@ -169,6 +169,7 @@ function fakeFiles({ files, modes, folders }: FakeDisk): CliHost["files"] {
   };
   const appended = (path: string, text: string): Uint8Array =>
     toBytes(decoder.decode(files.get(path)) + text);
+
   return {
     read,
     append: async (path, text) => {
@@ -215,6 +216,7 @@ function fakeTransports(
       log.opened.push(
         endpoint.kind === "unix" ? `unix://${endpoint.path}` : `${scheme}://${endpoint.authority}`,
       );
+
       return {
         send: async (request: HttpRequest) => {
           const { body } = request;
@@ -231,6 +233,7 @@ function fakeTransports(
             body: decoder.decode(bytes),
           };
           log.sent.push(sent);
+
           // Other paths belong to a proxy's admin API.
           if (sent.target.startsWith("/v1/")) checkRequest(sent.method, sent.target);
           if (world.respond === undefined) {
@@ -240,6 +243,7 @@ function fakeTransports(
               cause: undefined,
             });
           }
+
           const reply = await orAborted(Promise.resolve(world.respond(sent)), request.signal);
           return {
             status: reply.status ?? 200,
@@ -335,6 +339,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
   const modes = new Map<string, number>();
   const interrupts = new Set<(signal: InterruptSignal) => void>();
   world.interrupt?.addEventListener("abort", () => interrupts.forEach((fn) => fn("SIGINT")));
+
   const host: CliHost = {
     programName: "proconsul",
     programPath: "/usr/bin/proconsul",
@@ -383,6 +388,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     loadClusterSetup: world.loadClusterSetup ?? (() => Promise.reject(new Error("no cluster setup"))),
     loadSnapshotTools: async () => must(world.snapshotTools, "this world has snapshot tools"),
   };
+
   const exit = await runCli(argv, host);
   await checkExitCode(argv, exit);
   return { exit, became, stdout: stdout.text(), stderr: stderr.text(), ...log, files, modes };

@@ -107,6 +107,7 @@ Binding rules determine the permissions of its logins.`,
       }
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const config = await givenConfig(host, flags, "Error parsing JSON configuration file");
     const method = {
@@ -123,6 +124,7 @@ Binding rules determine the permissions of its logins.`,
           ? await kubernetesConfig(host, flags, { all: true })
           : config,
     };
+
     const made = aclCreate(client, aclAuthMethods, method);
     printRow(
       context,
@@ -192,12 +194,14 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
       throw new CommandFailure("Cannot update an auth method without specifying the -name parameter");
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const present = await orFail(
       aclFind(client, aclAuthMethods, { key: name }),
       (reason) => `Error when retrieving current auth method: ${reason}`,
     );
     if (present === undefined) throw new CommandFailure(`Auth method not found with name ${quoteGo(name)}`);
+
     const config = await givenConfig(host, flags, "Error parsing JSON for auth method config");
     const replaces = flags["no-merge"];
     const kubernetes =
@@ -212,6 +216,7 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
       MaxTokenTTL: ttlText(flags["max-token-ttl"]),
       ...namespaceRules(flags),
     };
+
     const row = replaces
       ? { Name: present.Name, Type: present.Type, ...given, Config: config ?? kubernetes }
       : {
@@ -219,6 +224,7 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
           ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== "")),
           Config: config ?? { ...present.Config, ...kubernetes },
         };
+
     const updated = aclUpdate(client, aclAuthMethods, { key: name, row });
     const method = await orFail(
       updated,

@@ -101,6 +101,7 @@ a policy or a templated policy.`,
       }
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const rule = {
       AuthMethod: flags.method,
@@ -110,6 +111,7 @@ a policy or a templated policy.`,
       BindName: flags["bind-name"],
       BindVars: givenVariables(flags),
     };
+
     const made = aclCreate(client, aclBindingRules, rule);
     printRow(
       context,
@@ -195,6 +197,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
       throw new CommandFailure("Cannot update a binding rule without specifying the -id parameter");
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const key = await keyOf(client, flags.id);
     const present = await orFail(
@@ -202,6 +205,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
       (reason) => `Error when retrieving current binding rule: ${reason}`,
     );
     if (present === undefined) throw new CommandFailure(`Binding rule not found with ID ${quoteGo(key)}`);
+
     const given = {
       Description: flags.description,
       BindType: flags["bind-type"] ?? "service",
@@ -217,6 +221,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
         if (value === "") throw new CommandFailure(`Missing required '-${name}' flag`, { helpTo: "stderr" });
       }
     }
+
     const BindType = (flags["bind-type"] ?? "") === "" ? present.BindType : given.BindType;
     const BindName = given.BindName === "" ? present.BindName : given.BindName;
     // Variables belong to their template.
@@ -231,6 +236,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
           BindVars: given.BindVars ?? (keepsVariables ? present.BindVars : undefined),
           Selector: flags.selector ?? present.Selector,
         };
+
     const updated = aclUpdate(client, aclBindingRules, { key, row });
     const rule = await orFail(updated, (reason) => `Error updating binding rule ${quoteGo(key)}: ${reason}`);
     printRow(context, fullFormat, rule);

@@ -178,6 +178,7 @@ With -no-merge, omitted fields are cleared.`,
     const { id, name = "" } = flags;
     if (id === "" && name === "") throw new CommandFailure("Must specify either the -id or -name parameters");
     checkFormat(flags);
+
     const client = await connect(context);
     const key = await idOf(client, { id, name });
     const Rules = await loadTextSource(host, flags.rules ?? "", "Error loading data source: ");
@@ -188,6 +189,7 @@ With -no-merge, omitted fields are cleared.`,
           aclRead(client, aclPolicies, { key }),
           (reason) => `Error reading policy ${quoteGo(key)}: ${reason}`,
         );
+
     const row = {
       ID: key,
       Name: flags.name ?? present?.Name ?? "",
@@ -195,6 +197,7 @@ With -no-merge, omitted fields are cleared.`,
       Datacenters: datacenters.length > 0 ? datacenters : present?.Datacenters,
       Rules: flags.rules === undefined ? (present?.Rules ?? "") : Rules,
     };
+
     const updated = aclUpdate(client, aclPolicies, { key, row });
     printRow(
       context,

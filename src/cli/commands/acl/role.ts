@@ -74,6 +74,7 @@ It requires at least one policy, identity or templated policy.`,
   run: async (context) => {
     const { flags } = context;
     if (flags.name === "") throw new CommandFailure("Missing require '-name' flag", { helpTo: "stderr" });
+
     const given = [
       flags["policy-name"],
       flags["policy-id"],
@@ -87,6 +88,7 @@ It requires at least one policy, identity or templated policy.`,
       );
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const role = {
       Name: flags.name,
@@ -99,6 +101,7 @@ It requires at least one policy, identity or templated policy.`,
       NodeIdentities: nodeIdentities(flags["node-identity"]),
       TemplatedPolicies,
     };
+
     const made = aclCreate(client, aclRoles, role);
     printRow(context, fullFormat, await orFail(made, (reason) => `Failed to create new role: ${reason}`));
     return 0;
@@ -172,15 +175,18 @@ With -no-merge, omitted fields are cleared.`,
       throw new CommandFailure("Cannot update a role without specifying the -id parameter");
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const key = await keyOf(client, flags.id);
     const services = serviceIdentities(flags["service-identity"]);
     const nodes = nodeIdentities(flags["node-identity"]);
+
     const present = await orFail(
       aclFind(client, aclRoles, { key }),
       (reason) => `Error when retrieving current role: ${reason}`,
     );
     if (present === undefined) throw new CommandFailure(`Role not found with ID ${quoteGo(key)}`);
+
     const links = await resolveLinks(client, "policy", {
       names: flags["policy-name"],
       ids: flags["policy-id"],
@@ -190,6 +196,7 @@ With -no-merge, omitted fields are cleared.`,
       context,
       flags["no-merge"] ? [] : present.TemplatedPolicies,
     );
+
     const row = flags["no-merge"]
       ? {
           ID: key,
@@ -209,6 +216,7 @@ With -no-merge, omitted fields are cleared.`,
           NodeIdentities: withNodes(present.NodeIdentities, nodes),
           TemplatedPolicies,
         };
+
     const updated = aclUpdate(client, aclRoles, { key, row });
     printRow(
       context,

@@ -64,16 +64,19 @@ TYPE selects what the agent uses the token for:
     if (rest.length > 0) {
       throw new CommandFailure(`Error! Too many arguments: expected 2 got ${context.args.length}`);
     }
+
     const token = await loadToken(context.host, text, "Error! ");
     if (token === "" && text !== "") {
       context.err(`Warning: ${sourceName(text)} is empty: the token is cleared`);
     }
     if (!isUse(type)) throw new CommandFailure("Unknown token type");
+
     const settings = await clientSettings(context);
     const client = clientOf(context, settings);
     const set = setAgentToken(client, type, token);
     await orFail(set, (reason) => `Failed to set ACL token ${quoteGo(type)}: ${reason}`);
     context.out(`ACL token ${quoteGo(type)} set successfully`);
+
     if (token === "" || type === "recovery") return 0;
     const { tokenFile: _, ...others } = settings;
     if (!(await isUnknown(clientOf(context, { ...others, token })))) {
@@ -82,6 +85,7 @@ TYPE selects what the agent uses the token for:
       if (point !== undefined) context.err(context.inline(`Warning: ${point.Fact}. Run ${point.Remedy}.`));
       return 0;
     }
+
     if (await isAccessor(client, token)) {
       context.err("Warning: this is the AccessorID of a token. The agent needs the SecretID.");
     }

@@ -104,12 +104,14 @@ Policies, roles and identities replace the existing ones; the "append" flags add
       deprecated: "Use the -accessor-id parameter to specify token by Accessor ID",
     });
     checkFormat(given);
+
     const client = await connect(context);
     const key = await resolveAccessor(client, typed, "Error determining token ID");
     const present = await orFail(
       aclRead(client, aclTokens, { key }),
       (reason) => `Error when retrieving current token: ${reason}`,
     );
+
     const services = identityChange(given, "service");
     const nodes = identityChange(given, "node");
     for (const [kind, singular] of [
@@ -121,6 +123,7 @@ Policies, roles and identities replace the existing ones; the "append" flags add
         `merge-${kind} is deprecated. Use \`append-${singular}-name\` or \`append-${singular}-id\` instead.`,
       );
     }
+
     const row: AclRequest<AclToken> = {
       ...present,
       Name: given.name === "" ? present.Name : given.name,
@@ -137,6 +140,7 @@ Policies, roles and identities replace the existing ones; the "append" flags add
         nodeIdentities(nodes?.texts ?? []),
       ),
     };
+
     const updated = aclUpdate(client, aclTokens, { key, row });
     printRow(
       context,

@@ -94,6 +94,7 @@ It requires at least one policy, role, identity or templated policy.`,
       );
     }
     checkFormat(flags);
+
     const client = await connect(context);
     const ttlNs = flags["expires-ttl"];
     const token = {
@@ -112,6 +113,7 @@ It requires at least one policy, role, identity or templated policy.`,
       }),
       Roles: await resolveLinks(client, "role", { names: flags["role-name"], ids: flags["role-id"] }),
     };
+
     const made = aclCreate(client, aclTokens, token);
     printRow(context, tokenFormat, await orFail(made, (reason) => `Failed to create new token: ${reason}`));
     return 0;
@@ -155,6 +157,7 @@ export const tokenReadCommand = defineCommand({
     const { flags } = context;
     checkFormat(flags);
     const options = staleOption(flags);
+
     if (flags.self) {
       if (flags.expanded) {
         throw new CommandFailure(
@@ -165,12 +168,14 @@ export const tokenReadCommand = defineCommand({
       printRow(context, tokenFormat, await orFail(self, (reason) => `Error reading token: ${reason}`));
       return 0;
     }
+
     const typed = typedAccessor(context, {
       missing: "Must specify the -accessor-id parameter",
       deprecated: "Use the -accessor-id parameter to specify token by Accessor ID",
     });
     const client = await connect(context);
     const key = await resolveAccessor(client, typed, "Error determining token ID");
+
     const explain = (reason: string): string => `Error reading token ${quoteGo(key)}: ${reason}`;
     if (flags.expanded) {
       printRow(context, expandedTokenFormat, await orFail(aclExpandedToken(client, key, options), explain));

@@ -54,6 +54,7 @@ export const catalogNodesCommand = defineCommand({
     const isJson = isJsonWanted(context.flags);
     const { flags, host } = context;
     takeArgument(context.args, "none");
+
     const client = await connectForList(context);
     const problem = "Could not process filter argument: ";
     const source = await loadDataSource(host, flags.filter, problem);
@@ -63,6 +64,7 @@ export const catalogNodesCommand = defineCommand({
       filter: textOfSource(flags.filter, source, problem),
       ...staleOption(flags),
     };
+
     const nodes =
       flags.service === ""
         ? await orFail(catalogNodes(client, options), (reason) => `Error listing nodes: ${reason}`)
@@ -70,6 +72,7 @@ export const catalogNodesCommand = defineCommand({
             catalogServiceNodes(client, flags.service, options),
             (reason) => `Error listing nodes for service: ${reason}`,
           );
+
     if (isJson) {
       printJson(
         context,
@@ -84,6 +87,7 @@ export const catalogNodesCommand = defineCommand({
       );
       return 0;
     }
+
     if (nodes.length === 0) {
       context.err("No nodes match the given query - try expanding your search.");
       return 0;

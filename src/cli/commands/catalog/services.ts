@@ -31,6 +31,7 @@ export const catalogServicesCommand = defineCommand({
     const isJson = isJsonWanted(context.flags);
     const { flags } = context;
     takeArgument(context.args, "none");
+
     const client = await connectForList(context);
     const options = { nodeMeta: flags["node-meta"], ...staleOption(flags) };
     const services =
@@ -42,6 +43,7 @@ export const catalogServicesCommand = defineCommand({
           );
     const names = [...(services?.keys() ?? [])].sort();
     const tagsOf = (name: string): readonly string[] => [...(services?.get(name) ?? [])].sort();
+
     if (isJson) {
       printJson(
         context,
@@ -49,6 +51,7 @@ export const catalogServicesCommand = defineCommand({
       );
       return 0;
     }
+
     if (names.length === 0) {
       context.err("No services match the given query - try expanding your search.");
       return 0;

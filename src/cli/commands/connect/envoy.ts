@@ -81,6 +81,7 @@ function checkFlags(given: EnvoyContext["flags"]): void {
       "Must provide a CA (-prometheus-ca-file or -prometheus-ca-path) as well as -prometheus-cert-file and -prometheus-key-file to enable TLS for prometheus metrics",
     ],
   ];
+
   const problem = problems.find(([is]) => is)?.[1];
   if (problem !== undefined) throw new CommandFailure(problem);
 }
@@ -119,6 +120,7 @@ async function register(
     },
     host.network,
   );
+
   await orFail(
     agentRegisterService(client, service),
     (reason) => `Error registering service ${JSON.stringify(name)}: ${reason}`,

@@ -103,17 +103,20 @@ allows the gateway to connect to it.
     }
     const gateway = nameIn(source, "ingress gateway name");
     if (port === 0) throw new CommandFailure("A port must be provided via the -port flag.");
+
     const client = await connect(context);
     const entry = await orFail(
       gatewayEntry(client, gateway),
       (reason) => `Error fetching existing ingress gateway configuration: ${reason}`,
     );
+
     const before = toList(entry["Listeners"] ?? []).map((one) => toRecord(one));
     const exposure = { gateway, service, port, protocol, hosts: flags.host };
     const { listeners, wasThere } = withService(before, exposure);
     if (wasThere) {
       out(`Updating service definition for ${JSON.stringify(destination)} on listener with port ${port}`);
     }
+
     const seen = toGateway(entry).ModifyIndex;
     const isWritten = await orFail(
       writeEntry(client, { ...entry, Listeners: listeners }, seen),
@@ -125,6 +128,7 @@ allows the gateway to connect to it.
       );
     }
     out(`Successfully updated config entry for ingress service ${JSON.stringify(gateway)}`);
+
     const pairLabel = `${JSON.stringify(source)} -> ${JSON.stringify(destination)}`;
     const names = { source: gateway, destination: service };
     const old = await orFail(
@@ -135,6 +139,7 @@ allows the gateway to connect to it.
       out(`Intention already exists for ${pairLabel}`);
       return 0;
     }
+
     await orFail(
       replaceIntention(client, names, { Action: "allow" }),
       (reason) => `Error upserting intention: ${reason}`,

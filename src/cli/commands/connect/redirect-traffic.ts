@@ -54,6 +54,7 @@ With nft, it replaces the table "ip consul_tproxy" in one step. It does not remo
       flags["proxy-inbound-port"],
       flags["proxy-outbound-port"],
     ];
+
     if (flags["proxy-uid"] === "") throw new CommandFailure("==> -proxy-uid is required");
     if (id === "" && inboundPort === 0) {
       throw new CommandFailure("==> either -proxy-id or -proxy-inbound-port are required");
@@ -63,6 +64,7 @@ With nft, it replaces the table "ip consul_tproxy" in one step. It does not remo
         "==> -proxy-inbound-port or -proxy-outbound-port cannot be provided together with -proxy-id: the ports are read from the proxy's registration",
       );
     }
+
     const ports =
       id === ""
         ? { inboundPort, outboundPort, exceptInboundPorts: [] }
@@ -79,6 +81,7 @@ With nft, it replaces the table "ip consul_tproxy" in one step. It does not remo
       exceptOutboundNetworks: flags["exclude-outbound-cidr"],
       exceptUsers: flags["exclude-uid"],
     };
+
     const inside = flags.netns === "" ? [] : ["nsenter", `--net=${flags.netns}`, "--"];
     await install(context, redirection, inside);
     out("    Successfully applied traffic redirection rules");

@@ -42,11 +42,13 @@ Requires Proconsul servers.`,
         `Too many arguments (expected 0, got ${context.args.length})\nSelect a service with -service=NAME.`,
       );
     }
+
     const selector = { service, node, serviceId, check, limit: Number(limit) };
     const reading = healthHistory(await connectForList(context), selector, staleOption(context.flags));
     const { transitions, total, isRecording } = (
       await orFail(reading, (reason) => `Error reading the health history: ${reason}`)
     ).value;
+
     if (!isRecording) context.err("No history is recorded until all servers run a current Proconsul.");
     if (isJson) {
       printJson(
@@ -65,6 +67,7 @@ Requires Proconsul servers.`,
         ...transitions.map((one) => [...cells(one), outputSummary(one.Output)]),
       ]);
     }
+
     if (total > transitions.length) {
       context.err(`Showing ${transitions.length} of ${total} changes. Use -limit for more.`);
     }

@@ -37,6 +37,7 @@ Requires Proconsul servers.`,
     if (percent !== undefined && isJson) {
       throw new CommandFailure("Cannot specify -format=json with -percent");
     }
+
     const client = await connect(context);
     if (percent !== undefined) {
       await orFail(
@@ -50,6 +51,7 @@ Requires Proconsul servers.`,
       );
       return 0;
     }
+
     const reading = healthFloors(client, service, staleOption(context.flags));
     const { value } = await orFail(reading, (reason) => `Error reading the shares: ${reason}`);
     if (isJson) printJson(context, value);

@@ -141,6 +141,7 @@ async function readInstances(
     context.host,
     async ({ progress, stop }) => {
       progress.begin("Reading", "instances");
+
       const instances: Instance[] = [];
       let after: string | undefined;
       do {
@@ -153,6 +154,7 @@ async function readInstances(
         progress.add(page.value.length, page.total);
         after = page.next;
       } while (after !== undefined);
+
       return instances;
     },
     () => "no instance was listed",

@@ -153,6 +153,7 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
     if (!flags.file && args.length !== 2) {
       throw new CommandFailure("Error: Must specify two arguments: source and destination");
     }
+
     const given = (): JsonRecord => ({
       ...namesIn("Source", source),
       ...namesIn("Destination", destination),
@@ -169,6 +170,7 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
         wanted.map(({ body }) => memberText(body, "DestinationNS")),
       );
     }
+
     const client = await connect(context);
     for (const one of wanted) {
       if (flags.replace && (await replace(client, one))) continue;

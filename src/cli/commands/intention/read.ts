@@ -98,6 +98,7 @@ export const intentionGetCommand = defineCommand({
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     const intentionRef = parseIntentionArgs(context.args);
+
     const client = await connect(context);
     const found = await orFail(
       readIntention(client, intentionRef),
@@ -110,10 +111,12 @@ export const intentionGetCommand = defineCommand({
           : `source ${JSON.stringify(intentionRef.source)} and destination ${JSON.stringify(intentionRef.destination)}`;
       throw new CommandFailure(`Intention not found with ${which}`);
     }
+
     if (isJson) {
       printJson(context, intentionJson(found));
       return 0;
     }
+
     context.table(details(found));
     if (found.permissions.length > 0) {
       context.out(`Permissions:\n${JSON.stringify(found.permissions, null, 2)}`);

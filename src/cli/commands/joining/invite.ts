@@ -75,6 +75,7 @@ async function invite(context: Context, client: HttpClient): Promise<void> {
     ephemeral: flags.ephemeral,
     ttl: ttl === undefined ? undefined : `${ttl}ns`,
   });
+
   const words = [
     ...(server ? ["-server"] : []),
     ...(address.length > 0 ? address : issued.Addresses).map((one) => `-address=${shellWord(one)}`),
@@ -82,6 +83,7 @@ async function invite(context: Context, client: HttpClient): Promise<void> {
     shellWord(issued.Invitation),
   ];
   const Command = `${host.programName} cluster join ${words.join(" ")}`;
+
   if (isJson) return printJson(context, { Changed: true, ...withTimeText(issued), Command });
   const [machines, where] =
     issued.Uses === 1 ? [`one ${issued.Role}`, "the"] : [`${issued.Uses} ${issued.Role}s`, "each"];

@@ -45,6 +45,7 @@ matches "food" and "foo/bar".`,
     }
     if (modifyIndex !== 0n && !cas) throw new CommandFailure("Cannot specify -modify-index without -cas!");
     if (recurse && cas) throw new CommandFailure("Cannot specify both -cas and -recurse!");
+
     const client = await connect(context);
     const deletion: KvDeletion = recurse
       ? { kind: "tree", prefix: key }
@@ -60,6 +61,7 @@ matches "food" and "foo/bar".`,
     );
     if (cas && !done) throw new CommandFailure(`Error! Did not delete key ${key}: CAS failed`);
     context.out(recurse ? `Success! Deleted keys with prefix: ${key}` : `Success! Deleted key: ${key}`);
+
     const folder = key.replace(/\/?\*?$/u, "/");
     if (!recurse && context.host.stderr.isTerminal === true && (await hasKeys(client, folder))) {
       context.err(

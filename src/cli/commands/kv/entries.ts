@@ -67,6 +67,7 @@ function readMembers(
     if (unknown !== undefined && !("value" in record)) {
       throw new DecodeError(`no "value", but ${quoteGo(unknown)}`);
     }
+
     const flags = toFlags(record["flags"] ?? 0);
     const expiresAtMs = toExpiry(textField(record, "expiresat"));
     const [key, value, namespace] = ["key", "value", "namespace"].map((name) => textField(record, name));

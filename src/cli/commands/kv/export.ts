@@ -37,6 +37,7 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
   run: async (context) => {
     isJsonWanted(context.flags);
     const prefix = takeArgument(context.args, "at-most-one").replace(/^\//u, "");
+
     const client = await connectForList(context, { isBackup: true });
     const { found: pairs } = await longWork(
       context.host,
@@ -55,12 +56,14 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
       },
       () => "no key was exported",
     );
+
     const kept = describeWithheld(countWithheld(pairs.map(({ Item }) => Item)));
     if (kept !== "") {
       context.err(
         `Note: the export has ${kept}. The "kv import" of Consul or Proconsul 0.3 makes such items ready.`,
       );
     }
+
     const omitted = await countOmitted(client, prefix, pairs).then(
       describeWithheld,
       (error: unknown) => `any delayed items and dead letters (failed to count them: ${messageOf(error)})`,
@@ -70,6 +73,7 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
         `Warning: this agent cannot export the state of ${omitted}. An import makes such items ready.`,
       );
     }
+
     context.out(pairs.length === 0 ? "[]" : `[\n${pairs.map(renderEntry).join(",\n")}\n]`);
     return 0;
   },

@@ -102,6 +102,7 @@ async function readMany(context: Context, client: HttpClient, prefix: string): P
       });
       return orFail(reading, (reason) => `Error querying Consul agent: ${reason}`);
     });
+
   if (recurse) {
     (isJson ? printPairsJson : writePairs)(
       context,
@@ -109,6 +110,7 @@ async function readMany(context: Context, client: HttpClient, prefix: string): P
     );
     return 0;
   }
+
   const readKeys = range === undefined ? kvKeys : kvRangeKeys;
   const keys = await download((options) => readKeys(client, prefix, { ...options, separator }));
   if (isJson) printJson(context, keys);

@@ -52,6 +52,7 @@ nothing is imported without -as-ready.`,
         `Cannot unmarshal data: DATA is not JSON. To import a file, write @${escapeInline(source)}`,
       );
     }
+
     const data = await loadDataSource(host, source, "Error! ");
     const given = parseKvEntries(textOfSource(source, data, "Error! "), { source, prefix: flags.prefix });
     const wallMs = (): number => host.clock.wallMs();
@@ -60,12 +61,14 @@ nothing is imported without -as-ready.`,
       if (!isLive) context.err(`Skipped ${escapeInline(key)}: its TTL has passed`);
       return isLive;
     });
+
     const client = await connect(context);
     const entries = await admitItems(context, client, { entries: live, asReady: flags["as-ready"] });
     let writtenCount = 0;
     const count = entries.length;
     // On a terminal, a line for each key would bury the progress.
     const listsKeys = host.stdout.isTerminal !== true || count <= listedKeysMax;
+
     await longWork(
       host,
       async ({ progress, stop }) => {
@@ -91,6 +94,7 @@ nothing is imported without -as-ready.`,
       // The outcome of the in-flight request is unknown.
       () => `${writtenCount} of ${count} keys are written, and perhaps some of the next ones`,
     );
+
     if (!listsKeys) context.out(`Imported ${count.toLocaleString("en-US")} keys`);
     const last = entries.findLast(({ expiresAtMs }) => expiresAtMs !== undefined);
     if (last !== undefined && (await isTtlIgnored(client, last.key))) {

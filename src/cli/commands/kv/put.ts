@@ -98,6 +98,7 @@ the value is empty.`,
     if (args.length > 2) {
       throw new CommandFailure(`Error! Too many arguments (expected 1 or 2, got ${args.length})`);
     }
+
     let value = await loadDataSource(host, data, "Error! ");
     if (values.base64) {
       const decoded = fromBase64(textOfSource(data, value, "Error! "));
@@ -107,12 +108,14 @@ the value is empty.`,
       }
       value = decoded.bytes;
     }
+
     if ((values.acquire || values.release) && values.session === "") {
       throw new CommandFailure("Error! Missing -session (required with -acquire and -release)");
     }
     const ttlMs = values.ttl === undefined ? undefined : Number(values.ttl) / millisecondNs;
     if (ttlMs !== undefined && ttlMs < 1) throw new CommandFailure("Error! -ttl must be at least 1ms");
     const wanted = condition(values);
+
     const client = await connect(context);
     const done = await orFail(
       kvPut(client, { key, value, flags: values.flags, ttlMs, condition: wanted }),
@@ -124,6 +127,7 @@ the value is empty.`,
     const refused = done ? undefined : refusal(key, wanted);
     if (refused !== undefined) throw new CommandFailure(refused);
     context.out(`Success! ${successes[wanted.kind]}: ${key}`);
+
     // Only a warning: Consul stores such a value too.
     const hint = optionHint(flags, data);
     if (hint !== undefined) context.err(`Warning: the value looks like an option.\n${hint}`);
@@ -132,6 +136,7 @@ the value is empty.`,
         `Hint: "=" is part of this key, and its value is empty. To set a value: ${host.programName} kv put KEY VALUE`,
       );
     }
+
     const warning = ttlMs === undefined ? undefined : await ttlWarning(client, key);
     if (warning !== undefined) context.err(`Warning: ${warning}`);
     return 0;

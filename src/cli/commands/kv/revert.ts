@@ -118,6 +118,7 @@ async function restoreKey(
     if (version.status !== 400 || ExpiresAt !== undefined) throw version;
     return kvRevert(client, { key, version: LastVersion, cas: 0 });
   }
+
   const ttlMs = ExpiresAt === undefined ? undefined : ExpiresAt - host.clock.wallMs();
   const item = parseWithheldItem(Item, key);
   if (item !== undefined) {
@@ -134,12 +135,14 @@ async function restoreKey(
     if (refusal !== undefined && !hasCode(refusal, codes.staleIndex)) return refusal;
     return refusal === undefined;
   }
+
   // Only the server knows the mark of a counter, but its revert cannot set a TTL.
   if (ttlMs === undefined && version.Value.length > 0 && parseCounter(version.Value) !== undefined) {
     const reverted = await orRefusal(kvRevert(client, { key, version: LastVersion, cas: 0 }));
     if (!(reverted instanceof StatusError)) return reverted;
     if (!hasCode(reverted.body, codes.unknownVersion)) throw reverted;
   }
+
   const condition = { kind: "cas", modifyIndex: 0n } as const;
   return kvPut(client, { key, value: version.Value, flags: version.Flags, ttlMs, condition });
 }
@@ -153,17 +156,20 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
     const others = all.length === 0 ? "" : ", except keys that expired or that a session held";
     throw new CommandFailure(`Error! No deleted keys with prefix: ${prefix}${others}`);
   }
+
   let latest = 0;
   for (const { Version } of wanted) latest = Math.max(latest, Version);
   for (const key of all) {
     const exemption = key.Version === latest ? exemptionOf(key, nowMs) : undefined;
     if (exemption !== undefined) context.err(`Skipped ${context.inline(key.Key)}: ${exemption}`);
   }
+
   const keys = wanted.filter(({ Version }) => Version === latest);
   warnOfItems(
     context,
     keys.flatMap(({ Key, Item }) => (Item === undefined ? Key : [])),
   );
+
   // Reads all values first: in a full history, the writes would displace the versions that are still needed.
   const restorable = await inBatches({ host, doing: "Reading the deleted values" }, keys, async (key) => ({
     key,
@@ -172,6 +178,7 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
   const results = await inBatches({ host, doing: "Restoring" }, restorable, (one) =>
     orRefusal(restoreKey(context, client, one)),
   );
+
   for (const [at, { Key }] of keys.entries()) {
     const result = results[at];
     const refusal = result instanceof StatusError ? result.message : result;

@@ -35,6 +35,7 @@ export async function readFolder(
 ): Promise<ReadonlyMap<string, Uint8Array>> {
   const root = await files.resolve(folder);
   if (root.kind !== "directory") throw new FileError(`${escapeInline(folder)} is not a directory`);
+
   const inside = root.path.replace(/\/?$/u, "/");
   const found = new Map<string, Uint8Array>();
   let totalBytes = 0;
@@ -43,6 +44,7 @@ export async function readFolder(
     const readVersion = async (): Promise<string | undefined> =>
       names.includes(volumeLink) ? (await files.resolve(inside + prefix + volumeLink)).path : undefined;
     const version = await readVersion();
+
     for (const name of names) {
       if (version !== undefined && name.startsWith("..")) continue;
       const path = prefix + name;
@@ -51,16 +53,19 @@ export async function readFolder(
       if (/[\p{Cc}\ufffd]/u.test(name)) {
         throw refusal("cannot be a key: its name has a control character or is not UTF-8");
       }
+
       const target = await files.resolve(inside + path);
       if (target.kind === "directory" && skips(`${path}/`)) continue;
       if (ancestors.includes(target.path)) throw refusal("is a link to a directory that contains it");
       if (!target.path.startsWith(inside)) throw refusal("is a link that leaves the directory");
       if (target.path.slice(inside.length).split("/").includes(".git")) throw refusal("is a link into .git");
       if (target.kind === "other") throw refusal("is a device, pipe or socket");
+
       if (target.kind === "directory") {
         await walk(`${path}/`, [...ancestors, target.path]);
         continue;
       }
+
       totalBytes += (await files.size(target.path)) ?? 0;
       if (totalBytes > totalBytesMax) {
         throw refusal(`takes the directory over ${totalBytesMax / 2 ** 20} MiB`);
@@ -68,11 +73,13 @@ export async function readFolder(
       found.set(path, await files.read(target.path));
       onFile();
     }
+
     // An update replaces the link, so the files could be of two versions.
     if ((await readVersion()) !== version) {
       throw new FileError(`${escapeInline(folder)} was updated while it was read. Run the command again`);
     }
   };
+
   await walk("", [root.path]);
   return found;
 }

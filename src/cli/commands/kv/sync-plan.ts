@@ -47,17 +47,20 @@ export async function loadSource({
   const [folder = "", given = ""] = args;
   if (args.length > 2) throw new CommandFailure(`Error! Too many arguments (expected 2, got ${args.length})`);
   if (folder === "" || given === "") throw new CommandFailure("Error! Missing DIR or PREFIX argument");
+
   const prefix = parsePrefix(given);
   if (prune && prefix === "") {
     throw new CommandFailure("Error! -prune needs a PREFIX other than the whole store");
   }
   const pruneAlso = parseKinds(flags["prune-also"]);
   if (pruneAlso.length > 0 && !prune) throw new CommandFailure("Error! -prune-also needs -prune");
+
   const exclusions = flags.exclude.map((pattern) => ({
     ...parseExclusion(pattern, prefix),
     matchesFile: false,
   }));
   if (prefix.startsWith(recordsRoot)) err(`Warning: "sites rollout" keeps its records under ${recordsRoot}`);
+
   const skips = (path: string): boolean => {
     const matching = exclusions.filter(({ matches }) => matches(path));
     for (const exclusion of matching) exclusion.matchesFile = true;
@@ -68,6 +71,7 @@ export async function loadSource({
     );
     return true;
   };
+
   const files = await orFail(
     withProgress(host, "Reading files", (progress) => {
       progress.begin("Reading files", "items");
@@ -80,6 +84,7 @@ export async function loadSource({
       `Error! ${escapeInline(folder)} has no files, so -prune would delete every key. Add -allow-empty to do that`,
     );
   }
+
   return {
     files,
     prefix,

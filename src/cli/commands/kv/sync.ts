@@ -56,6 +56,7 @@ takes a value that is just an integer, without a line feed, for one.`,
     const { check, "dry-run": isDryRun } = context.flags;
     const source = await loadSource(context);
     const client = await connect(context);
+
     const plan = (doing: string, failure: string): Promise<readonly SyncStep[]> =>
       orFail(
         withProgress(host, doing, (progress) => {
@@ -64,10 +65,12 @@ takes a value that is just an integer, without a line feed, for one.`,
         }),
         (reason) => `${failure}: ${reason}`,
       );
+
     const steps = await plan("Reading keys", "Error querying Consul agent");
     for (const line of steps.flatMap((step) => renderStep(step, context.flags))) context.out(line);
     context.out(`Plan: ${renderCounts(steps)}`);
     for (const warning of planWarnings(steps, source)) context.err(warning);
+
     const problem = sizeProblem(steps);
     if (problem !== undefined) throw new CommandFailure(`Error! Nothing was written: ${problem}`);
     const isLocked = steps.some(({ action }) => action === "locked");
@@ -75,8 +78,10 @@ takes a value that is just an integer, without a line feed, for one.`,
     if (isLocked) {
       throw new CommandFailure("Error! Nothing was written: a key that differs from its file is locked");
     }
+
     if (isDryRun) await warnOfCapacity(client, steps, context.err);
     if (isDryRun || !steps.some(isChange)) return 0;
+
     await withProgress(host, "Writing", (progress) => apply(client, steps, { progress, clock: host.clock }));
     // A transaction cannot guard keys that do not exist yet, nor more keys than its limit.
     const drifted = (await plan("Verifying", "Error! The changes were written, but cannot be verified")).find(
@@ -87,6 +92,7 @@ takes a value that is just an integer, without a line feed, for one.`,
         `Error! The changes were written, but someone else wrote ${escapeInline(drifted.key)} meanwhile. Run the command again`,
       );
     }
+
     context.out("Success! Applied the plan");
     return 0;
   },

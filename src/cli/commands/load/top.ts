@@ -114,15 +114,18 @@ async function refresh(
   context.defer(() => interrupts[Symbol.dispose]());
   const keys = host.onQuitKey?.(() => stop.abort());
   context.defer(() => keys?.[Symbol.dispose]());
+
   const title = given.slow ? "Slow requests" : "Callers of the last minute";
   const frameOf = (report: LoadReport): readonly string[] => [
     `${title} at ${new Date(host.clock.wallMs()).toISOString().slice(11, 19)} UTC. q quits; -once prints all.`,
     ...warningsOf(report, given.slow),
     ...linesOf(context, report, { by: selector.by, isBrief: true }),
   ];
+
   const screen = new Screen(host);
   let frame = frameOf(first);
   screen.draw(frame);
+
   for (;;) {
     await pause(host.clock, Number(given.interval) / 1e6, stop.signal);
     try {

@@ -58,11 +58,13 @@ export async function holdAndRun(
 ): Promise<HeldEnd> {
   const child = await startChild(context, held);
   if (child instanceof ProconsulError) return { kind: "failed", problem: child.message, status: "unstarted" };
+
   const ended = child.ended.then((end) => {
     const problem = exitError(end);
     if (problem !== undefined) context.err(`Error running handler: ${problem}`);
     return { problem, status: end.kind === "exit" ? end.code : end.kind };
   });
+
   const first = await unlessAborted(ended, [interrupts.stop, lost]);
   if (first !== undefined && !interrupts.stop.aborted) {
     // Ctrl-C or the OOM killer can end the shell first. Its job must not outlast the lock.
@@ -71,6 +73,7 @@ export async function holdAndRun(
     const { problem, status } = first;
     return problem === undefined ? { kind: "succeeded" } : { kind: "failed", problem, status };
   }
+
   logVerbose(context, lost.aborted ? "Lock lost, killing child" : "Shutdown triggered, killing child");
   logVerbose(context, `Terminating child pid ${child.pid}`);
   const isGraceful = await interrupts.terminate(child, () => {

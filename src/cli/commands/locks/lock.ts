@@ -129,6 +129,7 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
       Promise.resolve().then(() => makeLock(context, client, request)),
       (reason) => `Lock setup failed: ${reason}`,
     );
+
     using interrupts = new Interrupts(context.host);
     logVerbose(context, "Attempting lock acquisition");
     const lost = await orFail(
@@ -138,6 +139,7 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
     if (lost === undefined) {
       throw new CommandFailure("Shutdown triggered or timeout during lock acquisition");
     }
+
     // The token is set even if empty, so that the child does not inherit that of an outer lock.
     const env = { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: lock.token?.toString() ?? "" };
     const stdin = { kind: context.flags["pass-stdin"] ? "inherit" : "none" } as const;
@@ -148,6 +150,7 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
         (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)).kind !==
         "succeeded";
     }
+
     await releaseLock(context, lock);
     return hasFailed && context.flags["child-exit-code"] ? 2 : 0;
   },

@@ -47,6 +47,7 @@ async function entityHeaders(
   if (status !== 200 || arn === "") {
     throw new CommandFailure(`Error with aws-iam auth method: ${awsProblem(status, body)}`);
   }
+
   const partition = partitionOf(identity.region);
   const iam = {
     url: iamUrl(partition),
@@ -55,6 +56,7 @@ async function entityHeaders(
     body: entityBody(arn),
   };
   const entity = await signAwsRequest({ ...identity, ...iam }, credentials, host.wallMs());
+
   return {
     "X-Consul-IAM-GetEntity-Method": entity.method,
     "X-Consul-IAM-GetEntity-URL": entity.url,
@@ -77,15 +79,18 @@ export async function awsBearerToken(host: CliHost, flags: AwsFlagValues): Promi
     secretAccessKey: flags["aws-secret-access-key"],
     sessionToken: flags["aws-session-token"],
   };
+
   try {
     const region = flags["aws-region"] || (await findAwsRegion(sources));
     if (region === undefined) {
       throw new CommandFailure("Error with aws-iam auth method: AWS region not found");
     }
+
     const credentials = given.accessKeyId === "" ? await findAwsCredentials(sources) : given;
     if (credentials === undefined) {
       throw new CommandFailure("Error with aws-iam auth method: AWS credentials not found");
     }
+
     const serverId = flags["aws-server-id-header-value"];
     const identity: AwsRequest = {
       url: flags["aws-sts-endpoint"] || stsUrl(region),
@@ -94,6 +99,7 @@ export async function awsBearerToken(host: CliHost, flags: AwsFlagValues): Promi
       headers: { ...awsFormHeaders, ...(serverId === "" ? {} : { [serverIdHeader]: serverId }) },
       body: callerIdentityBody,
     };
+
     const entity = flags["aws-include-entity"] ? await entityHeaders(sources, credentials, identity) : {};
     const request = { ...identity, headers: { ...identity.headers, ...entity } };
     return JSON.stringify(identityProof(await signAwsRequest(request, credentials, sources.wallMs())));

@@ -65,6 +65,7 @@ export async function browserLogin(
     host.servePages(at, ({ target }) => visits.handle(target)),
     (reason) => `Error waiting for the browser: ${reason}`,
   );
+
   const url = await orFail(
     beginBrowserLogin(client, {
       ...login,
@@ -74,10 +75,12 @@ export async function browserLogin(
     (reason) => `Error logging in: ${reason}`,
   );
   visits.expect(new URL(url).searchParams.get("state") ?? "");
+
   using interrupts = new Interrupts(host);
   const late = new AbortController();
   using _ = host.clock.after(loginTimeoutMs, () => late.abort());
   const returned = unlessAborted(visits.token, [interrupts.stop, late.signal]);
+
   err(`Log in with your browser:\n\n    ${url}\n`);
   await openBrowser(host, url);
   const token = await orFail(returned, (reason) => `Error logging in: ${reason}`);

@@ -10,16 +10,19 @@ export async function validateConfig(
   running: readonly FlagSetting[],
 ): Promise<MigrationFacts["config"]> {
   if (paths.length === 0) return undefined;
+
   const validate = (settings: readonly FlagSetting[]): Promise<ConfigVerdict> =>
     tools.validate(paths, "", Object.fromEntries(settings.map(({ key, value }) => [key, value])));
   const alone = await validate([]);
   const verdict = alone.kind === "valid" ? alone : await validate(running);
   if (verdict.kind === "invalid") return { errors: [verdict.problem], warnings: [], refusals: [], flags: [] };
+
   const flags: string[] = [];
   for (const setting of alone.kind === "valid" ? [] : running) {
     const without = await validate(running.filter((other) => other !== setting));
     if (without.kind === "invalid") flags.push(setting.flag);
   }
+
   const { warnings, refusals = [], ipv4Wildcards = [] } = verdict;
   return {
     errors: [],

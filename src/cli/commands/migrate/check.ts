@@ -67,12 +67,14 @@ async function gatherFacts(
   const { index, state } = await receiveSnapshot(host, client);
   const tools = await host.loadSnapshotTools();
   const config = await validateConfig(host.config, paths, agents.agent.flagSettings);
+
   return announced(host, "Restoring the snapshot into memory", (progress) => {
     const replay = checkReplay(state, (given) => {
       const saved = tools.load(given).save();
       progress.announce("Comparing the records");
       return saved;
     });
+
     progress.announce("Looking for features in use");
     const items = itemsOf(eachRecord(state));
     const legacyTokens = legacyTokensOf(state).map(({ accessor }) => accessor || "(no accessor ID)");

@@ -59,6 +59,7 @@ export function planTokens({ tokens, support, takenNames, reusable }: PlanInput)
     while (takenNames.has(`${policyNamePrefix}${number}`));
     return `${policyNamePrefix}${number}`;
   };
+
   return tokens.map((token): TokenStep => {
     if (token.accessor === "") return { token, kind: "blocked", ...obstacles.accessor };
     if (token.grant === "links") return { token, kind: "links" };
@@ -68,6 +69,7 @@ export function planTokens({ tokens, support, takenNames, reusable }: PlanInput)
         : { token, kind: "blocked", ...obstacles[support] };
     }
     if (token.grant === "management") return { token, kind: "management" };
+
     try {
       const rules = translateLegacyRules(token.rules);
       if (rules === "") return { token, kind: "empty" };

@@ -190,11 +190,13 @@ async function migrateTokens(given: Context): Promise<number> {
   const { state } = await loadLiveSnapshot(given.host, client);
   const redact = redactorOf(state);
   const context: Context = { ...given, inline: (text) => given.inline(redact(text)) };
+
   const steps = await loadPlan(context, primary, state);
   if (steps.length === 0) {
     context.out("The cluster has no legacy tokens.");
     return 0;
   }
+
   for (const line of planLines(steps)) context.out(context.inline(line));
   if (steps.some(({ kind }) => kind === "ignored")) {
     context.out(
@@ -202,14 +204,17 @@ async function migrateTokens(given: Context): Promise<number> {
         "so converting them would add permissions. To do so, pass -grant-ignored-rules.",
     );
   }
+
   const conversions = steps.filter((step) => step.kind !== "ignored" && step.kind !== "blocked");
   const blocked = steps.filter(({ kind }) => kind === "blocked");
   if (context.flags["dry-run"] || conversions.length === 0) return reportRemaining(context, blocked);
+
   if (!context.flags.yes) await confirm(context.host);
   await orFail(
     applyPlan(context, client, conversions),
     (reason) => `Error converting the tokens: ${reason}\nRun the command again to convert the rest.`,
   );
+
   // Only a new snapshot shows the legacy tokens that were written in the meantime.
   const after = await loadPlan(context, primary, (await loadLiveSnapshot(given.host, client)).state);
   const remaining = after.filter(({ kind }) => kind !== "ignored");

@@ -103,6 +103,7 @@ async function applyFlags(context: Context, Name: string, stored: Settings): Pro
   // Servers of 0.3 take only "" for all keys.
   const Prefix = given.prefix === "/" ? "" : (given.prefix ?? stored.Prefix);
   checkExclusions(context, Prefix);
+
   return {
     Name,
     From: from.length === 0 ? stored.From : from,

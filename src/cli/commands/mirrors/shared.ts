@@ -87,6 +87,7 @@ export function renderProblem({ Status: { Deletion, LastError } }: Mirror): stri
 
 export function printMirror(context: Context, mirror: Mirror): void {
   if (isJsonWanted(context.flags)) return printJson(context, mirror);
+
   const { Status, TLS } = mirror;
   const rows: readonly (readonly [string, string])[] = [
     ["Name", mirror.Name],
@@ -117,6 +118,7 @@ export function printMirror(context: Context, mirror: Mirror): void {
     ["Problem", renderProblem(mirror)],
     ...Status.Warnings.map((warning) => ["Warning", warning] as const),
   ];
+
   context.table(rows.flatMap(([name, value]) => (value === "" ? [] : [[`${name}:`, value]])));
   printDeletion(context, mirror);
 }

@@ -74,6 +74,7 @@ function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
     links("policy", row.ACLs?.PolicyDefaults),
     links("role", row.ACLs?.RoleDefaults),
   ];
+
   const limits = Object.entries({
     Keys: flags["max-keys"],
     Bytes: flags["max-bytes"],
@@ -83,6 +84,7 @@ function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
     Objects: flags["max-objects"],
     RequestsPerSecond: flags["max-rate"],
   }).flatMap(([name, limit]) => (limit === undefined ? [] : [[name, Number(limit)] as const]));
+
   const keepsMeta = flags["merge-meta"] === true || Object.keys(flags.meta).length === 0;
   return {
     ...row,

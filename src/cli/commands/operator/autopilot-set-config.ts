@@ -53,6 +53,7 @@ Omitted settings are unchanged.`,
       autopilotConfiguration(client),
       (reason) => `Error querying Autopilot configuration: ${reason}`,
     );
+
     const after = {
       ...before,
       CleanupDeadServers: flags["cleanup-dead-servers"] ?? before.CleanupDeadServers,
@@ -65,10 +66,12 @@ Omitted settings are unchanged.`,
       DisableUpgradeMigration: flags["disable-upgrade-migration"] ?? before.DisableUpgradeMigration,
       UpgradeVersionTag: flags["upgrade-version-tag"] ?? before.UpgradeVersionTag,
     };
+
     const updated = await orFail(
       autopilotCas(client, after),
       (reason) => `Error setting Autopilot configuration: ${reason}`,
     );
+
     if (updated) {
       context.out("Configuration updated!");
       return 0;

@@ -30,9 +30,11 @@ function serverLines(server: Read<typeof toServer>): readonly string[] {
     `      ${`${label}:`.padEnd(16)} ${value}`;
   const unlessEmpty = (label: string, value: string): readonly string[] =>
     value === "" ? [] : [field(label, value)];
+
   const meta = server.Meta;
   const keys = Object.keys(meta).sort();
   const metaLines = keys.map((key) => `         ${JSON.stringify(key)}: ${JSON.stringify(meta[key])}`);
+
   return [
     `   ${server.ID}`,
     field("Name", server.Name),

@@ -15,15 +15,18 @@ none does.
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     takeArgument(context.args, "none");
+
     const client = await connect(context);
     const { monitors, checks } = await orFail(
       externalChecks(client),
       (reason) => `Error querying external checks: ${reason}`,
     );
+
     if (isJson) {
       printJson(context, { Monitors: monitors, Checks: checks });
       return 0;
     }
+
     const rows = checks.map(({ Node, CheckID, Status, Monitor, Reason }) => [
       Node,
       CheckID,

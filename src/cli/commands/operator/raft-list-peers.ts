@@ -38,6 +38,7 @@ export const raftListPeersCommand = defineCommand({
       raftConfiguration(client, staleOption(context.flags)),
       (reason) => `Error getting peers: Failed to retrieve raft configuration: ${reason}`,
     );
+
     const leaderIndex = servers.find((server) => server.Leader)?.LastIndex ?? 0;
     const rows = servers.map((server) => [
       server.Node,
@@ -49,6 +50,7 @@ export const raftListPeersCommand = defineCommand({
       String(server.LastIndex),
       trailing(server, leaderIndex),
     ]);
+
     if (isJson) printJson(context, servers);
     else context.table([header, ...rows]);
     if (externalLog !== "") {

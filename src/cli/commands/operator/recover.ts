@@ -97,6 +97,7 @@ Apply the same plan to all survivors before you start any of them.`,
     const { host, flags, out } = context;
     const path = takeArgument(context.args, "one", "DATA-DIR");
     if (flags.plan === "") throw new CommandFailure("Missing the required -plan flag");
+
     const plan = await readJson(host, flags.plan, toRecoveryPlan);
     using server = await openServer(host, path);
     const { ID, Pending } = server.report;
@@ -105,6 +106,7 @@ Apply the same plan to all survivors before you start any of them.`,
       out(`Plan ${plan.ID} is already applied here. It takes effect at the next start.`);
       return 0;
     }
+
     await requireStopped(host, addressesToProbe(plan, ID), flags["ignore-address"]);
     for (const line of explain(plan)) out(context.inline(line));
     out(
@@ -113,12 +115,14 @@ Apply the same plan to all survivors before you start any of them.`,
         : "\nThis server's state will be replaced by that of the newest log.",
     );
     if (!flags.yes) await confirm(host);
+
     const stamp = new Date(host.clock.wallMs()).toISOString().replaceAll(/[-:.]/gu, "");
     const copy = await orFail(
       withProgress(host, "Copying the raft directory", () => server.backUp(`raft.before-recovery-${stamp}`)),
       (reason) => `Error copying: ${reason}`,
     );
     out(`Saved a copy of the raft directory: ${copy}`);
+
     await orFail(server.schedule(recoveryFiles(plan)), (reason) => `Error applying the plan: ${reason}`);
     out("Wrote raft/peers.json. Start the survivors once the plan is applied to all of them.");
     return 0;

@@ -24,6 +24,7 @@ With ACLs enabled, requires a management token. Use the primary's, because the l
     const { host, flags } = context;
     const file =
       flags["dry-run"] && context.args.length === 0 ? "" : takeArgument(context.args, "one", "FILE");
+
     const client = await connect(context);
     const { ID, PrimaryDatacenter, Objects } = await orFail(
       readReplicationPause(client),
@@ -33,15 +34,18 @@ With ACLs enabled, requires a management token. Use the primary's, because the l
       context.out("Replication is not paused.");
       return 0;
     }
+
     context.out(context.inline(`Resuming replication from ${PrimaryDatacenter} deletes or overwrites:`));
     for (const label of Objects) context.out(`  ${context.inline(label)}`);
     if (flags["dry-run"]) return 0;
+
     const index = await longWork(
       host,
       (work) => saveSnapshot(host, { client, stale: {}, file }, work),
       () => "replication stays paused",
     );
     context.out(`Saved and verified snapshot to index ${index}`);
+
     await orFail(resumeReplication(client, ID), (reason) => `Error resuming replication: ${reason}`);
     context.out("Replication resumed.");
     return 0;

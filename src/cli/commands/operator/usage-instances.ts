@@ -29,12 +29,14 @@ export const usageInstancesCommand = defineCommand({
     const { billable, connect: mesh, "all-datacenters": global } = context.flags;
     takeArgument(context.args, "none");
     if (billable && mesh) throw new CommandFailure("Cannot specify both -billable and -connect flags");
+
     const client = await connect(context);
     const usage = await orFail(
       serviceUsage(client, { global }),
       (reason) => `Error fetching usage information: ${reason}`,
     );
     const sorted: Usage = new Map([...usage].sort(([a], [b]) => (a < b ? -1 : 1)));
+
     if (isJson) {
       printJson(
         context,
@@ -46,6 +48,7 @@ export const usageInstancesCommand = defineCommand({
       );
       return 0;
     }
+
     if (!mesh) for (const part of billableParts(sorted, global, context.inline)) context.out(part);
     if (!billable) {
       context.out("Connect Services");

@@ -36,6 +36,7 @@ export async function applyChange(
     const problem = await findUnknownName(context, settings, target);
     if (problem !== undefined) throw new CommandFailure(`Error ${action}: ${problem}`);
   };
+
   let changed: readonly Override[];
   try {
     changed = await send(client, target);
@@ -48,10 +49,12 @@ export async function applyChange(
     const text = failureText(error);
     throw new CommandFailure(`Error ${action}: ${text}${hasCode(text, invalidFilter) ? filterAdvice : ""}`);
   }
+
   // Ending an override twice succeeds, but a misspelled name must not.
   if (changed.length === 0) await requireKnownNames();
   if (isJson) printJson(context, changed.map(overrideJson));
   else for (const row of changed) context.out(context.inline(render(row)));
+
   if (ends === undefined) return 0;
   if (changed.length === 0) context.err(`Nothing changed: the selection has no ${nouns[ends]} of its own.`);
   for (const row of await overlapping(client, target, changed)) {

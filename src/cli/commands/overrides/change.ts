@@ -101,6 +101,7 @@ Requires Proconsul 0.5 on the agent and all servers, and service:write, or node:
   run: async (context) => {
     const { weight, reset } = context.flags;
     const terms = parseTerms(context.flags);
+
     if (reset) {
       if ((weight ?? terms.reason ?? terms.duration) !== undefined) {
         throw new CommandFailure("-reset cannot be combined with -weight, -reason or -for");
@@ -112,6 +113,7 @@ Requires Proconsul 0.5 on the agent and all servers, and service:write, or node:
         render: (row) => `Ended the weight override of ${renderTarget(row)}`,
       });
     }
+
     if (weight === undefined) {
       throw new CommandFailure("Specify -weight=NUMBER, or -reset to end the override");
     }
@@ -120,6 +122,7 @@ Requires Proconsul 0.5 on the agent and all servers, and service:write, or node:
         `-weight must be from 1 to ${overrideLimits.weight}. To stop all traffic, use "services drain".`,
       );
     }
+
     return applyChange(context, {
       action: "setting the weight",
       send: (client, target) => setWeight(client, target, { ...terms, weight }),

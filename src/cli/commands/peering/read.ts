@@ -77,6 +77,7 @@ function describe(record: JsonRecord): string {
   const timeOf = (name: keyof typeof times): string => goTimeText(times[name]) || "<nil>";
   const deletedAt = DeletedAt.replace(/\.\d+/u, "");
   const meta = Object.entries(Meta).map(([key, value]) => `    ${key}=${value}`);
+
   const lines = [
     `Name:         ${row.Name}`,
     `ID:           ${row.ID}`,

@@ -29,11 +29,13 @@ Oldest is the time for which the oldest ready or claimed item has waited. Requir
   run: async (context) => {
     const prefix = queuePrefix(takeArgument(context.args, "at-most-one", "PREFIX"));
     const isJson = isJsonWanted(context.flags);
+
     const client = await connectForCoordination(context);
     const { value: rows, isFiltered } = await orFail(
       queues.listQueues(client, prefix, { stale: context.flags.stale === true }),
       (reason) => `Error listing the queues: ${reason}`,
     );
+
     const nowMs = context.host.clock.wallMs();
     const ageOf = (ms: number): string =>
       renderGoDurationMs(Math.max(0, Math.floor((nowMs - ms) / 1000)) * 1000);
@@ -63,6 +65,7 @@ Oldest is the time for which the oldest ready or claimed item has waited. Requir
         ]),
       ]);
     }
+
     if (isFiltered === true) context.err(filteredNote);
     return 0;
   },
@@ -101,6 +104,7 @@ An omitted setting keeps its value. A change applies when an attempt next fails.
       backoff,
       "max-backoff": maxBackoff,
     } = context.flags;
+
     const given = [maxAttempts, maxStalls, backoff, maxBackoff].filter((value) => value !== undefined);
     if (reset === given.length > 0) {
       throw new CommandFailure(
@@ -108,14 +112,17 @@ An omitted setting keeps its value. A change applies when an attempt next fails.
       );
     }
     if (given.some((value) => value < 0)) throw new CommandFailure("A setting must not be negative");
+
     const client = await connectForCoordination(context);
     const explain = (reason: string): string => `Error configuring the queue: ${reason}`;
     const name = context.inline(prefix);
+
     if (reset) {
       const wasSet = await orFail(queues.resetQueue(client, prefix), explain);
       context.out(wasSet ? `Deleted the settings of ${name}` : `${name} has no settings`);
       return 0;
     }
+
     const change = {
       maxAttempts,
       maxStalls,
@@ -140,11 +147,13 @@ export const queueDeadCommand = defineCommand({
   run: async (context) => {
     const prefix = queuePrefix(takeArgument(context.args, "one", "PREFIX"));
     const isJson = isJsonWanted(context.flags);
+
     const client = await connectForCoordination(context);
     const { value: letters, isFiltered } = await orFail(
       queues.listDeadLetters(client, prefix, { stale: context.flags.stale === true }),
       (reason) => `Error listing the dead letters: ${reason}`,
     );
+
     const hasStalls = letters.some(({ Stalls }) => Stalls > 0);
     if (isJson) {
       printJson(
@@ -170,6 +179,7 @@ export const queueDeadCommand = defineCommand({
         ]),
       ]);
     }
+
     if (isFiltered === true) context.err(filteredNote);
     return 0;
   },

@@ -113,6 +113,7 @@ async function runOnce(context: RunContext, shared: Shared, words: readonly stri
   using interrupts = new Interrupts(context.host);
   using progress = new Progress(context.host);
   progress.begin("Waiting for an item", "time");
+
   const seen: { key?: string; end?: HeldEnd; isOverdue?: boolean; isLost?: boolean } = {};
   const working = runWorker({
     ...shared,
@@ -131,6 +132,7 @@ async function runOnce(context: RunContext, shared: Shared, words: readonly stri
   const { idleOutage } = await orFail(working, (reason) =>
     seen.key === undefined ? `Error claiming an item: ${reason}` : `Error finishing ${seen.key}: ${reason}`,
   );
+
   const { key, end, isOverdue, isLost } = seen;
   if (idleOutage !== undefined) throw new CommandFailure(`Error claiming an item: ${idleOutage.message}`);
   if (end === undefined) {
@@ -138,6 +140,7 @@ async function runOnce(context: RunContext, shared: Shared, words: readonly stri
       `${interrupts.stop.aborted ? "Interrupted" : "Timed out"} before an item was free`,
     );
   }
+
   if (end.kind === "failed" || isOverdue === true) return 2;
   if (end.kind === "stopped" && interrupts.stop.aborted) {
     throw new CommandFailure(`Interrupted: ${key} returns to the queue`);

@@ -29,11 +29,13 @@ datacenter.`,
     if (flags.node === "" || flags.id === "") {
       throw new CommandFailure("Select an instance with -node=NODE -id=ID.");
     }
+
     const found = await orFail(
       explainOverrides(await connect(context), { node: flags.node, id: flags.id }, staleOption(flags)),
       (reason, error) =>
         `Error explaining the instance: ${isUnsupported(error) ? "it requires a Proconsul agent" : reason}`,
     );
+
     if (isJson) printJson(context, withJsonSettings(found));
     else {
       context.table([

@@ -35,6 +35,7 @@ export const servicesExportCommand = defineCommand({
       ...namesIn(peers, "peer").map((Peer) => ({ Peer })),
       ...namesIn(partitions, "partition").map((Partition) => ({ Partition })),
     ];
+
     const settings = await clientSettings(context);
     // The namespace is the service's. The entry belongs to the whole cluster.
     const client = clientOf(context, { ...settings, namespace: undefined });
@@ -45,6 +46,7 @@ export const servicesExportCommand = defineCommand({
       changeEntry(client, entryKey, (entry) => withConsumers(entry ?? { Name: entryKey.name }, given)),
       (reason) => `Error writing config entry: ${reason}`,
     );
+
     const consumerLabels = [
       ...(peers === "" ? [] : [`to cluster peers ${JSON.stringify(peers)}`]),
       ...(partitions === "" ? [] : [`to partitions ${JSON.stringify(partitions)}`]),

@@ -30,11 +30,13 @@ export async function readServiceFiles(
     }
     throw new CommandFailure(`Error: ${found.problem}`);
   }
+
   for (const warning of found.warnings) err(warning);
   requireSameNamespace(
     context,
     found.services.map(({ Namespace }) => Namespace),
   );
+
   if (found.services.length > 0) return found.services;
   for (const path of paths) if (await isEmptyList(host.files, path)) return [];
   throw new CommandFailure(`Error: no service is defined in ${paths.join(", ")}`);

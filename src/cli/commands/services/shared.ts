@@ -34,11 +34,13 @@ function listCommand<Row>({ direction, about, header, list, cellsOf }: Listing<R
       const { flags } = context;
       takeArgument(context.args, "none");
       const isJson = isJsonWanted(flags, invalidFormat);
+
       const client = await connect(context);
       const { value: rows } = await orFail(
         list(client, { ...staleOption(flags), filter: flags.filter || undefined }),
         (reason) => `Error reading ${direction} services: ${reason}`,
       );
+
       if (isJson) context.out(JSON.stringify(rows, null, 4));
       else if (rows.length === 0) context.out(`No ${direction} services found`);
       else context.table([header, ...rows.map(cellsOf)]);

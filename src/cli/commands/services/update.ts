@@ -132,12 +132,14 @@ If a configuration file defines the service, the next reload or restart undoes t
       );
     }
     const update = parseUpdate(context.flags);
+
     const client = await connect(context);
     const updated = await orFail(
       isLease ? updateLeasedService(client, lease, update) : updateAgentService(client, id, update),
       (reason, error) =>
         `Error updating service ${JSON.stringify(id || lease)}: ${failureText(reason, error, isLease)}`,
     );
+
     for (const line of describe(updated)) context.out(line);
     if (updated.FromFile) {
       context.err(
@@ -146,6 +148,7 @@ If a configuration file defines the service, the next reload or restart undoes t
     }
     const hidden = "Weights" in update ? await overrideWarning(client, updated) : undefined;
     if (hidden !== undefined) context.err(hidden);
+
     if (updated.SyncError === "") return 0;
     throw new CommandFailure(`The agent has the update, but the servers refused it: ${updated.SyncError}`);
   },

@@ -43,9 +43,11 @@ export async function loadSites(
   const { host, flags, defer } = context;
   const path = flags.sites || host.env["PROCONSUL_SITES"] || "";
   if (path === "") throw new CommandFailure("Missing file of sites: set -sites or PROCONSUL_SITES");
+
   const bytes = await orFail(host.files.read(path), (reason) => `Error reading the sites: ${reason}`);
   const parse = async (): Promise<readonly SiteDefinition[]> => parseSitesFile(decodeTextFile(bytes));
   const definitions = await orFail(parse(), (reason) => `Error in ${path}: ${reason}`);
+
   const sources = { env: host.env, files: host.files, read: readOnce(host.files), folder: dirname(path) };
   const sites: LoadedSite[] = [];
   for (const definition of selectSites(definitions, flags)) {
@@ -63,11 +65,13 @@ export async function loadSites(
         };
       }
     };
+
     const { settings, transport } = await orFail(
       open(),
       (reason) => `Error in ${path}: site "${name}": ${reason}`,
     );
     defer(() => transport.close());
+
     const { token } = settings;
     const withoutToken = (text: string): string => (token === "" ? text : text.replaceAll(token, hidden));
     const client = new HttpClient(transport, settings);
@@ -109,6 +113,7 @@ async function settingsOf(
 ): Promise<ClientSettings> {
   const tlsPath = (path: string | undefined): string | undefined =>
     path && address.startsWith("https:") ? pathOf(path, sources) : undefined;
+
   const resolved = await resolveClientSettings(
     {
       address,
@@ -122,6 +127,7 @@ async function settingsOf(
     // The variables of one cluster must not reach the others. Without them and a token file, nothing warns.
     { env: {}, read: sources.read, listFiles: (path) => sources.files.listTree(path), warn: () => undefined },
   );
+
   const tls = { ...resolved.tls, verify: settings.tls_skip_verify !== true };
   // The errors of a failover name their addresses themselves.
   const renderFailure: typeof resolved.renderFailure =

@@ -15,6 +15,7 @@ export function selectSites(
   const names = flags.site.flatMap((list) => list.split(",")).map((name) => name.trim());
   const knownNames = sites.map(({ name }) => name);
   for (const name of names) assertKnown(name, knownNames, "No site has the name");
+
   const knownLabels = sites.flatMap(({ labels }) => Object.entries(labels).map((pair) => pair.join("=")));
   const keys = flags.label.map((label) => {
     if (!label.includes("=")) {
@@ -23,6 +24,7 @@ export function selectSites(
     assertKnown(label, knownLabels, "No site has the label");
     return label.slice(0, label.indexOf("="));
   });
+
   const selected = sites.filter(({ name, labels }) => {
     const matches = (key: string): boolean => {
       const value = ownValue(labels, key);

@@ -43,6 +43,7 @@ under _rollouts/, and do not affect a status. The command ends within -timeout.`
     takeArgument(context.args, "none");
     const isJson = isJsonWanted(context.flags);
     const sites = await loadSites(context, "read");
+
     const readings = new Map<Site, Fact<RolloutReading>>();
     const alsoRead = async (site: Site, signal: AbortSignal): Promise<void> => {
       const fact = await factOf(site, refreshRollouts(site.client, { prefix: "" }, { signal }));
@@ -53,6 +54,7 @@ under _rollouts/, and do not affect a status. The command ends within -timeout.`
         siteStatuses(sites, { ...options, alsoRead, timeoutMs: waitWithinMs(options.timeoutMs) }),
       ),
     );
+
     const failures = failuresOf(outcomes);
     const bySite = outcomes.flatMap((outcome) => {
       if (outcome.kind === "failed") return [];
@@ -60,6 +62,7 @@ under _rollouts/, and do not affect a status. The command ends within -timeout.`
       return [[outcome.site.name, readings.get(outcome.site) ?? { kind: "unknown", reason }] as const];
     });
     const rollouts = summarizeRollouts(new Map(bySite), context.flags.sites);
+
     if (isJson) {
       printJson(context, {
         Sites: outcomes.map(jsonOf),
@@ -89,6 +92,7 @@ function renderStatus(outcomes: readonly Outcome[], rollouts: RolloutSummary): s
     severityOf(outcome),
     ...(outcome.kind === "answered" ? cellsOf(outcome.value) : []),
   ]);
+
   // Failed sites are reported on stderr.
   const findings = outcomes.flatMap((outcome) => {
     if (outcome.kind === "failed") return [];
@@ -98,11 +102,13 @@ function renderStatus(outcomes: readonly Outcome[], rollouts: RolloutSummary): s
       ...(planned === "" ? [] : [`in maintenance: ${planned}`]),
     ].map((text) => escapeInline(`${outcome.site.name}: ${text}`));
   });
+
   const counts = severities.flatMap((severity) => {
     const count = rows.filter((row) => row[1] === severity).length;
     return count === 0 ? [] : [`${count} ${severity}`];
   });
   const summary = `${countOf(rows.length, "site")}: ${counts.join(", ")}`;
+
   return [
     renderTable([header, ...rows], escapeInline),
     findings.join("\n"),
@@ -176,6 +182,7 @@ function factsJson(status: SiteStatus): object {
     const fact = status[name];
     return fact.kind === "unknown" ? [[name.charAt(0).toUpperCase() + name.slice(1), fact.reason]] : [];
   });
+
   return {
     Leader: status.leader,
     Servers: render(status.servers, ({ leaderName, count, unhealthy, failureTolerance }) => ({

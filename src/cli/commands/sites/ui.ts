@@ -45,9 +45,11 @@ keys stay in this process. The sites are polled once for all open tabs, and not 
       sitesFile: flags.sites,
       prefixes: [...new Set(parsePrefixes(flags.drift))],
     };
+
     const sites = await loadSites(context, "read");
     const files = await orFail(host.loadSitesPage(), (reason) => reason);
     const secret = toHex(host.randomBytes(secretBytes));
+
     using poller = new SitePoller(sites, options);
     const served = { secret, files, overview: () => poller.read() };
     await using server = await orFail(
@@ -56,6 +58,7 @@ keys stay in this process. The sites are polled once for all open tabs, and not 
       ),
       (reason) => `Error serving the page: ${reason}`,
     );
+
     using interrupts = new Interrupts(host);
     err(
       `Serving ${sites.length === 1 ? "1 site" : `${sites.length} sites`}. Keep this URL private. Press Ctrl-C to stop.`,

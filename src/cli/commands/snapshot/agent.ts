@@ -36,11 +36,13 @@ Flags override the configuration files.`,
   run: async (context) => {
     const { flags, host } = context;
     takeArgument(context.args, "none");
+
     const tools = await host.loadSnapshotTools();
     const warnings: string[] = [];
     const paths = [...flags["config-file"], ...flags["config-dir"]];
     const layers = readLayers(tools.configReader, paths, (warning) => void warnings.push(warning));
     const config = buildConfig(layers, flags, host.env);
+
     const { client } = config;
     const isDaemon = config.snapshot.interval > 0;
     const settings = await clientSettings({
@@ -57,12 +59,14 @@ Flags override the configuration files.`,
         datacenter: client.datacenter || undefined,
       },
     });
+
     const invalid = (reason: string): string => configError(reason).message;
     const log = await orFail(
       tools.openLog(config.log, (line) => context.out(line)),
       invalid,
     );
     for (const warning of [...warnings, ...config.warnings]) log.warn(warning);
+
     const stopping = new AbortController();
     const stop = stopping.signal;
     const openTargets = async (): Promise<readonly Target[]> =>
@@ -70,13 +74,16 @@ Flags override the configuration files.`,
         targetOf(one, tools.openStore(one, { env: host.env, log, signal: stop })),
       );
     const targets = await orFail(openTargets(), invalid);
+
     const transport = host.transports.open(settings.endpoint, settings.tls);
     context.defer(() => transport.close());
     const login = new Login({ host, transport, settings, config: config.login, log, stop });
     if (isDaemon && client.datacenter !== "") await assertOwnDatacenter(login, client.datacenter);
+
     if (isDaemon) host.treatOutputAsLog();
     const watching = host.onInterrupt(() => stopping.abort());
     context.defer(() => watching[Symbol.dispose]());
+
     const load = (state: Uint8Array): unknown => tools.load(state);
     return runSnapshotAgent(
       { config, clock: host.clock, log, login, targets, stop, load },

@@ -48,18 +48,21 @@ Other fields whose names suggest a credential are hidden too.`,
   run: async ({ flags, host, args }) => {
     const file = takeArgument(args, "one", "FILE");
     const isJson = isJsonWanted(flags);
+
     let count = 0;
     const line = (name: string, json: string, namespace?: string): string => {
       count += 1;
       const text = recordJson(name, json, namespace);
       return isJson ? `${count === 1 ? "[" : ","}\n${text}` : `${text}\n`;
     };
+
     const decoder = new SnapshotDecoder();
     const dataOf = flags["show-secrets"] ? ({ json }: RecordJson): string => json : withoutSecrets;
     const print = (records: readonly RecordJson[]): void =>
       host.stdout.write(
         records.map((record) => line(record.name, dataOf(record), record.namespace)).join(""),
       );
+
     await readSnapshotFile(host, file, {
       isQuiet: host.stdout.isTerminal === true,
       onMeta: (text) => host.stdout.write(line("SnapshotHeader", snapshotMetaJson(text))),

@@ -42,11 +42,13 @@ Raft indexes, tombstones and network coordinates do not count. Compares all name
     if (args.length > 2) throw new CommandFailure(`Too many arguments (expected 1 or 2, got ${args.length})`);
     const isJson = isJsonWanted(flags);
     const selection = { kinds: parseKinds(flags.kind, itemKinds), prefixes: parsePrefixes(flags.prefix) };
+
     const old = await loadSnapshotFile(host, oldFile);
     const now =
       newFile === undefined
         ? await loadLiveSnapshot(host, await connect(context), staleOption(flags))
         : await loadSnapshotFile(host, newFile);
+
     const disclosure = flags["show-secrets"] ? "secrets" : flags["show-values"] ? "values" : "names";
     const namespace = foldNamespace(flags.namespace ?? anyNamespace);
     const [before, after] = [
@@ -56,6 +58,7 @@ Raft indexes, tombstones and network coordinates do not count. Compares all name
     const shown = announced(host, "Comparing", () =>
       diffStates(before, after, selection).map((difference) => showDifference(difference, disclosure)),
     );
+
     if (isJson) {
       context.out(stringifyExact({ OldIndex: old.index, NewIndex: now.index, Differences: shown }, 2));
     } else for (const line of shown.flatMap(differenceLines)) context.out(context.inline(line));

@@ -30,6 +30,7 @@ export async function readSnapshotFile(
   using progress = new Progress(host);
   if (listener.isQuiet !== true) progress.begin("Reading the snapshot", "bytes", await host.files.size(file));
   const source = progress.through(chunks);
+
   let meta: SnapshotSummary;
   if (basename(file).toLowerCase() === "state.bin") {
     meta = await readRawMeta(host, file, listener);
@@ -43,6 +44,7 @@ export async function readSnapshotFile(
       (reason) => `Error reading snapshot: ${reason}`,
     );
   }
+
   const finish = async (): Promise<void> => listener.onEnd();
   await orFail(finish(), extracting);
   return meta;

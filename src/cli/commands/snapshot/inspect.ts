@@ -24,6 +24,7 @@ FILE is one that "{program} snapshot save" wrote, or a state.bin of a server's o
   run: async (context) => {
     const { flags, host } = context;
     const file = takeArgument(context.args, "one", "FILE");
+
     const stats = new SnapshotStatsReader(
       flags.kvdetails ? { depth: flags.kvdepth, prefix: flags.kvfilter } : undefined,
     );
@@ -33,6 +34,7 @@ FILE is one that "{program} snapshot save" wrote, or a state.bin of a server's o
     });
     const unknown = stats.unknownRecords();
     if (unknown !== undefined) context.err(`Warning: ${unknown}.`);
+
     const total = (sums: readonly { readonly Sum: number }[]): number =>
       sums.reduce((sum, one) => sum + one.Sum, 0);
     const byKey = stats.byKey();
@@ -43,6 +45,7 @@ FILE is one that "{program} snapshot save" wrote, or a state.bin of a server's o
       TotalSize: total(stats.byType()),
       TotalSizeKV: total(byKey),
     };
+
     const isJson = isJsonWanted(
       flags,
       `Error outputting enhanced snapshot data: Unknown format: ${flags.format}`,

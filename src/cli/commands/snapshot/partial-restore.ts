@@ -44,6 +44,7 @@ export async function restorePart(context: Output, request: PartialRestore): Pro
   if (namespace === anyNamespace) {
     throw new CommandFailure("A partial restore writes one namespace at a time");
   }
+
   const snapshot = await loadSnapshotFile(host, request.file);
   const selection = { kinds, prefixes: prefixes.length === 0 && kinds.includes("kv") ? [""] : prefixes };
   const plans = await orFail(
@@ -54,10 +55,12 @@ export async function restorePart(context: Output, request: PartialRestore): Pro
     }),
     (reason) => `Error reading the cluster's state: ${reason}`,
   );
+
   const steps = plans.flatMap((plan) => plan.steps);
   for (const step of steps) out(inline(stepText(step)));
   out(summaryOf(steps, snapshot.index, kinds));
   for (const { warning } of plans) if (warning !== undefined) err(`Warning: ${warning}`);
+
   const changes = steps.filter(isChange);
   if (changes.length === 0 || request["dry-run"]) {
     out("Nothing was changed.");
@@ -89,6 +92,7 @@ async function makePlans(
       ),
     );
   }
+
   if (kinds.some((kind) => kind !== "kv")) {
     // Only a snapshot shows all kinds at one index, unfiltered and in the form of the saved ones.
     const live = await decodeItems(
@@ -99,6 +103,7 @@ async function makePlans(
     const ownToken = kinds.includes("acl-token") ? (await readOwnToken(client)).AccessorID : "";
     plans.push(announced(host, "Comparing", () => planObjectRestore(saved, live, { ...request, ownToken })));
   }
+
   return plans;
 }
 
@@ -144,6 +149,7 @@ async function applyPlans(
   };
   const progressText = (): string =>
     `applied ${applied} of ${countText(total)}${refused === 0 ? "" : `, ${refused} refused`}. Run the command again to plan the rest`;
+
   await longWork(
     host,
     async ({ progress, stop }) => {
@@ -165,6 +171,7 @@ async function applyPlans(
     },
     progressText,
   );
+
   if (refused > 0) throw new CommandFailure(`Incomplete: ${progressText()}.`);
   out(`Applied ${countText(total)}.`);
   return 0;

@@ -106,6 +106,7 @@ Enterprise namespace or partition.`,
     const client = await connect(context);
     const { host, flags } = context;
     const raiseIndexBy = flags["raise-index-by"] === undefined ? undefined : Number(flags["raise-index-by"]);
+
     if (flags.prefix.length + flags.kind.length > 0) {
       if (flags["raise-index"] || raiseIndexBy !== undefined) {
         const name = flags["raise-index"] ? "raise-index" : "raise-index-by";
@@ -114,10 +115,12 @@ Enterprise namespace or partition.`,
       const { restorePart } = await import("./partial-restore.ts");
       return restorePart(context, { ...flags, client, file });
     }
+
     const stray = partialFlags.find((name) => flags[name]);
     if (stray !== undefined) {
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
     }
+
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;
     let report = { absent: "", warning: "" };
@@ -146,6 +149,7 @@ Enterprise namespace or partition.`,
           ? "the whole snapshot was sent, and the servers may restore it"
           : "the servers did not receive the whole snapshot, and their state is unchanged",
     );
+
     context.out("Restored snapshot");
     if (raise !== undefined) reportRaise(context, raise);
     else if ((raiseIndexBy ?? 0) > 0) {

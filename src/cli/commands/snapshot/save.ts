@@ -53,6 +53,7 @@ export async function saveSnapshot(
     snapshotSave(client, { ...stale, signal: stop, onBytes: (count, total) => progress.add(count, total) }),
     (reason) => `Error saving snapshot: ${reason}`,
   );
+
   const unverified = `${file}.unverified`;
   try {
     progress.begin("Saving the snapshot", "bytes");
@@ -60,6 +61,7 @@ export async function saveSnapshot(
       files.write(unverified, archive),
       (reason) => `Error writing unverified snapshot file: ${reason}`,
     );
+
     progress.begin("Checking the snapshot", "bytes", await files.size(unverified));
     const saved = await orFail(
       files.stream(unverified),
@@ -69,12 +71,14 @@ export async function saveSnapshot(
       readSnapshotArchive(progress.through(saved, stop), { onState: () => undefined }),
       (reason) => `Error verifying snapshot file: ${reason}`,
     );
+
     const names = `${JSON.stringify(unverified)} to ${JSON.stringify(file)}`;
     await orFail(files.rename(unverified, file), (reason) => `Error renaming ${names}: ${reason}`);
   } catch (error) {
     await files.remove(unverified);
     throw error;
   }
+
   return index;
 }
 

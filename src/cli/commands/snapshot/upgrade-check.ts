@@ -56,10 +56,12 @@ snapshot from the cluster, which with ACLs requires a management token. It chang
     const { flags, host } = context;
     const file = takeArgument(context.args, "at-most-one", "FILE");
     const isJson = isJsonWanted(flags);
+
     const { index, state } =
       context.args.length === 0
         ? await loadLiveSnapshot(host, await connect(context), staleOption(flags))
         : await loadSnapshotFile(host, file);
+
     const tools = await host.loadSnapshotTools();
     const report = announced(host, "Step 1 of 4: checking the records", (progress) =>
       checkReplay(state, (given) => {
@@ -71,10 +73,12 @@ snapshot from the cluster, which with ACLs requires a management token. It chang
         return saved;
       }),
     );
+
     const paths = [...flags["config-dir"], ...flags["config-file"]];
     const config = paths.length === 0 ? undefined : await host.config.validate(paths, "");
     const isSafe = report.refusals.length + report.findings.length === 0 && config?.kind !== "invalid";
     const program = `Proconsul ${host.build.version}`;
+
     if (isJson) {
       const Findings = report.findings.map(({ kind, key, outcome, paths: Fields }) => ({
         Kind: kind,
@@ -87,6 +91,7 @@ snapshot from the cluster, which with ACLs requires a management token. It chang
         (config.kind === "valid"
           ? { Valid: true, Warnings: config.warnings }
           : { Valid: false, Error: config.problem });
+
       const shown = {
         Safe: isSafe,
         Version: host.build.version,
@@ -99,6 +104,7 @@ snapshot from the cluster, which with ACLs requires a management token. It chang
       context.out(JSON.stringify(shown, null, 2));
       return isSafe;
     }
+
     context.out(`Replayed the snapshot at index ${index} with ${program}:`);
     for (const line of replayLines(report)) context.out(context.inline(line));
     for (const line of configLines(config)) context.out(line);

@@ -71,6 +71,7 @@ async function run(context: Context): Promise<number> {
   if (key === "") throw new CommandFailure("Please provide the key");
   const kind = kindOf(context);
   if (node !== "" && kind !== "server") throw new CommandFailure("-node requires -server");
+
   const names = await freeNames(context, `${dc}-${kind}-${domain}`);
   const caFile = ca.replace("#DOMAIN#", () => domain);
   const keyFile = key.replace("#DOMAIN#", () => domain);
@@ -78,8 +79,10 @@ async function run(context: Context): Promise<number> {
     cert: await readPem(context, caFile, { what: "CA", parse: parseCertificateFile }),
     key: await readPem(context, keyFile, { what: "CA key", parse: parseKeyFile }),
   };
+
   if (kind === "server") out(serverWarning);
   out(`==> Using ${caFile} and ${keyFile}`);
+
   const pair = await orFail(
     host.certificates.createCertificate({
       authority,

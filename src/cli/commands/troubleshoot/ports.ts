@@ -35,6 +35,7 @@ export const troubleshootPortsCommand = defineCommand({
     if (address === "") {
       throw new CommandFailure("-host is required. or set environment variable CONSUL_HTTP_ADDR");
     }
+
     const name = hostOf(address);
     const ports = flags.ports === "" ? defaultPorts.map(String) : flags.ports.split(",");
     const probes = await withProgress(host, "Probing the ports", () =>
@@ -47,6 +48,7 @@ export const troubleshootPortsCommand = defineCommand({
         }),
       ),
     );
+
     if (isJson) {
       printJson(
         { out },

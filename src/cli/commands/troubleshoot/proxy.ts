@@ -43,8 +43,10 @@ Use -upstream-ip with a transparent proxy. "{program} troubleshoot upstreams" li
       throw new CommandFailure(`-upstream-envoy-id OR -upstream-ip is required.
 Please run \`${host.programName} troubleshoot upstreams\` to find the corresponding upstream.`);
     }
+
     const wanted: UpstreamSelector = name === "" ? { kind: "address", address } : { kind: "name", name };
     const findings = await examine(envoyAdmin(host, flags), wanted, host.clock.wallMs());
+
     if (isJson) {
       printJson(
         { out },
@@ -52,6 +54,7 @@ Please run \`${host.programName} troubleshoot upstreams\` to find the correspond
       );
       return 0;
     }
+
     out("==> Validation");
     for (const { isGood, text, advice } of findings) {
       out(` ${isGood ? "✓" : "!"} ${text}`);

@@ -19,6 +19,7 @@ export const troubleshootUpstreamsCommand = defineCommand({
     const dump = readDump(await admin("config_dump", "Envoy config dump"));
     const names = listedUpstreams(dump);
     const found = upstreamAddresses(dump);
+
     if (isJson) {
       const UpstreamIPs = found.map((one) => ({
         IPs: one.addresses,
@@ -28,8 +29,10 @@ export const troubleshootUpstreamsCommand = defineCommand({
       printJson({ out }, { Upstreams: names, UpstreamIPs });
       return 0;
     }
+
     out(`==> Upstreams (explicit upstreams only) (${names.length})\n`);
     for (const name of names) out(`  ${inline(name)}`);
+
     out(`==> Upstream IPs (transparent proxy only) (${found.length})`);
     const rows = found.map(({ addresses, isVirtual, clusters }) => [
       addresses.join(", "),
@@ -37,6 +40,7 @@ export const troubleshootUpstreamsCommand = defineCommand({
       clusters.join(", "),
     ]);
     table([["IPs", "Virtual", "Cluster Names"], ...rows]);
+
     out(`
   Is an upstream of a transparent proxy missing?
   -> A transparent proxy's upstreams are derived from intentions: check that one allows the connection

@@ -47,6 +47,7 @@ export async function writeOnce<Result>(
 ): Promise<Result> {
   const given = flags["idempotency-key"];
   const key = given || toBase64(host.randomBytes(keyBytes));
+
   const { clock } = host;
   const progress = { hasResponded: false, isProbing: false };
   const policy = {
@@ -56,6 +57,7 @@ export async function writeOnce<Result>(
     // An agent that never responded is more likely a wrong address than a restart.
     isRetryable: (error: unknown) => (progress.hasResponded ||= error instanceof StatusError),
   };
+
   let tracked: Delivery | undefined;
   const deliver = (transport: HttpTransport, request: ClassifiedRequest): Promise<HttpReply> => {
     const delivery = (tracked ??= new Delivery(request, policy));
@@ -69,6 +71,7 @@ export async function writeOnce<Result>(
         throw new UnsupportedError(noFeatureText);
       }
       progress.isProbing = false;
+
       if (features.includes("delays")) await requireDelays(write.client, variable);
       const takeBack = delivery.recordAttempt(probe.isSupported ? coverageOf(probe) : undefined);
       const reply = await transport.send(request);
@@ -77,10 +80,12 @@ export async function writeOnce<Result>(
       return bufferReply(reply);
     });
   };
+
   const client = write.client.through((transport) => ({
     send: (request) => deliver(transport, classify(request)),
     close: () => transport.close(),
   }));
+
   try {
     return await write.send(client, key);
   } catch (error) {

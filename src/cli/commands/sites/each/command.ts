@@ -65,13 +65,16 @@ async function runEach(context: Context, findEntry: FindEntry): Promise<number> 
   timeoutMsOf(context.flags);
   const invocation = await parseInvocation(context.args, findEntry);
   const isWrite = invocation.kind === "write";
+
   const selected = await loadSites(context, isWrite ? "write" : "read");
   const skipped = skippedOf(context, invocation, selected);
   const sites = selected.filter((site) => !skipped.includes(site));
   if (sites.length === 0) throw new CommandFailure("No site is left to run the command at");
+
   if (isWrite) await announce(context, sites);
   const results = await runAll(context, invocation, sites);
   const { groups, failures, interruptedBy } = results;
+
   if (isJson) {
     const Failed = failuresJson(failures).map((row, at) => ({
       ...row,
@@ -82,8 +85,10 @@ async function runEach(context: Context, findEntry: FindEntry): Promise<number> 
     printGroups(context, groups);
     context.out(summaryOf(results, sites));
   }
+
   if (isWrite) reportWrites(context, failures);
   else reportFailures(context, failures);
+
   if (interruptedBy !== undefined) throw new CommandFailure("Interrupted", { endedBy: interruptedBy });
   if (failures.some(({ write }) => write === "unknown")) return unknownOutcomeExit;
   if (failures.length > 0) return 1;
@@ -134,6 +139,7 @@ async function runAll(
     interruptedBy ??= signal;
     interrupt.abort();
   });
+
   const deps = {
     host: { ...host, files: { ...host.files, read: readOnce(host.files) } },
     invocation,
@@ -142,10 +148,12 @@ async function runAll(
   };
   const runs = new Map<Site, SiteRun>(sites.map((site) => [site, new SiteRun(site, deps)]));
   const runOf = (site: Site): SiteRun => must(runs.get(site), "each site has a run");
+
   const pool = new OutputPool({ isWrite: invocation.kind === "write" });
   const outcomes = await withSiteProgress(context, { doing: "Running", sites }, (options) =>
     askAll<Printed>(sites, async (site, call) => pool.intern(site, await runOf(site).run(call)), options),
   );
+
   const failures = failuresOf(outcomes).map((failure) => ({ ...failure, write: runOf(failure.site).write }));
   return { groups: groupsOf(answersOf(outcomes)), failures, interruptedBy };
 }

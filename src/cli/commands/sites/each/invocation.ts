@@ -24,10 +24,12 @@ export async function parseInvocation(words: readonly string[], findEntry: FindE
   if (line.name === "" || words[0]?.startsWith("-") === true) {
     throw new CommandFailure("Missing COMMAND after --, such as: sites each -- members");
   }
+
   const entry = findEntry(line.name);
   const name = entry?.name ?? line.name;
   const allowance = allowedCommands.get(name);
   if (allowance === undefined) throw refusal(name);
+
   const command = must(await entry?.load(), "an allowed command exists");
   const { uses } = readCommandFlags(name, command, line.argv);
   for (const [flag, text] of uses) {
@@ -43,6 +45,7 @@ export async function parseInvocation(words: readonly string[], findEntry: FindE
       throw new CommandFailure(`Cannot pass standard input to each site: give -${flag} a file`);
     }
   }
+
   return { name, kind: allowance.kind, command, argv: line.argv, uses };
 }
 

@@ -52,6 +52,7 @@ export class SiteRun {
     const isWrite = invocation.kind === "write";
     // A frozen site gets no write: it would apply it whenever it thaws.
     if (isWrite) await statusLeader(this.#site.client, { signal });
+
     const send = async (request: HttpRequest): Promise<HttpReply> => {
       const either = request.signal === undefined ? signal : AbortSignal.any([signal, request.signal]);
       const reply = await this.#send({ ...request, signal: either });
@@ -59,6 +60,7 @@ export class SiteRun {
       if (isWrite) call.renew();
       return reply;
     };
+
     const stdout: Uint8Array[] = [];
     const stderr: Uint8Array[] = [];
     const exitCode = await this.#runCommand({
@@ -67,6 +69,7 @@ export class SiteRun {
       stderr: this.#sinkTo(stderr),
       transports: { open: () => ({ send, close: () => undefined }) },
     });
+
     if (this.#failure !== undefined) throw this.#failure;
     const output = { exitCode, stdout: joinBytes(stdout.splice(0)), stderr: joinBytes(stderr.splice(0)) };
     if (this.#write === "unknown") throw new TransportError(new TextDecoder().decode(output.stderr).trim());

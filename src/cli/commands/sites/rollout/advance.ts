@@ -30,6 +30,7 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
   const { survey, sites, report } = given;
   const ID = rolloutId(source);
   const surveyed = { ...given, scope: { ...given.scope, bytes: sizeOfSource(source) } };
+
   const unprunedId = source.prune ? rolloutId({ ...source, prune: false, pruneAlso: [] }) : ID;
   const reverted = context.flags["allow-reverted"] ? undefined : survey.reverted(ID, unprunedId);
   const [earlier] = survey.active(ID);
@@ -40,6 +41,7 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
     return execute(context, surveyed, (run) => run.revert(reason, ID));
   }
   if (reverted !== undefined) return report.refuseReverted(reverted);
+
   const claim = claimOf(context, { ID, Sites: sites.map(({ name }) => name) }, earlier);
   const isPreview = context.flags["dry-run"];
   const request = { source, claim, isPreview, summarize: summarize(context.flags, source) };
@@ -48,21 +50,25 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
   );
   const plans = answersOf(outcomes).map(({ value }) => value);
   const failures = [...survey.failures, ...failuresOf(outcomes)];
+
   report.plan(claim, plans);
   if (failures.length > 0) {
     return report.end({ outcome: earlier === undefined ? "refused" : "stopped", reason: "", failures });
   }
+
   if (earlier === undefined && plans.every(({ changeCount }) => changeCount === 0)) {
     const text = "Every site already has these files";
     if (survey.records().size === 0) return report.skip("unchanged", text);
     report.say(`${text}. This run removes the records of an earlier one.`);
     return execute(context, surveyed, (run) => run.removeRecords("completed"));
   }
+
   // The run that began has checked its gates, perhaps at a site that this one skips.
   requireGates(
     claim.Gates.filter((gate) => earlier?.Gates.includes(gate) !== true),
     plans,
   );
+
   const { "gate-command": line, "allow-unproven": allowsUnproven } = context.flags;
   const needsVerdict = !allowsUnproven || earlier === undefined;
   const commandOf = (signal: AbortSignal): ((question: GateQuestion) => Promise<CommandResult>) | undefined =>
@@ -74,6 +80,7 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
     ({ stop }) => tryCommand(commandOf(stop), plans, { needsVerdict }),
     () => "nothing was changed",
   );
+
   return execute(context, surveyed, (run, stop) =>
     run.run({ source, claim, plans, allowsUnproven, askCommand: commandOf(stop) }),
   );
@@ -122,6 +129,7 @@ function claimOf(
   const { gate, soak, grace, "gate-command": line, "tolerate-percent": tolerated } = flags;
   const toMs = (ns: bigint | undefined): number | undefined =>
     ns === undefined ? undefined : Number(ns / 1_000_000n);
+
   const Gates = gate.length > 0 ? [...new Set(gate)] : (earlier?.Gates ?? []);
   const HasGateCommand = Boolean(line);
   const hasGate = Gates.length > 0 || HasGateCommand;
@@ -129,18 +137,21 @@ function claimOf(
   const SoakMs = toMs(soak) ?? (hadGate ? earlier.SoakMs : earlier?.SoakMs || (hasGate ? defaultSoakMs : 0));
   const GraceMs = toMs(grace) ?? earlier?.GraceMs ?? 0;
   const TolerancePercent = tolerated ?? earlier?.TolerancePercent ?? 0;
+
   if (Gates.includes("")) throw new CommandFailure("Error! -gate needs the name of a service");
   if (line?.trim() === "") throw new CommandFailure("Error! -gate-command needs a command");
   if (GraceMs < 0 || SoakMs < 0) throw new CommandFailure("Error! -soak and -grace must not be negative");
   if (!(TolerancePercent >= 0 && TolerancePercent < 100)) {
     throw new CommandFailure("Error! -tolerate-percent must be at least 0, and less than 100");
   }
+
   // A record never holds the command, or a site could run its own on this machine.
   if (earlier?.HasGateCommand === true && !HasGateCommand && !flags["allow-unproven"]) {
     throw new CommandFailure(
       "Error! This roll-out began with -gate-command. Pass it again, or -allow-unproven",
     );
   }
+
   return {
     ID,
     Run: earlier === undefined ? toHex(host.randomBytes(8)) : runOf(earlier),

@@ -25,6 +25,7 @@ export async function askGateCommand(host: CliHost, asking: Asking): Promise<Com
     PROCONSUL_ROLLOUT_SITES: namesOf(asking.sites),
     PROCONSUL_ROLLOUT_CHANGED: namesOf(asking.changed),
   };
+
   using timeout = new RequestTimeout(host.clock, asking.signal, timeoutMs);
   try {
     const argv = childArgv(host, [asking.line], true);
@@ -35,11 +36,13 @@ export async function askGateCommand(host: CliHost, asking: Asking): Promise<Com
       hasOwnGroup: true,
       writesToStderr: true,
     });
+
     const end = await unlessAborted(child.ended, [timeout.signal]);
     if (end === undefined) {
       await terminate(child.tree, { clock: host.clock });
       return { status: "unknown", text: `it ran for over ${timeoutMs / 1000}s` };
     }
+
     const text = exitError(end);
     if (text === undefined) return { status: "healthy", text: "" };
     return { status: end.kind === "exit" && end.code === 1 ? "unhealthy" : "unknown", text };

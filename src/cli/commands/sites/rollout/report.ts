@@ -68,6 +68,7 @@ export class RolloutReport {
       if (summary !== undefined) getOrCreate(groups, summary, () => []).push(site);
     }
     this.#groups = [...groups];
+
     if (plans.some(({ record }) => record !== undefined)) {
       this.say(`Continuing the roll-out that began at ${claim.StartedAt}${claim.By && `, by ${claim.By}`}`);
     }
@@ -75,15 +76,18 @@ export class RolloutReport {
       this.say(`At ${namesOf(sites)}:`);
       if (!this.#isJson) for (const line of lines) this.#context.out(`  ${line}`);
     }
+
     if (plans.length === 0) return;
     for (const line of [...renderWaves(plans), renderGates(claim)]) this.say(line);
     this.say(
       `Until the end, readers of ${recordsRoot}${this.#subject.prefix} at a site see its earlier values`,
     );
+
     for (const warning of new Set([...groups.keys()].flatMap(({ warnings }) => warnings))) {
       this.#context.err(warning);
     }
     for (const warning of gateWarnings(claim, plans)) this.#context.err(escapeInline(warning));
+
     const denied = plans.filter(({ writeDenial }) => writeDenial !== undefined);
     const denial = denied[0]?.writeDenial;
     if (denial !== undefined) {
@@ -173,6 +177,7 @@ export class RolloutReport {
     const { prefix, sites, skipped } = this.#subject;
     const { flags, err } = this.#context;
     this.#finish(ended, stateOf);
+
     const isUnfinished = outcome === "stopped" || outcome === "reverting";
     for (const state of isUnfinished ? (["changed", "unknown"] as const) : []) {
       const some = sites.filter((site) => stateOf(site) === state);
@@ -181,6 +186,7 @@ export class RolloutReport {
       }
     }
     if (skipped.length > 0) this.say(`Skipped: ${skipped.join(", ")}`);
+
     const isFailure = outcome === "reverted" && !flags.revert;
     const isUnproven = this.#waves.some(
       ({ Verdict, Notes }) => Verdict === "inconclusive" && Notes.length > 0,
@@ -191,6 +197,7 @@ export class RolloutReport {
     ]);
     if (isUnfinished || isFailure || outcome === "refused") err(escapeInline(`Error! ${text}`));
     else this.say(failures.length > 0 ? text : `Success! ${text}`);
+
     if (failures.length > 0 && !isUnfinished && outcome !== "refused") {
       err(
         escapeInline(
@@ -202,6 +209,7 @@ export class RolloutReport {
     if (outcome === "refused" && this.#hasClaimed) {
       err("Warning: a failed site may keep this roll-out's claim. If that blocks another one, use -abandon");
     }
+
     if (failures.length > 0 || isUnfinished) return 1;
     return isFailure ? revertedExit : 0;
   }
@@ -212,6 +220,7 @@ export class RolloutReport {
   ): void {
     const { prefix, sites } = this.#subject;
     reportFailures(this.#context, failures, "failed");
+
     if (!this.#isJson) return;
     printJson(this.#context, {
       Prefix: prefix,

@@ -28,19 +28,23 @@ export async function surveyPrefix(context: Context, prefix: string): Promise<Su
   if (prefix === "" || prefix.startsWith(recordsRoot)) {
     throw new CommandFailure(`Error! PREFIX must not be the whole store, or lie under ${recordsRoot}`);
   }
+
   const selected = await loadSites(context, "write");
   const sites = selected.filter(({ name }) => !skip.includes(name));
   if (sites.length === 0) throw new CommandFailure("Error! -skip leaves no site");
+
   const scope = { clock: context.host.clock, timeoutMs: timeoutMsOf(context.flags), prefix, bytes: 0 };
   const survey = await withSiteProgress(context, { doing: "Asking sites", sites }, (options) =>
     surveySites(sites, { ...scope, ...options }),
   );
+
   const recorded = new Set(survey.active().flatMap(({ Sites }) => Sites));
   const isSelected = (name: string): boolean => selected.some((site) => site.name === name);
   const unknown = skip.find((name) => !isSelected(name) && !recorded.has(name));
   if (unknown !== undefined) {
     throw new CommandFailure(`Error! -skip names ${escapeInline(unknown)}, which is not among the sites`);
   }
+
   const missing = [...recorded].filter((name) => !isSelected(name) && !skip.includes(name));
   if (missing.length > 0 && !context.flags.abandon) {
     throw new CommandFailure(
@@ -49,6 +53,7 @@ export async function surveyPrefix(context: Context, prefix: string): Promise<Su
       ),
     );
   }
+
   return {
     survey,
     sites,

@@ -144,8 +144,10 @@ export class SitePoller implements Disposable {
       status: undefined,
       lastAnswerMs: undefined,
     };
+
     const outcome = unexpired(this.#outcomes.get(site), nowMs);
     if (outcome === undefined) return { ...blank, state: "pending", rank: 0, findings: [] };
+
     const rated = {
       ...blank,
       state: severityOf(outcome),
@@ -153,6 +155,7 @@ export class SitePoller implements Disposable {
       findings: findingsOf(outcome),
     };
     if (outcome.kind === "failed") return { ...rated, lastAnswerMs: this.#lastAnswerMs.get(site) };
+
     const { atMs: _, ...status } = outcome.value;
     const checks = valueOf(status.checks);
     if (checks === undefined) return { ...rated, status };
