@@ -66,12 +66,14 @@ export async function* remoteExec(deps: RemoteExecDeps, job: RemoteJob): AsyncGe
   };
   const session = await step("create session", RenewedSession.open({ client, clock }, wanted));
   const folder = joinKey(job.prefix, session.id);
+
   try {
     yield { kind: "session", id: session.id };
     await step("create job file", store(client, { folder, session: session.id, job }));
     yield { kind: "stored", id: session.id };
     await pause(clock, job.replicationMs, stop);
     if (stop.aborted) return;
+
     const { nodeFilter, serviceFilter, tagFilter } = job;
     const payload = encoded({ Prefix: job.prefix, Session: session.id });
     const event = { name: "_rexec", payload, nodeFilter, serviceFilter, tagFilter };
@@ -114,16 +116,19 @@ async function* follow(
   const working = new Set<string>();
   let index = "0";
   let lastEventMs = clock.monotonicMs();
+
   while (!stop.aborted) {
     const limitMs = working.size > 0 ? quietMs * 2 : quietMs;
     const restMs = lastEventMs + limitMs - clock.monotonicMs();
     if (restMs <= 0) return;
+
     const reading = await step(
       "read results",
       unlessStopped(kvReadKeys(client, `${folder}/`, { index, waitMs: restMs, signal: stop }), stop),
     );
     if (reading === undefined) return;
     index = reading.index;
+
     for (const key of exitsLast(reading.found)) {
       if (seen.has(key)) continue;
       seen.add(key);

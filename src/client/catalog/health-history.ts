@@ -46,6 +46,7 @@ export async function healthHistory(
     check: check || undefined,
     limit: limit?.toString(),
   };
+
   return readWithHeaders(
     client,
     { ...apiRoute("GET /v1/health/history"), query },

@@ -23,17 +23,20 @@ export function parseAddress(
   const at = address.indexOf("://");
   const scheme = at < 0 ? undefined : address.slice(0, at);
   const rest = at < 0 ? address : address.slice(at + 3);
+
   if (scheme === "unix") {
     return { endpoint: { kind: "unix", secure: secureByDefault, path: rest }, pathPrefix: "" };
   }
   if (scheme !== undefined && scheme !== "http" && scheme !== "https") {
     throw new ClientSettingsError(`Unknown protocol scheme: ${scheme}`);
   }
+
   // "http://" does not turn off TLS that the environment enabled.
   const secure = secureByDefault || scheme === "https";
   const slash = rest.indexOf("/");
   const authority = slash < 0 ? rest : rest.slice(0, slash);
   const prefix = slash < 0 ? "" : rest.slice(slash);
+
   // A password may contain a slash, which then ends the authority early.
   if (authority.includes("@") || (prefix.includes("@") && /:\d*[^\d:\]][^:\]]*$/u.test(authority))) {
     throw new ClientSettingsError("The agent's address must not contain credentials: use CONSUL_HTTP_AUTH");
@@ -42,6 +45,7 @@ export function parseAddress(
   if (invalid !== undefined) {
     throw new ClientSettingsError(`Invalid character ${describeCharacter(invalid)} in the agent's address`);
   }
+
   const { host, port } = splitAuthority(authority, secure);
   if (port > 65_535) throw new ClientSettingsError(`Invalid port ${port} in the agent's address`);
   return {

@@ -152,6 +152,7 @@ export class HttpClient {
       request.body === undefined || request.json === undefined,
       "a request must have only one kind of body",
     );
+
     const { datacenter, namespace, partition, pathPrefix } = this.#settings;
     const query = { dc: datacenter, ns: namespace, partition, ...request.query };
     let reply = await this.#exchange(request, renderTarget(pathPrefix + request.path, query), query);
@@ -165,6 +166,7 @@ export class HttpClient {
         Object.fromEntries(new URLSearchParams(next.split("?")[1])),
       );
     }
+
     const indexText = indexOf(reply);
     // The web UI and the login pages of proxies answer any path with 200. Raw values have an index.
     if (reply.status === 200 && indexText === undefined && isWebPage(reply)) {
@@ -174,6 +176,7 @@ export class HttpClient {
         : `${this.#url(pathPrefix)} is not the address of the API`;
       throw new DecodeError(`the reply is a web page: ${cause}`);
     }
+
     const isAbsent = request.mayBeAbsent === true && reply.status === 404 && indexText !== undefined;
     if (!isAbsent && !(request.accept ?? [200]).includes(reply.status)) {
       const text = decoder.decode(await readAll(reply.body, errorBodyBytesMax)).trim();
@@ -181,6 +184,7 @@ export class HttpClient {
       const body = [text, cause].filter((part) => part !== "").join("; ");
       throw new StatusError(reply.status, body, `${request.method} ${request.path}`).withRetryAfter(reply);
     }
+
     return {
       status: reply.status,
       index: indexText === undefined ? undefined : Number(indexText),

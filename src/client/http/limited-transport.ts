@@ -12,6 +12,7 @@ export function limitTransport(transport: HttpTransport, count: number, cutOff: 
     const abort = (): void => controller.abort();
     if (cutOff.aborted || request.signal?.aborted === true) throw abortedError();
     for (const cause of [cutOff, request.signal]) cause?.addEventListener("abort", abort);
+
     try {
       const reply = await transport.send({ ...request, signal });
       const body = replay([await readAll(reply.body)]);
@@ -20,6 +21,7 @@ export function limitTransport(transport: HttpTransport, count: number, cutOff: 
       for (const cause of [cutOff, request.signal]) cause?.removeEventListener("abort", abort);
     }
   };
+
   return {
     send: (request) =>
       orAborted(

@@ -48,12 +48,14 @@ export function traitsOf(method: string, route: RequestRoute): RequestTraits {
     (one) => one.method === method && (one.hasVariable ? path.startsWith(one.prefix) : path === one.prefix),
   );
   const { parameters = {}, otherParameters = {}, ...base }: RouteTraits = row?.declared ?? {};
+
   const given = Object.keys(route.query).filter(
     (name) => !scopeParameters.has(name) && parameterOf(route, name) !== undefined,
   );
   const layers: Traits[] = [base];
   if (given.some((name) => !Object.hasOwn(parameters, name))) layers.push(otherParameters);
   for (const name of Object.keys(parameters)) if (given.includes(name)) layers.push(parameters[name] ?? {});
+
   const features: RequiredFeature[] = [];
   const traits: RequestTraits = {
     repeat: method === "GET" ? "safe" : "never",

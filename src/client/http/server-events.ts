@@ -27,9 +27,11 @@ export async function* serverEvents(
   let id = "";
   let isReported = true;
   let heldBytes = 0;
+
   for await (const chunk of body) {
     if (heldBytes > eventBytesMax) throw new DecodeError(`an event is longer than ${eventBytesMax} bytes`);
     heldBytes += chunk.length;
+
     // A line ends with CR LF, LF or CR. A CR at the end waits for what follows it.
     const lines = (rest + decoder.decode(chunk, { stream: true })).split(/\r\n|\n|\r(?!$)/u);
     rest = lines.pop() ?? "";
@@ -42,6 +44,7 @@ export async function* serverEvents(
         isReported = true;
         continue;
       }
+
       const [, name = "", value = ""] = /^([^:]*)(?:: ?([^]*))?$/u.exec(line) ?? [];
       if (name === "data") data.push(value);
       else if (name === "event") event = value;

@@ -100,6 +100,7 @@ export function derive<R extends string | Reader<unknown>>(
       if (scalar === undefined) factory.onMismatch?.(`${where} needs a reader`);
       return factory[scalar ?? "anyValue"];
     }
+
     const members: Record<string, R> = {};
     const chosen: Selection<R> = fields === true ? allFields(codec) : fields;
     for (const [name, choice] of Object.entries(chosen)) {
@@ -112,6 +113,7 @@ export function derive<R extends string | Reader<unknown>>(
     }
     return factory.objectOf(members);
   };
+
   return visit(root, selection, "");
 }
 

@@ -90,10 +90,12 @@ export async function capacityProblem(
   options: Pick<CommitOptions, "signal">,
 ): Promise<string | undefined> {
   if (fitsTxn(operations)) return undefined;
+
   const [count, bytes] = [operations.length, sizeOf(operations)];
   const size = `${count} ${count === 1 ? "operation" : "operations"} with ${bytes} bytes`;
   const problem = batchSizeProblem({ count, bytes });
   if (problem !== undefined) return `${problem}, but this one needs ${size}`;
+
   const reply = await client.request({
     ...apiRoute("PUT /v1/kv-batch"),
     body: new Uint8Array(),
@@ -103,6 +105,7 @@ export async function capacityProblem(
   });
   await readText(reply.body);
   if (reply.status === 200) return undefined;
+
   const large = operations.find((operation) => !fitsTxn([operation]));
   const share = large === undefined ? "" : ` (${sizeOf([large])} for ${escapeInline(large.key)})`;
   return (
@@ -123,6 +126,7 @@ async function commitBatch(
       sent = (sent + count) % total;
       options.onSent?.(count, total);
     };
+
     try {
       return await sendBatch(client, operations, { ...options, onSent });
     } catch (error) {
@@ -135,6 +139,7 @@ async function commitBatch(
     }
     await options.wait(delayMs);
   }
+
   return sendBatch(client, operations, options);
 }
 

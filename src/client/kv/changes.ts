@@ -72,6 +72,7 @@ async function* writeSteps(
   let batch: KvStep[] = [];
   let operations = 0;
   let bytes = 0;
+
   for (const step of steps) {
     const size = step.reduce((sum, change) => sum + sizeOf(change), 0);
     if (size > bodyBytesMax || step.some(needsPlainWrite)) {
@@ -80,6 +81,7 @@ async function* writeSteps(
       yield [await changeSingly(client, step).catch((error: unknown) => asRefusal(step, error))];
       continue;
     }
+
     if (operations + step.length > operationsMax || bytes + size > bodyBytesMax) {
       yield await transact(client, batch);
       [batch, operations, bytes] = [[], 0, 0];
@@ -88,6 +90,7 @@ async function* writeSteps(
     operations += step.length;
     bytes += size;
   }
+
   if (batch.length > 0) yield await transact(client, batch);
 }
 

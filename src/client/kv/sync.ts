@@ -128,6 +128,7 @@ function planSync(
   const extra = pairs.filter(
     ({ Key, Value }) => !values.has(Key) && !(folders.has(Key) && Value.length === 0),
   );
+
   return [
     ...[...values].map(([key, value]) => ({
       key,

@@ -74,6 +74,7 @@ export class LockHold {
     const { lost } = this;
     if (protocol.check === undefined) return;
     if (protocol.firstCheckMs) await pause(clock, protocol.firstCheckMs, lost);
+
     let index = "0";
     for (let failureCount = 0; !lost.aborted;) {
       try {
@@ -88,6 +89,7 @@ export class LockHold {
         if (failureCount >= monitorRetryCount || !isTransientError(error)) {
           return this.#lose(`failed to monitor it: ${error.message}`, error);
         }
+
         failureCount += 1;
         // A non-blocking query returns immediately, which resets the count.
         index = "0";

@@ -93,6 +93,7 @@ export class SessionLock implements SharedLock {
     const { stop, tryMs } = contention;
     const endMs = clock.monotonicMs() + tryMs;
     const leftMs = (): number => endMs - clock.monotonicMs();
+
     for (let failureCount = 0; !stop.aborted;) {
       let delayMs: number;
       try {
@@ -106,10 +107,12 @@ export class SessionLock implements SharedLock {
         if (isInvalidSession(error)) await this.#dropSession(contention);
         else if (!isTransientError(error) || leftMs() <= 0) throw error;
         else if (contention.session?.gone.aborted !== true) outages.onRetry?.(error);
+
         contention.index = "0";
         delayMs = outages.retryMs(failureCount);
         failureCount += 1;
       }
+
       if (leftMs() <= 0) return undefined;
       if (delayMs > 0) await pause(clock, Math.min(delayMs, leftMs()), stop);
     }

@@ -80,12 +80,14 @@ function serverStep(facts: MigrationFacts): string | false {
     .sort((a, b) => Number(a.Leader) - Number(b.Leader))
     .map(({ Node, Leader }) => (Leader ? `${Node} (the leader, last)` : Node));
   if (names.length === 0) return false;
+
   // With fewer voters, the others cannot keep the quorum, or the data, while one starts empty.
   const inPlace =
     facts.peers.filter(({ Voter }) => Voter).length >= 3
       ? "Without a spare host, stop Consul, move its raft directory aside, and start Proconsul there. " +
         "Continue only when GET /v1/agent/ready answers 200 on that host."
       : "Do not replace a server in place: this cluster has fewer than three voters.";
+
   return present([
     `Replace the servers one at a time: ${names.join(", ")}.`,
     "Join a Proconsul server, wait until it is a healthy voter, and have an old one leave.",

@@ -151,6 +151,7 @@ export function agentFactsOf(self: unknown): AgentFacts {
   const config = at(self, "DebugConfig");
   const joins = ["RetryJoinLAN", "RetryJoinWAN", "PrimaryGateways"].flatMap((name) => listAt(config, name));
   const providers = joins.map((join) => /\bprovider="?(\w+)/u.exec(String(join))?.[1]);
+
   return {
     name: textAt(self, "Config", "NodeName"),
     datacenter: textAt(self, "Config", "Datacenter"),

@@ -64,6 +64,7 @@ export function dataFactsOf(items: StateItems): DataFacts {
   );
   const intentions = rowsOf(items, "legacy-intention");
   const [[, ca] = []] = rowsOf(items, "ca-config");
+
   return {
     agentNodes: rowsOf(items, "check")
       .map(([, check]) => check)

@@ -27,6 +27,7 @@ export async function* withoutLongValues(
 ): AsyncGenerator<Uint8Array> {
   let value: { parts: Uint8Array[]; bytes: number } | undefined;
   let tail = "";
+
   for await (const chunk of body)
   // A value that begins and ends within one piece is short enough.
   {
@@ -39,17 +40,20 @@ export async function* withoutLongValues(
         if (value.bytes > skippedBytesMax) {
           throw new DecodeError(`a value is longer than ${skippedBytesMax} bytes`);
         }
+
         if (value.bytes > keptBytesMax) value.parts = [replacement];
         else value.parts.push(part);
         yield end < 0 ? noBytes : joinBytes(value.parts);
         if (end < 0) continue;
         [value, piece] = [undefined, piece.subarray(end)];
       }
+
       const afterQuote = piece.lastIndexOf(quote) + 1;
       if (afterQuote > 0 && valueStart.test(extendTail(tail, piece.subarray(0, afterQuote)))) {
         value = { parts: [piece.subarray(afterQuote)], bytes: piece.length - afterQuote };
         piece = piece.subarray(0, afterQuote);
       }
+
       tail = extendTail(tail, piece);
       yield piece;
     }

@@ -96,17 +96,20 @@ class HttpSource implements MirrorSource {
       verify: true,
     };
     const address = parseAddress(settings.address, false);
+
     this.#clock = clock;
     this.#address = settings.address;
     this.#prefix = displayText(settings.prefix);
     this.#transport = transports.open(address.endpoint, tls);
     this.#exclusions = settings.exclusions;
+
     const send: HttpTransport["send"] = async (request) => {
       const reply = await this.#transport.send(request);
       const body = withoutLongValues(reply.body, valueLimits);
       return { status: reply.status, header: (name) => reply.header(name), body };
     };
     const transport = { send, close: () => this.#transport.close() };
+
     this.#client = new HttpClient(transport, {
       ...address,
       tls,
@@ -135,11 +138,13 @@ class HttpSource implements MirrorSource {
       retry: { succeeded: () => undefined, recordFailure: rethrow },
       signal,
     };
+
     let heardMs: number | undefined;
     const read = (event: ServerEvent): Iterable<SourceEvent> => {
       heardMs = this.#clock.monotonicMs();
       return assembler.add(event);
     };
+
     try {
       for await (const event of streamWithResume(this.#client, options, read)) {
         if (event.kind !== "failure") yield event;
@@ -151,6 +156,7 @@ class HttpSource implements MirrorSource {
         const reason = isSilent ? "its heartbeats stopped" : error.message;
         throw new TransportError(`lost the connection to ${this.#address}: ${reason}`, { cause: error });
       }
+
       if (!lacksRoute(error)) throw error;
       yield* this.#poll(signal);
     }
@@ -163,12 +169,14 @@ class HttpSource implements MirrorSource {
         `Consul cannot list ${JSON.stringify(this.#prefix)}: a prefix must have no empty, "." or ".." segment`,
       );
     }
+
     let listed = { isEmpty: false, isFiltered: false, atMs: 0 };
     const list = async (): Promise<SourceEvent> => {
       const { state, isFiltered } = await this.#list(signal);
       listed = { isEmpty: state.entries.size === 0, isFiltered, atMs: this.#clock.monotonicMs() };
       return state;
     };
+
     const query = async (last: SourceEvent | undefined): Promise<SourceEvent> => {
       if (last === undefined) return list();
       const blocking = { index: String(Math.max(1, last.index)), waitMs, signal };
@@ -177,12 +185,14 @@ class HttpSource implements MirrorSource {
         { keys: "", separator: "/" },
         blocking,
       );
+
       // In Consul, the recursive deletion of a shorter prefix may leave the index as it is. Measured with 1.16.4.
       const isSame = index === last.index && (listed.isEmpty || !isEmpty);
       const isOld = this.#clock.monotonicMs() - listed.atMs > filteredListingMs;
       const mayShowOthers = isFiltered !== listed.isFiltered || (isFiltered && isOld);
       return isSame && !mayShowOthers ? { ...last, kind: "commit", entries: new Map() } : list();
     };
+
     const loop = { clock: this.#clock, signal, query, failed: rethrow, restMs: () => restMs };
     for await (const outcome of blockingQueries(loop)) if (outcome.kind === "result") yield outcome.result;
   }

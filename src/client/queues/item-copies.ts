@@ -45,6 +45,7 @@ export async function countOmitted(
     pairs.flatMap(({ Key, Item }) => (Item === undefined ? (parentOfSequenceKey(Key) ?? []) : [])),
   );
   if (queues.size === 0) return counts;
+
   // The prefix may end within the number of a key.
   const start = [...queues].find((queue) => queue.length < prefix.length) ?? prefix;
   try {
@@ -58,5 +59,6 @@ export async function countOmitted(
       error instanceof UnsupportedError || (error instanceof StatusError && error.status === 501);
     if (!lacksQueues) throw error;
   }
+
   return counts;
 }

@@ -62,6 +62,7 @@ export async function askAll<Value>(
   { clock, timeoutMs, signal, onOutcome }: AskOptions<NoInfer<Value>>,
 ): Promise<readonly SiteOutcome<Value>[]> {
   signal?.throwIfAborted();
+
   // One listener serves all sites: Node warns about more than ten on a signal.
   const calls = sites.map((site) => ({
     site,
@@ -69,6 +70,7 @@ export async function askAll<Value>(
   }));
   const endAll = (): void => calls.forEach(({ timeout }) => timeout.end());
   signal?.addEventListener("abort", endAll);
+
   try {
     return await Promise.all(
       calls.map(async ({ site, timeout }) => {
@@ -94,6 +96,7 @@ function outcomeOf<Value>(
   return new Promise((resolve, reject) => {
     let atTimeout: SiteOutcome<Value> = { kind: "failed", site, reason: timedOut, error: undefined };
     signal.addEventListener("abort", () => resolve(atTimeout));
+
     const call: SiteCall<Value> = {
       signal,
       renew: () => timeout.renew(),
@@ -105,6 +108,7 @@ function outcomeOf<Value>(
         atTimeout = { kind: "failed", site, reason, error: undefined };
       },
     };
+
     work(site, call).then(
       (value) => resolve({ kind: "answered", site, value }),
       (error: unknown) => {

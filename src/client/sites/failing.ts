@@ -34,12 +34,14 @@ export function sumUpChecks(checks: readonly FailingCheck[]): FailingChecks {
   const inMaintenance = new Set(
     checks.filter(({ CheckID }) => isMaintenanceCheck(CheckID)).map((one) => idOf(one.Node, one.ServiceID)),
   );
+
   const counts = { critical: 0, warning: 0, maintenance: 0 };
   const groups = new Map<string, Omit<Affected, "count"> & { readonly ids: Set<string> }>();
   for (const { Node, CheckID, Status, ServiceID, ServiceName } of checks) {
     const id = idOf(Node, ServiceID);
     const isPlanned = inMaintenance.has(id) || inMaintenance.has(idOf(Node, ""));
     if (isPlanned && !isMaintenanceCheck(CheckID)) continue;
+
     const status: Affected["status"] = isPlanned
       ? "maintenance"
       : Status === "critical"
@@ -54,6 +56,7 @@ export function sumUpChecks(checks: readonly FailingCheck[]): FailingChecks {
       ids: new Set<string>(),
     })).ids.add(id);
   }
+
   const rankOf = ({ status, kind }: Affected): number =>
     2 * statuses.indexOf(status) + Number(kind === "node");
   const affected = [...groups.values()]

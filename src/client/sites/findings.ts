@@ -63,6 +63,7 @@ const certificateNames = {
 function* problemsOf(status: SiteStatus): Generator<Finding> {
   const { atMs, leader } = status;
   if (leader === "") yield { severity: "leaderless", text: noLeader };
+
   const { unhealthy = [], failureTolerance = 0 } = valueOf(status.servers) ?? {};
   const checks = valueOf(status.checks);
   if (unhealthy.length > 0) {
@@ -72,12 +73,15 @@ function* problemsOf(status: SiteStatus): Generator<Finding> {
     );
     yield { severity: failureTolerance === 0 || isDown === true ? "critical" : "warning", text };
   }
+
   for (const severity of ["critical", "warning"] as const) {
     if (checks === undefined || checks[severity] === 0) continue;
     const counted = `${checks[severity]} ${severity} ${checks[severity] === 1 ? "check" : "checks"}`;
     yield { severity, text: `${counted}: ${nameAffected(checks.affected, severity)}` };
   }
+
   for (const mirror of valueOf(status.mirrors) ?? []) yield* problemsOfMirror(mirror, atMs);
+
   const certificate = valueOf(status.certificate);
   if (certificate !== undefined && certificate.health !== "passing") {
     const name = certificateNames[certificate.kind];
@@ -85,6 +89,7 @@ function* problemsOf(status: SiteStatus): Generator<Finding> {
       ? { severity: "critical", text: `${name} has expired` }
       : { severity: "warning", text: `${name} expires soon` };
   }
+
   const backup = valueOf(status.backup);
   if (backup !== undefined && atMs - backup.atMs > backup.maxAgeMs) {
     yield { severity: "warning", text: "the backup is overdue" };

@@ -111,6 +111,7 @@ async function readStatus(
   const atMs = clock.wallMs();
   const { client } = site;
   const leader = await statusLeader(client, { signal });
+
   const pending = { kind: "unknown", reason: timedOut } as const;
   // Without a leader, a request for these would wait for an election.
   const fromLeader = leader === "" ? ({ kind: "unknown", reason: noLeader } as const) : pending;
@@ -125,6 +126,7 @@ async function readStatus(
     backup: pending,
   };
   setPartial(status);
+
   const names = factNames.filter((name) => status[name] === pending);
   const reads = names.map((name) => async (): Promise<void> => {
     const fact = await factOf<unknown>(site, readers[name]({ client, signal, atMs }));

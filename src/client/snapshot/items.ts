@@ -142,17 +142,20 @@ export function itemsOf(records: Iterable<RawRecord>, selected = anyNamespace): 
 function identify(record: RawRecord): readonly [kind: string, key: string, namespace?: string] {
   const type = recordTypeName(record.type);
   if (type === "KVS") return ["kv", keyText(kvEntryOf(record).Key)];
+
   const { json, hasSchema } = renderRecord(record);
   // Only its content identifies a record without a schema. The key is a digest, since the content may be secret.
   if (!hasSchema) {
     return [opaqueKinds[type] ?? `record-${record.type}`, bytesToHex(sha256(record.value)).slice(0, 16)];
   }
+
   const data = parseExactJson(json);
   const key = (...paths: readonly string[]): string =>
     paths
       .map((path) => at(data, ...path.split(".")))
       .filter((part) => (typeof part === "string" ? part !== "" : part === true))
       .join("/");
+
   if (type === "ConfigEntry") {
     return [textAt(data, "Entry", "Kind"), key("Entry.Name") || key("Entry.Kind"), key("Entry.Namespace")];
   }
@@ -161,6 +164,7 @@ function identify(record: RawRecord): readonly [kind: string, key: string, names
     if (key("Check.CheckID") !== "") return ["check", key("PeerName", "Node", "Check.CheckID")];
     return ["node", key("PeerName", "Node")];
   }
+
   const [kind = type, ...fields] = identities[type] ?? [];
   return [kind, key(...fields) || kind];
 }

@@ -36,6 +36,7 @@ const filteredText =
 export async function planKvRestore(snapshot: StateItems, options: KvRestoreOptions): Promise<RestorePlan> {
   const { client, prefixes } = options;
   const isSelected = (key: string): boolean => prefixes.some((prefix) => key.startsWith(prefix));
+
   const live = new Map<string, KvPair>();
   let isFiltered = false;
   for (const prefix of prefixes) {
@@ -47,6 +48,7 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
     for (const pair of listing.found) live.set(pair.Key, pair);
     isFiltered ||= listing.isFiltered;
   }
+
   const saved = snapshot.get("kv");
   const steps: RestoreStep[] = [];
   const items = new ItemGate(options);
@@ -58,12 +60,14 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
         ? pair && planAbsent(pair, options)
         : planKey({ key, entry: kvEntryOf(record), pair }, options);
     if (wanted === undefined) continue;
+
     const planned =
       wanted.change?.kind === "put" && wanted.change.item ? await items.admit(wanted, wanted.change) : wanted;
     const step = { kind: "kv", key, action: planned.action, note: planned.note };
     steps.push(step);
     if (planned.change !== undefined) changes.set([planned.change], step);
   }
+
   const warning = [isFiltered ? filteredText : "", items.warning()].filter((text) => text !== "").join(" ");
   return {
     steps,
@@ -137,6 +141,7 @@ function planKey(
   const flags = BigInt(entry.Flags);
   const expiresAt = entry.ExpiresAt || undefined;
   const item = withheldItemOf(entry);
+
   const differing = Object.entries({
     Value: !sameBytes(value, pair?.Value ?? null),
     Flags: flags !== pair?.Flags,
@@ -146,6 +151,7 @@ function planKey(
     Item: asReady !== true && itemDiffers(item, pair, wallMs()),
   }).flatMap(([name, differs]) => (differs ? [name] : []));
   if (differing.length === 0) return undefined;
+
   if (!isUtf8Key(entry.Key)) return skip(notUtf8);
   if (!includeLocked && pair !== undefined && pair.Session !== "") {
     return skip(`session ${pair.Session} holds it`);
@@ -155,6 +161,7 @@ function planKey(
   if (!includeLocked && isLock) return skip("a session held it in the snapshot");
   const ttlMs = expiresAt === undefined ? undefined : expiresAt - wallMs();
   if (ttlMs !== undefined && ttlMs < 1_000) return skip("its TTL has passed");
+
   const change = {
     kind: "put",
     key,

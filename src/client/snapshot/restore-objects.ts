@@ -46,6 +46,7 @@ export function planObjectRestore(
   const names = new Map(
     linkFields.map(([, kind]) => [kind, linkNames(pairsOf(kind), options.kinds.includes(kind))]),
   );
+
   const steps: RestoreStep[] = [];
   const writes: ObjectWrite[] = [];
   for (const [kind, rules] of objectKinds) {
@@ -53,15 +54,18 @@ export function planObjectRestore(
     for (const pair of pairsOf(kind)) {
       const planned = planPair(pair, { rules, facts, names, prune: options.prune });
       if (planned === undefined) continue;
+
       const item = pair.saved ?? pair.live;
       const key = (rules.hasGeneratedId && textAt(item?.fields, "Name")) || (item?.id ?? "");
       const step = { kind, key, action: planned.action, note: planned.note };
       steps.push(step);
+
       if (planned.action === "keep" || planned.action === "skip") continue;
       const modifyIndex = Number(pair.live?.fields["ModifyIndex"] ?? 0);
       writes.push({ step, rules, id: pair.live?.id ?? key, modifyIndex, body: planned.body });
     }
   }
+
   const deletions = writes.filter(({ body }) => body === undefined).reverse();
   const ordered = [...writes.filter(({ body }) => body !== undefined), ...deletions];
   return { steps, apply: () => applyWrites(options.client, ordered) };
@@ -151,6 +155,7 @@ function bodyOf(
 ): { readonly body: JsonRecord; readonly missing: string | undefined } {
   let body = rules.writable(withoutDerived(fields));
   let missing: string | undefined;
+
   for (const [field, kind] of linkFields) {
     if (listAt(body, field).length === 0) continue;
     // A stored link outlives its target, and then grants nothing.
@@ -159,6 +164,7 @@ function bodyOf(
     );
     const absent = links.find(({ exists }) => !exists);
     if (absent !== undefined) missing ??= `it needs the ${kind} ${absent.name}: restore that kind too`;
+
     body = {
       ...body,
       [field]: links

@@ -153,19 +153,23 @@ export class FakeAgent implements HttpTransport {
 
   #kv(request: HttpRequest, key: string, query: URLSearchParams): HttpReply {
     if (request.method === "GET") return this.#read(key, query);
+
     const entry = this.entries.get(key);
     const cas = query.get("cas");
     if (cas !== null && Number(cas) !== (entry?.ModifyIndex ?? 0)) return reply(200, "false");
+
     if (request.method === "DELETE") {
       this.entries.delete(key);
       this.#changed();
       this.stream?.add({ index: this.#index, key, row: undefined });
       return reply(200, "true");
     }
+
     const acquire = query.get("acquire");
     const release = query.get("release");
     if (acquire !== null && this.#mayAcquire(acquire, entry) === false) return reply(200, "false");
     if (release !== null && entry?.Session !== release) return reply(200, "false");
+
     const value = textOf(request);
     this.#put({
       Key: key,

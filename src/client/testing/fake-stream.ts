@@ -43,6 +43,7 @@ export class FakeStream {
     const hungUp = new Promise<NetworkError>((resolve) => {
       signal?.addEventListener("abort", () => resolve(brokenOff()));
     });
+
     this.readerCount += 1;
     try {
       if (after === null || at < this.#forgottenTo) {
@@ -52,6 +53,7 @@ export class FakeStream {
         );
         at = now;
       } else yield bytesOf(`: heartbeat\nid: ${at}\n\n`);
+
       for (;;) {
         const woken = this.#wake.promise;
         for (const write of this.#writes.filter(({ index }) => index > at)) {

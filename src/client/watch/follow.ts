@@ -78,6 +78,7 @@ export async function* streamWithResume<T>(
 ): AsyncGenerator<T | TransientFailure> {
   const { clock, signal, retry = new Retry() } = options;
   let after = options.after ?? "";
+
   while (!signal.aborted) {
     try {
       let isInSnapshot = false;
@@ -130,10 +131,12 @@ async function* connect(
       },
       signal: timeout.signal,
     });
+
     // Guards against a catch-all page from something other than an agent.
     if (header("content-type")?.startsWith("text/event-stream") !== true) {
       throw new DecodeError("the response is not an event stream");
     }
+
     for await (const event of serverEvents(body, eventBytesMax)) {
       timeout.renew(silenceMs);
       yield event;

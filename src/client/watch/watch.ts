@@ -51,6 +51,7 @@ export async function* watch<T>(
     failed: (error) => (failure = retry.recordFailure(error)).retryMs,
     restMs: ({ reading }) => (reading.index === "0" ? pollIntervalMs : restMs),
   });
+
   for await (const outcome of outcomes) {
     if (outcome.kind === "failure") yield must(failure, "a failure is recorded before it is yielded");
     else yield outcome.result.isSame ? { kind: "same" } : { kind: "value", reading: outcome.result.reading };

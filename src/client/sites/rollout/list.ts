@@ -162,6 +162,7 @@ export function mergeRollouts(bySite: ReadonlyMap<string, readonly SiteRollout[]
   >();
   const rank = ({ Outcome }: SiteRollout): number =>
     Outcome === "unfinished" ? 0 : Outcome === "reverted" ? 2 : 1;
+
   for (const [site, rollouts] of bySite) {
     for (const one of rollouts) {
       const name = JSON.stringify([one.Prefix, one.Run]);
@@ -172,6 +173,7 @@ export function mergeRollouts(bySite: ReadonlyMap<string, readonly SiteRollout[]
         unfinished: [],
         reports: 0,
       }));
+
       if (rank(one) > rank(run.shown)) run.shown = one;
       if (stageOrder.indexOf(one.Stage) > stageOrder.indexOf(run.stage)) run.stage = one.Stage;
       run.reports += 1;
@@ -179,6 +181,7 @@ export function mergeRollouts(bySite: ReadonlyMap<string, readonly SiteRollout[]
       if (one.Outcome === "unfinished") run.unfinished.push(site);
     }
   }
+
   return [...runs.values()]
     .map(({ shown, stage, changed, unfinished, reports }) => ({
       ...shown,

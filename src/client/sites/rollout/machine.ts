@@ -174,12 +174,14 @@ export class RolloutMachine {
     const { number, own, claim, proving, failures } = wave;
     const records = new Map(answersOf(written).map(({ site, value }) => [site, value]));
     for (const [site, record] of records) this.#observe(site, record);
+
     failures.push(...failuresOf(written));
     for (const { site, error } of failures) {
       if (error instanceof RolloutError && !(error instanceof RunEndedError)) {
         this.#states.set(site, "unchanged");
       }
     }
+
     for (const plan of own) {
       const record = records.get(plan.site) ?? plan.record;
       if (record === undefined || record.Stage === "claimed") continue;
@@ -187,8 +189,10 @@ export class RolloutMachine {
       const hasNewGate = claim.Gates.some((gate) => record.Baseline.every(({ Service }) => Service !== gate));
       if (record.Stage === "applied" || hasNewGate) proving.add(plan.site);
     }
+
     const sites = [...records.keys()].filter((site) => this.stateOf(site) === "changed");
     if (sites.length > 0) this.#emit({ kind: "changed", wave: number, sites });
+
     // The sites that were changed need their gate even if another one of the wave has failed.
     const soakMs = proving.size > 0 ? claim.SoakMs : 0;
     if (soakMs > 0) this.#emit({ kind: "soaking", wave: number, soakMs });

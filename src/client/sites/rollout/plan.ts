@@ -110,11 +110,13 @@ export function planSites<Summary>(
         `another roll-out to ${source.prefix} is unfinished since ${record.StartedAt}: run it again with the same files, -prune and -exclude, or end it with -revert or -abandon`,
       );
     }
+
     const health = (await readGates(target, claim.Gates)).map(healthOf);
     if (record !== undefined && record.Stage !== "claimed") {
       const lastWriteIndex = (await verifySite(target, runOf(record), source)).lastWrite.index;
       return { site, record, health, summary: undefined, changeCount: 0, fingerprint: "", lastWriteIndex };
     }
+
     await refuseOverlap(target);
     target.renew();
     const steps = await planSite(target, source);
@@ -127,6 +129,7 @@ export function planSites<Summary>(
         throw error;
       });
     if (writeDenial !== undefined && !isPreview) throw new RolloutError(writeDenial);
+
     const changeCount = steps.filter(isChange).length;
     return {
       site,
@@ -139,6 +142,7 @@ export function planSites<Summary>(
       writeDenial,
     };
   };
+
   return atSites([...survey.standings.keys()], plan, scope);
 }
 

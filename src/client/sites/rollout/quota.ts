@@ -27,6 +27,7 @@ export async function checkQuota(
   const namespace = changes.length === 0 ? undefined : await readOwnNamespace(target).catch(ifUnavailable);
   const { Name = "", Quota: quota = null, Usage: usage = null } = namespace ?? {};
   if (quota === null || resources.every((name) => quota[name] === 0)) return;
+
   const { client, prefix, signal, renew } = target;
   const used = usage ?? amountsOfPairs(steps.flatMap(({ current }) => current ?? []));
   // This run replaces what an interrupted one has stored.
@@ -36,6 +37,7 @@ export async function checkQuota(
   const stored = amountsOf([record, ...earlierWrites(prefix, changes).writes]);
   const written = amountsOf(changes.map(operationOf).filter(({ value }) => value !== undefined));
   const replaced = amountsOfPairs(changes.flatMap(({ current }) => current ?? []));
+
   for (const name of resources) {
     // The earlier values are stored before the change frees any room.
     const needed = used[name] - left[name] + stored[name] + Math.max(0, written[name] - replaced[name]);

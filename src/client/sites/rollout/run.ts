@@ -91,11 +91,13 @@ export class RolloutRun {
 
   #next(step: Exclude<RolloutStep, { kind: "end" }>): Promise<RolloutStep> {
     const run = (site: Site): string => this.#runs.get(site) ?? "";
+
     switch (step.kind) {
       case "claim":
         return this.#atSites(step, (target, site) => this.#claim(target, site));
       case "release":
         return this.#atSites(step, (target, site) => steps.releaseSite(target, run(site)));
+
       case "write":
         return this.#atSites(step, (target, site) => {
           const { plans, source, claim } = this.#planned;
@@ -113,6 +115,7 @@ export class RolloutRun {
             hasPassed,
           });
         });
+
       case "poll":
         return this.#poll(step);
       case "verify":
@@ -125,6 +128,7 @@ export class RolloutRun {
         return this.#atSites(step, (target, site) => steps.completeSite(target, run(site)));
       case "revert":
         return this.#atSites(step, (target, site) => steps.revertSite(target, { ...step, run: run(site) }));
+
       case "finish":
         return this.#atSites(step, (target, site) => {
           const known = this.#runs.get(site);
@@ -133,6 +137,7 @@ export class RolloutRun {
             ? steps.abandonSite(target, ending)
             : steps.finishSite(target, known, ending);
         });
+
       default:
         return unreachable(step);
     }

@@ -140,18 +140,22 @@ export class Soak {
       if (this.#silent.has(site)) this.#undecided.delete(site);
       return [];
     }
+
     const { rules, changed } = this.#plan;
     const [closedMs, lastingMs] = [this.#closedMs, nowMs - rules.GraceMs];
     const reasons: string[] = [];
     let isOpen = closedMs === undefined;
+
     for (const reading of outcome.value) {
       const relative = changed.get(site)?.measuresOf(reading, rules.TolerancePercent) ?? [];
       for (const { tracker } of relative) tracker.update(reading, nowMs);
       const lasting = relative.find(({ tracker }) => tracker.isBreachedSince(lastingMs));
       if (lasting !== undefined) reasons.push(`${site.name}: ${lasting.describe()}`);
+
       const absolute = this.#absoluteOf(site, reading);
       absolute?.tracker.update(reading, nowMs);
       if (closedMs === undefined) continue;
+
       if (this.#plan.proving.has(site) && servingCount(healthOf(reading)) > 0) {
         this.#unseen.delete(reading.service);
       }
@@ -160,6 +164,7 @@ export class Soak {
       } else if (this.#undecided.has(site)) this.#gaps.add(`${site.name}: ${absolute.describe()}`);
       isOpen ||= relative.some(({ tracker }) => tracker.isBreachedSince(closedMs));
     }
+
     if (!isOpen) this.#undecided.delete(site);
     return reasons;
   }

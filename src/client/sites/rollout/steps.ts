@@ -261,6 +261,7 @@ export async function revertSite(
     if (stored === undefined || past !== undefined) {
       return { kind: past?.Outcome === "completed" ? "done" : "unrecorded" };
     }
+
     const { record, index } = stored;
     const wasChanged = record.EarlierDigest !== "";
     if (record.Stage === "done" && !overridesDone) return { kind: "done" };
@@ -271,11 +272,13 @@ export async function revertSite(
       }
       return { kind: "reverted", wasChanged, kept: [] };
     }
+
     const earlier = wasChanged ? await loadEarlier(target, record.EarlierDigest) : [];
     const { operations, kept } = wasChanged
       ? await planRevert(target, stored, earlier)
       : { operations: [], kept: [] };
     const reverted = { ...record, Stage: "reverted", Reason: reason.slice(0, 300) } as const;
+
     try {
       await commit(target, [...operations, recordWrite(target.prefix, { record: reverted, index })]);
       await restoreMarks(target, earlier);

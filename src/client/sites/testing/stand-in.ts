@@ -109,10 +109,12 @@ function statusReply(site: StandIn, path: string): StandInReply | undefined {
   switch (path) {
     case "/v1/status/leader":
       return json(site.leader && "10.0.0.1:8300");
+
     case "/v1/agent/version": {
       const reply = json({ HumanVersion: "1.16.4" });
       return isConsul ? reply : { ...reply, headers: { ...reply.headers, "x-proconsul-version": "0.3.0" } };
     }
+
     case "/v1/operator/autopilot/health": {
       const Servers = Object.entries(site.servers).map(([Name, Healthy]) => ({
         Name,
@@ -123,6 +125,7 @@ function statusReply(site: StandIn, path: string): StandInReply | undefined {
       const FailureTolerance = Math.max(0, healthy - Math.floor(Servers.length / 2) - 1);
       return json({ FailureTolerance, Servers }, healthy === Servers.length ? 200 : 429);
     }
+
     case "/v1/health/state/any": {
       const checks = (length: number, Status: string): object[] =>
         Array.from({ length }, (_, at) => ({
@@ -137,20 +140,25 @@ function statusReply(site: StandIn, path: string): StandInReply | undefined {
         ...site.checks,
       ]);
     }
+
     case "/v1/agent/metrics": {
       const Value = site.certificateSeconds;
       return json({ Gauges: Value === undefined ? [] : [{ Name: "consul.agent.tls.cert.expiry", Value }] });
     }
+
     case "/v1/connect/ca/roots":
       return plain(500, "Connect must be enabled in order to use this endpoint");
+
     case "/v1/mirrors":
       return isConsul
         ? unknownPath
         : json(Object.entries(site.mirrors).map(([Name, Status]) => ({ Name, Status })));
+
     case "/v1/operator/backup":
       if (isConsul) return unknownPath;
       if (site.backupAtMs === undefined) return json({});
       return json({ VerifiedAt: new Date(site.backupAtMs).toISOString(), MaxAge: "2h0m0s" });
+
     default:
       return undefined;
   }
