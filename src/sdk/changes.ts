@@ -23,6 +23,7 @@ export async function* watchChanges<T>(
 ): AsyncGenerator<T, void, void> {
   const signal = callerSignal(options);
   const restMs = options.minIntervalMs ?? options.restMs ?? 0;
+
   let last: Result<T> | undefined;
   let yielded: string | undefined;
   let cancel: (() => void) | undefined;
@@ -34,6 +35,7 @@ export async function* watchChanges<T>(
         resolve(undefined);
       };
     });
+
   const backOff = async (error: unknown): Promise<undefined> => {
     if (signal.aborted) return;
     const failure = retry.recordFailure(error);
@@ -41,19 +43,23 @@ export async function* watchChanges<T>(
     errorListenerOf(options)?.(consulErrorOf(failure.error, call));
     await pause(clock, failure.retryMs, signal);
   };
+
   // One listener for the whole watch: adding one takes time in proportion to those that share the signal.
   const onAbort = (): void => cancel?.();
   signal.addEventListener("abort", onAbort);
+
   try {
     while (!signal.aborted) {
       const result = await next().catch(backOff);
       if (result === undefined || signal.aborted) continue;
+
       retry.succeeded();
       const { index, identity, notBeforeMs } = result;
       last = result.canBlock ? result : undefined;
       // Blocking queries also return on unrelated changes, or immediately if the route cannot block.
       if (identity !== yielded) yield result.value;
       yielded = identity;
+
       const earlyMs = notBeforeMs === undefined ? 0 : notBeforeMs - clock.monotonicMs();
       const delayMs = Math.max(index === "0" ? pollMs : restMs, earlyMs);
       if (delayMs > 0) await pause(clock, delayMs, signal);

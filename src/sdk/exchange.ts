@@ -165,6 +165,7 @@ export class Exchange {
     const defaults = this.#defaults;
     const datacenter = this.datacenter(options);
     const { endpoint, pathPrefix } = this.agents.current.address;
+
     const transport: HttpTransport = {
       send: async (request) => {
         this.lifetime.checkOpen();
@@ -180,6 +181,7 @@ export class Exchange {
       },
       close: () => {},
     };
+
     return new HttpClient(transport, {
       endpoint,
       pathPrefix,
@@ -347,16 +349,20 @@ export class Exchange {
     const retries = options.retries ?? this.#defaults.retries;
     const timeMs = this.timeoutMs(options) + waitMs;
     const endMs = clock.monotonicMs() + timeMs;
+
     const retryMs = (count: number, error: unknown): number => this.retryMs(count) + retryAfterMs(error);
     const policy = { clock, retries, retryMs };
     const isRetryable = (error: unknown): boolean =>
       isTransientError(error) && retryAfterMs(error) <= Math.max(0, endMs - clock.monotonicMs());
+
     let delivery: Delivery | undefined;
     const track = (request: ClassifiedRequest): Delivery =>
       (delivery = new Delivery(request, { ...policy, endMs }));
+
     using deadline = new RequestTimeout(clock, signal, timeMs);
     using _call = this.lifetime.add({ stage: "cleanup", isAwaited: () => waitMs === 0, abort: deadline.end });
     const attempt = (): Promise<T> => work({ signal: deadline.signal, track });
+
     signal.throwIfAborted();
     try {
       const limits = { retries: retries ?? retriesDefault, signal: deadline.signal };

@@ -14,12 +14,14 @@ export function instancesCall(service: string, { tag, filter, peer }: InstanceOp
 export function toInstances(rows: unknown, options: InstanceOptions, exchange: Exchange): Instance[] {
   const datacenter = exchange.datacenter(options);
   const { port: portName, scheme = "http", peer = "" } = options;
+
   const instances = ((rows ?? []) as readonly CheckServiceNode[]).flatMap(({ Node, Service }) => {
     if (Node === null || Service === null) return [];
     const named = Service.Ports ?? [];
     const port =
       portName === undefined ? (Service.Port ?? 0) : named.find(({ Name }) => Name === portName)?.Port;
     if (port === undefined) return [];
+
     const address = Service.Address === "" ? Node.Address : Service.Address;
     const host = address.includes(":") && !address.startsWith("[") ? `[${address}]` : address;
     return {
@@ -37,6 +39,7 @@ export function toInstances(rows: unknown, options: InstanceOptions, exchange: E
       weight: Service.Weights?.Passing ?? 1,
     };
   });
+
   if (datacenter === "") for (const one of instances) exchange.localInstances.add(one);
   return instances;
 }

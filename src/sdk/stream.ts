@@ -18,6 +18,7 @@ export async function* streamRows(
   const { after } = settings;
   const client = exchange.client(settings);
   const call = exchange.call("GET /v1/stream", settings);
+
   let hasRows = after !== undefined && after !== "";
   const read = function* ({ event, data, id }: ServerEvent): Generator<StreamEvent> {
     if (data === "") return;
@@ -29,6 +30,7 @@ export async function* streamRows(
     if (event === "snapshot-begin" && hasRows) yield { op: "reset", id };
     hasRows = true;
   };
+
   const options = {
     topics,
     clock: exchange.loopClock,
@@ -38,6 +40,7 @@ export async function* streamRows(
     signal: callerSignal(settings),
     ...(after === undefined ? {} : { after }),
   };
+
   try {
     for await (const event of streamWithResume(client, options, read)) {
       if ("op" in event) yield event;

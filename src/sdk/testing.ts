@@ -139,11 +139,13 @@ function start(location: AgentLocation, options: AgentOptions): Started {
   let running = launch(identity, options);
   let stopping: Promise<void> | undefined;
   let restarting: Promise<void> | undefined;
+
   const stop = (): Promise<void> => {
     // Closing the client would end the watches that a restart resumes.
     Consul.setDetached(agent.consul, true);
     return (stopping ??= running.kill("remove").then(() => rmSync(folder, { recursive: true, force: true })));
   };
+
   const isStopped = (): boolean => stopping !== undefined;
   const restart = async (): Promise<void> => {
     const ending = stopping ?? running.kill("keep");
@@ -155,6 +157,7 @@ function start(location: AgentLocation, options: AgentOptions): Started {
     running = launch(identity, options);
     await ready([agent], location.runningCount);
   };
+
   const address = `http://127.0.0.1:${location.firstPort}`;
   const agent: Started = {
     address,
@@ -190,6 +193,7 @@ function launch(
     writeFileSync(file, JSON.stringify(values));
     return `-config-file=${file}`;
   });
+
   const words = [
     "agent",
     ...mode,
@@ -201,21 +205,25 @@ function launch(
     ...settings,
     ...(options.args ?? []),
   ];
+
   const program = options.program ?? fileURLToPath(new URL("../../bin/proconsul", import.meta.url));
   // Runs in its own session, so Ctrl-C reaches only the test.
   const shell = spawn("/bin/sh", ["-c", keeper, "sh", folder, program, ...words], {
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
   });
+
   const hasExited = new Promise<void>((resolve) => {
     shell.once("exit", () => resolve());
     shell.once("error", () => resolve());
   });
   let ended = false;
   void hasExited.then(() => (ended = true));
+
   letGo(shell);
   // The shell may exit before it reads its order.
   shell.stdin.on("error", () => undefined);
+
   return {
     hasEnded: () => ended,
     kill: (data) => {

@@ -104,6 +104,7 @@ export class AgentPool {
     const { signal, delivery } = request;
     const isBound = request.traits.isNodeBound;
     const first = isBound ? 0 : this.#current;
+
     for (let tried = 1; ; tried += 1) {
       const agent = this.#at(first + tried - 1);
       let isSent = false;
@@ -115,6 +116,7 @@ export class AgentPool {
           ? await this.#probeDelays(agent, request)
           : undefined;
         if (refusal !== undefined) return refusal;
+
         takeBack = delivery?.recordAttempt(probe?.coverage);
         isSent = true;
         const reply = await this.#exchange(agent, request);
@@ -137,6 +139,7 @@ export class AgentPool {
     const { delivery } = request;
     const isRequired = request.traits.features.includes("coordination");
     if (!isRequired && delivery?.needs === undefined) return undefined;
+
     const atMs = this.#clock.monotonicMs();
     const dc = parameterOf(request.route, "dc");
     const isRepetition = delivery?.mayBeApplied === true;
@@ -148,6 +151,7 @@ export class AgentPool {
     ) {
       return cached;
     }
+
     const { path } = apiRoute("GET /v1/status/coordination");
     const reply = await this.#exchange(agent, probeOf(request, path, { dc }));
     const bytes = await readAll(reply.body, errorBytesMax);
@@ -157,10 +161,12 @@ export class AgentPool {
     if (!isAnswer && (isRequired || isRepetition || isOutageResponse(reply.status, text))) {
       return { ...reply, body: replay([bytes]) };
     }
+
     // A current agent refuses by itself what the servers lack.
     const hasCoordination = reply.status === 501 || text === "true";
     const probe = { atMs, hasCoordination, coverage: coverageOf(reply) };
     agent.probes.set(dc, probe);
+
     if (isRequired && !hasCoordination && delivery?.isRecorded !== true) {
       throw new UnsupportedError(
         `the agent at ${agent.link.address.host} lacks this feature: it requires a current Proconsul`,

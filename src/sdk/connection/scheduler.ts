@@ -66,6 +66,7 @@ export class Scheduler {
     const clock = this.#clock;
     const endMs = clock.monotonicMs() + wait.totalMs;
     const remainingMs = (): number => Math.max(1, Math.ceil(endMs - clock.monotonicMs()));
+
     let last: Uint8Array | undefined;
     for (let leftMs = wait.totalMs; ; leftMs = remainingMs()) {
       const startMs = clock.monotonicMs();
@@ -77,12 +78,14 @@ export class Scheduler {
         return this.#read({ ...request, target: wait.target(1, leftMs) });
       };
       const reply = held ?? (await this.#budget(request).run("poll", request.signal, poll));
+
       // The agent ends a wait early if the route cannot block, the session has ended or a snapshot was restored.
       const isOver =
         held === undefined
           ? leftMs === 1
           : waitMs === leftMs || clock.monotonicMs() - startMs < 0.99 * waitMs;
       if (isOver || !wait.isPending(reply, reply.bytes) || differs(last, reply.bytes)) return reply;
+
       last = reply.bytes;
       if (held === undefined) await pause(clock, Math.min(pollIntervalMs, remainingMs()), request.signal);
     }
@@ -113,12 +116,14 @@ export class Scheduler {
       link.end();
       return budget.run("poll", request.signal, () => this.#pollStream(request));
     }
+
     link.signal.addEventListener("abort", () => reservation[Symbol.dispose]());
     const fail = (error: unknown): never => {
       const isPreempted = link.signal.aborted && !request.signal.aborted;
       link.end();
       throw isPreempted ? new StreamPolledError("the stream was preempted") : error;
     };
+
     const reply = await this.#exchange({ ...request, signal: link.signal }).catch(fail);
     const body = async function* (): AsyncGenerator<Uint8Array> {
       try {

@@ -24,6 +24,7 @@ export function needsSocketOptions({ endpoint }: AgentAddress, tls: TlsOptions |
 export async function loadSocketOptions({ endpoint }: AgentAddress, tls: TlsOptions = {}): Promise<object> {
   const socket = endpoint.kind === "unix" ? { socketPath: endpoint.path } : {};
   if (!endpoint.secure) return socket;
+
   const files = await readTls(tls, {
     env: Object.fromEntries(tlsVariables.map((name) => [name, variable(name)])),
     read: async (path) => readFile(path),
@@ -35,10 +36,12 @@ export async function loadSocketOptions({ endpoint }: AgentAddress, tls: TlsOpti
   }).catch((cause: unknown) => {
     throw cause instanceof ClientSettingsError ? new ClientUseError(cause.message, { cause }) : cause;
   });
+
   const { ca = files.authorities, cert = files.certificate, key = files.key, verify = files.verify } = tls;
   if ((cert === undefined) !== (key === undefined)) {
     throw new ClientUseError("both client cert and client key must be provided");
   }
+
   const fields = { ...socket, ca, cert, key, servername: files.serverName, rejectUnauthorized: verify };
   // As in Go, an intermediate CA can be a trust anchor.
   return {

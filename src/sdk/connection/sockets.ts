@@ -36,6 +36,7 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
     ...(endpoint.secure && load("net").isIP(host) === 0 ? { servername: host } : {}),
     ...settings,
   };
+
   const dial = (onReady: () => void): Socket => {
     const socket: NodeSocket = connector.connect(options, () => {
       endTimeout();
@@ -49,6 +50,7 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
     socket.on("close", endTimeout);
     return socket;
   };
+
   return { origin, key: JSON.stringify(options), acceptsGzip: isTcp, dial, poll, decompress };
 }
 

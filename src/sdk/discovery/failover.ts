@@ -54,24 +54,28 @@ export async function fetchWithFailover(
     !isStreamed && [...safeMethods, ...retryMethods].some((one) => one.toUpperCase() === method);
   // Even a failure to connect may have consumed a part of a stream.
   const triesMax = isStreamed ? 1 : (maxTries ?? balancer.instances.length);
+
   const tried = new Set<string>();
   let deliveryCount = 0;
   for (let { url } = first; ;) {
     tried.add(url);
     const sent = isRepeatable ? init : connections.apply(init);
     const outcome = await tryInstance(url + path, sent, { signals, isRepeatable, tryTimeoutMs });
+
     const nowMs = clock.monotonicMs();
     if (outcome.kind === "response" || outcome.hasResponded) balancer.outliers.recordResponse(url);
     else balancer.outliers.recordFailure(url, nowMs);
     if (outcome.kind === "response" && !retryStatuses.includes(outcome.response.status)) {
       return outcome.response;
     }
+
     if (outcome.kind === "timeout") init.signal?.throwIfAborted();
     if (outcome.kind !== "unsent") deliveryCount += 1;
     const isSafe = isRepeatable || deliveryCount === 0;
     const hasTries = tried.size < triesMax && deliveryCount < (maxTries ?? deliveriesMax);
     const next = isSafe && hasTries ? balancer.pick(nowMs, tried) : undefined;
     if (next === undefined) return settle(outcome, { name, tried, isSafe });
+
     if (outcome.kind === "response") discard(outcome.response);
     ({ url } = next);
   }

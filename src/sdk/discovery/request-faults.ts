@@ -66,6 +66,7 @@ export function watchBody(init: RequestInit, onError: () => void): RequestInit {
   // Only `Response` tells that a stream has been read. Its remainder must not pass for the whole body.
   if (source instanceof ReadableStream) void new Response(source);
   if (isBunStream(source)) return { ...init };
+
   const reader = readerOf(source);
   const body = new ReadableStream<Uint8Array>(
     {

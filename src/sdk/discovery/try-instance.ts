@@ -25,17 +25,21 @@ interface TryPolicy {
 export async function tryInstance(url: string, given: RequestInit, policy: TryPolicy): Promise<Outcome> {
   const { isRepeatable, tryTimeoutMs } = policy;
   if (given.signal?.aborted === true) given.signal.throwIfAborted();
+
   const body = { hasFailed: false };
   const init = watchBody(given, () => void (body.hasFailed = true));
+
   const timeout = new AbortController();
   // Only the timer ends with this function. The caller's signal still aborts the body.
   using timer = tryTimeoutMs === undefined ? undefined : clock.after(tryTimeoutMs, () => timeout.abort());
   const link = timer !== undefined && given.signal ? policy.signals.link(given.signal, timeout) : undefined;
   if (timer !== undefined) init.signal = link?.signal ?? timeout.signal;
+
   const mayRedirectWrite = !isRepeatable && (init.redirect ?? "follow") === "follow";
   const followsHere = mayRedirectWrite && canFollowRedirect(init);
   let hasResponded = false;
   let response: Response | undefined;
+
   try {
     const first = await fetch(url, followsHere ? { ...init, redirect: "manual" } : init);
     hasResponded = true;
@@ -46,6 +50,7 @@ export async function tryInstance(url: string, given: RequestInit, policy: TryPo
     if (isError(reason) && reason.name === "TimeoutError") return { kind: "timeout", cause, hasResponded };
     given.signal?.throwIfAborted();
     if (timeout.signal.aborted) return { kind: "timeout", cause, hasResponded };
+
     if (body.hasFailed || isRequestFault(cause, init)) throw cause;
     // The error's code proves nothing: an invalid redirect has the same.
     if (!URL.canParse(url)) return { kind: "unsent", cause, hasResponded };

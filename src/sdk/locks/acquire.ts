@@ -106,6 +106,7 @@ function slotOf(
       .finally(() => tracking[Symbol.dispose]()));
   // After a failure, the session expires on its own.
   const end = (): void => void release().catch(() => undefined);
+
   // Code that still runs under its lock must stay exclusive. `abort` can send nothing, so it only stops the renewals.
   const tracking: Disposable = lifetime.add({
     stage: "cleanup",
@@ -116,6 +117,7 @@ function slotOf(
   lost.addEventListener("abort", () => {
     if (lost.reason instanceof LockError) tracking[Symbol.dispose]();
   });
+
   const signal = holderSignal(lock, lost, call);
   return { signal, fencingToken: lock.token, release, [Symbol.asyncDispose]: release };
 }
@@ -164,6 +166,7 @@ export function sharedOptions(
   options: LockOptions,
 ): SharedOptions & { readonly outages: OutagePolicy } {
   const { name = "proconsul/client", waitMs, value, ttlMs, lockDelayMs, onError } = options;
+
   return {
     client: exchange.client({ ...options, idempotencyKey: undefined }),
     clock: exchange.loopClock,

@@ -114,6 +114,7 @@ export async function* lead(
     const transient = unlessRetryable(error);
     onError?.(transient);
   };
+
   while (!isAborted()) {
     let term: HeldLock;
     try {
@@ -123,6 +124,7 @@ export async function* lead(
       await pause(exchange.loopClock, electionRetryMs, signal);
       continue;
     }
+
     try {
       if (isAborted()) return;
       // `AbortSignal.any` would leave a record of each term on the campaign's signal.

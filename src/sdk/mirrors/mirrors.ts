@@ -41,6 +41,7 @@ const paths = {
 
 export function openMirrors(calls: Calls): Mirrors {
   const read: Mirrors["read"] = (name, options) => calls.get(paths.one, { name }, options);
+
   return {
     list: (options) => calls.get(paths.all, {}, options),
     read,

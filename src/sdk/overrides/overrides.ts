@@ -42,6 +42,7 @@ export function openOverrides(exchange: Exchange): Overrides {
     }
     return value as Override[];
   };
+
   return {
     list: async (selector = {}, options) => {
       checkFields(selector, selectorFieldsOf(selector), "overrides: unknown selector field");

@@ -89,6 +89,7 @@ export function startWorker<T>(
   checkArguments(handler, options);
   const call = exchange.call(`queue.work ${prefix}`, options);
   const report = reporterOf(options);
+
   const handle = async (job: Job): Promise<JobEnd> => {
     const { item } = job;
     const watched = new JobSignal(job, () => {
@@ -96,6 +97,7 @@ export function startWorker<T>(
       if (job.cause === "overdue") report(reason, item.Key);
       return reason;
     });
+
     try {
       await handler(decodeValue(codec, item), watched.addTo(describeAttempt(item)));
       return { kind: watched.mayHaveInterrupted ? "interrupted" : "succeeded" };
@@ -106,9 +108,11 @@ export function startWorker<T>(
       return { kind: "failed", reason: reasonOf(error) };
     }
   };
+
   const untrack = trackWorker(exchange, (given) => stop(given));
   const stopping = new RequestTimeout(clock, callerSignal(options));
   const halting = new AbortController();
+
   const done = runWorker({
     prefix,
     concurrency,
@@ -135,6 +139,7 @@ export function startWorker<T>(
     );
   // Without a listener, the rejection stays unhandled: a dead worker must not go unnoticed.
   if (onError !== undefined) done.catch(report);
+
   const stop: QueueWorker["stop"] = (given) => {
     stopping.end();
     // As an event listener, `stop` gets other arguments.
@@ -146,6 +151,7 @@ export function startWorker<T>(
     }
     return done;
   };
+
   return { done, stop, [Symbol.asyncDispose]: () => stop() };
 }
 

@@ -16,6 +16,7 @@ import { describeAttempt, startWorker, type QueueDeps } from "./queue-worker.ts"
 export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>): Queue<T> {
   const prefix = queuePrefix(name);
   const queue = { exchange, prefix, codec };
+
   const resolve =
     (verb: string, send: typeof queues.retryDeadLetters): Queue<T>["retry"] =>
     async (target, options = {}) => {
@@ -28,6 +29,7 @@ export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>
         send(client, isKey ? { key: target } : { prefix }),
       );
     };
+
   return {
     push: (value, options = {}) =>
       exchange.write(`queue.push ${prefix}`, options, (client) =>
@@ -76,6 +78,7 @@ async function claimItem<T>(
     },
     options,
   );
+
   const { item } = claim;
   return {
     ...held,

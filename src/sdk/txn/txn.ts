@@ -20,6 +20,7 @@ export async function runTxn(
     "when" in txn
       ? { If: txn.when.map(toWire), Then: txn.success?.map(toWire), Else: txn.failure?.map(toWire) }
       : txn.map(toWire);
+
   const { body, errors, index } = await exchange.write("txn", options, (client) => sendTxn(client, json));
   if (errors.length > 0) {
     const reasons = errors.map(({ OpIndex, What }) => `operation ${OpIndex}: ${What}`).join("; ");
@@ -28,6 +29,7 @@ export async function runTxn(
       code: isDenied ? "PERMISSION_DENIED" : "CONFLICT",
     });
   }
+
   const results = listOf(anyObject)(body["Results"]).map((result) => {
     const { Key: key, Value: bytes, ModifyIndex: modifyIndex } = toPair(result["KV"]);
     const namespace = anyObject(result["KV"])["Namespace"];

@@ -84,16 +84,19 @@ export class SharedStreams {
     const queryLength = renderQuery({ topic: topic.name }).length + 1;
     const stream = this.#streamFor(topic, queryLength);
     if (stream === undefined) return undefined;
+
     const state = getOrCreate(stream.topics, topic.name, () => {
       stream.hasNewTopics = true;
       this.#scheduleUpdate(stream);
       const wakes = new Set<() => void>();
       return { queryLength, wakes, version: 0, index: 0, subscriberCount: 0, releasedAtMs: 0 };
     });
+
     const onChange = (wake: () => void): Disposable => {
       state.wakes.add(wake);
       return { [Symbol.dispose]: () => void state.wakes.delete(wake) };
     };
+
     state.subscriberCount += 1;
     return {
       changedSince: async (version, signal) => {
@@ -148,9 +151,11 @@ export class SharedStreams {
     const { signal } = (stream.connection = new AbortController());
     const topics = new Map(stream.topics);
     const options = { topics: [...topics.keys()], after: stream.after, leader: true, clock, signal };
+
     using beginning = clock.after(beginMs, () => this.#fail(stream));
     // Topics that change faster than the agent responds must not keep the stream from starting.
     stream.update = beginning;
+
     const dispatch = async (): Promise<void> => {
       for await (const event of follow(stream.client, options)) {
         if (signal.aborted || event.kind === "failure") return;
@@ -161,6 +166,7 @@ export class SharedStreams {
           const added = [...topics.values()].filter(({ version }) => version === 0);
           this.#announce(added, Infinity);
         }
+
         stream.after = event.id || stream.after;
         if (event.kind === "change") {
           const changed = topics.get(event.change.topic);
@@ -169,6 +175,7 @@ export class SharedStreams {
         } else if (event.isReset) this.#announce(topics.values(), Infinity);
       }
     };
+
     // Each watch reads after a failure, and so learns whether the error concerns it.
     await Promise.allSettled([dispatch()]);
     if (!signal.aborted) this.#fail(stream);
