@@ -154,6 +154,7 @@ export function parseAgentArgs(argv: readonly string[]): AgentArgs {
     if (error instanceof HelpRequestedError) return { ...noArgs, helpWanted: true };
     throw error;
   }
+
   const { uses, rest } = read;
   const flags = read.values as AgentFlagValues;
   // An unquoted "provider=… password=…" ends up here, so redact it.
@@ -162,6 +163,7 @@ export function parseAgentArgs(argv: readonly string[]): AgentArgs {
     const hint = argumentHint({ table: agentFlags, argv, rest });
     throw new ConfigError(hint === undefined ? problem : `${problem}\n${hint}`);
   }
+
   let lists: SettingTree = {};
   let values: SettingTree = {};
   for (const name of new Set(uses.map(([used]) => used))) {
@@ -174,6 +176,7 @@ export function parseAgentArgs(argv: readonly string[]): AgentArgs {
   }
   const nonVoting = flags["non-voting-server"];
   if (nonVoting !== undefined) values = withSetting(values, "read_replica", nonVoting);
+
   return {
     helpWanted: false,
     configPaths: uses.flatMap(([name, text]) => (/^config-(?:dir|file)$/u.test(name) ? [text] : [])),

@@ -35,6 +35,7 @@ function gossipSettings({ Gossip }: PushedConfig): SettingTree {
 
 function aclSettings({ ACL }: PushedConfig): SettingTree {
   if (ACL === null) return {};
+
   const { Tokens: tokens } = ACL;
   return {
     acl: {

@@ -187,9 +187,11 @@ function debugMesh(config: Config): SettingTree {
   const caPairs = Object.entries(ca as SettingTree).map(
     ([key, value]) => [caConfigName(key), value] as const,
   );
+
   const region = config.settings.text("locality.region");
   const zone = config.settings.text("locality.zone");
   const isPlaced = region !== undefined || zone !== undefined;
+
   return {
     ConnectCAConfig: Object.fromEntries(caPairs),
     ConnectEnabled: config.connectEnabled,
@@ -274,6 +276,7 @@ function debugNumbers(config: Config): SettingTree {
 
 function debugListeners({ dns, http, telemetry, ui, ...config }: Config): SettingTree {
   const ttls = Object.entries(dns.serviceTtlMs).map(([name, ms]) => [name, renderGoDurationMs(ms)] as const);
+
   return {
     AllowWriteHTTPFrom: http.allowWriteFrom,
     DNSDomain: config.settings.text("domain") ?? "",

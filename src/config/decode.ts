@@ -66,6 +66,7 @@ function decodeScalar(
   // Settings are doubles; only free-form values keep more than 53 bits.
   const value = typeof given === "bigint" ? Number(given) : given;
   const isNumber = typeof value === "number";
+
   const fits =
     kind === "string" ? typeof value === "string" : kind === "bool" ? typeof value === "boolean" : isNumber;
   if (!fits) {
@@ -74,12 +75,14 @@ function decodeScalar(
     );
     return null;
   }
+
   if (isNumber && kind === "uint" && value < 0) {
     context.problems.push(
       `cannot parse '${name}', ${goKind(value, integral) === "int" ? value : value.toFixed(6)} overflows uint`,
     );
     return null;
   }
+
   return isNumber && kind !== "float" ? Math.trunc(value) : value;
 }
 
@@ -100,6 +103,7 @@ function decodeObject(
 ): SettingTree {
   const { node, name } = location;
   const prefix = name === "" ? "" : `${name}.`;
+
   const spellings = new Map<string, string>();
   const unknown: string[] = [];
   for (const key of Object.keys(tree)) {
@@ -108,16 +112,19 @@ function decodeObject(
       unknown.push(prefix + key);
       continue;
     }
+
     const other = spellings.get(field);
     // The exact spelling wins over others of the same key.
     const [used, lost] = other === undefined || key === field ? [key, other] : [other, key];
     spellings.set(field, used);
+
     const value = lost === undefined ? null : (tree[lost] ?? null);
     if (value === null || stringifyExact(value) === stringifyExact(tree[used])) continue;
     const message = `'${prefix}${field}' is given twice, as "${other}" and as "${key}"`;
     if (typeof value === "object") context.problems.push(message);
     else context.warnings.push(`${message}: the value of "${used}" is used`);
   }
+
   const result: Record<string, SettingValue> = {};
   for (const [field, inner] of node.fields) {
     const key = spellings.get(field);
@@ -125,6 +132,7 @@ function decodeObject(
     const decoded = decodeValue(context, tree[key] ?? null, { node: inner, name: prefix + field });
     if (decoded !== null) result[field] = decoded;
   }
+
   context.unknownKeys.push(...unknown.toSorted());
   return result;
 }
@@ -200,6 +208,7 @@ function decodeValue(context: Context, given: SettingValue, location: Location):
   const { node, name } = location;
   const value = isList(given) && node.kind !== "list" ? joinBlocks(given, node) : given;
   if (value === null) return null;
+
   if (node.kind === "list") {
     if (isList(value)) return decodeList(context, value, { node: node.item, name });
     // A JSON object in HCL is a block, and a block is a single-element list.
@@ -211,13 +220,16 @@ function decodeValue(context: Context, given: SettingValue, location: Location):
     );
     return null;
   }
+
   if (node.kind !== "object" && node.kind !== "map" && node.kind !== "any") {
     return decodeScalar(context, value, { kind: node.kind, name });
   }
+
   if (!isTree(value)) {
     context.problems.push(`'${name}' expected a map, got '${goKind(value, context.integerType)}'`);
     return null;
   }
+
   if (node.kind === "object") return decodeObject(context, value, { node, name });
   if (node.kind === "any") return isStorable(context, value, name) ? decodeAny(value) : null;
   const pairs = Object.entries(value).map(([key, item]): [string, SettingValue] => [

@@ -101,6 +101,7 @@ function meshItems(config: Config): readonly ChecklistItem[] {
 
 function network({ gossip, server, tls: { internalRpc } }: Config): readonly ChecklistItem[] {
   const isEncrypted = gossip.encryptKey !== undefined;
+
   return [
     {
       name: "gossip",
@@ -152,6 +153,7 @@ function listenerItems({
   const isHttpRemote = [...addresses.http, ...addresses.https].some(isRemotelyReachable);
   const isDnsRemote = addresses.dns.some(({ host }) => !isLoopback(host));
   const isLimited = limits.httpRatePerClient !== undefined || limits.httpRatePerToken !== undefined;
+
   return [
     {
       name: "HTTP in the clear",
@@ -243,6 +245,7 @@ function hostItems(
     closed: "only the agent's user can read it",
     remedy: `chmod 700 ${dataDir === undefined ? "" : shellWord(dataDir)}`,
   };
+
   const user: ChecklistItem = {
     name: "user",
     title: "agent user",
@@ -251,6 +254,7 @@ function hostItems(
     closed: "the agent runs as an ordinary user",
     remedy: "run it as a dedicated user",
   };
+
   const files: ChecklistItem = {
     name: "files with secrets",
     title: "secret file permissions",
@@ -259,6 +263,7 @@ function hostItems(
     closed: "configuration files and TLS keys are not world-readable",
     remedy: `chmod o= ${openFiles.length > 0 ? openFiles.map(shellWord).join(" ") : "FILES"}`,
   };
+
   return dataDir === undefined ? [files, user] : [data, files, user];
 }
 

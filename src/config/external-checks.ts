@@ -34,12 +34,15 @@ export function buildExternalChecks(context: BuildContext): ExternalChecksConfig
       `external_checks.ping_type: invalid value: ${JSON.stringify(pingType)}. It must be icmp or tcp`,
     );
   }
+
   const pingPort = settings.number("external_checks.ping_port") ?? 0;
   if (pingPort < 1 || pingPort > 65_535) {
     problems.add("external_checks.ping_port: must be between 1 and 65535");
   }
+
   const kvPath = (settings.text("external_checks.kv_path") ?? "").replaceAll(/^\/+|\/+$/gu, "");
   if (kvPath === "") problems.add("external_checks.kv_path: cannot be empty");
+
   const tls = {
     caFile: nonEmpty(settings.text("external_checks.https_ca_file")),
     caPath: nonEmpty(settings.text("external_checks.https_ca_path")),
@@ -49,6 +52,7 @@ export function buildExternalChecks(context: BuildContext): ExternalChecksConfig
   if ((tls.certFile === undefined) !== (tls.keyFile === undefined)) {
     problems.add("external_checks: https_cert_file and https_key_file must be set together");
   }
+
   const nodeMeta = settings.map("external_checks.external_node_meta");
   const networks = "external_checks.allowed_networks";
   return {

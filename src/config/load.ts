@@ -103,6 +103,7 @@ function mergeSources(
   const fragments = args.fragments.map((text, index): ConfigSource => {
     return { name: `flags-${index}.hcl`, format: "hcl", text };
   });
+
   let written: SettingTree = {};
   const parse = (source: ConfigSource): SettingTree => {
     const parsed = parseSource(source);
@@ -114,6 +115,7 @@ function mergeSources(
     for (const warning of enterpriseWarnings(flags)) problems.warn(warning);
     return flags;
   };
+
   const trees = [
     ...(args.devMode ? [devSettings] : []),
     sources.learned ?? {},
@@ -125,10 +127,12 @@ function mergeSources(
     ...(args.devMode ? [devInternalSettings] : []),
     versionSettings(sources.version),
   ];
+
   const merged = trees.reduce(
     (earlier, later) => mergeSettings(fileSchema, earlier, later),
     defaultSettings(),
   );
+
   for (const warning of precedenceWarnings(written, merged)) problems.warn(warning);
   return environmentSettings(migrateOlderSettings(merged, problems, written), sources, problems);
 }

@@ -43,6 +43,7 @@ function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTr
   if (port <= 0 || settings.number("ports.grpc_tls") !== undefined) return tree;
   const reason = grpcTlsReason(settings);
   if (reason === undefined) return tree;
+
   if (reason === issuedWithHttps && given["tls"] !== undefined) {
     const verifies =
       settings.bool("tls.grpc.verify_incoming") ?? settings.bool("tls.defaults.verify_incoming");
@@ -53,9 +54,11 @@ function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTr
     );
     return tree;
   }
+
   const address = settings.text("addresses.grpc");
   const rest = withoutSetting(withSetting(tree, "ports.grpc_tls", port), "addresses.grpc_tls");
   const withTls = address === undefined ? rest : withSetting(rest, "addresses.grpc_tls", address);
+
   if (reason === issuedWithHttps) {
     problems.warn(
       `ports.grpc (${port}) accepts both plaintext and TLS, because ${reason}. ` +
@@ -63,6 +66,7 @@ function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTr
     );
     return withSetting(withTls, sharedGrpcMarker, true);
   }
+
   problems.warn(
     `ports.grpc (${port}) serves TLS, as before Consul 1.14, because ${reason} and ports.grpc_tls is not set. ` +
       "To keep TLS, rename ports.grpc and addresses.grpc to grpc_tls. For plaintext, set ports.grpc_tls = -1.",
@@ -128,6 +132,7 @@ export function precedenceWarnings(given: SettingTree, effective: SettingTree): 
       `${path} = false overrides verify_incoming = true, so ${listener} requires no client certificate. Before Consul 1.12 it required one: remove ${path} to keep that.`,
     );
   }
+
   const aclKeys = deprecatedKeys.filter(([path]) => /^(?:enable_)?acl_/u.test(path));
   for (const [oldPath, , newPath] of aclKeys) {
     const [old, current] = [given[oldPath], settingAt(given, newPath)];
@@ -137,6 +142,7 @@ export function precedenceWarnings(given: SettingTree, effective: SettingTree): 
       `${oldPath} overrides ${newPath}, because its file is read later. In Consul 1.9, ${newPath} applied: remove ${oldPath} to keep that.`,
     );
   }
+
   const isOverridden =
     settingAt(given, "acl.enabled") === false && settingAt(effective, "acl.enabled") === true;
   if (isOverridden && given["acl_datacenter"] !== undefined) {
@@ -144,5 +150,6 @@ export function precedenceWarnings(given: SettingTree, effective: SettingTree): 
       "acl_datacenter enables ACLs despite acl.enabled = false. In Consul 1.9 they were disabled: use primary_datacenter to keep that.",
     );
   }
+
   return warnings;
 }

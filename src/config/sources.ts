@@ -143,6 +143,7 @@ export function findSources(
 ): FoundSources {
   const sources: ConfigSource[] = [];
   const warnings: string[] = [];
+
   for (const path of paths) {
     const found = reader.stat(path);
     switch (found.kind) {
@@ -169,6 +170,7 @@ export function findSources(
         unreachable(found);
     }
   }
+
   return { sources, warnings };
 }
 
@@ -201,6 +203,7 @@ function knownOldKey(key: string, file: SettingTree): string | undefined {
 /** Parses one source and migrates deprecated keys. Throws `ConfigError` prefixed with the source's name. */
 export function parseSource(source: ConfigSource): ParsedSource {
   if (source.text === "") return { tree: {}, given: {}, warnings: [] };
+
   const warnings: string[] = [];
   const warn = (message: string): void => void warnings.push(`${source.name}: ${message}`);
   try {
@@ -208,12 +211,14 @@ export function parseSource(source: ConfigSource): ParsedSource {
     const decoded = decodeSettings(fileSchema, file, source.format);
     decoded.warnings.forEach(warn);
     if (decoded.problems.length > 0) throw new ConfigError(renderDecodeProblems(decoded.problems));
+
     const unknown = decoded.unknownKeys.filter((key) => knownOldKey(key, file) === undefined);
     if (unknown.length > 0) {
       throw new ConfigError(
         renderMultiError(unknown.map((key) => `invalid config key ${escapeInline(key)}`)),
       );
     }
+
     const oldKeys = decoded.unknownKeys.map((key) => knownOldKey(key, file) ?? "");
     const modern = moveDeprecated(decoded.tree);
     const enterprise = enterpriseWarnings(modern.tree);

@@ -25,6 +25,7 @@ export function runningScope(host: HostNetwork): TemplateScope {
   const running = fullScope(withoutIdle(host));
   // Maps each list of a pipeline to its value in the full scope, for a later `include "name"`.
   const fullLists = new Map<Value, () => Value>([[running.dot, () => full.dot]]);
+
   const wrap = (name: string, inner: AddressFunction): AddressFunction => ({
     ...inner,
     run: (args) => {
@@ -32,9 +33,11 @@ export function runningScope(host: HostNetwork): TemplateScope {
         must(full.functions.get(name), "scopes have the same functions").run(
           args.map((value) => fullLists.get(value)?.() ?? value),
         );
+
       const result = inner.run(args);
       if (name === "GetInterfaceIPs" || (name === "GetInterfaceIP" && result === "")) return runFull();
       if (!isList(result)) return result;
+
       const isByName = name === "include" && typeof args[0] === "string" && args[0].toLowerCase() === "name";
       const named = isByName ? runFull() : undefined;
       const list = isList(named)
@@ -44,6 +47,7 @@ export function runningScope(host: HostNetwork): TemplateScope {
       return list;
     },
   });
+
   const functions = new Map([...running.functions].map(([name, inner]) => [name, wrap(name, inner)]));
   return { functions, dot: running.dot };
 }

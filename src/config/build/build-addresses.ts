@@ -66,12 +66,14 @@ function detectAddress(
     const fits = ip !== undefined && isIpv4(ip) === wantsIpv4 && isPrivate(ip) === wantsIpv4;
     return fits ? [renderIp(ip)] : [];
   };
+
   const all = host();
   // For IPv4 the loopback counts only on a host that has nothing else.
   const outward = wantsIpv4 ? all.filter((address) => !address.internal) : all;
   const running = (outward.length > 0 ? outward : all).flatMap(({ address }) => candidate(address));
   const idle =
     running.length > 0 ? [] : network.interfaces().filter((one) => isIdle(one) && one.flags.includes("up"));
+
   const [address, ...more] = [...running, ...idle.flatMap((one) => one.addresses.flatMap(candidate))];
   if (address === undefined) {
     return {
@@ -207,6 +209,7 @@ function readAdvertised(context: BuildContext, bind: string, host: HostAddresses
   const wanText = settings.text("advertise_addr_wan") ?? "";
   if (isAny(lanText)) problems.stop("Advertise address cannot be 0.0.0.0, :: or [::]");
   if (isAny(wanText)) problems.stop("Advertise WAN address cannot be 0.0.0.0, :: or [::]");
+
   const before = problems.count;
   const given = readIp(context, "advertise_addr");
   const configured = given ?? bind;
@@ -218,8 +221,10 @@ function readAdvertised(context: BuildContext, bind: string, host: HostAddresses
       problems.warn(`advertise_addr yields no address. ${detected.problem}`);
     } else problems.stop(detected.problem);
   }
+
   const lan = detected?.address ?? configured;
   const wan = readIp(context, "advertise_addr_wan") ?? lan;
+
   const tags: readonly (readonly [string, string | undefined])[] = [
     ["lan", lan],
     ["lan_ipv4", familyAddress(context, "advertise_addr_ipv4", lan)],
@@ -257,10 +262,12 @@ export function buildPorts(context: BuildContext, server: boolean): PortsConfig 
     settings.number("ports.grpc_tls") === undefined && server
       ? defaultGrpcTlsPort(context)
       : at("ports.grpc_tls");
+
   const serverPort = at("ports.server");
   const serfLan = at("ports.serf_lan");
   if (serverPort === undefined) problems.stop("server-port must be greater than zero");
   if (serfLan === undefined) problems.stop("serf-lan-port must be greater than zero");
+
   for (const range of ["proxy", "sidecar", "expose"] as const) {
     const min = at(`ports.${range}_min_port`) ?? -1;
     const max = at(`ports.${range}_max_port`) ?? -1;
@@ -268,6 +275,7 @@ export function buildPorts(context: BuildContext, server: boolean): PortsConfig 
       problems.stop(`${range}_min_port must be less than ${range}_max_port. To disable, set both to zero.`);
     }
   }
+
   return {
     dns: at("ports.dns"),
     http: at("ports.http"),
@@ -292,17 +300,20 @@ export function buildAddresses(
 ): AddressesConfig {
   const configured = readBind(context);
   const { lan, wan, tagged } = readAdvertised(context, configured, host);
+
   // Go listens on both families at 0.0.0.0, and Helm charts rely on that for pods with an IPv6 address.
   const needsIpv6 = configured === "0.0.0.0" && lan.includes(":");
   const widen = (address: string): string => (needsIpv6 && address === "0.0.0.0" ? "::" : address);
   const bind = widen(configured);
   const client = [...new Set(readClient(context).map(widen))];
+
   const listen = (path: KeyPath<"string">, port: number | undefined): readonly ListenAddress[] =>
     listenAddresses(context, { path, port, client });
   const dns = listen("addresses.dns", ports.dns);
   if (dns.some((address) => address.kind === "unix")) {
     context.problems.stop("DNS address cannot be a unix socket");
   }
+
   // RPC and gossip listen on each advertised family. Binding "::" fails on a host without IPv6.
   const advertisesIpv6 = "lan_ipv6" in tagged || "wan_ipv6" in tagged;
   const clusterBind = (address = bind): string =>
@@ -313,6 +324,7 @@ export function buildAddresses(
   const serfWan = clusterBind(readIp(context, "serf_wan"));
   const onWan = (address: string): HostPort | undefined =>
     ports.serfWan === undefined ? undefined : { host: address, port: ports.serfWan };
+
   return {
     bind,
     advertiseLan: lan,

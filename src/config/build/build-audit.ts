@@ -24,24 +24,29 @@ function readSink({ problems }: BuildContext, name: string, sink: SettingTree): 
     }
     return given;
   };
+
   oneOf("type", ["file"]);
   oneOf("format", ["json"]);
   const guarantee = oneOf("delivery_guarantee", ["best-effort", "enforced"]);
+
   const path = textOf(sink["path"]);
   if (path === undefined || path.endsWith("/")) {
     problems.add(`${fieldPath}.path: the name of a file is needed`);
   }
+
   const statuses = textsOf(sink["statuses"]);
   if (guarantee === "enforced" && statuses.length > 0) {
     // The status is known only after the request has run, too late to reject it.
     problems.add(`${fieldPath}.statuses: delivery_guarantee = "enforced" needs requests of every status`);
   }
+
   const mode = textOf(sink["mode"]);
   if (mode !== undefined && !/^0?o?[0-7]{3}$/u.test(mode)) {
     problems.add(
       `${fieldPath}.mode: invalid permissions: ${JSON.stringify(mode)}. They are octal, such as "0600"`,
     );
   }
+
   return {
     name,
     path: path ?? "",

@@ -18,6 +18,7 @@ export function buildRaft(context: BuildContext): RaftConfig {
       `performance.raft_multiplier cannot be ${multiplier}. Must be between 1 and ${multiplierMax}`,
     );
   }
+
   const protocol = settings.number("raft_protocol") ?? 3;
   // Consul 1.7 accepts versions 1 and 2, and 0 for its default.
   if (protocol >= 0 && protocol < 3) {
@@ -25,6 +26,7 @@ export function buildRaft(context: BuildContext): RaftConfig {
   } else if (protocol !== 3) {
     problems.stop(`raft_protocol version ${protocol} is not supported by this version of Consul`);
   }
+
   return {
     protocol: 3,
     multiplier,

@@ -12,6 +12,7 @@ export function buildEtcd(context: BuildContext): EtcdConfig | undefined {
   const { settings, problems } = context;
   const engine = settings.text("consensus") ?? "raft";
   const given = settings.strings("etcd.endpoints").flatMap((list) => list.split(","));
+
   if (engine !== "etcd") {
     if (engine !== "raft") problems.stop(`consensus must be "raft" or "etcd", not ${JSON.stringify(engine)}`);
     else if (given.length > 0) problems.stop(`etcd.endpoints requires 'consensus = "etcd"'`);
@@ -21,14 +22,17 @@ export function buildEtcd(context: BuildContext): EtcdConfig | undefined {
     problems.warn(`consensus = "etcd" has no effect on a client, which talks only to servers`);
     return undefined;
   }
+
   if (given.length === 0) problems.stop(`'consensus = "etcd"' requires etcd.endpoints or -etcd-endpoint`);
   if (settings.bool("bootstrap") === true || (settings.number("bootstrap_expect") ?? 0) !== 0) {
     problems.warn("bootstrap and bootstrap_expect have no effect with etcd: the first server to start leads");
   }
+
   const requestBytesMax = settings.number("etcd.max_request_bytes") ?? 0;
   if (requestBytesMax < requestBytesMin) {
     problems.stop(`etcd.max_request_bytes cannot be ${requestBytesMax}. Must be at least ${requestBytesMin}`);
   }
+
   const endpoints = given.map((text, at) => parseEndpoint(context, text.trim(), at + 1));
   return {
     endpoints,

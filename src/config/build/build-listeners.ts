@@ -62,10 +62,12 @@ export function buildLimits(context: BuildContext): LimitsConfig {
   const mode = nonEmpty(settings.text("limits.request_limits.mode")) ?? "disabled";
   const isMode = mode === "disabled" || mode === "permissive" || mode === "enforcing";
   if (!isMode) problems.add(`limits.request_limits.mode: invalid mode: ${JSON.stringify(mode)}`);
+
   const txnMaxOps = settings.number("limits.txn_max_ops") ?? defaultTxnOpsMax;
   if (txnMaxOps < 1 || txnMaxOps > txnOpsCeiling) {
     problems.add(`limits.txn_max_ops must be between 1 and ${txnOpsCeiling}, but is ${txnMaxOps}`);
   }
+
   return {
     httpMaxConnsPerClient: limit(settings.number("limits.http_max_conns_per_client")),
     httpRatePerClient: rate(settings.number("limits.http_max_rate_per_client")),
@@ -138,6 +140,7 @@ export function buildDns(context: BuildContext): DnsConfig {
     return [service, readDurationMs(problems, text, name)] as const;
   });
   const domain = settings.text("domain") ?? "";
+
   return {
     domain: domain.endsWith(".") ? domain : `${domain}.`,
     altDomain: nonEmpty(settings.text("alt_domain")),
@@ -171,15 +174,18 @@ export function buildTelemetry(context: BuildContext): TelemetryConfig {
   const allowed: string[] = [];
   const blocked: string[] = [];
   const prefix = settings.text("telemetry.metrics_prefix") ?? "";
+
   for (const rule of settings.strings("telemetry.prefix_filter")) {
     if (rule === "") problems.warn("Cannot have empty filter rule in prefix_filter");
     else if (rule.startsWith("+")) allowed.push(rule.slice(1));
     else if (rule.startsWith("-")) blocked.push(rule.slice(1));
     else problems.warn(`Filter rule must begin with either '+' or '-': ${JSON.stringify(rule)}`);
   }
+
   // Consul blocks this metric unless it is explicitly allowed.
   const quiet = `${prefix}.rpc.server.call`;
   if (!allowed.includes(quiet) && !blocked.includes(quiet)) blocked.push(quiet);
+
   return {
     metricsPrefix: prefix,
     disableHostname: settings.bool("telemetry.disable_hostname") ?? false,
@@ -228,12 +234,14 @@ export function buildUi({ settings, problems }: BuildContext): UiConfig {
   old("ui", "enabled");
   old("ui_dir", "dir");
   old("ui_content_path", "content_path");
+
   const proxyPaths = settings.strings("ui_config.metrics_proxy.path_allowlist");
   const provider = nonEmpty(settings.text("ui_config.metrics_provider"));
   const baseUrl = nonEmpty(settings.text("ui_config.metrics_proxy.base_url"));
   const labelText = nonEmpty(settings.text("ui_config.label.text"));
   const labelColor = nonEmpty(settings.text("ui_config.label.color")) ?? "gray";
   const prometheusPaths = ["/api/v1/query", "/api/v1/query_range"].map((path) => pathOf(baseUrl) + path);
+
   return {
     enabled: settings.bool("ui_config.enabled") ?? settings.bool("ui") ?? false,
     dir: nonEmpty(settings.text("ui_config.dir") ?? settings.text("ui_dir")),

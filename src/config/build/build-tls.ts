@@ -75,10 +75,12 @@ function buildProtocol(context: BuildContext, stanza: Interface, defaults: Defau
     nonEmpty(settings.text(`tls.${stanza}.${key}`) ?? settings.text(`tls.defaults.${key}`));
   const flag = (key: "verify_incoming" | "verify_outgoing" | "verify_server_hostname"): boolean =>
     settings.bool(`tls.${stanza}.${key}`) ?? settings.bool(`tls.defaults.${key}`) ?? false;
+
   const version = minVersion(context, stanza) ?? defaults.version;
   // Inherited cipher suites are dropped for TLS 1.3 instead of causing an error.
   const inherited = version === "TLSv1_3" ? [] : defaults.suites;
   const verifyServerHostname = stanza === "internal_rpc" && flag("verify_server_hostname");
+
   return {
     caFile: text("ca_file"),
     caPath: text("ca_path"),

@@ -198,6 +198,7 @@ export function buildConfig(context: BuildContext, facts: HostFacts): Config {
   const definitions = buildDefinitions(context);
   const ports = buildPorts(context, server);
   const etcd = buildEtcd(context);
+
   return {
     ...definitions,
     ports,

@@ -120,6 +120,7 @@ function checkUiMetrics(problems: BuildContext["problems"], ui: Config["ui"]): v
       `ui_config.metrics_provider_options_json must be empty or a string containing a valid JSON object. received: ${quoteGo(options)}`,
     );
   }
+
   if (base !== undefined && !isHttpUrl(base)) {
     problems.stop(
       `ui_config.metrics_proxy.base_url must be a valid http or https URL. received: ${quoteGo(base)}`,
@@ -129,6 +130,7 @@ function checkUiMetrics(problems: BuildContext["problems"], ui: Config["ui"]): v
     if (/^\/[^?#]*$/u.test(path)) continue;
     problems.stop(`ui_config.metrics_proxy.path_allowlist: path ${quoteGo(path)} is not an absolute path`);
   }
+
   for (const [name, url] of Object.entries(ui.dashboardUrlTemplates)) {
     const problem = basicNameProblem("ui_config.dashboard_url_templates key names", name);
     if (problem !== undefined) problems.stop(problem);
@@ -159,12 +161,14 @@ function checkMesh({ settings, problems }: BuildContext, config: Config): void {
       );
     }
   }
+
   if (settings.strings("primary_gateways").length > 0) {
     if (!server) problems.stop("'primary_gateways' requires 'server = true'");
     else if (config.primaryDatacenter === config.datacenter) {
       problems.stop("'primary_gateways' should only be configured in a secondary datacenter");
     }
   }
+
   const provider = settings.text("connect.ca_provider") ?? "";
   if (!["", "consul", "vault", "aws-pca"].includes(provider)) {
     problems.stop(`${provider} is not a valid CA provider`);
@@ -221,17 +225,20 @@ function warnOther({ settings, problems }: BuildContext, config: Config): void {
   if (!config.server && streaming === true) {
     problems.warn("rpc.enable_streaming = true has no effect when not running in server mode");
   }
+
   if (settings.bool("auto_encrypt.allow_tls") === true && !config.tls.internalRpc.verifyIncoming) {
     problems.warn(
       "if auto_encrypt.allow_tls is turned on, tls.internal_rpc.verify_incoming should be enabled (either explicitly or via tls.defaults.verify_incoming). It is necessary to turn it off during a migration to TLS, but it should definitely be turned on afterwards.",
     );
   }
+
   if (ignoresDefaultDeny(config)) {
     problems.warn(
       'acl.default_policy = "deny" has no effect while ACLs are disabled, so the service mesh allows connections ' +
         'that match no intention. Consul denies them. Set default_intention_policy to "deny" or "allow".',
     );
   }
+
   if (
     config.checksConfig.enableScriptChecks &&
     !config.acl.enabled &&

@@ -50,11 +50,13 @@ export function moveDeprecated(given: SettingTree): MigratedSettings {
   for (const [oldPath, , newPath] of deprecatedKeys) {
     const value = settingAt(tree, oldPath);
     if (value === undefined || (isList(value) && value.length === 0)) continue;
+
     tree = withoutSetting(tree, oldPath);
     if (newPath === "") {
       warnings.push(`The '${oldPath}' field is deprecated and will be ignored.`);
       continue;
     }
+
     const newVersion =
       oldPath === "tls_min_version" && typeof value === "string" ? oldTlsVersions.get(value) : undefined;
     const isTaken = settingAt(tree, newPath) !== undefined;
@@ -64,11 +66,13 @@ export function moveDeprecated(given: SettingTree): MigratedSettings {
       );
     }
     tree = sideEffects(move(tree, newVersion ?? value, newPath), oldPath);
+
     // The old stanza had a single key, so Consul's warning names the stanzas.
     const [oldName, newName] = oldPath.startsWith("raft_boltdb.")
       ? ["raft_boltdb", "raft_logstore.boltdb"]
       : [oldPath, newPath];
     warnings.push(`The '${oldName}' field is deprecated. Use the '${newName}' field instead.`);
   }
+
   return { tree, warnings };
 }
