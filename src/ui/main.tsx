@@ -20,6 +20,7 @@ function createUi(): Ui {
   const router = createRouter(config);
   const nowMs = signal(Date.now());
   setInterval(() => void (nowMs.value = Date.now()), 1_000);
+
   const access = new TokenStore({ tab: () => sessionStorage, browser: () => localStorage });
   const datacenter = computed(() => router.address.value.datacenter);
   const live = createLiveData({
@@ -30,6 +31,7 @@ function createUi(): Ui {
     environment: browserEnvironment(window),
   });
   effect(() => live.move({ token: access.token.value, datacenter: datacenter.value }));
+
   return {
     config,
     router,

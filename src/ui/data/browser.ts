@@ -23,16 +23,19 @@ interface TrustedTypesWindow {
  */
 export function browserEnvironment(page: Window): Environment {
   const { document } = page;
+
   const seen = (): "seen" | "hidden" => (document.visibilityState === "hidden" ? "hidden" : "seen");
   const presence = signal<"seen" | "hidden" | "gone">(seen());
   document.addEventListener("visibilitychange", () => (presence.value = seen()));
   page.addEventListener("pagehide", () => (presence.value = "gone"));
   page.addEventListener("pageshow", () => (presence.value = seen()));
+
   const workerUrl = document.querySelector<HTMLLinkElement>('link[rel="worker"]')?.href;
   // The URL comes from our own page. The server's Content-Security-Policy allows this policy by name.
   const policy = (page as TrustedTypesWindow).trustedTypes?.createPolicy("proconsul", {
     createScriptURL: (url) => url,
   });
+
   return {
     clock: webClock,
     openClient: openWebClient,
@@ -67,17 +70,20 @@ function joinSharedHub(workerUrl: string, receive: (message: HubMessage) => void
   let last: SubscriptionRequest | undefined;
   let own: HubConnection | undefined;
   let timer: Disposable | undefined;
+
   const fallBack = (): void => {
     if (own !== undefined) return;
     own = joinOwnHub(receive);
     if (last !== undefined) own.request(last);
   };
+
   const worker = new SharedWorker(workerUrl, { name: "proconsul", type: "module" });
   worker.onerror = fallBack;
   worker.port.onmessage = ({ data }: MessageEvent<HubMessage>) => {
     timer?.[Symbol.dispose]();
     if (own === undefined) receive(data);
   };
+
   return {
     get isShared(): boolean {
       return own === undefined;

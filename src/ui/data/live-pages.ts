@@ -38,11 +38,13 @@ export function openPages<Row>(
   const open = (after: string | undefined): Part<Row> => openPart(data, { source, id, after });
   const first = open(undefined);
   const parts = signal<readonly Part<Row>[]>([first]);
+
   const pages = computed(() => parts.value.map(({ live }) => live.value.value));
   const last = computed(() => pages.value.at(-1));
   const rows = computed(() =>
     pages.value[0] === undefined ? undefined : pages.value.flatMap((page) => page?.value ?? []),
   );
+
   return {
     rows,
     total: computed(() => {

@@ -24,6 +24,7 @@ export class LiveSource<T> {
     const { clock, failed } = environment;
     const store = new ValueStore(clock, subscriptions, seen);
     this.store = store;
+
     const isStale = computed(() => !subscriptions.status.value.hasLeader);
     let lastAgent = subscriptions.client.peek();
     this.stop = effect(() => {
@@ -31,6 +32,7 @@ export class LiveSource<T> {
       // Data of one datacenter or token must not carry over to another.
       if (agent !== lastAgent) store.clear();
       lastAgent = agent;
+
       const turn = new AbortController();
       const mode = subscriptions.mode.value;
       const { signal } = turn;
@@ -39,6 +41,7 @@ export class LiveSource<T> {
         source.canBlock === true
           ? environment.presence.value === "seen"
           : mode === "wait" && source.pollIntervalMs === undefined;
+
       const sync = { source, agent, clock, subscriptions, slots, store, isStale: isStale.value, signal };
       untracked(() => void keep(sync, mode, mayBlock).catch(failed));
       return () => {

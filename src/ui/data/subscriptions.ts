@@ -170,6 +170,7 @@ export class Subscriptions {
         }
         return;
       }
+
       case "here":
         for (const topic of message.topics) this.#confirmed.add(topic);
         for (const one of this.#subscribers) {
@@ -177,6 +178,7 @@ export class Subscriptions {
           if (isConcerned && this.#isConfirmed(one)) one.subscribed();
         }
         return;
+
       case "changes":
         batch(() => {
           for (const one of this.#subscribers) {

@@ -68,6 +68,7 @@ export async function syncByStream<T>(sync: SyncContext<T>): Promise<void> {
       if (reader.giveUp() || store.hasFailed) latch.set();
     },
   });
+
   await latch.wait(signal, beginMs);
   while (!signal.aborted) {
     const startMs = clock.monotonicMs();
@@ -75,6 +76,7 @@ export async function syncByStream<T>(sync: SyncContext<T>): Promise<void> {
     const endMs = clock.monotonicMs();
     if (reader.isBehind) latch.set();
     await latch.wait(signal, retryMs);
+
     const restMs = store.hasFailed
       ? 0
       : Math.min(longestRestMs, Math.max(shortestRestMs, 2 * (endMs - startMs)));
@@ -109,13 +111,16 @@ class StreamReader<T> {
     this.#isCurrent = false;
     using requestTimeout = new RequestTimeout(clock, signal, this.#responseTimeoutMs);
     this.#requestTimeout = requestTimeout;
+
     try {
       const reading = await source.read(agent, { signal: requestTimeout.signal, stale: isStale });
       if (signal.aborted) return undefined;
+
       this.#isCurrent = true;
       this.#retry.succeeded();
       this.#responseTimeoutMs = responseTimeoutMs.least;
       this.#index = Number(reading.index);
+
       const missed = this.#meanwhile;
       this.#meanwhile = undefined;
       batch(() => {
@@ -129,6 +134,7 @@ class StreamReader<T> {
         this.#responseTimeoutMs = Math.min(responseTimeoutMs.most, 2 * this.#responseTimeoutMs);
         return 0;
       }
+
       this.#meanwhile = undefined;
       const problem = problemOf(error);
       if (problem === undefined) throw error;
@@ -174,6 +180,7 @@ export async function syncByQueries<T>(sync: SyncContext<T>, slotsMax: number): 
   const pollIntervalMs = source.pollIntervalMs ?? pollMs;
   const read = async (options: ReadOptions): Promise<Reading<T>> =>
     mayWait ? blockingRead(sync, options, slotsMax) : readNow(sync);
+
   while (!signal.aborted) {
     try {
       for await (const event of watch(read, {

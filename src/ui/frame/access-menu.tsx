@@ -76,14 +76,17 @@ function LoggedIn(): JSX.Element {
   const words = useText(text);
   const self = useLive(login).value.value ?? undefined;
   const isRejected = isTokenRejection(live.connection.value.problem);
+
   useEffect(() => {
     if (isRejected) isLoginShown.value = true;
   }, [isRejected]);
+
   const leave = (): void => {
     // Only tokens from an auth method are destroyed on logout. Others may be in use elsewhere.
     if (self !== undefined && self.AuthMethod !== "") logOut(live.agent).catch(() => undefined);
     access.logOut();
   };
+
   return (
     <details class="menu account-menu">
       <summary>

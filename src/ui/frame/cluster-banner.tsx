@@ -41,16 +41,19 @@ export function ClusterBanner(): JSX.Element | null {
   const members = useLive(serverMembers).value.value ?? [];
   const isLocal = useIsLocalDatacenter();
   const isDisconnected = useIsDisconnected();
+
   const isLeaderless = live.connection.value.isStale;
   const lost = view?.lost ?? (isLocal ? failedNames(members) : []);
   const health = view === undefined ? (lost.length > 0 ? "warning" : "passing") : healthOfCluster(view);
   // The Cluster page says the same in its heading.
   const isRedundant = itemOf(router.address.value.route) === "cluster";
   if (isDisconnected || isRedundant || (!isLeaderless && health === "passing")) return null;
+
   const loss = lost.length > 0 ? words.lost(lost) : "";
   const [title, detail] = isLeaderless
     ? [words.leaderless, `${loss} ${words.frozen}`]
     : [loss || words.twoVoters, view === undefined ? "" : words.tolerance(view.failureTolerance)];
+
   return (
     <p class={isLeaderless || health === "critical" ? "page-alert is-critical" : "page-alert"}>
       <span role="alert">

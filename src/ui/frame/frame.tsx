@@ -30,6 +30,7 @@ export function Frame(): JSX.Element {
   const words = useText(text);
   const { route } = router.address.value;
   const isLoginPage = config.aclsEnabled && isLoginShown.value && access.token.value === "";
+
   return (
     <div class={isLoginPage ? "frame shows-login" : "frame"}>
       <a class="skip" href="#page">
@@ -74,10 +75,12 @@ function DatacenterMenu(): JSX.Element {
   const { datacenter, route } = router.address.value;
   // Stays in the section, but leaves a page of one item, which the other datacenter may not have.
   const section = items[itemOf(route) ?? "overview"].route;
+
   const [known, setKnown] = useState<readonly string[]>([datacenter]);
   const load = (): void => {
     catalogDatacenters(live.agent).then(setKnown, () => setKnown([datacenter]));
   };
+
   return (
     <details class="menu datacenter" onToggle={load}>
       <summary aria-label={`${words.datacenter}: ${datacenter}`}>

@@ -17,10 +17,12 @@ export function HelpDialog({ onClose }: { readonly onClose: () => void }): JSX.E
   const [shortcuts] = useState(() => shortcutsOf(document));
   const [isOn, setOn] = useState(singleKeysEnabled);
   useEffect(() => dialog.current?.showModal(), []);
+
   const change = (wanted: boolean): void => {
     setSingleKeysEnabled(wanted);
     setOn(wanted);
   };
+
   return (
     <dialog ref={dialog} aria-labelledby="help-title" onClose={onClose}>
       <h2 id="help-title">{title}</h2>

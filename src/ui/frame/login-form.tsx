@@ -26,6 +26,7 @@ export function LoginForm(): JSX.Element {
   const [fault, setFault] = useState("");
   const isPage = access.token.value === "";
   const { datacenter } = router.address.value;
+
   const close = (): void => void (isLoginShown.value = false);
   const logIn = async (secret: string): Promise<void> => {
     // An HTTP header cannot carry other characters, and no header at all would select the anonymous token.
@@ -38,15 +39,18 @@ export function LoginForm(): JSX.Element {
     access.logIn(secret, { isPersistent });
     close();
   };
+
   const logInBy = (method: string): void => {
     const login = { method, datacenter, isPersistent, from: location.href };
     const backTo = router.href({ page: "loginEnd" });
     startOidcLogin(login, backTo).catch((error: unknown) => setFault(problemText(error)));
   };
+
   const submit = (event: Event): void => {
     event.preventDefault();
     void logIn(token.trim());
   };
+
   return (
     <form id="login" class={isPage ? "card login is-page" : "card login"} onSubmit={submit}>
       <Heading isPage={isPage} onClose={close} />
@@ -111,6 +115,7 @@ function TokenField({
   useEffect(() => {
     if (takesFocus) field.current?.focus();
   }, [takesFocus]);
+
   return (
     <label class="field">
       {useText(text).token}

@@ -39,12 +39,14 @@ export function NamespaceMenu(): JSX.Element | null {
   const known = useLive(namespaces({ withUsage: false })).value.value;
   const names = (known ?? []).map(({ Name }) => Name);
   if (router.namespace === "" && names.every((name) => name === "default")) return null;
+
   const current = router.namespace || "default";
   const row = known?.find(({ Name }) => Name === current);
   const isUnknown = router.namespace !== "" && known !== undefined && row === undefined;
   const problem = isUnknown ? words.unknown : row?.DeletedAt === undefined ? "" : words.deleting;
   const { datacenter, route } = router.address.value;
   const section = items[itemOf(route) ?? "overview"].route;
+
   return (
     <details class="menu datacenter namespace">
       <summary aria-label={`${words.namespace}: ${current} ${problem}`.trim()}>

@@ -12,6 +12,7 @@ export function Navigation({ route }: { readonly route: Route }): JSX.Element {
   const { router, config, hiddenSections } = useUi();
   const words = useText(text);
   const current = itemOf(route);
+
   const isShown = (name: ItemName): boolean => !hiddenSections.value.includes(name);
   const link = (name: ItemName): JSX.Element | false =>
     isShown(name) && (
@@ -26,6 +27,7 @@ export function Navigation({ route }: { readonly route: Route }): JSX.Element {
         {words[name]}
       </a>
     );
+
   return (
     <nav class="bar" aria-label={words.pages}>
       {link("overview")}

@@ -18,6 +18,7 @@ export function Overlays(): JSX.Element {
     const timer = setTimeout(() => void import("./palette.tsx").catch(() => undefined), restMs);
     return () => clearTimeout(timer);
   }, []);
+
   const [Shown, setShown] = useState<{ readonly draw: Overlay }>();
   const find = (): void =>
     void import("./palette.tsx").then(({ Palette }) => setShown({ draw: Palette }), reloadWhenServed);
@@ -26,6 +27,7 @@ export function Overlays(): JSX.Element {
       ({ HelpDialog }) => setShown({ draw: HelpDialog }),
       reloadWhenServed,
     );
+
   return (
     <>
       <button type="button" class="find" data-keys="ctrl+k" onClick={find}>

@@ -46,11 +46,13 @@ export function Palette({ onClose }: { readonly onClose: () => void }): JSX.Elem
   useEffect(() => dialog.current?.showModal(), []);
   const targets = useTargets(typed);
   const index = Math.min(chosen, targets.length - 1);
+
   const open = (target: Target | undefined): void => {
     if (target === undefined) return;
     dialog.current?.close();
     router.go(target.route, target.query);
   };
+
   const press = (event: KeyboardEvent): void => {
     const step = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
     if (event.key === "Enter") open(targets[index]);
@@ -58,6 +60,7 @@ export function Palette({ onClose }: { readonly onClose: () => void }): JSX.Elem
     event.preventDefault();
     setChosen((index + step + targets.length) % targets.length);
   };
+
   return (
     <dialog ref={dialog} class="palette" aria-label={words.find} onClose={onClose}>
       <input
@@ -108,6 +111,7 @@ function useTargets(typed: string): readonly Target[] {
   const atAddress = useServicesAt(typed.trim());
   const host = typed.trim().replace(/:\d*$/u, "");
   const hidden = useUi().hiddenSections.value;
+
   const pages = [
     ...itemNames
       .filter((name) => !hidden.includes(name))
@@ -127,6 +131,7 @@ function useTargets(typed: string): readonly Target[] {
     ),
     ...keyNames.map((key) => toTarget("key", key, keyRoute(key))),
   ];
+
   const byAddress: readonly Target[] = [
     ...atAddress.map((service) => ({
       ...toTarget("service", service, { page: "service", service }),
@@ -136,6 +141,7 @@ function useTargets(typed: string): readonly Target[] {
       .filter(({ Address }) => isAddress(typed.trim()) && Address.startsWith(host))
       .map(({ Node, Address }) => toTarget("node", `${Node} (${Address})`, { page: "node", node: Node })),
   ];
+
   return [...byAddress, ...bestMatches(typed, all, { nameOf: searchText, countMax: shownMax })].slice(
     0,
     shownMax,

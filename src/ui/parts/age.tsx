@@ -30,6 +30,7 @@ export function Age({
     () => computed(() => render(nowMs.value - atMs, language.value)),
     [nowMs, language, atMs, render],
   );
+
   if (Number.isNaN(atMs)) return null;
   return (
     <time dateTime={date.toISOString()} onPointerEnter={showExactTime}>

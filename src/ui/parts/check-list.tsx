@@ -76,6 +76,7 @@ function CheckBox({
   const { Name, CheckID, Type, Interval, Notes, LastTransition } = check;
   const { notice, rest: Output } = splitHoldNotice(check.Output);
   const state = healthOfCheck(check);
+
   return (
     <details class={`check check-${state}`} open={state !== "passing"}>
       <summary>

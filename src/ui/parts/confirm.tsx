@@ -46,6 +46,7 @@ export function ConfirmDialog({
     error: "",
   });
   useEffect(() => dialog.current?.showModal(), []);
+
   // Closes through the native dialog, which restores focus.
   const close = (): void => dialog.current?.close();
   const closed = (): void => {
@@ -57,6 +58,7 @@ export function ConfirmDialog({
       }
     });
   };
+
   const run = (): void => {
     setState({ isBusy: true, error: "" });
     onAct().then(close, (error: unknown) => {
@@ -64,6 +66,7 @@ export function ConfirmDialog({
       setState({ isBusy: false, error: problemOf(error) === undefined ? why : problemText(error) });
     });
   };
+
   return (
     <dialog ref={dialog} onClose={closed} aria-labelledby="dialog-title">
       <EnvironmentLabel />

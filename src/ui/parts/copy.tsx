@@ -25,6 +25,7 @@ export function CopyButton({
   const words = useText(text);
   const { notices } = useUi();
   const [isCopied, setCopied] = useState(false);
+
   const copy = (): void => {
     copyText(value).then(
       () => {
@@ -35,6 +36,7 @@ export function CopyButton({
       () => notices.fail(words.refused),
     );
   };
+
   return (
     <button type="button" class="quiet-button" onClick={copy}>
       <Icon name={isCopied ? "check" : "copy"} />

@@ -56,18 +56,22 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
   const { language } = useUi();
   const list = useRef<HTMLDivElement>(null);
   const [active, setActive] = useState(0);
+
   const { rows: sorted, sort, sortBy } = useSorted(props);
   const isFree = useRef(true);
   const { seen, waitingCount, letIn } = useStableOrder(sorted, idOf, isFree.current);
   const keep = useMemoizedElements();
   const drawn = useVirtualRows(list, { count: seen.length, coveredPx });
   isFree.current = drawn.isAtTop;
+
   const lastIndex = drawn.items.at(-1)?.index ?? 0;
   useEffect(() => {
     if (lastIndex >= seen.length - 1) props.onEnd?.();
   }, [lastIndex, seen.length]);
+
   const isBriefAt = useBriefRows(list, drawn, seen.length);
   const move = useArrows({ count: seen.length, active, setActive, show: drawn.show, list });
+
   if (sorted.length === 0) return <div class="panel">{props.empty}</div>;
   const template = { "--columns": columns.map(({ width }) => width).join(" ") };
   return (
@@ -162,6 +166,7 @@ function Head<Row>({
 }): JSX.Element {
   const direction = sort === column.name ? "ascending" : sort === `-${column.name}` ? "descending" : "none";
   const shape = `cell${column.isNumber === true ? " is-number" : ""}`;
+
   if (column.compare === undefined) {
     return (
       <div role="columnheader" class={shape}>
@@ -169,6 +174,7 @@ function Head<Row>({
       </div>
     );
   }
+
   return (
     <div role="columnheader" aria-sort={direction} class={shape}>
       <button type="button" class="sort" title={sortText} onClick={() => onSort(column.name)}>
@@ -207,6 +213,7 @@ function useStableOrder<Row>(
   const view = useUi().router.query.value.toString();
   const cached = useRef<MadeOrder<Row>>(undefined);
   const before = cached.current;
+
   // Scrolling re-renders the table constantly, so rows are reordered only when the inputs change.
   if (before?.rows !== rows || before.view !== view || before.isFree !== isFree) {
     const byId = new Map(rows.map((row) => [idOf(row), row]));
@@ -215,6 +222,7 @@ function useStableOrder<Row>(
     const seen = ids.flatMap((id) => byId.get(id) ?? []);
     cached.current = { rows, view, isFree, ids, seen, waitingCount };
   }
+
   return {
     seen: cached.current?.seen ?? [],
     waitingCount: cached.current?.waitingCount ?? 0,
@@ -294,6 +302,7 @@ function useArrows(options: {
     link.focus({ preventScroll: true });
     wanted.current = undefined;
   });
+
   const steps: Readonly<Record<string, number>> = {
     ArrowDown: active + 1,
     j: active + 1,
@@ -302,6 +311,7 @@ function useArrows(options: {
     Home: 0,
     End: count - 1,
   };
+
   return (event) => {
     const step = steps[event.key];
     if (step === undefined || event.ctrlKey || event.metaKey || event.altKey) return;

@@ -79,6 +79,7 @@ export function FaultList({
 }): JSX.Element {
   const words = useText(text);
   const hiddenCount = faults.length - limit;
+
   return (
     <ul class="faults">
       {faults.slice(0, limit).map(({ health, failure, gist, target, names, count, sinceMs }) => (

@@ -28,6 +28,7 @@ export function LineBox({
   useLayoutEffect(() => {
     if (isAtEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight });
   });
+
   return (
     <div
       ref={box}

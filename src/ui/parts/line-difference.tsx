@@ -17,6 +17,7 @@ export function LineDifference({
   readonly after: string;
 }): JSX.Element {
   usePageStyle(linesStyle);
+
   const lines = diffLines(before.split("\n"), after.split("\n")).flatMap(({ added, removed, value }) => {
     if (added || removed) {
       return value.map((line) => ({
@@ -24,12 +25,14 @@ export function LineDifference({
         line: `${added ? "+" : "−"} ${line}`,
       }));
     }
+
     const isLong = value.length > 2 * contextLineCount + 1;
     const shown = isLong
       ? [...value.slice(0, contextLineCount), "…", ...value.slice(-contextLineCount)]
       : value;
     return shown.map((line) => ({ kind: "same", line: `  ${line}` }));
   });
+
   return (
     <section class="entry-difference" aria-label={title}>
       <p>{title}</p>

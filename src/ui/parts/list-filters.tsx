@@ -82,6 +82,7 @@ export function StatusChips<Row>({
   usePageStyle(style);
   const words = useText(text);
   const { router, language } = useUi();
+
   const chip = (status: StatusFilter | undefined, count: number): JSX.Element => (
     <button
       key={status}
@@ -98,6 +99,7 @@ export function StatusChips<Row>({
       <strong>{renderCount(count, language.value)}</strong>
     </button>
   );
+
   return (
     <div class="filters" role="group" aria-label={words.filters}>
       {chip(undefined, total)}
@@ -141,10 +143,12 @@ export function FilterMenu<Row>({
     [rows],
   );
   if (options.length === 0) return null;
+
   const choose = ({ currentTarget: menu }: { readonly currentTarget: HTMLSelectElement }): void => {
     addTerm(router, field, menu.value);
     menu.selectedIndex = 0;
   };
+
   return (
     <select class="chip" aria-label={words.filterBy(title)} onChange={choose}>
       <option value="" hidden>
@@ -171,10 +175,12 @@ export function FilterTags({
   const { router } = useUi();
   const words = useText(text);
   usePageStyle(style);
+
   // Each tag's padding takes about two characters.
   let used = 0;
   const limit = Math.max(1, values.filter((value) => (used += value.length + 2) <= room).length);
   const rest = values.slice(limit);
+
   return (
     <>
       {values.slice(0, limit).map((value) => (

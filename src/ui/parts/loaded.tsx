@@ -66,6 +66,7 @@ export function Loaded<T>({
   const value = live.value.value;
   const { problem, isLive, isFiltered, asOfMs } = live.freshness.value;
   const shared = useUi().live.connection.value.problem;
+
   if (value !== undefined) {
     // The frame reports the problems of the connection, and pages report a deleted resource.
     const hasStopped = problem !== undefined && problem.kind !== "missing" && shared === undefined;
@@ -77,6 +78,7 @@ export function Loaded<T>({
       </div>
     );
   }
+
   if (problem === undefined) return <Waiting />;
   if (problem.kind === "missing" && missing !== undefined) return <div class="panel">{missing}</div>;
   return <ProblemPanel problem={problem} />;

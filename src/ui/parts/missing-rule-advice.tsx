@@ -40,8 +40,10 @@ export function MissingRuleAdvice({ request }: { readonly request: AclExplainQue
     // Consul agents lack this endpoint, so errors are ignored.
     explainAcl(live.agent, request).then(setFound, () => undefined);
   }, [JSON.stringify(request)]);
+
   const verdict = found?.Rights.find(({ MissingRules }) => MissingRules !== "");
   if (found === undefined || verdict === undefined) return null;
+
   const isAnonymous = access.token.value === "";
   const requested = verdict.Name === "" ? verdict.Right : `${verdict.Right} ${JSON.stringify(verdict.Name)}`;
   return (

@@ -30,6 +30,7 @@ export function createNotices(): Notices {
   let lastId = 0;
   let waiting: string[] = [];
   let isResting = false;
+
   const dismiss = (id: number): void => void (shown.value = shown.value.filter((one) => one.id !== id));
   const add = (notice: Omit<Notice, "id">): void => {
     lastId += 1;
@@ -38,6 +39,7 @@ export function createNotices(): Notices {
     // Errors stay until dismissed.
     if (!notice.isError) setTimeout(() => dismiss(id), notice.act === undefined ? shownMs : undoMs);
   };
+
   const flush = (): void => {
     isResting = waiting.length > 0;
     if (!isResting) return;
@@ -45,6 +47,7 @@ export function createNotices(): Notices {
     waiting = [];
     setTimeout(flush, announceEveryMs);
   };
+
   return {
     shown,
     announced,

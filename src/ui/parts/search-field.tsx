@@ -56,6 +56,7 @@ export function SearchField<Row>({
   const words = useText(text);
   const change = (q: string): void => router.setQuery({ q });
   const named = search.words.filter(({ name, isWanted }) => name !== "" || !isWanted);
+
   return (
     <div class="search">
       <input

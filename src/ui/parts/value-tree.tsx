@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 
 export function ValueTree({ value }: { readonly value: unknown }): JSX.Element {
   if (isLine(value)) return <Line value={value} />;
+
   if (Array.isArray(value)) {
     const items: readonly unknown[] = value;
     return (
@@ -15,6 +16,7 @@ export function ValueTree({ value }: { readonly value: unknown }): JSX.Element {
       </ol>
     );
   }
+
   return (
     <dl class="value-members">
       {Object.entries(value as object).map(([name, member]) => (

@@ -24,6 +24,7 @@ export function SiteDetails({ row, nowMs, banner, sitesFile }: DetailsProps): JS
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   const { name, state, findings, lastAnswerMs } = row;
+
   return (
     <dialog
       ref={dialog}

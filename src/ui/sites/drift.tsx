@@ -21,6 +21,7 @@ export function DriftSummary({
 }): JSX.Element | null {
   const { prefixes, comparison } = overview;
   if (prefixes.length === 0) return null;
+
   return (
     <ul class="drift-summary">
       {prefixes.map((prefix, at) => {

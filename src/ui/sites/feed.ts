@@ -27,9 +27,11 @@ export function followOverview(page: Document): ReadonlySignal<Feed> {
   const feed = signal<Feed>({ overview: undefined, connection: "connecting", ageMs: 0 });
   let [receivedMs, visibleMs] = [Date.now(), Date.now()];
   let isReading = false;
+
   const publish = (connection: Connection, overview = feed.value.overview): void => {
     feed.value = { overview, connection, ageMs: Date.now() - receivedMs };
   };
+
   const read = async (): Promise<void> => {
     const response = await fetch("./overview", { signal: AbortSignal.timeout(requestTimeoutMs) });
     if (!response.ok) return publish(response.status === 404 ? "replaced" : "lost");
@@ -37,18 +39,21 @@ export function followOverview(page: Document): ReadonlySignal<Feed> {
     receivedMs = Date.now();
     publish("live", overview);
   };
+
   const tick = (): void => {
     if (!page.hidden) visibleMs = Date.now();
     if (Date.now() - visibleMs > hiddenMaxMs) return publish("paused");
     const { connection } = feed.value;
     const isOverdue = Math.abs(Date.now() - receivedMs) > ageMaxMs;
     publish(isOverdue && (connection === "live" || connection === "connecting") ? "lost" : connection);
+
     if (isReading) return;
     isReading = true;
     void read()
       .catch(() => publish("lost"))
       .finally(() => (isReading = false));
   };
+
   setInterval(tick, intervalMs);
   page.addEventListener("visibilitychange", tick);
   tick();

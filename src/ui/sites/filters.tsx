@@ -18,6 +18,7 @@ export function Filters({
   const states = (Object.keys(stateRanks) as SiteState[]).filter(
     (state) => chosen.includes(state) || countIn(rows, state) > 0,
   );
+
   return (
     <search>
       <div class="toolbar">
@@ -75,6 +76,7 @@ function LabelMenu({
   const options = values.map((value) => `${name}=${value}`);
   const labels = query.value.getAll("label");
   const others = labels.filter((label) => !options.includes(label));
+
   return (
     <select
       aria-label={words.label(name)}

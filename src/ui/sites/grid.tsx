@@ -21,6 +21,7 @@ export function SiteGrid({
 }): JSX.Element {
   const [focused, setFocused] = useState("");
   const [, setSortCount] = useState(0);
+
   // Tiles keep their places while the user is scrolled down or on a tile. Their content stays live.
   const order = useRef<readonly string[]>([]);
   const isAtRest = scrollY < topPx && document.querySelector(".sites :focus-visible, dialog[open]") === null;
@@ -30,15 +31,18 @@ export function SiteGrid({
   wasPending.current = rows.some(({ state }) => state === "pending");
   const wanted = rows.map(({ name }) => name);
   order.current = stableRows(order.current, wanted, isFree).shown;
+
   const places = new Map(order.current.map((name, at) => [name, at]));
   const sorted = narrowRows(selectRows(rows, query.value), query.value);
   const shown = sorted.toSorted((a, b) => (places.get(a.name) ?? 0) - (places.get(b.name) ?? 0));
   const tabStop = shown.find(({ name }) => name === focused) ?? shown[0];
+
   const sort = (): void => {
     order.current = [];
     scrollTo(0, 0);
     setSortCount((count) => count + 1);
   };
+
   return (
     <>
       <ul class="sites" aria-label={words.sites} onKeyDown={moveFocus}>

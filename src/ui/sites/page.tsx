@@ -25,6 +25,7 @@ export function SitesPage({ feed }: { readonly feed: ReadonlySignal<Feed> }): JS
   const { overview, connection, ageMs } = feed.value;
   const rows = useMemo(() => (overview === undefined ? [] : rowsOf(overview)), [overview]);
   const nowMs = (overview?.nowMs ?? 0) + ageMs;
+
   const isLive = connection === "live";
   const isLost = !isLive && connection !== "connecting";
   const headline = overview === undefined ? frameWords.connecting : headlineOf(rows);
@@ -32,8 +33,10 @@ export function SitesPage({ feed }: { readonly feed: ReadonlySignal<Feed> }): JS
     connection === "paused" ? words.paused : isLost ? frameWords.disconnected : frameWords[connection];
   const title = `${isLive ? headline : status} · ${words.sites} · Proconsul`;
   useEffect(() => void (document.title = title), [title]);
+
   const open = rows.find(({ name }) => name === query.value.get("site"));
   const banner = isLost ? <Outdated feed={feed.value} /> : null;
+
   return (
     <>
       <header class="top">

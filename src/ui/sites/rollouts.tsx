@@ -63,6 +63,7 @@ function Unfinished({
   const state = mayRun
     ? []
     : [words.outcomeOf(rollout.Outcome), words.recordRemains(someOf(rollout.Unfinished))];
+
   return (
     <section class="card rollout">
       <h2>{words.unfinishedRollout(Prefix)}</h2>

@@ -25,6 +25,7 @@ export function SiteTile({ row, lastAnswer, isTabStop, onFocus }: TileProps): JS
   const findings = row.findings.filter(({ severity }) => severity !== "leaderless");
   // Healthy tiles stay small, so that many fit on a screen.
   const servers = state !== "passing" && status?.servers.kind === "known" ? status.servers.value : undefined;
+
   return (
     <li class={`card site site-${state}`} onFocusIn={() => onFocus(name)}>
       <div class="site-head">

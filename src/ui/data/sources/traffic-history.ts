@@ -28,12 +28,14 @@ export function trafficHistoryOf(
         end: String((startMs + spanMs) / 1000),
         step: String(stepMs / 1000),
       };
+
       const readSeries = async ([name, query]: [string, string]): Promise<[string, (number | null)[]]> => {
         const request = {
           ...apiRoute("GET /v1/internal/ui/metrics-proxy/{path}", { path: "api/v1/query_range" }),
           query: { query, ...range },
         };
         const [series] = (await read(agent, request, { ...options, to: toMatrix })).value.data.result;
+
         const byTime = new Map(
           series?.values.map(([seconds, value]) => [Number(seconds) * 1000, Number(value)]),
         );
@@ -43,6 +45,7 @@ export function trafficHistoryOf(
         );
         return [name, values.map((value) => (Number.isFinite(value) ? value : null))];
       };
+
       for (const protocol of ["http", "tcp"]) {
         const found = await Promise.all(
           Object.entries(trafficQueries({ ...about, protocol, namespace: agent.namespace ?? "" })).map(

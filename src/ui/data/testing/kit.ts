@@ -31,6 +31,7 @@ export function openTestTab({
   const failed = (error: unknown): void => void faults.push(error);
   const shared = hub ?? new Hub({ clock, open: openClient, failed });
   const online = new Set<() => void>();
+
   return {
     clock,
     openClient,

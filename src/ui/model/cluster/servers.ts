@@ -67,6 +67,7 @@ export function viewOfAutopilot(state: ClusterState, members: readonly Member[])
       restart: isDown ? "down" : restartOf(isNeeded, Voters.length),
     };
   });
+
   const removed = members
     .filter(({ Name, Status }) => Status === failedStatus && !rows.some(({ name }) => name === Name))
     .map(({ Name, Addr }): ServerRow => ({
@@ -80,6 +81,7 @@ export function viewOfAutopilot(state: ClusterState, members: readonly Member[])
       behindCount: undefined,
       restart: "down",
     }));
+
   return viewOf([...rows, ...removed], FailureTolerance);
 }
 
@@ -95,6 +97,7 @@ export function viewOfDiagnosis(
     const isVoter = Voters.includes(Name);
     const passiveRole = ReadReplica ? "replica" : Report === undefined ? "removed" : "learner";
     const restart = Leader === "" && isVoter ? "noLeader" : restartOf(Critical.includes(Name), Voters.length);
+
     return {
       name: Name,
       address: Address,
@@ -112,6 +115,7 @@ export function viewOfDiagnosis(
       restart: Report === undefined ? "down" : restart,
     };
   });
+
   const hasMismatch = Servers.some(({ Report }) => Report !== undefined && Report.Mismatches.length > 0);
   return { ...viewOf(rows, FailureTolerance), hasMismatch };
 }

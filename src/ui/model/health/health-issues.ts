@@ -93,6 +93,7 @@ function unhealthyNodes({ nodes, services, checks }: Facts): readonly HealthIssu
   const known = new Map(nodes.map((node) => [node.Node, node]));
   const verdicts = [...byNode].map(([name, own]) => ({ name, own, ...verdictOf(own) }));
   const down = new Set(verdicts.filter(({ health }) => health !== "warning").map(({ name }) => name));
+
   // A cluster-wide outage has thousands of nodes and services, so each service is visited once.
   const hosted = Map.groupBy(
     services
@@ -105,6 +106,7 @@ function unhealthyNodes({ nodes, services, checks }: Facts): readonly HealthIssu
   );
   const namesOn = (node: string, areLost: boolean): readonly string[] =>
     (hosted.get(node) ?? []).filter(({ isLost }) => isLost === areLost).map(({ Name }) => Name);
+
   return verdicts.map(({ name, own, health, sinceMs }) => {
     const total = known.get(name)?.InstanceCount ?? 0;
     return {
@@ -130,15 +132,18 @@ function unhealthyServices(
   const own = checks.filter(({ Node, ServiceID }) => ServiceID !== "" && !suppressed.has(Node));
   const known = new Map(services.map((service) => [service.Name, service]));
   const statuses = new Map(healthOfServices(services, checks).map((row) => [row.name, row]));
+
   return [...Map.groupBy(own, ({ ServiceName }) => ServiceName)].flatMap(([name, all]) => {
     const instances = [...Map.groupBy(all, checkOwnerKey).values()].map((of) => ({ of, ...verdictOf(of) }));
     const health = instances.map((instance) => instance.health).toSorted(compareStatuses)[0] ?? "unknown";
     const affected = instances.filter((instance) => instance.health === health);
+
     const service = known.get(name);
     const status = statuses.get(name);
     // Includes instances that fail with their node.
     const count = status?.health === health ? status.count : affected.length;
     if (service !== undefined && followsFrom(service, known, all)) return [];
+
     return {
       kind: "service",
       name,

@@ -46,21 +46,25 @@ export function healthOfServices(
 ): readonly ServiceHealth[] {
   const byService = Map.groupBy(checks ?? [], ({ ServiceName }) => ServiceName);
   const byNode = Map.groupBy(byService.get("") ?? [], ({ Node }) => Node);
+
   const known = new Set(summaries.map(({ Name }) => Name));
   const isFolded = (one: ServiceSummary): boolean =>
     serviceOfSidecar(one) !== one.Name && known.has(serviceOfSidecar(one));
   const proxies = new Map(summaries.filter(isFolded).map((one) => [serviceOfSidecar(one), one]));
+
   return summaries
     .filter((summary) => !isFolded(summary))
     .map((summary) => {
       const own = byService.get(summary.Name) ?? [];
       const status = statusOf(summary, checks && unhealthyInstances(summary, own, byNode));
+
       const proxy = proxies.get(summary.Name);
       // An alias check repeats the status of the service.
       const ofProxy = (byService.get(proxy?.Name ?? "\u0000") ?? []).filter(
         ({ Type }) => Type !== "alias" || summary.ChecksCritical === 0 || status.reason === undefined,
       );
       const sidecar = proxy && statusOf(proxy, checks && unhealthyInstances(proxy, ofProxy, new Map()));
+
       const worst =
         sidecar && compareStatuses(sidecar.health, status.health) < 0 ? sidecar.health : status.health;
       return { ...status, worst, sidecar, summary };
@@ -97,6 +101,7 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
   const fallback = unhealthy === undefined || counted === "unknown" ? counted : "passing";
   const [first] = unhealthy ?? [];
   const health = first?.health ?? fallback;
+
   const sizeOf = (fits: (health: HealthStatus) => boolean): number =>
     unhealthy?.filter((one) => fits(one.health)).length ?? 0;
   // A node can have several instances, which only the agent's counts reveal. Consul's agents have no such counts.
@@ -111,12 +116,14 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
     warning,
     sizeOf((one) => one === "warning"),
   );
+
   const total = Math.max(summary.InstanceCount, unhealthy?.length ?? 0);
   const counts: Partial<Record<HealthStatus, number>> = {
     maintenance: maintainedCount,
     drained: drainedCount,
     warning: warnedCount,
   };
+
   return {
     name: summary.Name,
     health,

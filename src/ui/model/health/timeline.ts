@@ -46,9 +46,11 @@ export function timelinesOf(
     start: (fromMs - startMs) / spanMs,
     width: Math.max(0, toMs - fromMs) / spanMs,
   });
+
   const current = new Map(checks.map((check) => [keyOf(check), check.Status]));
   const byCheck = new Map<string, typeof timed>();
   for (const one of timed) byCheck.set(keyOf(one), [...(byCheck.get(keyOf(one)) ?? []), one]);
+
   const timelines = [...byCheck].flatMap(([key, own]) => {
     const [latest, oldest] = [own[0], own.at(-1)];
     if (latest === undefined || oldest === undefined) return [];
@@ -60,5 +62,6 @@ export function timelinesOf(
     periods.push(period(oldest.From, oldest.Time - spanMs * leadIn, oldest.Time));
     return [{ key, latest, changeCount: own.length, periods: periods.toReversed() }];
   });
+
   return { startMs, endMs, timelines };
 }

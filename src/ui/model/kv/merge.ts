@@ -49,6 +49,7 @@ export function mergeTexts(
   );
   const sides = [hunksOf(base, mine), hunksOf(base, theirs)] as const;
   const all = sides.flat().toSorted((a, b) => a.from - b.from || a.to - b.to);
+
   const lines: string[] = [];
   let conflictCount = 0;
   let at = 0;
@@ -58,11 +59,13 @@ export function mergeTexts(
     for (; next < all.length && (all[next]?.from ?? 0) <= to; next += 1) {
       to = Math.max(to, all[next]?.to ?? 0);
     }
+
     const range = { from, to };
     const [own, others] = sides.map((hunks) => versionOf(base, hunks, range));
     const old = base.slice(from, to);
     lines.push(...base.slice(at, from));
     at = to;
+
     if (own === undefined || others === undefined) continue;
     if (isSame(own, others) || isSame(others, old)) lines.push(...own);
     else if (isSame(own, old)) lines.push(...others);
@@ -71,6 +74,7 @@ export function mergeTexts(
       lines.push(`<<<<<<< ${names.mine}`, ...own, "=======", ...others, `>>>>>>> ${names.theirs}`);
     }
   }
+
   return { text: [...lines, ...base.slice(at)].join("\n"), conflictCount };
 }
 

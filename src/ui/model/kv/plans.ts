@@ -89,6 +89,7 @@ export function planTransfer(
       const ttlMs = ttlOf(pair, nowMs);
       // Under another kind of name, the key leaves its queue.
       const item = (parentOfSequenceKey(to) === undefined ? undefined : pair.Item) ?? undefined;
+
       const copy = {
         kind: "put",
         key: to,

@@ -41,6 +41,7 @@ export function openDrafts(storage: DraftStorage, scope: string): Drafts {
         base: base && { value: fromBase64(base.value), flags: BigInt(base.flags) },
       };
     },
+
     put: (key, { base, ...draft }) => {
       const stored: StoredBase | undefined = base && {
         value: toBase64(base.value),
@@ -56,6 +57,7 @@ export function openDrafts(storage: DraftStorage, scope: string): Drafts {
         return false;
       }
     },
+
     drop: (key) => storage.removeItem(cursorOf(key)),
   };
 }

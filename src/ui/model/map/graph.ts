@@ -81,6 +81,7 @@ export function meshGraph(facts: MeshFacts): Graph {
   const { rates } = facts;
   const rows = new Map(facts.rows.map((row) => [row.summary.Name, row]));
   const rejected = new Map(rates?.rejected.map(({ source, rate }) => [source, rate]));
+
   const services = new Map<string, MapService>();
   const add = ({ name, peer, datacenter: named }: ServiceTarget): string => {
     const datacenter = peer !== "" || named === facts.datacenter ? "" : named;
@@ -93,16 +94,19 @@ export function meshGraph(facts: MeshFacts): Graph {
     services.set(id, { id, name, peer, datacenter, ...own });
     return id;
   };
+
   const keyOf = (source: ServiceTarget, target: ServiceTarget): string =>
     `${add(source)}\u0000${add(target)}`;
   const byCall = (samples: readonly Sample[] = []): ReadonlyMap<string, number> =>
     new Map(samples.map((sample) => [keyOf(localTarget(sample.source), targetOf(sample)), sample.rate]));
   const [requests, forbidden] = [byCall(rates?.requests), byCall(rates?.forbidden)];
+
   const decide = decider(facts, rows);
   const calls = new Map<string, Call>();
   for (const { source, target, origin, via } of linksOf(facts)) {
     const key = keyOf(source, target);
     if (calls.has(key)) continue;
+
     const ends = { source: source.name, destination: target.name, peer: source.peer };
     const decidedBy = target.peer === "" ? decide(ends) : undefined;
     const outcome = typeof decidedBy === "object" ? actionOf(decidedBy) : "unknown";
@@ -118,6 +122,7 @@ export function meshGraph(facts: MeshFacts): Graph {
       ...measured,
     });
   }
+
   for (const { summary } of facts.rows.filter(isInMesh)) add(localTarget(summary.Name));
   return { services, calls: [...calls.values()] };
 }
@@ -147,6 +152,7 @@ function linksOf({ rows, entries, intentions = [], rates, namespace = "" }: Mesh
     ),
     ...gatewayUpstreams(entries).map(([gateway, service]) => [gateway, localTarget(service)] as const),
   ];
+
   return [
     ...declared.flatMap(([caller, upstream]) =>
       targetsOf(upstream).map((target): Link => {

@@ -75,6 +75,7 @@ function acyclicOrder(ids: readonly string[], edges: readonly Edge[]): readonly 
   const usable = edges.filter(({ from, to }) => from !== to && vertices.has(from) && vertices.has(to));
   const outgoing = Map.groupBy(usable, ({ from }) => from);
   const called = new Set(usable.map(({ to }) => to));
+
   const seen = new Set<Vertex>();
   const finished = new Set<Vertex>();
   const visit = (vertex: Vertex): void => {
@@ -90,6 +91,7 @@ function acyclicOrder(ids: readonly string[], edges: readonly Edge[]): readonly 
     }
     finished.add(vertex);
   };
+
   // Starts at the entry points, so that a cycle is broken at its far end.
   const starts = [...vertices.values()].toSorted(
     (one, other) => Number(called.has(one.id)) - Number(called.has(other.id)) || byId(other, one),
@@ -128,6 +130,7 @@ function columnsByDistance(order: readonly Vertex[], rowsMax: number): readonly 
   const columns: Vertex[][] = [];
   const placed = new Set<Vertex>();
   const called = new Set(order.flatMap(({ targets }) => targets));
+
   const place = (vertex: Vertex, least: number): void => {
     if (placed.has(vertex)) return;
     const isNeighbour = (other: Vertex): boolean =>
@@ -139,11 +142,13 @@ function columnsByDistance(order: readonly Vertex[], rowsMax: number): readonly 
     (columns[vertex.column] ??= []).push(vertex);
     placed.add(vertex);
   };
+
   for (const vertex of order) if (!called.has(vertex)) place(vertex, 0);
   // Iteration also visits the vertices placed here, which makes the search breadth-first.
   const spreadOut = (): void =>
     placed.forEach(({ targets, column }) => targets.forEach((one) => place(one, column + 1)));
   spreadOut();
+
   for (const vertex of order) {
     if (placed.has(vertex)) continue;
     place(vertex, 0);

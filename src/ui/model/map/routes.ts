@@ -56,6 +56,7 @@ export function targetResolver(
   entries: readonly RoutingEntry[],
 ): (upstream: ServiceTarget) => readonly ServiceTarget[] {
   const known = new Map(entries.map((entry) => [`${entry.Kind} ${entry.Name}`, entry]));
+
   // Servers reject cycles, but `path` keeps one from recursing forever.
   const redirected = (target: ServiceTarget, path: readonly string[]): ServiceTarget => {
     const {
@@ -68,6 +69,7 @@ export function targetResolver(
       ? next
       : redirected(next, [...path, target.name]);
   };
+
   const split = (
     target: ServiceTarget,
     subset: string,
@@ -83,6 +85,7 @@ export function targetResolver(
       ) ?? [redirected(target, [])]
     );
   };
+
   return (upstream) => {
     if (upstream.peer !== "") return [upstream];
     const routes = known.get(`service-router ${upstream.name}`)?.Routes ?? [];

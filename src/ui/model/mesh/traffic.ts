@@ -24,6 +24,7 @@ export function trafficQueries({
   readonly namespace?: string;
 }): Readonly<Partial<Record<Figure, string>>> {
   const ofService = `consul_source_service=${quoted(service)},${sourceLabels(datacenter, namespace)}`;
+
   if (!httpProtocols.has(protocol)) {
     const rate = (metric: string): string =>
       `sum(rate(envoy_tcp_downstream_cx_${metric}{${ofService},envoy_tcp_prefix="public_listener"}${rateWindow}))`;
@@ -33,6 +34,7 @@ export function trafficQueries({
       sent: rate("tx_bytes_total"),
     };
   }
+
   const inbound = `${ofService},envoy_http_conn_manager_prefix="public_listener"`;
   const requests = (labels = ""): string =>
     `sum(rate(envoy_http_downstream_rq_xx{${inbound}${labels}}${rateWindow}))`;

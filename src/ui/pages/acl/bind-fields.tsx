@@ -24,6 +24,7 @@ export function BindFields({ value, onChange }: Props): JSX.Element {
     const keepsName = BindType !== templatedType && value.BindType !== templatedType;
     onChange({ BindType, BindName: keepsName ? value.BindName : "", BindVars: undefined });
   };
+
   return (
     <>
       <label class="field">
@@ -53,10 +54,12 @@ function TemplateTarget({ value, onChange }: Props): JSX.Element {
   const templates = useLive(policyTemplates).value.value ?? [];
   // A stored rule may name a template that this agent does not have.
   const names = new Set([value.BindName, ...templates.map(({ TemplateName }) => TemplateName)]);
+
   const choose = (BindName: string): void => {
     const hasName = templates.some((one) => one.TemplateName === BindName && takesName(one));
     onChange({ BindName, BindVars: hasName ? (value.BindVars ?? { Name: "" }) : undefined });
   };
+
   return (
     <>
       <label class="field">

@@ -66,6 +66,7 @@ export function GrantFields({
   usePageStyle(pickerStyle);
   const namespace = foldNamespace(useUi().router.namespace);
   const words = useText(text);
+
   return (
     <>
       <TextField
@@ -129,6 +130,7 @@ function LinkPicker<Row extends { readonly ID: string; readonly Name: string }>(
   const others = all
     .filter(({ ID }) => !links.some((link) => link.ID === ID))
     .toSorted((one, other) => (one.Name < other.Name ? -1 : 1));
+
   return (
     <fieldset class="field picker">
       <legend>{label}</legend>

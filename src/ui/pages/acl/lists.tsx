@@ -37,6 +37,7 @@ function List<Row>({
   const { router } = useUi();
   const live = useLive(source);
   const search = useSearch(fields);
+
   return (
     <>
       <div class="toolbar">
@@ -159,6 +160,7 @@ export function PolicyList(): JSX.Element {
   const words = useText(text);
   const target = useTarget();
   const rules = `'key_prefix "app/" { policy = "read" }'`;
+
   return (
     <List
       tab="policies"
@@ -192,6 +194,7 @@ const roleFields: SearchFields<AclRole> = {
 export function RoleList(): JSX.Element {
   const words = useText(text);
   const target = useTarget();
+
   return (
     <List
       tab="roles"

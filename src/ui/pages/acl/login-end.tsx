@@ -29,18 +29,21 @@ export function Page(): JSX.Element {
   const { access, router } = useUi();
   const problemText = useProblemText();
   const [fault, setFault] = useState("");
+
   const end = async (): Promise<string> => {
     const login = takePendingLogin();
     const brought = new URLSearchParams(location.search);
     const refusal = brought.get("error_description") ?? brought.get("error");
     if (refusal !== null) return words.refused(refusal);
     if (login === undefined) return words.unknown;
+
     access.logIn(await finishLogin(login, brought), { isPersistent: login.isPersistent });
     // Replaces the history entry, because the authorization code in this URL is single-use.
     location.replace(login.from);
     return "";
   };
   useEffect(() => void end().catch(problemText).then(setFault), []);
+
   if (fault === "") return <PageTitle title={words.title} />;
   return (
     <>

@@ -81,6 +81,7 @@ function MethodForm({
     json: from === blank ? firstMethod(loginEnd) : methodDraftOf(from),
   }));
   const { json } = draft.value;
+
   return (
     <AclForm
       kind={aclAuthMethods}

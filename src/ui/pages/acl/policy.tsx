@@ -65,6 +65,7 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
   const roles = useLive(rolesWith(id)).value.value;
   const name = live.value.value?.Name ?? id;
   const isBuiltIn = /^0{8}-0{4}-0{4}-0{4}-0{11}/u.test(id);
+
   return (
     <>
       <RowPage
@@ -117,6 +118,7 @@ function PolicyForm({
     datacenters: Datacenters?.join(" ") ?? "",
   }));
   const { Name, Description, Rules, datacenters } = draft.value;
+
   return (
     <AclForm
       kind={aclPolicies}

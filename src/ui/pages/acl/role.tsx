@@ -54,6 +54,7 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
   const tokens = useLive(tokensWith({ role: id })).value.value;
   const users = { tokens, roles: [] };
   const name = live.value.value?.Name ?? id;
+
   return (
     <>
       <RowPage
@@ -87,6 +88,7 @@ function RoleForm({
   const { router } = useUi();
   const { datacenter } = router.address.value;
   const draft = useDraft(row, (from) => ({ Name: from.Name, ...grantDraftOf(from) }));
+
   return (
     <AclForm
       kind={aclRoles}

@@ -29,6 +29,7 @@ export function RuleEditor({
   const words = useText(text);
   const area = useRef<HTMLTextAreaElement>(null);
   const namespace = foldNamespace(useUi().router.namespace);
+
   const parsed = useMemo(() => parsePolicy(value, namespace), [value]);
   const offered = useMemo(
     () => templates.filter(([, rules]) => parsePolicy(rules, namespace).kind === "valid"),
@@ -36,12 +37,14 @@ export function RuleEditor({
   );
   const lines = value.split("\n");
   const errorLine = parsed.kind === "invalid" ? parsed.line : undefined;
+
   const insert = ({ currentTarget: menu }: { readonly currentTarget: HTMLSelectElement }): void => {
     const rules = templates.find(([name]) => name === menu.value)?.[1] ?? "";
     onChange(value.trim() === "" ? `${rules}\n` : `${value.trimEnd()}\n\n${rules}\n`);
     menu.selectedIndex = 0;
     area.current?.focus();
   };
+
   return (
     <div class="field rule-editor">
       <div class="field-name">
@@ -116,6 +119,7 @@ function PermissionTest({ parsed }: { readonly parsed: ParsedPolicy }): JSX.Elem
   const isUntouched = permission === "key:read" && name === "";
   const result =
     parsed.kind === "invalid" || isUntouched ? undefined : testPermission(parsed.rules, { permission, name });
+
   return (
     <div class="card rule-test" role="group" aria-label={words.test}>
       <div class="toolbar">

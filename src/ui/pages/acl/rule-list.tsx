@@ -40,6 +40,7 @@ export function RuleList({ method }: { readonly method: string }): JSX.Element {
   const [writing, setWriting] = useState<RuleDraft>();
   const [deleting, setDeleting] = useState<RuleDraft>();
   const columns = useColumns(disabledReason, { onChange: setWriting, onDelete: setDeleting });
+
   return (
     <section>
       <div class="toolbar">
@@ -147,6 +148,7 @@ function RuleDialog({
   const { live, notices } = useUi();
   const serverErrorText = useServerErrorText();
   const [rule, setRule] = useState(first);
+
   const keep = async (): Promise<void> => {
     const { ID, Description, Selector, BindType, BindName, BindVars } = rule;
     const row = { AuthMethod: method, Description, Selector, BindType, BindName, BindVars };
@@ -160,6 +162,7 @@ function RuleDialog({
     notices.notify(saved);
   };
   const change = (changes: Partial<RuleDraft>): void => setRule({ ...rule, ...changes });
+
   return (
     <ConfirmDialog
       title={words.ruleTitle}
@@ -198,12 +201,14 @@ function DeleteDialog({
   const { live, notices } = useUi();
   const serverErrorText = useServerErrorText();
   const name = `${rule.BindType} ${rule.BindName}`;
+
   const remove = async (): Promise<void> => {
     await aclDelete(live.agent, aclBindingRules, rule.ID).catch((error: unknown) => {
       throw new Error(serverErrorText(error), { cause: error });
     });
     notices.notify(common.deleted(name));
   };
+
   return (
     <ConfirmDialog
       title={common.deleteTitle(name)}

@@ -26,6 +26,7 @@ export function TemplateFields({
     ({ TemplateName }) => namespace === "" || TemplateName === "builtin/service",
   );
   if (templates.length + entries.length === 0) return null;
+
   return (
     <fieldset class="field picker">
       <legend>{words.templates}</legend>
@@ -70,6 +71,7 @@ function Entry({
 }): JSX.Element {
   const words = useText(text);
   const { TemplateName, TemplateVariables, Datacenters } = entry;
+
   return (
     <div class="toolbar">
       <button type="button" class="chip" aria-label={words.take(templateLabel(entry))} onClick={onRemove}>

@@ -58,6 +58,7 @@ export function TokenForm({
     Local: from.Local,
     lifetime: "",
   }));
+
   const toRequest = (value: TokenDraft): AclRequest<AclToken> => ({
     ...grantsOfDraft(value, datacenter),
     Name: value.Name,
@@ -68,8 +69,10 @@ export function TokenForm({
       ? { ExpirationTTL: value.lifetime.trim() }
       : { AccessorID: id, AuthMethod: row.AuthMethod, ExpirationTime: row.ExpirationTime }),
   });
+
   const before = renderGrants({ ...grantDraftOf(row), Roles: row.Roles });
   const review = id === undefined ? undefined : reviewOf({ before, after: renderGrants(draft.value) });
+
   return (
     <AclForm
       review={review}

@@ -74,6 +74,7 @@ function PolicyRules({
   const { ID, Name, Rules } = policy;
   const template = templateLabelOf(policy);
   const title = identity === undefined ? Name : words.identity(identity);
+
   return (
     <details class="check">
       <summary>
@@ -98,12 +99,14 @@ function PermissionTest({ accessor }: { readonly accessor: string }): JSX.Elemen
   const [right, setRight] = useState("key:write");
   const [name, setName] = useState("");
   const [response, setResponse] = useState<AclExplanation | string>("");
+
   const ask = (): void => {
     explainAcl(live.agent, { kind: "right", right, name, isPrefix: false, accessor }).then(
       setResponse,
       (error: unknown) => setResponse(serverErrorText(error)),
     );
   };
+
   return (
     <form
       class="question"
@@ -150,6 +153,7 @@ function TestResult({ response }: { readonly response: AclExplanation }): JSX.El
     DecidedBy === undefined
       ? words.byDefault(response.DefaultPolicy)
       : words.decides(DecidedBy.Rule, DecidedBy.PolicyName);
+
   return (
     <>
       {response.Rights.map((verdict) => (

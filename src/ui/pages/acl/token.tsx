@@ -36,6 +36,7 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
   const isOwn = useLive(thisToken).value.value?.AccessorID === id;
   const row = live.value.value;
   const name = row?.Name || row?.Description || id;
+
   return (
     <RowPage
       live={live}
@@ -91,6 +92,7 @@ function Secret({ id }: { readonly id: string }): JSX.Element {
   const { live, notices } = useUi();
   const serverErrorText = useServerErrorText();
   const [secret, setSecret] = useState("");
+
   if (secret === "<hidden>") return <span class="quiet">{words.hidden}</span>;
   if (secret !== "") {
     return (
@@ -102,6 +104,7 @@ function Secret({ id }: { readonly id: string }): JSX.Element {
       </>
     );
   }
+
   const show = (): void => {
     aclRead(live.agent, aclTokens, { key: id }).then(
       ({ SecretID }) => setSecret(SecretID),

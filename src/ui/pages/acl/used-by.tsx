@@ -15,6 +15,7 @@ export function UsedBy({ tokens, roles = [] }: Users): JSX.Element | null {
   const words = useText(text);
   const { router } = useUi();
   if (tokens === undefined) return null;
+
   const users = [
     ...roles.map(({ ID, Name }) => ({ tab: "roles", what: words.role, id: ID, name: Name })),
     ...tokens.map(({ AccessorID, Name, Description }) => ({
@@ -24,6 +25,7 @@ export function UsedBy({ tokens, roles = [] }: Users): JSX.Element | null {
       name: Name || Description || AccessorID,
     })),
   ];
+
   return (
     <section class="part">
       <h2>{words.usedBy}</h2>

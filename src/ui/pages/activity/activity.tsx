@@ -35,6 +35,7 @@ export function Page(): JSX.Element {
   const source = activityPage(view);
   const page = useLive(source);
   const total = page.value.value?.total;
+
   return (
     <>
       <PageTitle title={words.activity}>
@@ -72,11 +73,13 @@ function Chart({ view }: { readonly view: ActivityView }): JSX.Element {
   const live = useLive(activityCounts(range, search));
   const counts = live.value.value;
   const { problem, asOfMs } = live.freshness.value;
+
   const shown = (counts ?? []).filter(
     ({ Kind }) => kinds.length === 0 || kinds.some((kind) => kind === Kind),
   );
   // Without a connection the bars stop, instead of claiming that nothing happens.
   const bars = barsOf(shown, range, (problem && asOfMs) ?? Date.now());
+
   const select = (span: TimeSpan | undefined): void =>
     router.setQuery({
       range: range.name,
@@ -84,6 +87,7 @@ function Chart({ view }: { readonly view: ActivityView }): JSX.Element {
       to: span?.toMs.toString(),
       after: "",
     });
+
   return (
     <section class="chart activity-chart" hidden={counts === undefined && problem !== undefined}>
       <Histogram bars={bars} selection={selection} onSelect={select} />
@@ -107,6 +111,7 @@ function KindChips({
       kind: activityKinds.filter((one) => chosen.includes(one) !== (one === kind)).join(),
       after: "",
     });
+
   return (
     <div class="activity-kinds" role="group" aria-label={words.kinds}>
       {activityKinds.map((kind) => (

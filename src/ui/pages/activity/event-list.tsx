@@ -24,10 +24,12 @@ export function EventList({
     () => [clockFormat(language.value, "second"), clockFormat(language.value, "day")] as const,
     [],
   );
+
   const runs = runsOf(shown.events);
   const dayOf = (run: Run | undefined): string => calendar.format(run?.[0].Time);
   const pageHref = (after: string): string =>
     router.href({ page: "activity" }, { ...Object.fromEntries(router.query.value), after, open: "" });
+
   return (
     <>
       {page.isComplete ? null : <p class="page-alert">{words.incomplete}</p>}

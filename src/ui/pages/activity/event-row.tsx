@@ -25,11 +25,13 @@ export function EventRow({
   const words = useText(text);
   const names: Readonly<Record<string, string>> = useText(eventText);
   const { router } = useUi();
+
   const { Time = 0, Kind, Name, Operation, Output, Author, AccessorID } = event;
   const category = categoryOf(event);
   const name = `${Kind} ${Kind === "health" ? category : Operation}`;
   const isOpen = Kind === "key" && router.query.value.get("open") === idOf(event);
   const exactTime = new Date(Time).toISOString();
+
   return (
     <li class={`event event-${category} hue-${looks[category].hue}`}>
       <time class="quiet" dateTime={exactTime} title={exactTime}>

@@ -25,6 +25,7 @@ export function Histogram(props: Props): JSX.Element {
   const words = useText(text);
   const language = useUi().language.value;
   const { at, dragged, handlers } = useBrush(props);
+
   const bar = bars[at] as Bar;
   const top = countAxisTop(Math.max(...bars.map(({ total }) => total)));
   const title = words.chart(renderSpan(bar.toMs - bar.fromMs, language));
@@ -36,9 +37,11 @@ export function Histogram(props: Props): JSX.Element {
       value: renderCount(count, language),
     }))
     .reverse();
+
   const marked = dragged ?? selection;
   const isMarked = ({ fromMs, toMs }: Bar): boolean =>
     marked !== undefined && fromMs < marked.toMs && toMs > marked.fromMs;
+
   return (
     <div class="histogram">
       <Caption {...props} selection={marked} title={title} />
@@ -82,6 +85,7 @@ function Caption({ title, selection, onSelect }: Props & { readonly title: strin
   const words = useText(text);
   const { language } = useUi();
   const period = selection && renderPeriod(selection, language.value);
+
   return (
     <header>
       <h2>{title}</h2>
@@ -126,6 +130,7 @@ function useBrush({ bars, selection, onSelect }: Props): Brush {
     0,
     bars.findLastIndex(({ fromMs }) => fromMs <= cursorMs),
   );
+
   const moveTo = (position: number): Bar => {
     const bar = bars[Math.max(0, Math.min(bars.length - 1, position))] as Bar;
     setCursorMs(bar.fromMs);
@@ -136,6 +141,7 @@ function useBrush({ bars, selection, onSelect }: Props): Brush {
     return moveTo(Math.floor(((clientX - left) / width) * bars.length));
   };
   const extendedTo = (bar: Bar): TimeSpan => union(anchor.current ?? bar, bar);
+
   const handlers: Brush["handlers"] = {
     onPointerMove: follow,
     onPointerDown: (event) => {
@@ -156,5 +162,6 @@ function useBrush({ bars, selection, onSelect }: Props): Brush {
       onSelect(extendedTo(bar));
     },
   };
+
   return { at, dragged: isDragging ? extendedTo(bars[at] as Bar) : undefined, handlers };
 }

@@ -33,6 +33,7 @@ export function KeyDifference({
 }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
+
   return (
     <div class="event-difference">
       <Loaded live={useLive(keyChange(key, Index))}>

@@ -20,6 +20,7 @@ export function BackupCard(): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const problem = live.freshness.value.problem?.kind;
   const backup = problem === "denied" ? undefined : live.value.value;
+
   const action = (
     <>
       <button type="button" onClick={() => setOpen(true)}>
@@ -29,6 +30,7 @@ export function BackupCard(): JSX.Element {
     </>
   );
   const card = { title: words.backup, action };
+
   if (backup === undefined) {
     return (
       <Stat {...card} value="–" health="unknown">
@@ -40,6 +42,7 @@ export function BackupCard(): JSX.Element {
       </Stat>
     );
   }
+
   const { VerifiedAt: atMs, MaxAge } = backup;
   if (atMs === undefined) {
     return (
@@ -48,6 +51,7 @@ export function BackupCard(): JSX.Element {
       </Stat>
     );
   }
+
   const maxAgeMs = (parseDuration(MaxAge) ?? 0) / millisecondNs;
   const isOverdue = nowMs.value - atMs > maxAgeMs;
   return (

@@ -56,6 +56,7 @@ function Cluster(): JSX.Element {
   const { view, findings, source } = useView();
   const isLeaderless = live.connection.value.isStale;
   const health = view && healthOfCluster(view);
+
   return (
     <div class="cluster is-current">
       <PageTitle title={words.cluster}>
@@ -131,6 +132,7 @@ function QuorumCards({ view }: { readonly view: ClusterView }): JSX.Element {
   const { rows, lost, voterCount, failureTolerance, hasLeader } = view;
   const leader = rows.find(({ role }) => role === "leader")?.name;
   const without = hasLeader ? (voterCount === 1 ? words.single : words.noTolerance) : words.noQuorum;
+
   return (
     <>
       <Stat title={words.leader} value={leader ?? words.none} health={hasLeader ? "passing" : "critical"}>

@@ -23,6 +23,7 @@ export function Leaderless({
   const there = useLive(serverMembers).value.value?.filter(({ Name }) => !unresponsive.includes(Name));
   const sinceMs = useLive(leaderlessSince).value.value;
   const quorum = known === undefined || there === undefined ? undefined : quorumOf(known, there);
+
   return (
     <div class="panel leaderless" role="alert">
       <p>

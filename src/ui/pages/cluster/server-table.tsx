@@ -89,6 +89,7 @@ function columnsOf(words: (typeof text)[Language]): readonly Column<ServerRow>[]
     width: string,
     cell: Column<ServerRow>["cell"],
   ): Column<ServerRow> => ({ name, title: words[name], width: `minmax(${width})`, cell });
+
   return [
     column("name", "80px, 1.2fr", ({ name }) => name),
     column("state", "104px, 1fr", ({ health }) => <StatusBadge state={health} />),

@@ -47,6 +47,7 @@ function EntryList(): JSX.Element {
   const { router } = useUi();
   const live = useLive(configEntries);
   const search = useSearch(fields);
+
   const columns: readonly Column<EntryHead>[] = [
     {
       name: "name",
@@ -63,6 +64,7 @@ function EntryList(): JSX.Element {
       compare: (one, other) => compareNames(one.Kind, other.Kind),
     },
   ];
+
   return (
     <>
       <PageTitle title={words.entries}>
@@ -130,6 +132,7 @@ function Entry({ kind, name }: { readonly kind: string; readonly name: string })
   const isEditing = router.query.value.has("edit");
   const stored = live.value.value;
   const isOfService = kind.startsWith("service-") || kind.endsWith("-gateway");
+
   return (
     <>
       {isEditing ? null : <UpLink />}

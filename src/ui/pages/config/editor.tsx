@@ -72,12 +72,14 @@ export function NewEntry(): JSX.Element {
   const words = useText(text);
   const { live, router } = useUi();
   const [source, setSource] = useState(() => exampleOf("service-defaults"));
+
   const create = async (): Promise<EntryKey> => {
     const entry = parseStrictly(source);
     const key = entryKeyOf(entry);
     if (!(await writeEntry(live.agent, entry, 0))) throw new ClientUseError(words.exists(titleOf(key)));
     return key;
   };
+
   return (
     <>
       <label class="choice">
@@ -104,11 +106,13 @@ export function EntryEditor({ stored }: { readonly stored: JsonRecord }): JSX.El
   const words = useText(text);
   const { live, router } = useUi();
   const [draft, setDraft] = useState<{ readonly base: JsonRecord; readonly source: string }>();
+
   const { base, source } = draft ?? { base: stored, source: renderEntry(stored) };
   const key = entryKeyOf(stored);
   const [before, theirs] = [renderEntry(base), renderEntry(stored)];
   // Rewrites that change nothing visible are no conflict.
   const isOutdated = before !== theirs;
+
   const save = async (): Promise<EntryKey> => {
     const entry = withSecretsOf(stored, parseStrictly(source));
     if (titleOf(entryKeyOf(entry)) !== titleOf(key)) throw new ClientUseError(words.renamed);
@@ -116,6 +120,7 @@ export function EntryEditor({ stored }: { readonly stored: JsonRecord }): JSX.El
     if (!(await writeEntry(live.agent, entry, index))) throw new ClientUseError(words.conflict);
     return key;
   };
+
   return (
     <Form
       source={source}
@@ -163,6 +168,7 @@ function Form({
   const { notices, router } = useUi();
   const errorText = useServerErrorText();
   const [state, setState] = useState({ isBusy: false, fault: "" });
+
   const submit = (event: Event): void => {
     event.preventDefault();
     setState({ isBusy: true, fault: "" });
@@ -174,6 +180,7 @@ function Form({
       (error: unknown) => setState({ isBusy: false, fault: errorText(error) }),
     );
   };
+
   return (
     <form class="entry-form" onSubmit={submit}>
       <div>

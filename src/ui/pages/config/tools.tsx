@@ -21,12 +21,14 @@ export function EntryTools({
   const { router, live } = useUi();
   const right = writePermission(entryKey);
   const disabledReason = useDisabledReason(right);
+
   // The version that the user saw when the dialog opened.
   const seen = useRef(entry);
   const remove = async (): Promise<void> => {
     const isDeleted = await deleteEntry(live.agent, entryKey, numberField(seen.current, "ModifyIndex"));
     if (!isDeleted) throw new ClientUseError(words.changedMeanwhile);
   };
+
   return (
     <>
       <button

@@ -52,10 +52,12 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
   const words = useText(text);
   const peer = usePeer();
   const live = useLive(instancesOf(service, peer));
+
   const found = live.value.value?.find(({ Node, Service }) => Node.Node === node && Service.ID === id);
   const { value, goneAtMs } = useLastKnown(JSON.stringify([peer, service, node, id]), found);
   const row = value === undefined ? undefined : toInstanceRow(value);
   const subject = { Node: node, ServiceID: id, ServiceName: service };
+
   return (
     <>
       <a class="up" data-keys="escape" href={router.href({ page: "service", service }, { peer })}>
@@ -128,6 +130,7 @@ function Head({ row }: { readonly row: InstanceRow }): JSX.Element {
   const { router } = useUi();
   const ports = portsOf(row.instance.Service);
   const role = row.instance.Service.AI?.Role;
+
   return (
     <HeadFacts>
       <Fact title={words.node}>
@@ -181,6 +184,7 @@ function Views({
   const { router, language } = useUi();
   const { node, id, instance } = row;
   const peer = usePeer();
+
   const upstreams = upstreamsOf(instance.Service);
   const paths = exposedPathsOf(instance.Service);
   const hasHistory = tab === "history" && peer === "";
@@ -194,6 +198,7 @@ function Views({
     { name: "metadata", title: words.metadata, count: sizeOf(instance.Service.Meta) },
     ...(peer === "" ? [{ name: "history", title: words.history, count: undefined }] : []),
   ];
+
   return (
     <>
       <Tabs

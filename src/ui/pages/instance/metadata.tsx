@@ -15,6 +15,7 @@ export function Metadata({ instance: { Service, Node } }: { readonly instance: I
     `${Address}:${Port}`,
   ]);
   const { Ports: _shownAbove, AI: ai, ...others } = otherServiceMembers(Service);
+
   return (
     <div class="sections">
       <section>

@@ -40,6 +40,7 @@ export function Removal({
   const { live, notices, router } = useUi();
   const ownNode = useLive(thisAgent).value.value?.Config.NodeName.toLowerCase();
   const [withSidecars, setWithSidecars] = useState(true);
+
   const isOwn = ({ node }: Step): boolean => node.toLowerCase() === ownNode;
   const steps = useSteps(service, rows)?.map((step): Step =>
     step.back === "unknowable" && isOwn(step) ? { ...step, back: "agent" } : step,
@@ -47,6 +48,7 @@ export function Removal({
   const sidecars = steps?.filter(({ isSidecar }) => isSidecar) ?? [];
   const kinds = countValues(steps?.flatMap(({ isSidecar, back }) => (isSidecar ? [] : back)) ?? []);
   const subject = rows.length === 1 ? (rows[0]?.id ?? "") : words.instances(rows.length);
+
   const remove = async (): Promise<void> => {
     for (const step of steps ?? []) {
       if (withSidecars || !step.isSidecar) await deregister(live.agent, step, isOwn(step));
@@ -54,6 +56,7 @@ export function Removal({
     notices.notify(words.removed(subject));
     router.go({ page: "service", service });
   };
+
   return (
     <ConfirmDialog
       title={words.removeTitle(subject)}

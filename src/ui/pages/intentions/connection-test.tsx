@@ -26,6 +26,7 @@ export function ConnectionTest({ rows }: { readonly rows: readonly IntentionRow[
   const { router } = useUi();
   const query = router.query.value;
   const [source = "", destination = ""] = ["from", "to"].map((name) => query.get(name)?.trim() ?? "");
+
   return (
     <section class="panel ask" aria-label={words.test}>
       <p class="panel-title">{words.test}</p>
@@ -65,6 +66,7 @@ function TestResult({
   const live = useLive(connectionOf(ends));
   const by = matchingIntention(rows, ends);
   const { source, destination } = ends;
+
   return (
     <Loaded live={live}>
       {({ Allowed }) => {

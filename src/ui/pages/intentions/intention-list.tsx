@@ -52,6 +52,7 @@ export function IntentionList({ rows }: { readonly rows: readonly IntentionRow[]
   const { router } = useUi();
   const search = useSearch(intentionFields);
   const command = cliCommand(useTarget(), "intention create", { flags: ["-deny"], names: ["*", "db"] });
+
   const columns: readonly Column<IntentionRow>[] = [
     {
       name: "connection",
@@ -78,6 +79,7 @@ export function IntentionList({ rows }: { readonly rows: readonly IntentionRow[]
       cell: (row) => <Details row={row} />,
     },
   ];
+
   return (
     <>
       <div class="toolbar">

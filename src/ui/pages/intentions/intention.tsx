@@ -42,6 +42,7 @@ export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }
       {words.intentions}
     </a>
   );
+
   if (ends !== undefined) {
     return (
       <>
@@ -50,6 +51,7 @@ export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }
       </>
     );
   }
+
   const [SourceName, SourcePeer, DestinationName] = ["source", "peer", "destination"].map(
     (name) => router.query.peek().get(name) ?? "",
   );
@@ -71,11 +73,13 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
   const { live: data } = useUi();
   const live = useLive(intentionOf(ends));
   const target = useTarget();
+
   const { source, destination, peer = "" } = ends;
   const name = renderEndpoints(ends);
   const row = live.value.value;
   const from = peer === "" ? source : `peer:${peer}/${source}`;
   const query = new URLSearchParams({ source: from, destination });
+
   return (
     <RowPage
       live={live}
@@ -128,6 +132,7 @@ function IntentionForm({
   const { live, router } = useUi();
   const draft = useDraft(row, intentionDraftOf);
   const { destination, description, outcome, permissions } = draft.value;
+
   const store: RowStore<RawIntention, IntentionDraft> = {
     create: (value) => write(value),
     read: () => readNow(ends ?? draft.value),
@@ -140,6 +145,7 @@ function IntentionForm({
     await writeIntention(live.agent, at, intentionRequest(value, row));
     return readNow(at);
   };
+
   return (
     <RowForm
       store={store}
@@ -186,6 +192,7 @@ function EndFields({ value, onChange }: FieldsProps): JSX.Element {
   const words = useText(text);
   // Empty on agents without peering support.
   const clusters = useLive(peerings).value.value ?? [];
+
   return (
     <>
       {clusters.length === 0 ? null : (

@@ -45,6 +45,7 @@ export function ServiceIntentions({ service }: { readonly service: string }): JS
   const { router } = useUi();
   const live = useLive(intentions);
   const isAbout = (name: string): boolean => matchesName(name, service);
+
   return (
     <>
       <div class="toolbar">

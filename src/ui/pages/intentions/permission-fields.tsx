@@ -82,6 +82,7 @@ function OnePermission({
   const words = useText(text);
   const { action, methods, headers, raw } = permission;
   const change = (changes: Partial<PermissionDraft>): void => onChange({ ...permission, ...changes });
+
   return (
     <fieldset class="permission">
       <legend>{name}</legend>
@@ -176,6 +177,7 @@ function OneHeader({
 }): JSX.Element {
   const words = useText(text);
   const change = (changes: Partial<HeaderDraft>): void => onChange({ ...header, ...changes });
+
   return (
     <div class="header-match">
       <input

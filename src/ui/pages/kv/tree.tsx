@@ -34,6 +34,7 @@ export function Tree({ folders, selection, current, marked }: TreeProps): JSX.El
   const rows = folders.rows.value;
   const drawn = useVirtualRows(box, { count: rows.length, isBox: true });
   const { active, onKeyDown } = useTreeKeys({ rows, current, show: drawn.show, box, folders, selection });
+
   const lastIndex = drawn.items.at(-1)?.index ?? 0;
   const last = rows[lastIndex];
   // Auto-loads only at the very end. Loading in the middle would keep the user from scrolling past a large folder.
@@ -41,6 +42,7 @@ export function Tree({ folders, selection, current, marked }: TreeProps): JSX.El
   useEffect(() => {
     if (isEnd) folders.more(last.path);
   }, [isEnd, rows.length]);
+
   return (
     <div
       ref={box}
@@ -95,6 +97,7 @@ function PathRow({
   const search = marked && { q: query.get("q") ?? undefined, values: query.get("values") ?? undefined };
   const isChosen = selection.has(path);
   const isChoosing = selection.isOn.value;
+
   const press = (event: MouseEvent): void => {
     const isTwisty = event.target instanceof Element && event.target.closest(".twisty") !== null;
     if (isTwisty && isFolder) folders.toggle(path);
@@ -102,6 +105,7 @@ function PathRow({
     else return;
     event.preventDefault();
   };
+
   return (
     <a
       role="treeitem"
@@ -205,6 +209,7 @@ function useTreeKeys({
     rows.findIndex((row) => row.path === path && (kind === undefined || row.kind === kind));
   const movedIndex = moved === undefined ? -1 : indexOf(moved.path, moved.kind);
   const active = Math.max(0, movedIndex === -1 ? indexOf(current) : movedIndex);
+
   // Moves focus before the next key press, which may be Enter.
   useLayoutEffect(() => {
     if (wanted.current === undefined) return;
@@ -213,6 +218,7 @@ function useTreeKeys({
     row.focus({ preventScroll: true });
     wanted.current = undefined;
   });
+
   const go = (index: number): void => {
     const next = rows[Math.max(0, Math.min(rows.length - 1, index))];
     if (next === undefined) return;
@@ -220,6 +226,7 @@ function useTreeKeys({
     setMoved(next);
     show(wanted.current);
   };
+
   const sideways = (isRight: boolean): void => {
     const row = rows[active];
     if (row?.kind === "folder" && row.isOpen !== isRight) return folders.toggle(row.path);
@@ -227,6 +234,7 @@ function useTreeKeys({
     const above = rows.findLastIndex((one, index) => index < active && one.depth < (row?.depth ?? 0));
     if (above !== -1) go(above);
   };
+
   const acts: Readonly<Record<string, () => void>> = {
     ArrowDown: () => go(active + 1),
     j: () => go(active + 1),
@@ -242,6 +250,7 @@ function useTreeKeys({
       if (row?.kind === "folder" || row?.kind === "key") selection.toggle(row.path);
     },
   };
+
   return {
     active,
     onKeyDown: (event) => {

@@ -20,6 +20,7 @@ export function Leases(): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
   const search = useSearch<ListedLease>({});
+
   return (
     <ListingTable
       label={words.leases}

@@ -32,6 +32,7 @@ export function Locks(): JSX.Element {
   const { router } = useUi();
   const search = useSearch(fields);
   const prefix = /(?:^|\s)prefix:(\S+)/u.exec(search.typed)?.[1] ?? "";
+
   return (
     <ListingTable
       label={words.locks}

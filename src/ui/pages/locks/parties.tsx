@@ -24,6 +24,7 @@ export function Parties({
   const { router } = useUi();
   const [isOpen, setOpen] = useState(false);
   if (parties.length === 0) return <span class="quiet">{words.nobody}</span>;
+
   const shown = isOpen ? parties : parties.slice(0, foldedMax);
   return (
     <div>

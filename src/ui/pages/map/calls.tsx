@@ -28,6 +28,7 @@ function compareCalls(one: Call, other: Call): number {
 export function CallTable({ graph: { services, calls } }: { readonly graph: Graph }): JSX.Element {
   const words = useText(text);
   const { state, traffic, focusHref } = useDescriber();
+
   const named = (id: string): JSX.Element => {
     const service = services.get(id);
     const health = service === undefined ? "unknown" : healthOf(service);
@@ -41,6 +42,7 @@ export function CallTable({ graph: { services, calls } }: { readonly graph: Grap
     );
   };
   const origins = { upstream: words.upstream, intention: words.intention, traffic: words.measured };
+
   return (
     <DataTable
       label={words.map}
@@ -110,6 +112,7 @@ export function FocusPanel({
   const { state, traffic, focusHref } = useDescriber();
   const { id, name, peer, datacenter } = service;
   const checks = useLive(nonPassingChecks).value.value ?? [];
+
   const side = (title: string, own: "from" | "to"): JSX.Element => {
     const shown = calls.filter((call) => call[own] === id).toSorted(compareCalls);
     return (
@@ -136,6 +139,7 @@ export function FocusPanel({
       </>
     );
   };
+
   return (
     <section class="map-panel" aria-label={id}>
       <a class="up" data-keys="escape" href={focusHref(undefined)}>

@@ -49,6 +49,7 @@ export function Canvas({
 
 function Drawing({ graph, isMarked, hasRates }: CanvasProps): JSX.Element {
   const words = useText(text);
+
   const ids = [...graph.services.keys()].toSorted();
   // Health and rates change often, and must not move anything.
   const shape = JSON.stringify([ids, graph.calls.map(({ from, to }) => `${from} ${to}`).toSorted()]);
@@ -58,10 +59,12 @@ function Drawing({ graph, isMarked, hasRates }: CanvasProps): JSX.Element {
     x: (layout.columnCount - 1) * pitch.x + box.width + 2 * marginPx,
     y: (layout.rowCount - 1) * pitch.y + box.height + 2 * marginPx,
   };
+
   const viewport = useViewport(size, useUi().router.query.value.toString());
   const { scale, zoom, fit } = viewport;
   const [pointed, setPointed] = useState<string>();
   const lit = pointed !== undefined && layout.cells.has(pointed) ? pointed : undefined;
+
   return (
     <div class="map-frame">
       <div
@@ -156,6 +159,7 @@ function Boxes({
   const [visited, setVisited] = useState("");
   const tabStop = layout.cells.has(visited) ? visited : layout.cells.keys().next().value;
   const [outgoing, incoming] = [Map.groupBy(calls, ({ from }) => from), Map.groupBy(calls, ({ to }) => to)];
+
   const boxOf = (service: MapService, cell: Cell): JSX.Element => {
     const { id, rejectedRate } = service;
     const [called, callers] = [outgoing.get(id) ?? [], incoming.get(id) ?? []];
@@ -170,6 +174,7 @@ function Boxes({
     };
     const set = Object.entries(flags).flatMap(([name, isSet]) => (isSet ? name : []));
     const { x, y } = cornerOf(cell, pitch);
+
     return (
       <a
         key={id}
@@ -195,6 +200,7 @@ function Boxes({
       </a>
     );
   };
+
   // The order of the elements is independent of the layout, because moving an element would take its focus.
   return (
     <>
@@ -229,6 +235,7 @@ function Arrow({
 }): JSX.Element | null {
   const [source, target] = [layout.cells.get(call.from), layout.cells.get(call.to)];
   if (source === undefined || target === undefined || source === target) return null;
+
   const [from, to] = [cornerOf(source, pitch), cornerOf(target, pitch)];
   const sign = Math.sign(to.x - from.x);
   // A call against the flow runs lower, so that it does not cover the call in the other direction.
@@ -236,6 +243,7 @@ function Arrow({
   const [x1, y1] = [from.x + (sign > 0 ? box.width : 0), from.y + middle];
   const [tip, y2] = [to.x + (sign > 0 ? 0 : box.width), to.y + middle];
   const x2 = tip - sign * arrowPx;
+
   // A call that skips columns runs between two rows, so that it cannot seem to end at a service on its way.
   const lane = to.y + (box.height + (from.y > to.y ? pitch.y : -pitch.y)) / 2;
   const gap = sign * (pitch.x - box.width);
@@ -243,6 +251,7 @@ function Arrow({
     Math.abs(source.column - target.column) === 1
       ? curve({ x: x1, y: y1 }, { x: x2, y: y2 })
       : `${curve({ x: x1, y: y1 }, { x: x1 + gap, y: lane })}H${tip - gap}${curve({ x: tip - gap, y: lane }, { x: x2, y: y2 })}`;
+
   return (
     <g
       class={`map-call is-${isDenied(call) && call.outcome !== "deny" ? "forbidden" : call.outcome}${isLit ? " is-lit" : ""}`}
@@ -262,6 +271,7 @@ function Legend({ hasRates }: { readonly hasRates: boolean }): JSX.Element {
     ...(hasRates ? [["forbidden", words.forbiddenLegend]] : []),
     ["unknown", words.unknown],
   ];
+
   return (
     <ul class="map-legend">
       <li class="map-node is-critical">{words.failing}</li>

@@ -22,6 +22,7 @@ export function useDescriber(): Describer {
   const words = useText(text);
   const { language, router } = useUi();
   const format = new Intl.NumberFormat(languageTags[language.value], { maximumSignificantDigits: 3 });
+
   const health = ({ row, id, name, members }: MapService): string => {
     if (members !== undefined) {
       return words.group(members.length, members.filter((one) => isFailing(healthOf(one))).length);
@@ -32,9 +33,11 @@ export function useDescriber(): Describer {
   };
   const rated = (rate: number, say: (rate: string) => string): string[] =>
     rate === 0 ? [] : [say(format.format(rate))];
+
   const hrefWith = (changes: Query): string =>
     router.href({ page: "map" }, { ...Object.fromEntries(router.query.value), ...changes });
   const opened = router.query.value.get("open");
+
   return {
     boxHref: ({ id, members }) =>
       hrefWith(members === undefined ? { focus: id } : { open: opened === null ? id : `${opened},${id}` }),

@@ -43,6 +43,7 @@ export function Page(): JSX.Element {
   const { graph, awaited, hasRates, lacks } = useGraph();
   const search = useSearch(fields);
   const isFiltered = awaited.freshness.value.isFiltered;
+
   return (
     <>
       <PageTitle title={words.map}>
@@ -90,12 +91,14 @@ function Views({
   const { router } = useUi();
   const query = router.query.value;
   const focus = graph.services.get(query.get("focus") ?? "");
+
   const problems = useMemo(() => problemsOf(graph), [graph]);
   const isLarge = graph.services.size > largeMapServices;
   // Decided once, so that a failure does not replace the map under the pointer.
   const [startsOnProblems] = useState(isLarge && problems.services.size > 0);
   const show = query.get("show") ?? (startsOnProblems && search.typed === "" ? "problems" : "all");
   const [wantsProblems, isTable] = [show === "problems", query.get("view") === "table"];
+
   const shown = useMemo(() => {
     if (focus !== undefined) return around(graph, (service) => service === focus);
     const base = wantsProblems ? problems : graph;
@@ -103,6 +106,7 @@ function Views({
   }, [graph, focus, wantsProblems, search]);
   const isMarked = (service: MapService): boolean =>
     focus === undefined ? search.typed !== "" && search.fits(service) : service === focus;
+
   return (
     <>
       <div class="toolbar">
@@ -157,6 +161,7 @@ function Chips({
       {title}
     </button>
   );
+
   return (
     <div class="filters" role="group" aria-label={words.views}>
       {chip(words.all, shown === "all", { show: isLarge ? "all" : undefined, focus: undefined })}

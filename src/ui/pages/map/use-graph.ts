@@ -37,6 +37,7 @@ export function useGraph(): LiveGraph {
   const liveEntries = useLive(routingEntries);
   const liveRates = useLive(ratesOf(datacenter, hasPrometheus(config)));
   const checks = useLive(nonPassingChecks).value.value;
+
   const [summaries, known, entries] = [
     liveServices.value.value,
     liveIntentions.value.value,
@@ -48,6 +49,7 @@ export function useGraph(): LiveGraph {
     (live) => live.value.value === undefined && !hasFailed(live),
   );
   const isPartial = [liveServices, liveIntentions].some(({ freshness }) => freshness.value.isFiltered);
+
   const undecided = useMemo(
     () =>
       summaries === undefined || pending !== undefined
@@ -63,9 +65,11 @@ export function useGraph(): LiveGraph {
           }),
     [summaries, checks, known, entries, rates, isPartial, pending],
   );
+
   const isAllowed = useLive(decisionOn(undecided && defaultProbe(undecided))).value.value?.Allowed;
   const liveOthers = useLive(healthIn(undecided === undefined ? [] : otherNamespaces(undecided)));
   const others = hasFailed(liveOthers) ? undefined : liveOthers.value.value;
+
   return {
     graph: useMemo(
       () => undecided && withHealth(withDefaultPolicy(undecided, isAllowed), others),

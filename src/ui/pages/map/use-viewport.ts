@@ -29,6 +29,7 @@ export function useViewport(size: Point, view: string): Viewport {
   /** Position in the window at which a point of the content stays during a zoom. */
   const anchor = useRef<{ readonly content: Point; readonly window: Point }>(undefined);
   const origin = (): Point => ref.current?.firstElementChild?.getBoundingClientRect() ?? { x: 0, y: 0 };
+
   const fitTo = (least: number): void => {
     const { offsetWidth = 0, offsetHeight = 0 } = ref.current ?? {};
     setScale(
@@ -39,6 +40,7 @@ export function useViewport(size: Point, view: string): Viewport {
   useEffect(() => {
     ref.current?.querySelector(".is-marked")?.scrollIntoView({ block: "nearest", inline: "center" });
   }, [view]);
+
   useLayoutEffect(() => {
     if (anchor.current === undefined) return;
     const { content, window } = anchor.current;
@@ -46,6 +48,7 @@ export function useViewport(size: Point, view: string): Viewport {
     ref.current?.scrollBy(x + content.x * scale - window.x, y + content.y * scale - window.y);
     anchor.current = undefined;
   }, [scale]);
+
   const zoom = (factor: number, around?: Point): void => {
     const { x = 0, y = 0, width = 0, height = 0 } = ref.current?.getBoundingClientRect() ?? {};
     const window = around ?? { x: x + width / 2, y: y + height / 2 };
@@ -55,6 +58,7 @@ export function useViewport(size: Point, view: string): Viewport {
     };
     setScale(Math.max(scales.least, Math.min(scales.most, scale * factor)));
   };
+
   const box: Viewport["box"] = {
     ref,
     onWheel: (event) => {
@@ -71,5 +75,6 @@ export function useViewport(size: Point, view: string): Viewport {
       if (currentTarget.hasPointerCapture(pointerId)) currentTarget.scrollBy(-movementX, -movementY);
     },
   };
+
   return { scale, zoom, fit: () => fitTo(scales.least), box };
 }

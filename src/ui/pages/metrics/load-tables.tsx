@@ -66,6 +66,7 @@ function Caller({
   const words = useText(text);
   const { router } = useUi();
   const { Operation: operation, Node: node, Address, AccessorID: id, Description } = row;
+
   if (isRemainder(row)) return <span class="quiet">{words.remainder}</span>;
   if (part === "operation") return <span class="mono">{operation}</span>;
   if (part === "node") {
@@ -80,6 +81,7 @@ function Caller({
       </>
     );
   }
+
   if (id === "") return <span class="quiet">–</span>;
   return (
     <a href={router.href({ page: "accessItem", tab: "tokens", id })} title={id}>
@@ -141,6 +143,7 @@ function Table<Row>({
   const words = useText(text);
   const [count, setCount] = useState(firstRows);
   if (rows.length === 0) return <p class="panel">{empty}</p>;
+
   return (
     <div class="load-table" role="group" aria-label={label} tabIndex={0}>
       <table aria-label={label}>

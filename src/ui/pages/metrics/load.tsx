@@ -36,6 +36,7 @@ export function Load({ only }: { readonly only?: List }): JSX.Element {
   const isLocal = query.get("scope") === "local";
   const grouping = groupings.find((name) => name === query.get("by"));
   const by = grouping === undefined ? groupings : [grouping];
+
   const live = useLive<LoadReport>({
     key: `load:${String(isLocal)}:${by.join(",")}`,
     topics: [],
@@ -43,6 +44,7 @@ export function Load({ only }: { readonly only?: List }): JSX.Element {
   });
   const [paused, setPaused] = useState<{ readonly live: unknown; readonly report: LoadReport | undefined }>();
   const frozen = paused?.live === live ? paused.report : undefined;
+
   return (
     <section class="load">
       <div class="toolbar">
@@ -82,6 +84,7 @@ function Picker({
 }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
+
   return (
     <div class="range-picker" role="group" aria-label={words[name]}>
       {choices.map((choice, at) => (
@@ -109,12 +112,14 @@ function Report({
 }): JSX.Element {
   const words = useText(text);
   const language = useUi().language.value;
+
   const answered = report.Agents.filter((agent) => agent.Error === "");
   const shares = answered.map(({ Name, Busy }) => `${Name} ${Math.round(Busy * 100)} %`);
   const off = answered.filter((agent) => agent.SlowThresholdMs === 0).map(({ Name }) => Name);
   const thresholds = [...new Set(answered.map((agent) => agent.SlowThresholdMs))]
     .filter((ms) => ms > 0)
     .map((ms) => renderQuantity(ms, "ms", language));
+
   return (
     <>
       {report.Agents.filter((agent) => agent.Error !== "").map((agent) => (

@@ -81,6 +81,7 @@ export function Mirrors(): JSX.Element | null {
 function Row({ mirror, isCurrent }: { readonly mirror: Mirror; readonly isCurrent: boolean }): JSX.Element {
   const words = useText(text);
   const { Name, Namespace, From, Prefix, TargetPrefix, Status } = mirror;
+
   return (
     <li>
       {isCurrent ? (
@@ -111,6 +112,7 @@ function Details(mirror: Mirror): JSX.Element {
   const language = useUi().language.value;
   const { Name, Namespace, Delay, Status } = mirror;
   const target = { ...useTarget(), namespace: Namespace };
+
   const lagMs = lagMsOf(mirror);
   const isUpToDate = Status.State === "following" && lagMs < 1000 && Status.UpstreamState === "";
   const facts = [
@@ -118,6 +120,7 @@ function Details(mirror: Mirror): JSX.Element {
     isUpToDate ? words.current : words.behind(renderSpan(lagMs, language)),
     ...(Delay === "0s" ? [] : [words.delay(Delay)]),
   ];
+
   return (
     <>
       <p class="quiet">{facts.join(" · ")}</p>

@@ -83,6 +83,7 @@ export function Page(): JSX.Element {
   const columns = useColumns();
   // Only the rows that need attention leave the order of names.
   const urgencyOf = (row: NamespaceRow): number => (fullestOf(row) < nearShare ? 0 : fullestOf(row));
+
   return (
     <div class="quotas">
       <PageTitle title={words.namespaces}>

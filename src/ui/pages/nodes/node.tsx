@@ -52,12 +52,14 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const wanted = "tab" in route ? route.tab : "";
   const peer = usePeer();
   const tab = tabsOf(peer).find((known) => known === wanted) ?? "health-checks";
+
   const words = useText(text);
   const { router } = useUi();
   const details = useLive(nodeOf(name, peer));
   const checks = useLive(checksOf(name, peer));
   const [known, knownChecks] = [details.value.value, checks.value.value];
   const path = apiHref("GET /v1/health/node/{node}", { node: name });
+
   return (
     <>
       <PageTitle title={name}>
@@ -116,6 +118,7 @@ function NodeTabs({
   const words = useText(text);
   const { router } = useUi();
   const peer = usePeer();
+
   const titles: Readonly<Record<TabName, string>> = {
     "health-checks": words.healthChecks,
     "service-instances": words.instances,
@@ -128,6 +131,7 @@ function NodeTabs({
     "health-checks": checks?.length,
     "service-instances": services.length,
   };
+
   const tabs: readonly Tab[] = tabsOf(peer).map((tab) => ({
     title: titles[tab],
     href: router.href({ page: "nodeTab", node, tab }, { peer }),
@@ -176,6 +180,7 @@ function Services({
   const words = useText(text);
   const { router } = useUi();
   const peer = usePeer();
+
   return (
     <DataTable
       label={words.instances}
@@ -217,6 +222,7 @@ function RoundTrips({ node }: { readonly node: string }): JSX.Element {
   const live = useLive(coordinates);
   const bar = (trips: readonly RoundTrip[], seconds: number): string =>
     `${(100 * seconds) / Math.max(...trips.map((trip) => trip.seconds), 0.000_001)}%`;
+
   return (
     <Loaded live={live}>
       {(places) => {
@@ -255,6 +261,7 @@ function Removal({
   const { Node: node, Services: services } = found;
   const gossip = checks.find(isGossipCheck);
   if (gossip !== undefined && gossip.Status !== "critical") return null;
+
   const way = gossip === undefined ? "deregister" : "forceLeave";
   const remove = async (): Promise<void> => {
     const { removeNode } = await import("../../../client/catalog/removal.ts");
@@ -262,6 +269,7 @@ function Removal({
     notices.notify(words[`${way}Done`](node));
     if (way === "deregister") router.go({ page: "nodes" });
   };
+
   return (
     <>
       <button type="button" class="danger" onClick={() => setConfirming(true)}>

@@ -70,6 +70,7 @@ export function Page(): JSX.Element {
   const columns = useColumns();
   const checks = useLive(nonPassingChecks);
   const unhealthy = checks.value.value;
+
   const rows = useMemo(() => {
     const healthOf = nodeHealthLookup(unhealthy ?? []);
     const drainedOn = drainedCountLookup(unhealthy ?? []);
@@ -80,10 +81,12 @@ export function Page(): JSX.Element {
         .toSorted((one, other) => compareStates(one, other) || compareNames(one, other)),
     );
   }, [own, imported, unhealthy, search]);
+
   // Without the checks, every node would pass.
   const awaited: Live<readonly unknown[]> = own !== undefined && unhealthy === undefined ? checks : live;
   const byStatus = useStatusFilter(rows, filtersOf);
   const requested = `${search.typed} ${byStatus.chosen ?? ""}`.trim();
+
   return (
     <>
       <PageTitle title={words.nodes}>

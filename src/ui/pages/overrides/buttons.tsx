@@ -29,6 +29,7 @@ export function ActionButton({
   const words = useText(text);
   const { verb, kind, subject, selection } = action;
   const name = useActionName(action);
+
   const denial = useDisabledReason(
     subject.ServiceID === ""
       ? { Resource: "node", Access: "write", Segment: subject.Node }
@@ -37,6 +38,7 @@ export function ActionButton({
   const excess = (selection?.length ?? 0) > selectionMax ? words.tooMany(selectionMax) : undefined;
   const reason = useUi().live.connection.value.isStale ? words.leaderless : (denial ?? excess);
   const label = useText(settingText[kind])[verb];
+
   return (
     <button
       type="button"
@@ -119,10 +121,12 @@ export function SelectionButtons({
 }): JSX.Element | null {
   const records = useLive(overridesOf({ service })).value.value;
   if (records === undefined) return null;
+
   const byVerb = Map.groupBy(
     rows.map(({ instance }) => subjectOf(instance)),
     (subject) => toggleDrain(records, subject).verb,
   );
+
   return (
     <>
       {(["set", "end"] as const).map((verb) => {

@@ -110,12 +110,14 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
   const [hasOlderServer, setOlderServer] = useState(false);
   const [isForcing, setForcing] = useState(false);
   const refusal = useRef("");
+
   const write = async (force: boolean): Promise<void> => {
     const terms = { reason: draft.reason || undefined, duration: draft.duration.trim() || undefined };
     if (kind === "Drain") await drain(live.agent, targetOf(action), { ...terms, force });
     else await setWeight(live.agent, targetOf(action), { ...terms, weight: Number(draft.weight) });
     notices.notify(labels.setDone(name));
   };
+
   const submit = async (): Promise<void> => {
     const field = invalidField(draft, kind);
     if (field !== undefined) throw new Error(problems[field]);
@@ -126,10 +128,12 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
       refusal.current = body;
     });
   };
+
   // The second confirmation is a new dialog with the focus on Cancel, so a repeated Enter does not force the drain.
   if (isForcing) {
     return <ForceDialog name={name} refusal={refusal.current} onAct={() => write(true)} onClose={onClose} />;
   }
+
   return (
     <ConfirmDialog
       title={labels.setTitle(name)}
@@ -200,6 +204,7 @@ function Fields({
       />
     </label>
   );
+
   return (
     <div class="override-fields">
       {kind === "Weight" ? field("weight") : null}

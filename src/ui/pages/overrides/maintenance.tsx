@@ -32,17 +32,20 @@ export function Maintenance({
   const { id, node, instance } = row;
   const isOwn = useIsOwnNode(node);
   const problemText = useProblemText();
+
   if (!instance.Checks.some(isGossipCheck)) return null;
   const isOn = instance.Checks.some(
     (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance",
   );
   if (!isOwn) return canDrain && !isOn ? null : <RemoteCommand row={row} isOn={isOn} />;
+
   const resume = (): void => {
     agentMaintenance(live.agent, { enable: false, serviceId: id }).then(
       () => notices.notify(words.resumed(id)),
       (error: unknown) => notices.fail(problemText(error)),
     );
   };
+
   return (
     <>
       <button type="button" data-keys="m" onClick={isOn ? resume : () => setOpen(true)}>
@@ -64,10 +67,12 @@ function MaintenanceDialog({
   const { live, notices } = useUi();
   const { id } = row;
   const [reason, setReason] = useState("");
+
   const start = async (): Promise<void> => {
     await agentMaintenance(live.agent, { enable: true, reason, serviceId: id });
     notices.notify(words.maintained(id));
   };
+
   return (
     <ConfirmDialog title={words.maintainTitle(id)} act={words.maintainNow} onAct={start} onClose={onClose}>
       <p>{words.maintainWhat}</p>

@@ -74,12 +74,14 @@ function OverrideList({
   const [limit, setLimit] = useState<number>(entryCounts.first);
   const hasEnded = useRef(false);
   const entries = entriesOf(records);
+
   const close = (): void => {
     setAction(undefined);
     // The next poll removes the button that has the focus.
     if (hasEnded.current) document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
     hasEnded.current = false;
   };
+
   return (
     <>
       {entries.length === 0 ? null : (

@@ -22,6 +22,7 @@ export function Changes({
   const changes = latestChanges(facts, issues, shownMax);
   const lastVisitMs = useLastVisit();
   if (facts.services.length === 0) return null;
+
   return (
     <section class="changes">
       <h2>{words.changes}</h2>

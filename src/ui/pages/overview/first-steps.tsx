@@ -50,16 +50,19 @@ export function FirstSteps(): JSX.Element | null {
   const dns = useDns();
   const agent = useLive(thisAgent);
   const [isHidden, setHidden] = useState(localStorage.getItem(hiddenKey) !== null);
+
   const dnsPort = agent.value.value?.DebugConfig.DNSPort;
   // Waits for the DNS port, and assumes the default only if the token may not read it.
   const hasDns = dnsPort === undefined ? agent.freshness.value.problem !== undefined : dnsPort > 0;
   // An agent registers services only in its own datacenter.
   if (isHidden || target.datacenter !== "") return null;
+
   const put = (path: string, json: unknown): string => curlCommand(target, path, { method: "PUT", json });
   const hide = (): void => {
     localStorage.setItem(hiddenKey, "1");
     setHidden(true);
   };
+
   return (
     <section class="card first-steps" aria-labelledby="first-steps">
       <h2 id="first-steps">{words.title}</h2>

@@ -19,6 +19,7 @@ export function IssueList({ issues }: { readonly issues: readonly HealthIssue[] 
   const words = useText(text);
   const { router } = useUi();
   if (issues.length === 0) return null;
+
   const entries = groupIssues(issues);
   const hiddenCount = entries.slice(rowsMax).reduce((sum, members) => sum + members.length, 0);
   return (
@@ -51,6 +52,7 @@ function Shared({ issues }: { readonly issues: readonly HealthIssue[] }): JSX.El
   const faults = mergeFaults(issues.flatMap((issue) => issue.faults));
   // Search terms cannot contain quotes, so only the text before the first one is used.
   const [excerpt = ""] = (faults[0]?.gist ?? "").split('"');
+
   return (
     <li class={`issue issue-${health}`}>
       <div class="issue-subject">
@@ -82,6 +84,7 @@ function Names({
 }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
+
   return (
     <>
       {names.slice(0, namesMax).map((service, index) => (
@@ -108,10 +111,12 @@ function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
   const { kind, name, health, count, total, faults, sinceMs, lost, affected, isServer } = issue;
   const isNode = kind === "node";
   const strips = useStrips(isNode ? "nodes" : "services");
+
   const isDegraded = !isNode && health === "critical";
   const stripe =
     isDown(issue) || (isServer && health === "unreachable") ? "critical" : isDegraded ? "warning" : health;
   const kindName = isServer ? words.server : words.node;
+
   return (
     <li class={`issue issue-${stripe}`}>
       <div class="issue-subject">

@@ -35,6 +35,7 @@ export function Page(): JSX.Element {
   const all = useLive(services);
   const checks = useLive(nonPassingChecks);
   const nodeList = useLive(nodes);
+
   const facts = useFacts(all.value.value, checks.value.value, nodeList.value.value);
   const issues = useMemo(() => (facts === undefined ? [] : healthIssuesOf(facts)), [facts]);
   const isLeaderless = live.connection.value.problem?.kind === "leaderless";
@@ -42,17 +43,21 @@ export function Page(): JSX.Element {
   const totals = useMemo(() => facts && totalsOf(facts), [facts]);
   const summary = totals && summaryOf(issues, totals, all.freshness.value.isFiltered);
   const isNew = summary?.isPartial === false && summary.serviceCount <= newClusterServicesMax;
+
   const failures = summary === undefined ? [] : failuresOf(summary, words);
   const calm = summary === undefined ? words.overview : words.sentence(summary);
   const sentence = failures.map(([phrase]) => phrase).join(words.separator) || calm;
+
   const lists = [all, checks, nodeList];
   const stopped = lists.find(({ freshness }) => freshness.value.problem !== undefined);
   const prefix = summary !== undefined && (isDisconnected || stopped !== undefined) ? words.lastKnown : "";
   const isPlain = isLeaderless || prefix !== "" || failures.length === 0;
   useAnnounced(summary === undefined ? undefined : sentence);
+
   // The first list that has not loaded provides the loading or error state.
   const slowest: Live<readonly unknown[]> =
     lists.find(({ value }) => value.value === undefined) ?? stopped ?? all;
+
   return (
     <>
       <PageTitle

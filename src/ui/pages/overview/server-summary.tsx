@@ -34,6 +34,7 @@ export function ServerTile(): JSX.Element | null {
   const { router } = useUi();
   const view = useCluster();
   if (view === undefined) return null;
+
   const { rows, lost, failureTolerance, voterCount } = view;
   return (
     <li class="card tile">

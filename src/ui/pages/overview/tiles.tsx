@@ -50,6 +50,7 @@ function Tile({
     tally[status] !== undefined && !isSplit(status, (one) => one in tally);
   const found = problems.filter(present);
   const hrefOf = (status?: string): string | undefined => list && router.href(list, { status });
+
   return (
     <li class="card tile">
       <MaybeLink class="tile-total" href={hrefOf()}>

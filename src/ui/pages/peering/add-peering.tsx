@@ -42,11 +42,13 @@ function GenerateToken(): JSX.Element {
   const [name, setName] = useState(router.query.peek().get("name") ?? "");
   const [addresses, setAddresses] = useState("");
   const [token, setToken] = useState("");
+
   const make = async (): Promise<void> => {
     setToken("");
     const listed = addresses.split(/[\s,，、]+/u).filter((address) => address !== "");
     setToken(await generatePeeringToken(live.agent, { name: name.trim(), addresses: listed }));
   };
+
   if (token !== "") return <Token token={token} />;
   return (
     <ActForm act={words.generate} onAct={make}>
@@ -85,6 +87,7 @@ function EstablishPeering(): JSX.Element {
   const { live, notices, router } = useUi();
   const [name, setName] = useState(router.query.peek().get("name") ?? "");
   const [token, setToken] = useState("");
+
   const take = async (): Promise<void> => {
     const peer = name.trim();
     // Strips the line breaks that terminals add to long tokens.
@@ -92,6 +95,7 @@ function EstablishPeering(): JSX.Element {
     notices.notify(words.linked(peer));
     router.go({ page: "peer", peer });
   };
+
   return (
     <ActForm act={words.establish} onAct={take}>
       <NameField value={name} onChange={setName} />
@@ -134,12 +138,14 @@ function ActForm({
   const serverErrorText = useServerErrorText();
   const [fault, setFault] = useState("");
   const [isBusy, setBusy] = useState(false);
+
   const run = async (): Promise<void> => {
     setBusy(true);
     setFault("");
     await onAct().catch((error: unknown) => setFault(serverErrorText(error)));
     setBusy(false);
   };
+
   return (
     <form
       class="row-form"

@@ -52,6 +52,7 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
   const words = useText(exportText);
   const { live, notices, router } = useUi();
   const entry = useLive(exportsEntry);
+
   const isThere = entry.freshness.value.problem?.kind !== "missing";
   const named = new Set(exportsTo((isThere ? entry.value.value : undefined) ?? {}, peering.Name));
   const sent = new Set(peering.StreamStatus.ExportedServices);
@@ -60,12 +61,14 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
     isNamed: named.has(name),
     isSent: sent.has(name) || (name === everyService && sent.size > 0),
   }));
+
   const [leaving, setLeaving] = useState<string>();
   const stop = async (service: string): Promise<void> => {
     await changeEntry(live.agent, exportsEntryKey, (now) => withoutExport(now, peering.Name, service));
     notices.notify(words.stopped(service));
   };
   const columns = useColumns(setLeaving);
+
   return (
     <>
       <AddExport peer={peering.Name} />
@@ -142,6 +145,7 @@ function AddExport({ peer }: { readonly peer: string }): JSX.Element {
   const serverErrorText = useServerErrorText();
   const [name, setName] = useState("");
   const [fault, setFault] = useState("");
+
   const add = async (): Promise<void> => {
     const service = name.trim();
     await changeEntry(live.agent, exportsEntryKey, (now) => withExport(now, peer, service));
@@ -149,6 +153,7 @@ function AddExport({ peer }: { readonly peer: string }): JSX.Element {
     setName("");
     notices.notify(words.added(service));
   };
+
   return (
     <form
       class="toolbar"

@@ -19,6 +19,7 @@ export function FailingPeerings(): JSX.Element | null {
   const rows = useLive(peerings).value.value ?? [];
   const broken = rows.filter(({ State }) => State === "FAILING" || State === "TERMINATED");
   if (broken.length === 0) return null;
+
   return (
     <section class="reasons" aria-labelledby="broken-links">
       <h2 id="broken-links">{words.peerings}</h2>

@@ -17,6 +17,7 @@ export function ImportedServices({ peer }: { readonly peer: string }): JSX.Eleme
   const words = { ...useText(text), ...useText(peeringText) };
   const { router, language } = useUi();
   const live = useLive(importedServices(peer));
+
   const columns: readonly Column<ServiceSummary>[] = [
     {
       name: "name",
@@ -52,6 +53,7 @@ export function ImportedServices({ peer }: { readonly peer: string }): JSX.Eleme
         )),
     },
   ];
+
   return (
     <Loaded live={live}>
       {(services) => (

@@ -31,6 +31,7 @@ export function PeeringPage({ name, tab }: { readonly name: string; readonly tab
   const live = useLive(peeringOf(name));
   const target = useTarget();
   const peering = live.value.value;
+
   return (
     <>
       <a class="up" data-keys="escape" href={router.href({ page: "peers" })}>
@@ -88,6 +89,7 @@ function Head({ peering }: { readonly peering: PeeringRow }): JSX.Element {
 function Views({ peering, tab }: { readonly peering: PeeringRow; readonly tab: string }): JSX.Element {
   const words = { ...useText(text), ...useText(peeringText) };
   const { router, language } = useUi();
+
   const { ImportedServices: imported, ExportedServices: exported } = peering.StreamStatus;
   const views = [
     { name: "imported-services", title: words.imported, names: imported },
@@ -95,6 +97,7 @@ function Views({ peering, tab }: { readonly peering: PeeringRow; readonly tab: s
     { name: "addresses", title: words.connection, names: undefined },
   ] as const;
   const open = views.find(({ name }) => name === tab)?.name ?? "imported-services";
+
   return (
     <>
       <Tabs

@@ -40,6 +40,7 @@ function PeeringTable(): JSX.Element {
   const search = useSearch(peeringFields);
   const columns = useColumns();
   const way = router.query.value.get("add");
+
   return (
     <>
       <PageTitle title={words.peerings}>

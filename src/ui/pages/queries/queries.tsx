@@ -24,6 +24,7 @@ export function Page(): JSX.Element {
   const search = useSearch(fields);
   const columns = useColumns();
   const create = router.href({ page: "query", id: newQueryId });
+
   return (
     <>
       <PageTitle title={words.queries}>

@@ -43,6 +43,7 @@ function KnownQuery({ id }: { readonly id: string }): JSX.Element {
   const live = useLive(queryOf(id));
   const [isDeleting, setDeleting] = useState(false);
   const name = live.value.value?.Name || id;
+
   return (
     <>
       <PageTitle title={name}>
@@ -79,18 +80,21 @@ function Editor({ first, id }: { readonly first: string; readonly id: string | u
   const [draft, setDraft] = useState(first);
   const [error, setError] = useState("");
   const [result, setResult] = useState<QueryResult>();
+
   const act = (work: () => Promise<void>): void => {
     setError("");
     work().catch((failure: unknown) =>
       setError(failure instanceof Error ? failure.message : String(failure)),
     );
   };
+
   const save = async (): Promise<void> => {
     const definition = parsed(draft, words.notJson);
     if (id === undefined) router.go({ page: "query", id: await queryCreate(live.agent, definition) });
     else await queryUpdate(live.agent, id, definition);
     notices.notify(words.saved);
   };
+
   return (
     <>
       <textarea

@@ -86,11 +86,13 @@ export function DeadLetters({ prefix }: { readonly prefix: string }): JSX.Elemen
   const after = router.query.value.get("after") ?? undefined;
   const page = useLive(deadLettersOf(prefix, after));
   const { total = 0, next } = page.value.value ?? {};
+
   const heading = useRef<HTMLHeadingElement>(null);
   const { start, dialog } = useActions(() => heading.current?.focus({ preventScroll: true }));
   const disabledReason = useReadOnlyReason(prefix, "write-prefix");
   const columns = useColumns(prefix, start);
   const href = (query = {}): string => router.href({ page: "sessionsTab", tab: "queues" }, query);
+
   return (
     <div class="listing dead-letters">
       <div class="toolbar">
@@ -141,6 +143,7 @@ function useActions(moveFocus: () => void): {
   const { live, notices } = useUi();
   const problemText = useProblemText();
   const [pending, setPending] = useState<Action>();
+
   const run = async ({ verb, target }: Action): Promise<void> => {
     const count = await (verb === "retry" ? retryDeadLetters : discardDeadLetters)(live.agent, target);
     notices.notify(words[`${verb}Done`](count));
@@ -151,6 +154,7 @@ function useActions(moveFocus: () => void): {
     if (action.verb === "delete" || "prefix" in action.target) return setPending(action);
     run(action).catch((error: unknown) => notices.fail(problemText(error)));
   };
+
   if (pending === undefined) return { start, dialog: null };
   const { verb, target, count } = pending;
   const dialog = (
@@ -173,6 +177,7 @@ function useActions(moveFocus: () => void): {
 function useColumns(prefix: string, start: (action: Action) => void): readonly Column<DeadLetter>[] {
   const words = useText(text);
   const disabledReason = useReadOnlyReason(sequencePrefix(prefix));
+
   const buttons = ({ Key: key }: DeadLetter): JSX.Element => (
     <span>
       {verbs.map((verb) => (
@@ -190,6 +195,7 @@ function useColumns(prefix: string, start: (action: Action) => void): readonly C
       ))}
     </span>
   );
+
   return [
     {
       name: "item",

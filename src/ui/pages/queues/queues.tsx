@@ -36,6 +36,7 @@ function QueueList(): JSX.Element {
   const search = useSearch<Queue>({});
   const live = useLive(queuesOf(search.typed));
   const isOlderAgent = live.value.value?.rows.some(({ status }) => status === undefined) === true;
+
   return (
     <div class="queues">
       {isOlderAgent ? <p class="filtered">{words.olderAgent}</p> : null}
@@ -64,6 +65,7 @@ function QueueList(): JSX.Element {
 function useColumns(isOlderAgent: boolean): readonly Column<Queue>[] {
   const words = useText(text);
   const { language } = useUi();
+
   const counted = (
     name: "items" | "ready" | "claimed" | "delayed" | "dead",
     countOf: (queue: Queue) => number,
@@ -76,6 +78,7 @@ function useColumns(isOlderAgent: boolean): readonly Column<Queue>[] {
     ),
     compare: (one, other) => countOf(one) - countOf(other),
   });
+
   const queue: Column<Queue> = {
     name: "queue",
     title: words.queue,
@@ -90,6 +93,7 @@ function useColumns(isOlderAgent: boolean): readonly Column<Queue>[] {
       status?.Claimed === 0 ? <Parties parties={[]} /> : <Workers prefix={prefix} />,
   };
   if (isOlderAgent) return [queue, counted("items", ({ itemCount }) => itemCount), workers];
+
   const oldestOf = ({ status }: Queue): number => status?.OldestAt ?? Number.MAX_SAFE_INTEGER;
   return [
     queue,

@@ -59,6 +59,7 @@ export function FailingInstances({
   const failingCount = rows.filter(({ health }) => isFailing(health)).length;
   const failing = shown.filter(({ health }) => isFailing(health));
   const service = selected[0]?.instance.Service.Service;
+
   return (
     <div class="toolbar failing-instances">
       <p>

@@ -21,6 +21,7 @@ export function GroupList({
   const words = useText(text);
   const { router, language } = useUi();
   const peer = usePeer();
+
   const columns: readonly Column<InstanceGroup>[] = [
     {
       name: "name",
@@ -49,6 +50,7 @@ export function GroupList({
       compare: (one, other) => one.total - other.total,
     },
   ];
+
   return (
     <DataTable
       label={words[by]}

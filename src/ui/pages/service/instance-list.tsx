@@ -50,10 +50,12 @@ export function InstanceList({
   const [removed, setRemoved] = useState<readonly InstanceRow[]>();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [action, setAction] = useState<Action>();
+
   const maySelect = peer === "" && rows.length > 1;
   const columns = [...useColumns()];
   if (peer === "") columns.push(actionColumn(words, (row) => setRemoved([row]), setAction));
   if (maySelect) columns.push(selectionColumn(words, selected, setSelected));
+
   const query = router.query.value;
   const grouping = groupings.find((one) => one === query.get("group"));
   const chosen = traits.flatMap((trait) => {
@@ -63,6 +65,7 @@ export function InstanceList({
   const shown = rows.filter(
     (row) => chosen.every(({ trait, value }) => hasTrait(row, trait, value)) && search.fits(row),
   );
+
   return (
     <>
       <div class="toolbar">

@@ -52,10 +52,12 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const service = "service" in route ? route.service : "";
   const tab = route.page === "serviceTab" ? route.tab : "instances";
   const peer = usePeer();
+
   const live = useLive(instancesOf(service, peer));
   const found = live.value.value;
   const { value, goneAtMs } = useLastKnown(`${peer} ${service}`, found?.length === 0 ? undefined : found);
   const rows = value === undefined ? undefined : arrangeInstances(value);
+
   return (
     <>
       <a class="up" data-keys="escape" href={router.href({ page: "services" })}>
@@ -136,6 +138,7 @@ function Head({
   const name = dnsNameOf(service, { ...useDns(), ...useTarget(), peer });
   const destination = rows.map(({ instance }) => destinationOf(instance)).find((one) => one !== "");
   const faults = groupFaults(rows.flatMap(({ reason }) => reason ?? []));
+
   return (
     <>
       <HeadFacts>
@@ -194,6 +197,7 @@ function Views({
   const views = viewsOf(kind, peer).filter((name) => name !== "metrics" || hasPrometheus(config));
   // Consul's UI names this tab `services` for some gateways.
   const view = views.find((name) => name === (tab === "services" ? "upstreams" : tab));
+
   return (
     <>
       <Tabs

@@ -44,6 +44,7 @@ export function Page(): JSX.Element {
   const imported = useLive(importedServices("")).value.value;
   const target = useTarget();
   const search = useSearch(serviceFields);
+
   const all = live.value.value;
   const unhealthy = checks.value.value;
   // The list is still shown if the checks fail to load.
@@ -55,6 +56,7 @@ export function Page(): JSX.Element {
   const awaited: Live<readonly unknown[]> = all !== undefined && !isKnown ? checks : live;
   const shown = useMemo(() => rows?.filter(search.fits), [rows, search]);
   const count = (of: readonly unknown[] = []): string => renderCount(of.length, language.value);
+
   return (
     <>
       <PageTitle title={words.services}>
@@ -104,6 +106,7 @@ function List({
   const strips = useStrips("services");
   const byStatus = useStatusFilter(rows, filtersOf);
   const requested = `${typed} ${byStatus.chosen ?? ""}`.trim();
+
   return (
     <div class="one-line">
       <StatusChips byStatus={byStatus}>
@@ -151,6 +154,7 @@ function columnsOf(
   // The exporting cluster keeps the history of an imported service.
   const stripsOf = ({ summary }: ServiceRow): Strips | undefined =>
     summary.PeerName === "" ? strips : undefined;
+
   return [
     {
       name: "name",
@@ -236,6 +240,7 @@ function State({ row, tag }: { readonly row: ServiceRow; readonly tag: Component
   const { router, language } = useUi();
   const { health, count, gist, isDown, sidecar, summary } = row;
   const label = isDown ? words.down : renderShare(row, language.value);
+
   return (
     <>
       <Changing value={`${health} ${count}`}>
@@ -272,6 +277,7 @@ const tagRoom = 23;
 function Tags({ row: { summary, sidecar } }: { readonly row: ServiceRow }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
+
   return (
     <div class="tag-line">
       {summary.AIRoles.map((role) => (

@@ -40,6 +40,7 @@ export function SessionTable({ node }: { readonly node?: string }): JSX.Element 
   const search = useSearch(fields);
   const [ending, setEnding] = useState<Row>();
   const columns = useColumns(setEnding, node === undefined);
+
   const keysOf = Map.groupBy(held, ({ Session }) => Session);
   const toRow = (session: Session): Row => ({
     ...session,
@@ -51,6 +52,7 @@ export function SessionTable({ node }: { readonly node?: string }): JSX.Element 
     ) : (
       <EmptyHint text={words.none} command={`${cliCommand(target, "lock")} my-service/leader sleep 60`} />
     );
+
   return (
     <>
       {node === undefined ? (
@@ -87,6 +89,7 @@ function useColumns(onEnd: (row: Row) => void, hasNode: boolean): readonly Colum
     cell: ({ Node }) => <a href={router.href({ page: "node", node: Node })}>{Node}</a>,
     compare: (one, other) => (one.Node < other.Node ? -1 : 1),
   };
+
   return [
     {
       name: "name",
@@ -148,6 +151,7 @@ function EndSession({
   const { live, notices } = useUi();
   const { keys, ID, Behavior } = session;
   const extent = Behavior === "delete" ? words.endDelete(keys.length) : words.endRelease(keys.length);
+
   return (
     <ConfirmDialog
       title={words.endTitle}

@@ -62,6 +62,7 @@ export function Page(): JSX.Element {
   const search = useSearch(fields);
   const columns = useColumns();
   const [isFiring, setFiring] = useState(false);
+
   return (
     <>
       <PageTitle title={words.events}>
@@ -119,6 +120,7 @@ function FireDialog({ onClose }: { readonly onClose: () => void }): JSX.Element 
   const words = useText(text);
   const { live, notices } = useUi();
   const [event, setEvent] = useState({ name: "", payload: "", nodeFilter: "", serviceFilter: "" });
+
   const field = (name: keyof typeof event, label: string): JSX.Element => (
     <label class="field">
       {label}
@@ -129,6 +131,7 @@ function FireDialog({ onClose }: { readonly onClose: () => void }): JSX.Element 
       />
     </label>
   );
+
   return (
     <ConfirmDialog
       title={words.fireTitle}

@@ -51,6 +51,7 @@ export function Page(): JSX.Element {
   const level = router.query.value.get("level") ?? "info";
   const [isPaused, setPaused] = useState(false);
   const search = useSearch(fields);
+
   const { lines, first, problem } = useLines(
     (signal) => agentMonitor(live.agent, { level, json: false, signal }),
     {
@@ -62,6 +63,7 @@ export function Page(): JSX.Element {
   const found = lines
     .map((line, at) => ({ id: first + at, text: line, kind: levelOf(line) }))
     .filter((line) => search.fits(line.text));
+
   return (
     <>
       <PageTitle title={words.logs}>

@@ -107,6 +107,7 @@ export function Page(): JSX.Element {
   const shown = pageNames.filter(
     (name) => !hiddenSections.value.includes(name === "access" ? "tokens" : name),
   );
+
   return (
     <>
       <PageTitle title={words.more} />

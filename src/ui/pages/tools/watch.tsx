@@ -49,6 +49,7 @@ export function Page(): JSX.Element {
   const { router } = useUi();
   const path = router.query.value.get("path") ?? "";
   const [typed, setTyped] = useState(path === "" ? example : path);
+
   return (
     <>
       <PageTitle title={words.watch}>
@@ -84,6 +85,7 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
   const [lines, setLines] = useState<readonly BoxLine[]>([]);
   const [error, setError] = useState<unknown>();
   const request = parseReadTarget(path);
+
   useStream(path, async (signal) => {
     if (request === undefined) return;
     let before = "";
@@ -91,6 +93,7 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
       clock: webClock,
       signal,
     });
+
     try {
       for await (const event of polling) {
         if (event.kind !== "value") continue;
@@ -106,6 +109,7 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
       setError(failure);
     }
   });
+
   if (request === undefined) return <p class="panel">{words.notPath}</p>;
   const problem = problemOf(error);
   return (

@@ -32,6 +32,7 @@ export function openPlot(host: HTMLElement, options: PlotOptions): Plot {
     height: host.clientHeight,
   });
   const plot = new uPlot({ ...size(), ...styleOf(host, options) }, [[], ...options.hues.map(() => [])], host);
+
   const redraw = (): void => plot.redraw(false, true);
   const resizes = new ResizeObserver(() => plot.setSize(size()));
   const themes = new MutationObserver(redraw);
@@ -39,6 +40,7 @@ export function openPlot(host: HTMLElement, options: PlotOptions): Plot {
   resizes.observe(host);
   themes.observe(document.documentElement, { attributeFilter: ["data-colours"] });
   scheme.addEventListener("change", redraw);
+
   return {
     setData: (timesMs, series) => plot.setData([[...timesMs], ...series.map((values) => [...values])]),
     moveCursor: (at) =>
@@ -64,10 +66,12 @@ function styleOf(host: HTMLElement, options: PlotOptions): Omit<uPlot.Options, "
     grid: { stroke: color("line"), width: 1 },
     ticks: { show: false },
   };
+
   const onCursor = ({ cursor: { idx, left = 0 }, over }: uPlot): void =>
     options.onCursor(
       typeof idx === "number" ? { at: idx, share: (over.offsetLeft + left) / host.clientWidth } : undefined,
     );
+
   return {
     ms: 1,
     padding: [8, 16, 0, 0],

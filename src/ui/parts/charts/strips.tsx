@@ -70,9 +70,11 @@ export function openStrips({ live, language }: Ui, of: "services" | "nodes"): St
   const words = text[language.peek()];
   const clock = clockFormat(language.peek(), "minute");
   const opened = live.open(hourOf(of));
+
   const strip = (name: string): JSX.Element | null => {
     const hour = opened.value.value;
     if (!hour) return null;
+
     const timeOf = (at: number): string => clock.format(Math.min(Date.now(), hour.startMs + at * lengthMs));
     const statuses = hour.byName.get(name)?.Statuses ?? "";
     const absentShare = (statuses.lastIndexOf("-") + 1) / count;
@@ -81,6 +83,7 @@ export function openStrips({ live, language }: Ui, of: "services" | "nodes"): St
       title: `${words[letter as "c" | "w" | "u"]} ${timeOf(index)} – ${timeOf(index + length)}`,
       style: { left: `${(100 * index) / count}%`, width: `${(100 * length) / count}%` },
     }));
+
     return (
       <span
         class="strip"
@@ -94,6 +97,7 @@ export function openStrips({ live, language }: Ui, of: "services" | "nodes"): St
       </span>
     );
   };
+
   const flapping = (name: string): JSX.Element | null => {
     const changes = opened.value.value?.byName.get(name)?.RecentChanges ?? 0;
     if (changes < flappingChangesMin) return null;
@@ -104,5 +108,6 @@ export function openStrips({ live, language }: Ui, of: "services" | "nodes"): St
       </span>
     );
   };
+
   return { strip, flapping, close: () => opened.close() };
 }

@@ -34,6 +34,7 @@ export function TimeChart<Name extends string>({ spec, labels, data }: Props<Nam
   const language = useUi().language.value;
   const host = useRef<HTMLDivElement>(null);
   const { plot, cursor } = usePlot(host, spec, data);
+
   const render = (value: number | null | undefined): string =>
     typeof value === "number" && Number.isFinite(value) ? renderQuantity(value, spec.unit, language) : "–";
   const lines = spec.lines.map(([name, hue]) => ({
@@ -45,10 +46,12 @@ export function TimeChart<Name extends string>({ spec, labels, data }: Props<Nam
   const at = cursor?.at ?? count - 1;
   const time = clockFormat(language, "second").format(data.startMs + at * data.stepMs);
   const rows = lines.map((line) => ({ ...line, value: render(line.values[at]) }));
+
   const onKeyDown = (event: KeyboardEvent): void => {
     const to = movedCursor(event, at, count);
     if (to !== undefined) plot?.moveCursor(to);
   };
+
   return (
     <figure class="chart">
       <figcaption>{labels[spec.title]}</figcaption>
@@ -91,6 +94,7 @@ function usePlot(
   const library = useLazyModule(() => import("./plot.ts"));
   const [plot, setPlot] = useState<Plot>();
   const [cursor, onCursor] = useState<PlotCursor>();
+
   useEffect(() => {
     if (library === undefined || host.current === null) return undefined;
     const opened = library.openPlot(host.current, {
@@ -103,6 +107,7 @@ function usePlot(
     setPlot(opened);
     return () => opened.close();
   }, [library]);
+
   useEffect(() => {
     const series = lines.map(([name]) => data.values[name] ?? []);
     plot?.setData(
@@ -110,5 +115,6 @@ function usePlot(
       series,
     );
   }, [plot, data]);
+
   return { plot, cursor };
 }

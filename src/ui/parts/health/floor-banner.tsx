@@ -40,6 +40,7 @@ export function FloorBanner({
     ({ Node, ServiceID }) => only === undefined || (Node === only.node && ServiceID === only.id),
   );
   if (floor === undefined || returned.length === 0) return null;
+
   const names = returned
     .slice(0, namesMax)
     .map(({ Node, ServiceID }) => `${Node}/${ServiceID}`)

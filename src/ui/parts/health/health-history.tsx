@@ -135,10 +135,12 @@ function Track({
   const language = useUi().language.value;
   const [share, setShare] = useState(-1);
   const { cause, width: pointedWidth = 0 } = periods.findLast(({ start }) => start <= share) ?? {};
+
   const follow = ({ currentTarget, clientX }: PointerEvent): void => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect();
     setShare((clientX - left) / width);
   };
+
   return (
     <div class="timeline" aria-hidden="true" onPointerMove={follow} onPointerLeave={() => setShare(-1)}>
       {periods.map(({ status, start, width }, at) => (
@@ -179,6 +181,7 @@ function Changes({
     timeStyle: "medium",
     hourCycle: "h23",
   });
+
   return (
     <section>
       <h2>{words.list}</h2>

@@ -32,6 +32,7 @@ export function DeleteButton({
   const disabledReason = useDisabledReason(permission);
   const serverErrorText = useServerErrorText();
   const [isPending, setPending] = useState(false);
+
   const act = async (): Promise<void> => {
     await remove().catch((error: unknown) => {
       throw new Error(serverErrorText(error), { cause: error });
@@ -39,6 +40,7 @@ export function DeleteButton({
     notices.notify(words.deleted(name));
     router.go(next);
   };
+
   return (
     <>
       <button

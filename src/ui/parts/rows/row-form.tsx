@@ -53,26 +53,31 @@ function useSaving<Row extends { readonly ModifyIndex: number }, Draft extends o
   const [isBusy, setBusy] = useState(false);
   // ModifyIndex of the concurrent change that the user was warned about.
   const [warnedOf, setWarnedOf] = useState(0);
+
   const save = async (): Promise<string> => {
     if (isNew) {
       onCreated(await store.create(toRequest(draft.value)));
       return "";
     }
+
     const present = await store.read();
     if (present.ModifyIndex !== draft.index && present.ModifyIndex !== warnedOf) {
       setWarnedOf(present.ModifyIndex);
       return words.outdatedSave;
     }
+
     draft.begin(await store.update(toRequest(draft.value)));
     notices.notify(words.saved);
     return "";
   };
+
   const run = async (): Promise<void> => {
     setBusy(true);
     const why = await save().catch(serverErrorText);
     setFault(why);
     setBusy(false);
   };
+
   return { fault, isBusy, run };
 }
 
@@ -84,6 +89,7 @@ export function RowForm<Row extends { readonly ModifyIndex: number }, Draft exte
   const disabledReason = useDisabledReason(permission);
   const { fault, isBusy, run } = useSaving(props);
   const [isReviewing, setReviewing] = useState(false);
+
   return (
     <form
       class="row-form"

@@ -24,6 +24,7 @@ export function RowPage<Row>({
 }): JSX.Element {
   const isKnown = live.value.value !== undefined;
   const isGone = live.freshness.value.problem?.kind === "missing";
+
   return (
     <>
       <PageTitle title={name}>

@@ -59,18 +59,21 @@ export function useVirtualRows(
   const cached = useRef<RowHeights>(undefined);
   const heights = (cached.current ??= new RowHeights(defaultRowPx));
   heights.resize(count);
+
   const view = viewOf(list.current, isBox);
   const seen = seenRows(heights, view);
   const way = useRef({ topPx: 0, isUp: false });
   if (view.topPx !== way.current.topPx) {
     way.current = { topPx: view.topPx, isUp: view.topPx < way.current.topPx };
   }
+
   const { atTop, ahead, behind } = spareCounts;
   const [above, below] = view.topPx <= 0 ? [0, atTop] : way.current.isUp ? [ahead, behind] : [behind, ahead];
   const first = Math.max(0, seen.first - above);
   const last = Math.min(count - 1, seen.last + below);
   const drawn = useRef({ first, last });
   drawn.current = { first, last };
+
   const firstSeen = useRef(0);
   useLayoutEffect(() => {
     const onScroll = (): void => {
@@ -83,6 +86,7 @@ export function useVirtualRows(
       const isShortBelow = now.last + spareLeastCount > drawn.current.last && drawn.current.last < count - 1;
       if (isShortAbove || isShortBelow) redraw(undefined);
     };
+
     const target = isBox ? list.current : window;
     target?.addEventListener("scroll", onScroll, { passive: true });
     // A resize can change every row's height.
@@ -92,6 +96,7 @@ export function useVirtualRows(
       window.removeEventListener("resize", redraw);
     };
   }, [list.current, isBox, count]);
+
   const anchorOffset = useRef(0);
   useLayoutEffect(() => {
     const rowPx = rowPxOf(list.current);
@@ -101,6 +106,7 @@ export function useVirtualRows(
       cached.current = new RowHeights(rowPx);
       return redraw(undefined);
     }
+
     if (measureRows(list.current, heights)) redraw(undefined);
     firstSeen.current = anchorOffset.current || seen.first;
     if (anchorOffset.current === 0) return;
@@ -108,6 +114,7 @@ export function useVirtualRows(
     anchorOffset.current = 0;
     (isBox ? list.current : window)?.scrollBy({ top: byPx });
   });
+
   return {
     items: Array.from({ length: Math.max(0, last - first + 1) }, (_, at) => ({
       index: first + at,

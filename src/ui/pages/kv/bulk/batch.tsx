@@ -37,6 +37,7 @@ export function Batch(props: BatchProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const { run, start, stop } = useRun(props);
   const submit = useSubmit(props, start);
+
   const close = (): void => dialog.current?.close();
   const isComplete = run?.isOver === true && doneSteps(run).length === steps?.length;
   // Closes without a report if every step succeeded.
@@ -44,6 +45,7 @@ export function Batch(props: BatchProps): JSX.Element {
     if (isComplete) close();
   }, [isComplete]);
   useLayoutEffect(() => dialog.current?.showModal(), []);
+
   return (
     <dialog
       ref={dialog}
@@ -122,6 +124,7 @@ function useRun({ steps = [] }: BatchProps): {
   const problemText = useProblemText();
   const [run, setRun] = useState<Run>();
   const isStopped = useRef(false);
+
   const change = async (): Promise<void> => {
     const outcomes: KvOutcome[] = [];
     let error = "";
@@ -137,6 +140,7 @@ function useRun({ steps = [] }: BatchProps): {
     }
     setRun({ outcomes, isOver: true, error });
   };
+
   return { run, start: () => void change(), stop: () => void (isStopped.current = true) };
 }
 
@@ -149,6 +153,7 @@ function Report({ run, count }: { readonly run: Run; readonly count: number }): 
   const { outcomes, isOver, error } = run;
   const refused = outcomes.filter(({ refusal }) => refusal !== undefined);
   const number = (value: number): string => renderCount(value, language.value);
+
   return (
     <>
       <progress value={outcomes.length} max={count} aria-label={words.progress} />

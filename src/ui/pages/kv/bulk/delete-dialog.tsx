@@ -25,6 +25,7 @@ export function DeleteDialog({
   const { found, error } = useGathered(paths);
   const pairs = useMemo(() => found?.map(({ pair }) => pair), [found]);
   const steps = useMemo(() => pairs && planDelete(pairs), [pairs]);
+
   const restore = async (done: readonly KvStep[]): Promise<void> => {
     const gone = new Set(done.map(([{ key }]) => key));
     const wanted = planRestore(
@@ -35,6 +36,7 @@ export function DeleteDialog({
     const number = (count: number): string => renderCount(count, language.value);
     notices.notify(words.manyRestored(number(backCount), number(wanted.length)));
   };
+
   return (
     <Batch
       title={words.deleteMany}

@@ -66,9 +66,11 @@ export function Extent({
   const { language } = useUi();
   if (error !== "") return <ErrorMessage text={error} />;
   if (found === undefined) return <p role="status">{words.counting}</p>;
+
   const bytes = found.reduce((sum, { pair }) => sum + pair.Value.length, 0);
   const lockedCount = found.filter(({ pair }) => pair.Session !== "").length;
   const rest = found.length - namesMax;
+
   return (
     <>
       <p>

@@ -39,6 +39,7 @@ export function ImportDialog({
   const [rows, setRows] = useState<readonly ImportRow[]>();
   const [error, setError] = useState("");
   const steps = useMemo(() => (rows === undefined ? [] : planImport(rows)), [rows]);
+
   const read = (chosen: File | undefined, below: boolean): void => {
     setFile(chosen);
     setBelow(below);
@@ -49,6 +50,7 @@ export function ImportDialog({
       setError(thrown instanceof DecodeError ? thrown.message : problemText(thrown));
     });
   };
+
   return (
     <Batch
       title={words.importKeys}
@@ -88,6 +90,7 @@ export function ImportDialog({
 function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
+
   return (
     <div role="status">
       {(["new", "changed", "equal"] as const).map((kind) => {

@@ -35,6 +35,7 @@ export function TransferDialog({
     act === "duplicate" ? duplicateOf(first) : isAlone ? first : parentOf(first),
   );
   const [replaces, setReplaces] = useState(false);
+
   const transfers = useMemo(
     () =>
       found
@@ -50,6 +51,7 @@ export function TransferDialog({
     () => transfers && present && planTransfer(transfers, { isMove, present, replaces, nowMs: Date.now() }),
     [transfers, present, replaces],
   );
+
   return (
     <Batch
       title={words[`${act}Title`]}
@@ -103,6 +105,7 @@ function Destination({
   useLayoutEffect(() => {
     field.current?.setSelectionRange(parentOf(value).length, value.search(/(?<=[^/])\.\w+$|\/$|$/u));
   }, []);
+
   return (
     <label class="new-name">
       {label}
@@ -131,6 +134,7 @@ function usePresent(keys: readonly string[] | undefined): ReadonlyMap<string, Kv
     readonly found: ReadonlyMap<string, KvPair>;
   }>();
   const names = keys?.join("\u0000");
+
   useEffect(() => {
     if (keys === undefined) return;
     let isWanted = true;
@@ -147,5 +151,6 @@ function usePresent(keys: readonly string[] | undefined): ReadonlyMap<string, Kv
       clearTimeout(timer);
     };
   }, [names]);
+
   return present?.names === names ? present?.found : undefined;
 }

@@ -133,6 +133,7 @@ export function openCodeEditor(host: HTMLElement, options: CodeEditorOptions): C
       ],
     }),
   });
+
   return {
     setText: (text) => {
       if (text === view.state.doc.toString()) return;

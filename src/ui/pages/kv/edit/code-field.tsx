@@ -38,9 +38,11 @@ export function CodeField({
   const latest = useRef({ text, syntax, onChange });
   latest.current = { text, syntax, onChange };
   const [isLong] = useState(text.length > editorTextMax);
+
   useEffect(() => {
     if (takesFocus) plain.current?.focus({ preventScroll: true });
     if (isLong) return;
+
     let isWanted = true;
     let opened: CodeEditor | undefined;
     import("./code-editor.ts").then(
@@ -63,13 +65,16 @@ export function CodeField({
       // If loading fails, the textarea remains usable.
       () => undefined,
     );
+
     return () => {
       isWanted = false;
       opened?.close();
     };
   }, []);
+
   useEffect(() => editor?.setText(latest.current.text), [editor, revision]);
   useEffect(() => editor?.setSyntax(syntax), [editor, syntax]);
+
   return (
     <>
       <div ref={host} class="code-editor" data-own-keys hidden={editor === undefined} />

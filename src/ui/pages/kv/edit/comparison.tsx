@@ -35,6 +35,7 @@ export function ValueComparison({
   const { language } = useUi();
   const lines = useMemo(() => compareTexts(readable(left), readable(right)), [left, right]);
   const rest = lines.length - linesMax;
+
   return (
     <table class="comparison mono">
       <thead>

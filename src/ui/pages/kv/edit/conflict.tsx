@@ -22,6 +22,7 @@ export function Conflict({
   const theirs = editing.now.value;
   const mine = editing.mine.value;
   const isText = editing.writing.value.form === "text" && formOf(theirs?.Value ?? empty).kind === "text";
+
   const takeTheirs = (): void => {
     notices.notify(words.tookTheirs, { label: words.undo, run: editing.takeTheirs() });
     if (theirs === undefined) onGone();
@@ -30,6 +31,7 @@ export function Conflict({
     const conflictCount = editing.join({ mine: words.mine, theirs: words.theirs });
     if (conflictCount > 0) notices.notify(words.clashes(conflictCount));
   };
+
   return (
     <section class="conflict" aria-label={words.conflict}>
       <p role="alert">{theirs === undefined ? words.deletedMeanwhile : words.savedMeanwhile}</p>

@@ -17,6 +17,7 @@ export function EditPane({ name, pair, onClose }: EditPaneProps): JSX.Element {
   const words = useText(text);
   const editing = useEditing(name, pair);
   const [keepsExpiry, setKeepsExpiry] = useState(true);
+
   const expiresAtMs = keepsExpiry ? pair?.ExpiresAt : undefined;
   const target = {
     key: name,
@@ -25,6 +26,7 @@ export function EditPane({ name, pair, onClose }: EditPaneProps): JSX.Element {
       return expiresAtMs === undefined ? undefined : expiresAtMs - Date.now();
     },
   };
+
   return (
     <Editor editing={editing} target={target} onClose={onClose} takesFocus>
       {pair?.ExpiresAt === undefined ? null : (

@@ -34,6 +34,7 @@ export function FormChoice({
     onForm("text");
     onSyntax(syntaxes.find((one) => one === chosen) ?? "text");
   };
+
   return (
     <select
       aria-label={words.writtenAs}
@@ -85,6 +86,7 @@ export function FlagsField({
 }): JSX.Element {
   const words = useText(text);
   const isBad = parseFlags(value) === undefined;
+
   return (
     <label>
       Flags
@@ -111,6 +113,7 @@ export function FileButton({ onRead }: { readonly onRead: (writing: EditorConten
   const read = async (file: File | undefined): Promise<void> => {
     if (file !== undefined) onRead(toEditorContent(new Uint8Array(await file.arrayBuffer())));
   };
+
   return (
     <>
       <button type="button" class="quiet-button" onClick={() => field.current?.click()}>

@@ -34,6 +34,7 @@ export function Editor({
   const writing = editing.writing.value;
   const editState = editing.editState.value;
   const checked = writing.form === "text" ? syntax : "text";
+
   return (
     <div class="edit">
       <div class="toolbar">

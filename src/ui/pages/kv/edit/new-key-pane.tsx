@@ -14,23 +14,27 @@ export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element
   const { router } = useUi();
   // The NUL prefix cannot collide with a key that a browser can request.
   const editing = useEditing(`\u0000new ${prefix}`, undefined);
+
   const typed = router.query.value.get("key") ?? prefix;
   const ttl = router.query.value.get("ttl") ?? "";
   const key = typedPath(typed);
   const ttlMs = readTtl(ttl);
   const isNamed = key !== "" && key !== prefix;
   const target = isNamed && ttlMs !== "bad" ? { key, ttlMs } : undefined;
+
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {
     // Runs after the frame has focused the title, to move focus to the name field.
     const timer = setTimeout(() => field.current?.focus());
     return () => clearTimeout(timer);
   }, []);
+
   const rename = (name: string): void => {
     // Discards any conflict found under the previous name.
     editing.receive(undefined);
     router.setQuery({ key: name });
   };
+
   return (
     <>
       <PageTitle title={words.newKey} />

@@ -32,9 +32,11 @@ export function ReviewDialog({
       ?.querySelector<HTMLElement>(state === "valid" ? ".buttons .main" : ".buttons button")
       ?.focus();
   }, []);
+
   const save = async (): Promise<void> => {
     if (await onSave()) close();
   };
+
   return (
     <dialog ref={dialog} class="review" aria-labelledby="review-title" onClose={onClose}>
       <EnvironmentLabel />

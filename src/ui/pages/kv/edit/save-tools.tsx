@@ -28,6 +28,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
   const editState = editing.editState.value;
   const { save, isBusy, ...state } = useSave(props);
   const [review, setReview] = useState<{ readonly problem: SyntaxProblem | undefined }>();
+
   // The response was lost, but the write succeeded.
   const caption = state.hasFailed && editState === "saved" ? words.saveSucceeded : state.caption;
   const disabledReason = useReadOnlyReason(target?.key ?? "");
@@ -36,6 +37,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
     target !== undefined &&
     editing.mine.value !== undefined &&
     editState === "mine";
+
   const check = async (): Promise<void> => {
     const writing = editing.writing.peek();
     const problem = await findSyntaxProblem(writing.text, syntax);
@@ -45,6 +47,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
     if (problem === undefined && editing.now.peek() === undefined) save();
     else setReview({ problem });
   };
+
   return (
     <>
       <button
@@ -89,6 +92,7 @@ function Review({
   const words = useText(text);
   const [now, mine] = [editing.now.value, editing.mine.value];
   const hasConflict = editing.editState.value === "both";
+
   return (
     <ReviewDialog
       title={words.saveKey(target?.key ?? "")}
@@ -130,6 +134,7 @@ function useSave({ editing, target, onSaved }: SaveProps): Save {
   const { value: writing } = editing.writing;
   // Clears the save status on the next edit.
   useEffect(() => setState((known) => (known.isBusy ? known : quiet)), [writing]);
+
   const save = (): void => {
     if (target === undefined) return;
     setState({ ...quiet, caption: words.saving, isBusy: true });
@@ -145,5 +150,6 @@ function useSave({ editing, target, onSaved }: SaveProps): Save {
         setState({ ...quiet, caption: `${words.notSaved} ${problemText(error)}`, hasFailed: true }),
     );
   };
+
   return { save, ...state };
 }

@@ -48,10 +48,12 @@ export function FolderComparison({ prefix }: { readonly prefix: string }): JSX.E
   const { router } = useUi();
   const other = router.query.value.get("with") ?? "";
   const [typed, setTyped] = useState(other);
+
   const submit = (event: Event): void => {
     event.preventDefault();
     router.setQuery({ with: typed.endsWith("/") ? typed : `${typed}/` });
   };
+
   return (
     <>
       <form class="toolbar" onSubmit={submit}>
@@ -75,6 +77,7 @@ function Differences({ prefixes }: { readonly prefixes: readonly [string, string
   const words = useText(text);
   const [one, other] = [useLive(pairsBelow(prefixes[0])), useLive(pairsBelow(prefixes[1]))];
   const [limit, setLimit] = useState(pageRows);
+
   return (
     <Loaded live={one.value.value === undefined ? one : other}>
       {(pairs) => {
@@ -112,6 +115,7 @@ function Difference({
   const { router } = useUi();
   const key = (left ?? right)?.Key ?? "";
   const isInBoth = left !== undefined && right !== undefined;
+
   return (
     <li>
       <a class="mono" href={router.href({ page: "key", key })}>

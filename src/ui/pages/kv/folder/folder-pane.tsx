@@ -34,6 +34,7 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
   const disabledReason = useReadOnlyReason(prefix);
   const own = { paths: [prefix], actions, disabledReason };
   const route = { page: "folder", prefix } as const;
+
   return (
     <>
       <PageTitle title={prefix === "" ? words.keys : labelOf(prefix)}>
@@ -118,6 +119,7 @@ export function SelectionPane({ selection }: { readonly selection: Selection }):
   const words = useText(text);
   const actions = usePathActions();
   const paths = [...selection.paths.value];
+
   return (
     <>
       <PageTitle title={words.chosen(paths.length)} />

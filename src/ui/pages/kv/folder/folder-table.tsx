@@ -41,12 +41,14 @@ export function FolderTable({
   const editing = useInlineEdits(prefix);
   const [revision, setRevision] = useState(0);
   const [isReviewing, setReviewing] = useState(false);
+
   const live = useLive(valuesOn({ prefix, span, paths, valueBytesMax: inlineBytesMax }, revision));
   // Keeps the fields mounted while a new or deleted key reloads the page.
   const { value: values } = useLastKnown(prefix, live.value.value);
   const { problem } = live.freshness.value;
   const reasons = useReadOnlyReasons(paths);
   const review = (): void => setReviewing(editing.edits.peek().size > 0);
+
   return (
     <div class={problem === undefined ? "" : "is-old"}>
       {problem !== undefined && live.value.value === undefined ? <ProblemPanel problem={problem} /> : null}
@@ -126,6 +128,7 @@ function FolderFilter({
   const { router } = useUi();
   const filter = router.query.value.get("filter") ?? "";
   if (filter === "" && total < 2) return null;
+
   return (
     <div class="toolbar">
       <input
@@ -147,6 +150,7 @@ function Head(): JSX.Element {
   const { router } = useUi();
   const isDescending = router.query.value.get("sort") === "-key";
   const reverse = (): void => router.setQuery({ sort: isDescending ? undefined : "-key", page: undefined });
+
   return (
     <thead>
       <tr>
@@ -205,11 +209,13 @@ function SaveBar({
   const { notices } = useUi();
   const edits = editing.edits.value;
   if (edits.size === 0) return null;
+
   const discard = (): void => {
     editing.clear();
     const undo = (): void => edits.forEach((edit, key) => editing.set(key, edit));
     notices.notify(words.discarded, { label: words.undo, run: undo });
   };
+
   return (
     <div class="toolbar save-bar">
       <button type="button" class="main" data-keys="ctrl+s" title="Ctrl S" onClick={onReview}>

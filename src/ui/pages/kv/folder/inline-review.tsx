@@ -49,9 +49,11 @@ export function InlineReview({
   const problems = useSyntaxProblems(opened);
   const current = useLive(valuesOf(prefix, [...opened.keys()]));
   const [{ isBusy, error }, setState] = useState({ isBusy: false, error: "" });
+
   const pairs = current.value.value?.pairs;
   const { problem } = current.freshness.value;
   if (problems === undefined || (pairs === undefined && problem === undefined)) return null;
+
   const rows = [...editing.edits.value].map(([name, edit]) => ({ name, edit, now: pairs?.get(name) }));
   const save = async (): Promise<boolean> => {
     setState({ isBusy: true, error: "" });
@@ -72,9 +74,11 @@ export function InlineReview({
     }
     return false;
   };
+
   const isBlocked =
     isBusy || rows.length === 0 || rows.some(({ edit, now }) => conflictOf(edit, now) !== undefined);
   const isValid = rows.every(({ name }) => problems.get(name) === undefined);
+
   return (
     <ReviewDialog
       title={words.saveValues(rows.length)}
@@ -127,6 +131,7 @@ function Change({
   const form = now && inlineFormOf(now);
   const why =
     conflict === "changed" ? "savedMeanwhile" : conflict === "deleted" ? "deletedMeanwhile" : "needsEditor";
+
   return (
     <section>
       <h3 class="mono">{labelOf(name)}</h3>

@@ -75,12 +75,14 @@ export function KeyRow({
   const { path, disabledReason } = row;
   const words = useText(text);
   const { router, language } = useUi();
+
   const pair = values?.pairs.get(path);
   const { form, stored } = useMemo(() => {
     const inline = pair && inlineFormOf(pair);
     const readable = pair === undefined || inline === "large" ? undefined : formOf(pair.Value);
     return { form: inline, stored: readable?.kind === "text" ? readable.text : undefined };
   }, [pair]);
+
   const size = pair?.Value.length ?? values?.skipped.get(path);
   const skipped = size === undefined ? "notLoaded" : "large";
   const obstacle = typeof form === "string" ? form : values?.skipped.has(path) === true ? skipped : undefined;
@@ -88,6 +90,7 @@ export function KeyRow({
   const hasConflict = edit !== undefined && pair !== undefined && conflictOf(edit, pair) !== undefined;
   const name = isFolder(path) ? words.ownKey : labelOf(path);
   const isEditable = typeof form === "object" && disabledReason === undefined;
+
   return (
     <tr class={edit === undefined ? undefined : "is-edited"}>
       <th scope="row">
@@ -146,6 +149,7 @@ function ValueField({
 }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const lineCount = value.split("\n").length;
+
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.isComposing) return;
     if (event.key === "Escape") onRevert();
@@ -153,6 +157,7 @@ function ValueField({
     else return;
     event.preventDefault();
   };
+
   return (
     <div class={isOpen ? "value-field is-open" : "value-field"}>
       <textarea

@@ -142,6 +142,7 @@ function openSearch(
   const error = signal<unknown>(undefined);
   const over = new AbortController();
   let isLoading = false;
+
   const load = async (): Promise<void> => {
     const before = response.peek();
     if (isLoading || (before !== undefined && before.next === undefined)) return;
@@ -159,6 +160,7 @@ function openSearch(
     }
     isLoading = false;
   };
+
   const rows = computed((): readonly TreeRow[] => {
     const line = { depth: 0, isOpen: false, restCount: undefined };
     const keys = response.value?.keys ?? [];
@@ -167,6 +169,7 @@ function openSearch(
       ? found
       : [...found, { ...line, kind: "more", path: "", name: "" }];
   });
+
   return {
     search: { ...request, response, error, rows, toggle: () => undefined, more: () => void load() },
     stop: () => over.abort(),

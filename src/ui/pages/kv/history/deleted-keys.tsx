@@ -20,6 +20,7 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
   const [revision, setRevision] = useState(0);
   const after = router.query.value.get("after") ?? undefined;
   const disabledReason = useReadOnlyReason(prefix);
+
   return (
     <Loaded live={useLive(deletedBelow(prefix, { after, revision }))}>
       {({ found, recording, next }) => (
@@ -67,6 +68,7 @@ function DeletedTable({
   const { router } = useUi();
   const newestFirst = rows.toSorted((one, other) => other.Version - one.Version);
   const reasons = useReadOnlyReasons(newestFirst.map(({ Key }) => Key));
+
   return (
     <table class="kv-table deleted-table" aria-label={words.deletedKeys}>
       <thead>

@@ -35,6 +35,7 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
   const words = useText(text);
   const { value: query } = useUi().router.query;
   const [revision, setRevision] = useState(0);
+
   return (
     <Loaded live={useLive(versionsOf(name, revision))}>
       {({ found, recording }) => {
@@ -44,6 +45,7 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
         if (to === undefined || recording !== "on") {
           return <NoHistory recording={recording} empty={words.noVersions} />;
         }
+
         const compared = { to, from: requested("from") ?? found[found.indexOf(to) + 1] };
         return (
           <>
@@ -110,6 +112,7 @@ function VersionRow({
   const shown = { from: compared.from?.Version.toString(), to: String(compared.to.Version) };
   // The oldest retained write may be a creation or a change.
   const write = before === undefined ? words.first : before.Deleted ? words.created : words.set;
+
   return (
     <tr class={version === compared.to ? "is-chosen" : undefined}>
       {(["from", "to"] as const).map((side) => (
@@ -165,6 +168,7 @@ function Difference({ from, to }: Compared): JSX.Element {
   );
   const titleOf = ({ Version, Deleted }: KvVersion): string =>
     words.versionTitle(Version) + (Deleted ? ` · ${words.delete}` : "");
+
   return (
     <div class="version-difference">
       <Loaded live={values}>

@@ -79,11 +79,13 @@ export function PurgeButton({
   const words = useText(text);
   const { live, notices } = useUi();
   const [isOpen, setOpen] = useState(false);
+
   const purge = async (): Promise<void> => {
     await kvPurge(live.agent, target);
     notices.notify(words.purged);
     onPurged();
   };
+
   return (
     <>
       <button

@@ -29,6 +29,7 @@ export function RestoreButton({
 }): JSX.Element {
   const words = useText(text);
   const [isOpen, setOpen] = useState(false);
+
   return (
     <>
       <button
@@ -62,12 +63,14 @@ function RestoreDialog({
   const current = useLive(oneKey(key)).value.value;
   const earlier = useLive(versionValues(key, [version]));
   const pair = current?.pair;
+
   const restore = async (): Promise<void> => {
     if (!(await kvRevert(live.agent, { ...target, cas: pair?.ModifyIndex ?? 0 }))) {
       throw new Error(words.notRestored(key));
     }
     notices.notify(words.restored(key));
   };
+
   return (
     <ConfirmDialog
       title={words.restoreTitle(key)}

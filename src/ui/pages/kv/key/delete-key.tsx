@@ -18,11 +18,13 @@ export function DeleteKey({
   const words = useText(text);
   const { live, notices } = useUi();
   const [requested, setConfirming] = useState<KvPair>();
+
   const remove = async ({ Key: key, ModifyIndex }: KvPair): Promise<void> => {
     const isGone = await kvDelete(live.agent, { kind: "cas", key, modifyIndex: BigInt(ModifyIndex) });
     if (isGone) notices.notify(words.deleted(key));
     else notices.fail(words.changedBeforeDelete);
   };
+
   return (
     <>
       <button

@@ -41,6 +41,7 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
   const pair = live.value.value?.pair;
   const disabledReason = useReadOnlyReason(name);
   const actions = usePathActions();
+
   const write = (isWanted: boolean): void =>
     router.setQuery({ do: isWanted ? "write" : undefined, view: undefined });
   const tabHref = (view: string | undefined): string =>
@@ -48,6 +49,7 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
       { page: "key", key: name },
       { q: query.get("q") ?? "", values: query.get("values") ?? "", view },
     );
+
   return (
     <>
       <PageTitle title={labelOf(name)}>

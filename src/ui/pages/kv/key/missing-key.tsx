@@ -12,6 +12,7 @@ export function MissingKey({ name }: { readonly name: string }): JSX.Element {
   const words = useText(text);
   const { live, router } = useUi();
   const [folder, setFolder] = useState("");
+
   useEffect(() => {
     let isWanted = true;
     const find = async (): Promise<void> => {
@@ -24,6 +25,7 @@ export function MissingKey({ name }: { readonly name: string }): JSX.Element {
     });
     return () => void (isWanted = false);
   }, [live, name]);
+
   return (
     <div class="panel">
       <p>

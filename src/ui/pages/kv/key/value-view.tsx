@@ -43,11 +43,13 @@ export function ValueView({
   const { router, language } = useUi();
   const views = useMemo(() => viewsOf(value, name), [value, name]);
   const [isExpanded, setExpanded] = useState(false);
+
   const names = Object.keys(views) as View[];
   const requested = router.query.value.get("as") ?? "";
   const view = names.find((one) => one === requested) ?? names[0] ?? "text";
   const shown = useMemo(() => views[view]?.() ?? "", [views, view]);
   const isCut = !isExpanded && shown.length > shownMax;
+
   return (
     <div class="value">
       <div class="value-tools">

@@ -11,6 +11,7 @@ export function Crumbs({ path }: { readonly path: string }): JSX.Element {
   const { router } = useUi();
   const [isWriting, setWriting] = useState(false);
   if (isWriting) return <PathField path={path} onClose={() => setWriting(false)} />;
+
   return (
     <nav class="crumbs mono" aria-label={words.path}>
       <a href={router.href({ page: "folder", prefix: "" })}>{words.keys}</a>
@@ -37,6 +38,7 @@ function PathField({ path, onClose }: { readonly path: string; readonly onClose:
   const words = useText(text);
   const { router } = useUi();
   const [typed, setTyped] = useState(path);
+
   return (
     <form
       class="crumbs"

@@ -8,6 +8,7 @@ export function KeySearchField(): JSX.Element {
   const { router } = useUi();
   const typed = router.query.value.get("q") ?? "";
   const inValues = router.query.value.has("values");
+
   return (
     <div class="key-search">
       <input

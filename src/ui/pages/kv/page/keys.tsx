@@ -31,10 +31,12 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const selection = useMemo(createSelection, []);
   const path = pathOf(route);
   const isSearching = (router.query.value.get("q") ?? "").trim() !== "";
+
   useEffect(() => () => folders.close(), [folders]);
   useEffect(() => folders.reveal(path), [folders, path]);
   // Clears the selection on navigation, because its pane would hide the new route's.
   useEffect(() => selection.end, [selection, path, route.page]);
+
   return (
     <>
       <Crumbs path={path} />

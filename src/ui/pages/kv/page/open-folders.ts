@@ -26,12 +26,14 @@ export function openFolders(live: LiveData): OpenFolders {
     });
     return treeRows(new Map(known));
   });
+
   const open = (wanted: readonly string[]): void => {
     const missing = wanted.filter((prefix) => !folders.peek().has(prefix));
     if (missing.length === 0) return;
     const opened = missing.map((prefix) => [prefix, openPages(live, childrenOf(prefix))] as const);
     folders.value = new Map([...folders.peek(), ...opened]);
   };
+
   return {
     rows,
     top: { value: top.rows, freshness: top.freshness, close: () => top.close() },

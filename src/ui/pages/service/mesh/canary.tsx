@@ -101,6 +101,7 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
   const words = useText(text);
   const [draft, setDraft] = useState<Draft>();
   const [isConfirming, setConfirming] = useState(false);
+
   const base = draft?.base ?? stored;
   const { Name: service, Splits: splits, ModifyIndex } = useSplitter(base);
   const before = splits.map(({ Weight }) => Weight);
@@ -110,11 +111,13 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
       [Service === service ? "" : Service, ServiceSubset].filter((part) => part !== "").join(" / ") ||
       service,
   );
+
   const disabledReason = useDisabledReason(writePermission({ kind: "service-splitter", name: service }));
   const isChanged = weights.some((weight, at) => weight !== before[at]);
   const isOutdated = toSplitter(stored).ModifyIndex !== ModifyIndex;
   const change = (at: number, percent: number): void =>
     setDraft({ base, weights: withWeight(weights, at, percent) });
+
   return (
     <section class="panel split" aria-label={words.title(service)}>
       <h2>{words.title(service)}</h2>
@@ -178,6 +181,7 @@ function Slider({
   const shared = { min: 0, max: 100, value: weight, disabled: isDisabled };
   const take = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void =>
     onChange(currentTarget.valueAsNumber);
+
   return (
     <div class="split-row">
       <strong>{name}</strong>
@@ -209,12 +213,14 @@ function Confirmation({
   const words = useText(text);
   const { live, notices } = useUi();
   const { Name: service, Splits: splits, ModifyIndex } = useSplitter(base);
+
   const save = async (): Promise<void> => {
     const Splits = toRawSplits(base).Splits.map((split, at) => ({ ...split, Weight: weights[at] }));
     if (!(await writeEntry(live.agent, { ...base, Splits }, ModifyIndex))) throw new Error(words.outdated);
     notices.notify(words.saved(service));
     onSaved();
   };
+
   return (
     <ConfirmDialog title={words.confirmTitle(service)} act={words.act} onAct={save} onClose={onClose}>
       <ul class="targets">

@@ -23,16 +23,19 @@ export function IntentionToggle({
   const { live, notices, router } = useUi();
   const { source, destination } = ends;
   const [isPending, setPending] = useState(false);
+
   const act = Allowed ? "deny" : "allow";
   const write = async (): Promise<void> => {
     await writeIntention(live.agent, ends, { Action: act });
     notices.notify(words.written(renderEndpoints(ends)));
   };
+
   const href = router.href({ page: "intention", id: intentionId(ends) });
   const health = <ActionBadge outcome={HasPermissions ? "requests" : Allowed ? "allow" : "deny"} />;
   if (HasPermissions) {
     return <div class="neighbour-action">{HasExact ? <a href={href}>{health}</a> : health}</div>;
   }
+
   return (
     <div class="neighbour-action">
       <button

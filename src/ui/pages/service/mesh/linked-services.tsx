@@ -50,6 +50,7 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
   const { inside, outside } = useKindColumns();
   const summaries = useLive(services).value.value ?? [];
   const statusOf = useStatus();
+
   const stateOf = ({ Service }: LinkedService): HealthStatus => {
     const found = summaries.find(({ Name }) => Name === Service.Name);
     return found === undefined ? "unknown" : statusOf(found);
@@ -61,6 +62,7 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
     cell: (row) => <StatusBadge state={stateOf(row)} />,
     compare: (one, other) => compareStatuses(stateOf(one), stateOf(other)),
   };
+
   const service: Column<LinkedService> = {
     name: "service",
     title: words.service,
@@ -73,6 +75,7 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
     ),
     compare: (one, other) => compareNames(one.Service.Name, other.Service.Name),
   };
+
   return (
     <Loaded live={live}>
       {(rows) => (
@@ -108,6 +111,7 @@ function useKindColumns(): Readonly<Record<"inside" | "outside", readonly Column
         Hosts.length === 0 ? <span class="quiet">{words.anyHost}</span> : Hosts.join(", "),
     },
   ];
+
   const outside: readonly Column<LinkedService>[] = [
     {
       name: "security",
@@ -121,5 +125,6 @@ function useKindColumns(): Readonly<Record<"inside" | "outside", readonly Column
         ),
     },
   ];
+
   return { inside, outside };
 }

@@ -112,6 +112,7 @@ function StepBox({ step }: { readonly step: Step }): JSX.Element {
   const { router } = useUi();
   const { kind, ways, targets } = step;
   const name = kind === "resolver" ? (targets[0]?.Service ?? "") : step.service;
+
   return (
     <div class="chain-step">
       <div class={`chain-box chain-${kind}`}>
@@ -172,6 +173,7 @@ function ResolverTargets({ targets }: { readonly targets: readonly ChainTarget[]
   const words = useText(text);
   const [first, ...others] = targets;
   if (first === undefined) return <></>;
+
   const { Subset, External } = first;
   const details = [Subset.Filter, Subset.OnlyPassing ? words.onlyPassing : "", External ? words.outside : ""];
   return (

@@ -64,12 +64,14 @@ export function TargetHealth({
   const stored = useLive(configEntryOf({ kind: "service-resolver", ...splitRelativeName(service) }));
   const known = resolver ?? (stored.freshness.value.problem?.kind === "missing" ? {} : stored.value.value);
   const { DefaultSubset, Subsets, Redirect } = toResolver(known ?? {});
+
   const { value, freshness } = useLive(
     endpointCount(service, Subsets[subset || DefaultSubset]?.Filter ?? ""),
   );
   const count = value.value;
   if (known === undefined || count === undefined || Object.keys(Redirect).length > 0) return null;
   if (count === 0 && freshness.value.isFiltered) return null;
+
   return (
     <StatusBadge
       state={count === 0 ? "critical" : "passing"}

@@ -75,6 +75,7 @@ function Centre({
     rows.filter(({ version }) => version !== ""),
     "version",
   );
+
   const badge = (name: string, { worst: health, worstCount: count, total }: InstanceCounts): JSX.Element => (
     <div key={name}>
       <dt>{name}</dt>
@@ -83,6 +84,7 @@ function Centre({
       </dd>
     </div>
   );
+
   return (
     <section class="topology-self">
       <h2>{service}</h2>
@@ -121,12 +123,14 @@ function Side({
   const words = useText(text);
   const { language } = useUi();
   const worst = useStatus();
+
   const rows = all.toSorted(
     (one, other) => compareStatuses(worst(one), worst(other)) || compareNames(one.Name, other.Name),
   );
   const [known, others] = [false, true].map((isOther) =>
     rows.filter(({ Source }) => byDefault.has(Source) === isOther),
   ) as [Neighbour[], Neighbour[]];
+
   // Intentions are authorized against the destination service.
   const called = side === "callers" ? [service] : rows.map(({ Name }) => Name);
   const disabledReasons = useDisabledReasons(
@@ -134,6 +138,7 @@ function Side({
   );
   const disabledReasonOf = (row: Neighbour): string | undefined =>
     disabledReasons[side === "callers" ? 0 : rows.indexOf(row)];
+
   const list = (shown: readonly Neighbour[], more: readonly JSX.Element[] = []): JSX.Element => (
     <ul class="neighbours">
       {shown.map((row) => (
@@ -150,6 +155,7 @@ function Side({
       {more}
     </ul>
   );
+
   return (
     <section class={`topology-${side}`}>
       <h2>{words[side]}</h2>
@@ -197,6 +203,7 @@ function Card({
   const ends =
     side === "callers" ? { source: Name, destination: service } : { source: service, destination: Name };
   const reason = reasons[Source as keyof typeof reasons];
+
   return (
     <article class={`neighbour${Intention.Allowed || Intention.HasPermissions ? "" : " is-denied"}`}>
       <div class="neighbour-name">

@@ -78,6 +78,7 @@ export function TrafficCharts({ service }: { readonly service: string }): JSX.El
   const { range, spanMs } = useRange(ranges, "1h");
   const live = useLive(trafficHistoryOf({ service, datacenter }, spanMs));
   const { problem } = live.freshness.value;
+
   return (
     <>
       <div class="toolbar">

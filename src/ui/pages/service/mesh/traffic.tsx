@@ -67,11 +67,13 @@ export function Traffic({
   const { language, router } = useUi();
   const { datacenter } = router.address.value;
   const live = useLive(trafficOf({ service, datacenter, protocol }));
+
   const traffic = live.value.value;
   if (live.freshness.value.problem !== undefined) return <p class="quiet">{words.silent}</p>;
   if (traffic === undefined) return null;
   const figures = Object.entries(traffic) as [Figure, number][];
   if (figures.length === 0) return <p class="quiet">{words.none}</p>;
+
   return (
     <dl class="traffic">
       {figures.map(([name, value]) => (
