@@ -115,6 +115,7 @@ export class Agent {
     this.tokens.onUpdate(() => this.#tokensChanged());
     this.access = deps.access;
     this.#log = deps.log;
+
     const { cacheRate: rate, queryTimes } = settings;
     this.cache = new AgentCache({ rpc, clock, random, metrics, rate, queryTimes, retention, access });
     this.staleProxies = new StaleProxies({ clock, metrics });
@@ -127,6 +128,7 @@ export class Agent {
       metrics: deps.metrics,
       tools: deps.leafTools,
     });
+
     this.#nodeMeta = withBuiltinMeta(settings);
     this.state = new LocalState({
       clock,
@@ -135,6 +137,7 @@ export class Agent {
       discardOutput: settings.checks.discardOutput,
       changed: () => this.#sync.changed(),
     });
+
     this.#sync = new AntiEntropy({
       rpc,
       updates: deps.updates ?? rpc,
@@ -153,6 +156,7 @@ export class Agent {
       ignoresUnsynced: deps.ignoresUnsynced ?? (() => false),
       resume: (checks, held) => this.registrar.resume(checks, held),
     });
+
     this.registrar = new Registrar({
       clock,
       random,
@@ -170,6 +174,7 @@ export class Agent {
       outages: deps.outages,
       caughtUp: () => this.#sync.caughtUp(),
     });
+
     const alone = new SoloEventPool();
     this.events = this.#eventLog(deps, alone);
     this.#following = this.events.follow(deps.userEvents ?? alone);

@@ -413,6 +413,7 @@ export class AntiEntropy {
       .filter(
         ([checkId, check]) => !this.#sending.has(checkId) && checkToken(this.#deps, checkId, check) === token,
       );
+
     const checks = batchedChecks.flatMap(([, check]) => (check.value === undefined ? [] : [check.value]));
     const request = {
       ...this.#registration(token),
@@ -421,10 +422,12 @@ export class AntiEntropy {
         ? { Check: checks[0] ?? null }
         : { Checks: checks.length === 0 ? null : checks }),
     };
+
     for (const [checkId] of batchedChecks) this.#sending.add(checkId);
     const refusal = await catchDenied(() => this.#fallback.register(request)).finally(() => {
       for (const [checkId] of batchedChecks) this.#sending.delete(checkId);
     });
+
     if (row.value?.Namespace && refusal === undefined) {
       this.#deps.access?.expire?.(row.value.Namespace, token);
     }

@@ -36,6 +36,7 @@ export function programRunner(stopped?: Promise<unknown>): RunProgram {
 
 async function runToExit(argv: readonly string[], { print, cancel, killers }: Job): Promise<number> {
   const { tree, exited, output } = await startProcess({ argv, stdin: "ignore", output: "merged" });
+
   // A daemon outside the job's process group may hold the output open after the job was ended.
   const ended = new AbortController();
   let terminating: Promise<unknown> | undefined;
@@ -46,9 +47,11 @@ async function runToExit(argv: readonly string[], { print, cancel, killers }: Jo
     tree.kill();
     ended.abort();
   };
+
   killers.add(kill);
   cancel.addEventListener("abort", stop);
   if (cancel.aborted) stop();
+
   try {
     for await (const chunk of addAbortSignal(ended.signal, output)) await print(chunk as Uint8Array);
     const { code } = await exited;

@@ -125,6 +125,7 @@ export class AgentCache {
     let deadlineMs = clock.monotonicMs() + this.#waitMs(type, request);
     let epoch: number | undefined;
     let hasFetched = false;
+
     for (let isFirst = true; ; isFirst = false) {
       const known = this.#revisions?.of(request.Token);
       const revision = known instanceof Promise ? await known : known;
@@ -134,14 +135,17 @@ export class AgentCache {
       if (isFirst && type.isRefreshed) {
         deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + entry.waitMaxMs);
       }
+
       const isReplaced = entry.epoch > epoch && entry.value !== undefined;
       if (isReplaced || satisfiesRequest(type, entry, { request, isFirst })) {
         if (isFirst) this.#count(type, "hit");
         return { reply: entry.value as R, isHit: isFirst, ageMs: entry.ageMs };
       }
+
       if (isFirst) this.#count(type, request.MinQueryIndex === 0 ? "miss_new" : "miss_block");
       // An earlier error remains while the retry blocks, and says nothing about this request.
       else if (hasFetched && entry.error !== undefined) return staleOrThrow(entry, request);
+
       const leftMs = deadlineMs - clock.monotonicMs();
       if (entry.value !== undefined && (leftMs <= 0 || signal?.aborted === true)) {
         return { reply: entry.value, isHit: false, ageMs: 0 };
@@ -166,6 +170,7 @@ export class AgentCache {
     // The closures must not hold the reply, which would then outlive its eviction.
     const valueId = source?.value === reply ? source?.valueId : undefined;
     const lastContactMs = lastContactMsOf(reply);
+
     const confirmAt = (revision: Revision): Confirmation => {
       const entry = this.#use(key) as CacheEntry<Q, R> | undefined;
       entry?.recordRevision(revision);
@@ -178,6 +183,7 @@ export class AgentCache {
       const revision = this.#revisions?.of(request.Token);
       return revision instanceof Promise ? revision.then(confirmAt) : confirmAt(revision);
     };
+
     return { confirm, [Symbol.dispose]: () => undefined };
   }
 
@@ -194,6 +200,7 @@ export class AgentCache {
     const slot = this.#followed.get(key) ?? this.#entries.get(key) ?? this.#newSlot(type, request);
     this.#entries.delete(key);
     this.#followed.set(key, slot);
+
     const entry = slot.entry as unknown as CacheEntry<Q, R>;
     const following = entry.follow(changed);
     return {

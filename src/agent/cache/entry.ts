@@ -242,12 +242,14 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   async #fetch(): Promise<"done" | "superseded"> {
     const { rpc, clock, metrics } = this.#deps;
     const { method, name, isRefreshed } = this.#type;
+
     this.#limit.configure(this.#deps.rate());
     // The polls of a missing name replace one blocking query, which would cost nothing until the name appears.
     const isPoll = this.isMissing && this.#error === undefined;
     const waitMs = isPoll ? 0 : this.#limit.reserve(clock.monotonicMs());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
     if (this.#ended.signal.aborted) return "done";
+
     const { signal } = (this.#fetching = new AbortController());
     const timer =
       isRefreshed && this.#index > 0
@@ -258,6 +260,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       const isFollowUp = isRefreshed && this.#index > 0 && Boolean(method.namespace);
       const reply = await rpc.call(asFollowUp(method, isFollowUp), this.#buildRequest(), signal);
       signal.throwIfAborted();
+
       this.#store(this.#type.toCached(reply));
       this.#isWithheld = false;
       this.#error = undefined;
@@ -267,6 +270,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       metrics.count(`cache.${name}.fetch_success`);
     } catch (error) {
       if (signal.aborted) return this.#ended.signal.aborted ? "done" : "superseded";
+
       if (this.isVoidedBy(error)) this.#withhold();
       this.#error = error;
       this.#failedAtMs = clock.monotonicMs();
@@ -278,6 +282,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       timer?.[Symbol.dispose]();
       this.#fetching = undefined;
     }
+
     return "done";
   }
 

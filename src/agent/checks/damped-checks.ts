@@ -85,6 +85,7 @@ export class DampedChecks {
     const { clock, log, state } = this.#deps;
     const { result, held: before } = damped;
     if (hold !== before?.hold) this.#setHold(checkId, damped, hold);
+
     const { held } = damped;
     if (held === undefined) state.updateCheck(checkId, result.status, result.output);
     else {
@@ -92,6 +93,7 @@ export class DampedChecks {
       const notice = { ...held.hold, untilMs: untilMs + held.offsetMs, latestMs: latestMs + held.offsetMs };
       state.updateCheck(checkId, status, withHoldNotice(notice, result.output));
     }
+
     if ((before === undefined) === (hold === undefined)) return;
     // The end of a hold may change only the output, which would wait for `check_update_interval`.
     state.flushCheck(checkId);
@@ -99,6 +101,7 @@ export class DampedChecks {
     if (hold === undefined) {
       return log.info("Check is not held any more", { check: checkId, status: result.status });
     }
+
     const seconds = Math.ceil((hold.untilMs - clock.monotonicMs()) / 1000);
     const about = {
       check: checkId,

@@ -71,6 +71,7 @@ export class DrainWatch {
     const { clock, log, rpc, datacenter, node, token } = this.#deps;
     const query: Query = { abort: new AbortController(), listeners: new Set(), checks: new Map() };
     const { signal } = query.abort;
+
     void runBlockingQueries<number>({
       clock,
       signal,
@@ -85,18 +86,21 @@ export class DrainWatch {
           Token: token(),
         });
         const reply = await rpc.call(inNamespace(healthNodeChecks, namespace), request, signal);
+
         const drains = (reply.HealthChecks ?? []).filter(isDrainCheck);
         const mayDiffer = drains.length > 0 || query.checks.size > 0;
         query.checks = new Map(drains.map((check) => [localOwnerId(check), check]));
         if (mayDiffer) for (const listener of query.listeners) listener();
         return nextIndex(index, reply.Index);
       },
+
       failed: (error, retry) => {
         log.debug("failed to read the drains for alias checks", { error: messageOf(error) });
         return backoffMs(backoff, retry);
       },
       restMs: () => restMs,
     });
+
     return query;
   }
 }

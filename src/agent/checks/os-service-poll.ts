@@ -20,9 +20,11 @@ const downStates: ReadonlySet<string> = new Set(["inactive", "failed"]);
 export function osServicePoll(io: CheckIo, check: CheckType): Poll {
   const name = check.OSService;
   if (io.serviceState !== undefined) return serviceStatePoll(io.serviceState, name);
+
   const timeoutMs = check.Timeout > 0 ? check.Timeout / millisecondNs : timeoutDefaultMs;
   // `--` keeps the name from being parsed as an option. No shell is involved.
   const probe = { argv: ["systemctl", "is-active", "--", name], timeoutMs, outputBytesMax };
+
   return async (signal) => {
     let result;
     try {
@@ -31,10 +33,12 @@ export function osServicePoll(io: CheckIo, check: CheckType): Poll {
       const reason = messageOf(error);
       return { status: "warning", output: `failed to connect to the service manager: ${reason}` };
     }
+
     if (result.timedOut) {
       const late = `Timed out (${renderDuration(timeoutMs * millisecondNs)}) running check`;
       return { status: "critical", output: late, rest: result.gone };
     }
+
     if (result.exitCode === 0) return { status: "passing", output: `Service "${name}" is healthy` };
     const state = plainText(result.output).trim();
     if (result.exitCode === 3 && downStates.has(state)) {

@@ -218,6 +218,7 @@ export class RunnerTable {
         minimum_interval: renderDuration(intervalMinMs * millisecondNs),
       });
     }
+
     const { SuccessBeforePassing, FailuresBeforeWarning, FailuresBeforeCritical } = type;
     const thresholds = {
       successBeforePassing: SuccessBeforePassing,
@@ -226,6 +227,7 @@ export class RunnerTable {
     };
     const status = this.#deps.state.check(checkId)?.Status ?? "critical";
     const counter = new StatusCounter(thresholds, status);
+
     // A healthy status that stems from another definition must be confirmed soon.
     const isUrgent = !isRequested || (this.#running.has(checkId) && status !== "critical");
     const firstMaxMs = isUrgent ? Math.min(intervalMs, this.#nextSpreadMs()) : intervalMs;

@@ -18,6 +18,7 @@ export const discoverAliyun: Discover = async (setting, host) => {
   const secret = requiredSetting(setting, "access_key_secret");
   const tag = { "Tag.1.Key": requiredSetting(setting, "tag_key"), "Tag.1.Value": setting("tag_value") };
   const base = host.environment("ECS_ENDPOINT").replace(/\/+$/u, "") || `https://ecs.${region}.aliyuncs.com`;
+
   return allPages(async (page) => {
     const number = Number(page || "1");
     const query = await signedQuery(secret, {
@@ -35,6 +36,7 @@ export const discoverAliyun: Discover = async (setting, host) => {
       PageSize: String(pageSize),
       ...tag,
     });
+
     const response = await getJson(host, `${base}/?${query}`, {});
     const isLast = number * pageSize >= Number(at(response, "TotalCount") ?? 0);
     return {

@@ -26,11 +26,13 @@ export async function findTasks(
     };
     return requestJson(access.host, await signedCall(access, "ecs", { headers, body: JSON.stringify(body) }));
   };
+
   const list = (action: string, member: string, body: object): Promise<readonly string[]> =>
     allPages(async (page) => {
       const response = await call(action, { ...body, ...(page === "" ? {} : { nextToken: page }) });
       return { found: listAt(response, member).map(String), next: textAt(response, "nextToken") };
     });
+
   const addresses: string[] = [];
   for (const cluster of wanted === "" ? await list("ListClusters", "clusterArns", {}) : [wanted]) {
     const scope = { cluster, desiredStatus: "RUNNING", ...(family === "" ? {} : { family }) };
@@ -48,6 +50,7 @@ export async function findTasks(
       addresses.push(...found.flatMap(addressOf));
     }
   }
+
   return addresses;
 }
 

@@ -102,6 +102,7 @@ function readMachines(
   if (root?.localName !== "DescribeInstancesResponse") {
     throw new DiscoveryError("EC2 did not return a list of instances");
   }
+
   const machines = below(root, "reservationSet", "item", "instancesSet", "item");
   return {
     found: machines.flatMap((machine) => {

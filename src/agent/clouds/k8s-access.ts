@@ -139,6 +139,7 @@ async function fromProgram(
     ...listAt(exec, "args").map(String),
   ];
   const env = listAt(exec, "env").map((one) => [textAt(one, "name"), textAt(one, "value")] as const);
+
   const request = {
     apiVersion: textAt(exec, "apiVersion"),
     kind: "ExecCredential",
@@ -147,12 +148,14 @@ async function fromProgram(
       ...(at(exec, "provideClusterInfo") === true ? { cluster: await clusterInfo(cluster, host) } : {}),
     },
   };
+
   const printed = await host.run({
     argv,
     env: { ...Object.fromEntries(env), KUBERNETES_EXEC_INFO: JSON.stringify(request) },
   });
   const status = at(tryParseJson(printed), "status");
   if (status === undefined) throw new DiscoveryError(`${argv[0]} returned no credentials`);
+
   return {
     headers: bearer(textAt(status, "token")),
     certificate: textAt(status, "clientCertificateData"),

@@ -28,9 +28,11 @@ export const discoverLinode: Discover = async (setting, host) => {
     ...(tag === "" ? {} : { tags: tag }),
   });
   const base = host.environment("LINODE_URL").replace(/\/+$/u, "") || "https://api.linode.com/v4";
+
   return allPages(async (page) => {
     const url = `${base}/linode/instances?page=${page || "1"}&page_size=${pageSize}`;
     const response = await getJson(host, url, { ...headers, "X-Filter": filter });
+
     const found: string[] = [];
     for (const linode of listAt(response, "data")) {
       const addresses = await getJson(
@@ -40,6 +42,7 @@ export const discoverLinode: Discover = async (setting, host) => {
       );
       found.push(...nonEmpty(textAt(addresses, ...addressPath)));
     }
+
     const number = Number(page || "1");
     return { found, next: number < Number(at(response, "pages") ?? 1) ? String(number + 1) : "" };
   });

@@ -22,6 +22,7 @@ export const discoverOpenStack: Discover = async (setting, host) => {
   const settingOrEnv = (name: string, variable: string): string =>
     setting(name) || host.environment(variable);
   const tag = { key: requiredSetting(setting, "tag_key"), value: setting("tag_value") };
+
   const bundle = host.environment("OS_CACERT");
   const [certificate, key] = [host.environment("OS_CERT"), host.environment("OS_KEY")];
   const secured = withCallOptions(host, {
@@ -34,6 +35,7 @@ export const discoverOpenStack: Discover = async (setting, host) => {
         : { certificate: await host.readFile(certificate), key: await host.readFile(key || certificate) }),
     },
   });
+
   const { token, computeUrl, project } = await logIn(settingOrEnv, secured);
   return allPages(async (page) => {
     const query = new URLSearchParams({
@@ -43,6 +45,7 @@ export const discoverOpenStack: Discover = async (setting, host) => {
     if (page !== "") query.set("marker", page);
     const url = `${computeUrl}/servers/detail?${query.toString()}`;
     const response = await getJson(secured, url, { "X-Auth-Token": token });
+
     const servers = listAt(response, "servers");
     const found = servers
       .filter((server) => at(server, "metadata", tag.key) === tag.value)
@@ -73,6 +76,7 @@ async function logIn(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<Acces
   const { identity, secret } = identityOf(settingOrEnv);
   // Keystone refuses a scope for an application credential, which is bound to its project.
   const scope = "application_credential" in identity ? undefined : await scopeOf(settingOrEnv, host);
+
   const { json: response, headers } = await requestJsonReply(host, {
     method: "POST",
     url,
@@ -80,6 +84,7 @@ async function logIn(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<Acces
     body: JSON.stringify({ auth: { identity, scope } }),
     secrets: [secret],
   });
+
   const endpoints = listAt(response, "token", "catalog")
     .filter((service) => textAt(service, "type") === "compute")
     .flatMap((service) => listAt(service, "endpoints"))
@@ -91,6 +96,7 @@ async function logIn(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<Acces
     const regions = endpoints.map((endpoint) => textAt(endpoint, "region")).join(", ");
     throw new DiscoveryError(`there are no servers in region ${region}, only in: ${regions || "none"}`);
   }
+
   return {
     token: headers["x-subject-token"] ?? "",
     project: textAt(scope, "project", "id") || textAt(response, "token", "project", "id"),
@@ -111,6 +117,7 @@ function identityOf(settingOrEnv: SettingOrEnv): { readonly identity: object; re
   const [applicationId, applicationName, secret] = ["ID", "NAME", "SECRET"].map((part) =>
     variable(`OS_APPLICATION_CREDENTIAL_${part}`),
   ) as [string, string, string];
+
   if (password !== "") {
     return {
       identity: { methods: ["password"], password: { user: { ...user, password } } },
@@ -118,6 +125,7 @@ function identityOf(settingOrEnv: SettingOrEnv): { readonly identity: object; re
     };
   }
   if (token !== "") return { identity: { methods: ["token"], token: { id: token } }, secret: token };
+
   if (applicationId === "" && applicationName === "") {
     throw new DiscoveryError("password or token is missing");
   }

@@ -19,6 +19,7 @@ export const discoverScaleway: Discover = async (setting, host) => {
   const headers = { "X-Auth-Token": requiredSetting(setting, "token") };
   const zone = encodeURIComponent(ownValue(oldNames, region) ?? region);
   const base = host.environment("SCW_API_URL").replace(/\/+$/u, "") || "https://api.scaleway.com";
+
   /** Addresses from a private network must be looked up in IPAM. */
   const networkAddress = async (server: unknown): Promise<string> => {
     const [card] = listAt(server, "private_nics");
@@ -31,6 +32,7 @@ export const discoverScaleway: Discover = async (setting, host) => {
     const url = `${base}/ipam/v1/regions/${zone.replace(/-\d+$/u, "")}/ips?${query.toString()}`;
     return textAt(await getJson(host, url, headers), "ips", "0", "address").replace(/\/\d+$/u, "");
   };
+
   return allPages(async (page) => {
     const url = `${base}/instance/v1/zones/${zone}/servers?per_page=${pageSize}&page=${page || "1"}`;
     const servers = listAt(await getJson(host, url, headers), "servers");

@@ -21,6 +21,7 @@ export const discoverTencentCloud: Discover = async (setting, host) => {
   const type = setting("address_type");
   const addressField = ownValue(addressFields, type);
   if (addressField === undefined) throw new DiscoveryError(`invalid address_type ${type}`);
+
   const region = requiredSetting(setting, "region");
   const keys = {
     id: requiredSetting(setting, "access_key_id"),
@@ -30,6 +31,7 @@ export const discoverTencentCloud: Discover = async (setting, host) => {
     { Name: "instance-state", Values: ["RUNNING"] },
     { Name: `tag:${requiredSetting(setting, "tag_key")}`, Values: [setting("tag_value")] },
   ];
+
   return allPages(async (page) => {
     const first = Number(page || "0");
     const body = JSON.stringify({ Filters: filters, Offset: first, Limit: pageSize });
@@ -50,6 +52,7 @@ export const discoverTencentCloud: Discover = async (setting, host) => {
     });
     const problem = textAt(response, "Response", "Error", "Message");
     if (problem !== "") throw new DiscoveryError(`${apiHost} refused: ${problem}`);
+
     const machines = listAt(response, "Response", "InstanceSet");
     const next = first + pageSize;
     return {

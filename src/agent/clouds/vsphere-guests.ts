@@ -37,17 +37,20 @@ export async function guestAddresses(
       body: envelope(`<${action} xmlns="urn:vim25">${on}${rest}</${action}>`),
       secrets: [user.password],
     };
+
     const reply = await host.call(call);
     const body = below(parseXml(reply.body) ?? nothing(url), "Body")[0] ?? nothing(url);
     if (reply.status !== 200) throw responseError(call, reply, textBelow(body, "Fault", "faultstring"));
     cookie = /vmware_soap_session=[^;,]+/u.exec(reply.headers["set-cookie"] ?? "")?.[0] ?? cookie;
     return below(body, `${action}Response`)[0] ?? nothing(url);
   };
+
   const content = await send("RetrieveServiceContent", self("ServiceInstance", "ServiceInstance"));
   const sessions = self("SessionManager", textBelow(content, "returnval", "sessionManager"));
   const collector = self("PropertyCollector", textBelow(content, "returnval", "propertyCollector"));
   const login = `<userName>${escapeXml(user.name)}</userName><password>${escapeXml(user.password)}</password>`;
   await send("Login", sessions, login);
+
   try {
     const wanted = "<propSet><type>VirtualMachine</type><pathSet>guest.net</pathSet></propSet>";
     const objects = machines.map(
@@ -55,6 +58,7 @@ export async function guestAddresses(
     );
     const set = `<specSet>${wanted}${objects.join("")}</specSet>`;
     const found = await send("RetrieveProperties", collector, set);
+
     const cards = below(found, "returnval", "propSet", "val", "GuestNicInfo");
     return cards
       .flatMap((card) => below(card, "ipConfig", "ipAddress"))

@@ -55,6 +55,7 @@ async function openRest(
     body: "",
   };
   const headers = { "vmware-api-session-id": textAt(await requestJson(host, session), "value") };
+
   return {
     call: async (path, posted) => {
       const [method, body] = posted === undefined ? ["GET", ""] : ["POST", JSON.stringify(posted)];

@@ -32,6 +32,7 @@ export function followCatalog(
 ): void {
   const { rpc, clock, log } = deps;
   const { nodeMeta: NodeMetaFilters, kvPath } = deps.config;
+
   const follow = <Q, R extends { readonly Index: number }>(
     method: RpcMethod<Q, R>,
     request: Q,
@@ -56,11 +57,13 @@ export function followCatalog(
     });
     return followed;
   };
+
   const keys = follow(kvsList, KeyRequest.make({ Key: utf8ByteString(kvPath) }));
   const nodes = follow(catalogNodes, DCSpecificRequest.make({ NodeMetaFilters }));
   const marked = follow(healthChecksInState, ChecksInStateRequest.make({ State: "any", NodeMetaFilters }));
   const Filter = `CheckID contains "${leaseCheckPrefix}"`;
   const leased = follow(healthChecksInState, ChecksInStateRequest.make({ State: "any", Filter }));
+
   function publish(): void {
     if (!keys.reply || !nodes.reply || !marked.reply || !leased.reply) return;
     // Of two copies of a check, the later one counts.

@@ -75,6 +75,7 @@ class Monitor {
       );
     }
     this.#hasEsm = monitors.hasEsm;
+
     const isMember = this.#membership.ownEntry(view.entries) !== undefined;
     const assigned = isMember
       ? completeWork(assignChecks(view, monitors, this.#namespace)).filter(
@@ -82,6 +83,7 @@ class Monitor {
         )
       : [];
     this.#assignedCount = assigned.length;
+
     const tasks = new Map<string, CheckTask>();
     for (const { check, node, probe } of assigned.slice(0, tasksMax)) {
       if (typeof probe === "string") continue;
@@ -93,6 +95,7 @@ class Monitor {
       task.observe(check, node);
       tasks.set(key, task);
     }
+
     this.#replaceTasks(tasks);
   }
 

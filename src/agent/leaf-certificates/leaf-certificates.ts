@@ -171,9 +171,11 @@ export class LeafCertificates {
     let { roots } = o;
     const before = entry.leaf;
     const isOld = (): boolean => entry.leaf === before && (before?.ModifyIndex ?? 0) <= request.minIndex;
+
     while (isOld() && signal?.aborted !== true) {
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) return;
+
       const untilDueMs = entry.dueMs - clock.wallMs();
       // Capped, because other callers may renew it and the wall clock may jump.
       const waitMs = Math.max(1, Math.min(leftMs, untilDueMs, 60_000));
@@ -217,12 +219,14 @@ export class LeafCertificates {
       signing: undefined,
       waiting: new Set(),
     };
+
     this.#entries.delete(key);
     this.#entries.set(key, { entry, requestedAtMs });
     for (const [old, { requestedAtMs: lastMs }] of this.#entries) {
       if (this.#entries.size <= entriesMax && lastMs > requestedAtMs - idleMs) break;
       this.#entries.delete(old);
     }
+
     this.#deps.metrics.gauge("leaf-certs.entries_count", this.#entries.size);
     return entry;
   }

@@ -22,11 +22,13 @@ export function reportLeaves(
   nowMs: number,
 ): void {
   if (leaves.length === 0) return;
+
   const groups = new Map<string, LeafStatus[]>();
   for (const leaf of leaves) {
     const key = `${leaf.kind}/${leaf.service}`;
     if (groups.get(key)?.push(leaf) === undefined) groups.set(key, [leaf]);
   }
+
   for (const same of groups.values()) {
     const { kind, service, endsMs } = same.reduce((a, b) => (b.endsMs < a.endsMs ? b : a));
     const named = {
@@ -37,6 +39,7 @@ export function reportLeaves(
       kind,
     };
     const labels: readonly MetricLabel[] = Object.entries(named).map(([name, value]) => ({ name, value }));
+
     metrics.gauge("leaf-certs.cert_expiry", Math.trunc((endsMs - nowMs) / 1_000), labels);
     for (const reason of failureReasons) {
       const isFailing = same.some(({ failure }) => failure === reason);
@@ -44,6 +47,7 @@ export function reportLeaves(
       metrics.gauge("leaf-certs.cert_renewal_failure", isFailing ? 1 : 0, withReason);
     }
   }
+
   const refusals = leaves.reduce((most, leaf) => Math.max(most, leaf.refusals), 0);
   metrics.gauge("leaf-certs.consecutive_rate_limit_errors", refusals);
 }

@@ -25,6 +25,7 @@ export function exposedChecksSource(
         last = next;
         changed();
       });
+
       return {
         get reply() {
           return last;

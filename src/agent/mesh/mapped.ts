@@ -12,6 +12,7 @@ export function mapped<A, B>(
       const held = hold(changed);
       let source: A | undefined;
       let taken: B | undefined;
+
       return {
         // Memoized, so that changes can be detected by identity.
         get reply() {

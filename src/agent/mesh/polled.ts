@@ -19,6 +19,7 @@ export function polled<R>(
   const { signal } = ending;
   let reply: R | undefined;
   let error: unknown;
+
   void runBlockingQueries({
     clock,
     signal,
@@ -35,6 +36,7 @@ export function polled<R>(
       return backoffMs(backoff, retry);
     },
   });
+
   return {
     get reply() {
       return reply;

@@ -116,6 +116,7 @@ export class AgentProxyStates implements ProxyStates {
     using streamSlot = this.#isLocal(query) ? undefined : this.#deps.streamLimiter?.take();
     const ending = streamSlot === undefined ? signal : AbortSignal.any([signal, streamSlot.lost]);
     const { proxy, leave } = this.#join(query);
+
     try {
       for (let last: ProxyState | undefined; ;) {
         const state = await this.#next(proxy, last, ending);
@@ -125,6 +126,7 @@ export class AgentProxyStates implements ProxyStates {
           query,
           state.kind === "connect-proxy" ? state.proxy.DestinationServiceName : state.service.Service,
         );
+
         if (state === last) continue;
         last = state;
         this.#served.add(query);
@@ -159,6 +161,7 @@ export class AgentProxyStates implements ProxyStates {
         signal.removeEventListener("abort", read);
         settle();
       };
+
       let isLate = false;
       const read = (): void => {
         const { state, refusal } = proxy;
@@ -167,6 +170,7 @@ export class AgentProxyStates implements ProxyStates {
           done(() => resolve(state as ProxyState));
         }
       };
+
       const watching = proxy.watch(read);
       const timer = this.#deps.clock.after(reauthorizeMs, () => {
         isLate = true;
@@ -271,6 +275,7 @@ export class AgentProxyStates implements ProxyStates {
         return { state: undefined, refusal: undefined, problem };
       }
       if (state === undefined) return { state, refusal, problem };
+
       if (!mayLoseRoutes) memory.completeToken = registration.token;
       const lacksPart = lacks.has("unknown part") || lacks.has("refused part");
       const gap = mayLoseRoutes ? "routes" : lacksPart ? "upstreams" : "endpoints";
@@ -301,9 +306,11 @@ export class AgentProxyStates implements ProxyStates {
     if (namespaceOf(registration.service) !== (query.namespace ?? "")) {
       throw new UnknownProxyError(`no proxy with the id ${JSON.stringify(query.id)} is registered`);
     }
+
     const { token } = registration;
     let sources = this.#sources.get(token);
     if (sources === undefined) this.#sources.set(token, (sources = new Sources(this.#deps, token)));
+
     // The local state has the defaults that the registration's token has read, which may be none.
     const unmerged = isLocal ? this.#deps.unmergedProxy(localKey(query)) : registration.service;
     const defaults = unmerged && read(sources.defaults(queryFor(unmerged)));
@@ -312,6 +319,7 @@ export class AgentProxyStates implements ProxyStates {
       unmerged && defaults
         ? this.#withDefaults(registration.service, unmerged, defaults)
         : registration.service;
+
     return stateOf({
       read,
       readPart,

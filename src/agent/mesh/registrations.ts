@@ -55,6 +55,7 @@ export function catalogRegistration(
       const request = NodeSpecificRequest.make({ Datacenter: datacenter, Node: node, Token: token });
       let fetched = (): void => undefined;
       const services = cache.follow(cacheTypeIn(nodeServicesCache, namespace), request, () => fetched());
+
       const find = (): Registration | undefined => {
         const service = services.reply?.NodeServices?.Services?.[id];
         return service === undefined ? undefined : { service, token };
@@ -81,6 +82,7 @@ function watchRegistration(
   let last = o.find();
   let error: UnknownProxyError | undefined;
   let timer: Disposable | undefined;
+
   const expect = (): void => {
     timer ??= clock.after(missingMaxMs, () => {
       last = undefined;
@@ -88,9 +90,11 @@ function watchRegistration(
       o.changed();
     });
   };
+
   const read = (): void => {
     const found = o.find();
     if (found === undefined) return expect();
+
     timer?.[Symbol.dispose]();
     timer = undefined;
     error = undefined;
@@ -98,6 +102,7 @@ function watchRegistration(
     last = found;
     if (!isSame) o.changed();
   };
+
   const watching = o.watch(read);
   if (last === undefined) expect();
   return {

@@ -17,6 +17,7 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
   const leaf = deps.readLeaf(sources.leaf(service), service);
   const intentions = read(sources.intentions(service));
   const inboundPeers = read(sources.peers.callersOf(service));
+
   // Skips entries that only carry upstream defaults.
   const written = deps.derived
     .registered(deps.service)
@@ -27,10 +28,12 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
     .map((upstream) => upstreamState(deps, upstream));
   const implied = isTransparent ? impliedUpstreams(deps) : [];
   const destinations = isTransparent ? destinationStates(deps) : [];
+
   const checks =
     agent === undefined || !Expose.Checks
       ? undefined
       : read(exposedChecksSource(agent, qualifiedId(namespaceOf(deps.service), id)));
+
   if (common === undefined || leaf === undefined || intentions === undefined) return undefined;
   return {
     ...common,

@@ -203,6 +203,7 @@ export class Sources {
       Source: { Datacenter: this.#deps.datacenter, Segment: "", Node: nodeName, Ip: "" },
       MaxAge: pollNs,
     });
+
     const next = async (
       last: readonly CheckServiceNode[] | undefined,
       signal: AbortSignal,
@@ -218,6 +219,7 @@ export class Sources {
       }
       return withKeptAsPassing(reply);
     };
+
     return {
       key: keyOf(preparedQueryCache, request),
       datacenter,

@@ -21,6 +21,7 @@ export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
       .filter(isHere)
       .map((one) => [upstreamId(one), one]),
   );
+
   const intended = read(sources.intendedUpstreams(identityOf(service), "services")) ?? [];
   // Includes all imported services, because the peer enforces their intentions.
   const beyond = read(sources.peers.upstreams()) ?? [];
@@ -32,6 +33,7 @@ export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
     const found = upstreamState(deps, upstream);
     return found === undefined ? [] : [{ ...found, isImplied: true }];
   });
+
   return upstreams.map((upstream) => ({
     ...upstream,
     directAddresses: directAddresses(upstream, datacenter),

@@ -43,6 +43,7 @@ export function chainEndpoints(
   const instances = new Map<string, Endpoints>();
   const gateways = new Map<string, Endpoints>();
   const bundles = new Map<string, PeeringTrustBundle>();
+
   for (const target of Object.values(chain.Targets ?? {})) {
     if (target === null) continue;
     const { Peer: peer } = target;
@@ -54,6 +55,7 @@ export function chainEndpoints(
       gateways.set(beyond, readEndpoints(sources.meshGateways(beyond)));
     }
   }
+
   const { Datacenter } = chain;
   const own = qualify(chain.Namespace, chain.ServiceName);
   const targetId = idOf(targetKeyOf(own, Datacenter));
@@ -66,6 +68,7 @@ export function chainEndpoints(
     const found = readPart(sources.instances({ service: own, datacenter: here, filter: "" }));
     if (!instances.has(targetId)) instances.set(targetId, found);
   }
+
   return { instances, gateways, bundles };
 }
 

@@ -90,10 +90,12 @@ export class WatchedProxy implements Disposable {
     const { result, inputs } = this.#dependencies.run((read) => this.#deps.evaluate(read));
     const { state, refusal } = result;
     const unknown = [...inputs.keys()].filter((key) => inputs.get(key)?.status === "unknown");
+
     // The wait starts again once there is a state, whose last inputs were only just requested.
     const isFirstState = state !== undefined && this.#isBlocked;
     this.#isBlocked = state === undefined;
     if (isFirstState) this.#endWait();
+
     // An input that the last state already lacked delays no other.
     const isNew = (key: string): boolean =>
       !this.#madeOf.has(key) || this.#madeOf.get(key)?.value !== undefined;
@@ -101,11 +103,13 @@ export class WatchedProxy implements Disposable {
       this.#pendingTimer ??= clock.after(pendingTimeoutMs, () => this.#evaluate({ mayWait: false }));
       return;
     }
+
     this.#endWait();
     const problem = result.problem ?? (unknown.length > 0 ? "the servers have not responded" : undefined);
     this.#recheckTimer?.[Symbol.dispose]();
     if (problem !== undefined) this.#recheckTimer = clock.after(recheckMs, () => this.#changed());
     if (refusal === undefined) this.#deps.report(problem);
+
     if (refusal === undefined && (state === undefined || this.#isSame(state, inputs))) return;
     this.#madeOf = state === undefined ? new Map() : inputs;
     this.#state = state;

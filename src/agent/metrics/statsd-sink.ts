@@ -155,6 +155,7 @@ export class StatsdSink implements MetricSink, Disposable {
     const { net, clock } = this.#deps;
     const any = first.host.includes(":") ? "::" : "0.0.0.0";
     const socket = await net.bindUdp({ host: any, port: 0 }, () => undefined);
+
     let target = first;
     let timer: Disposable | undefined;
     const isFamily = ({ host }: NetAddress): boolean => host.includes(":") === first.host.includes(":");
@@ -171,6 +172,7 @@ export class StatsdSink implements MetricSink, Disposable {
       });
     };
     if (first.host !== named.host) scheduleResolve();
+
     return {
       send: (bytes) => socket.send(target, bytes),
       close: () => {

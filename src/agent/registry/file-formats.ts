@@ -96,6 +96,7 @@ export async function readPersisted(files: AgentFiles, log: Log): Promise<Persis
     }
     return loaded;
   };
+
   const [services, checks, states] = await Promise.all([
     read(
       "services",

@@ -201,6 +201,7 @@ export class LocalState {
     const id = localCheckId(check);
     const before = this.#checks.get(id);
     before?.deferred?.[Symbol.dispose]();
+
     const shown = this.discardOutput ? { ...check, Output: "" } : check;
     const sinceMs = before?.deleted === false ? before.criticalSinceMs : undefined;
     const criticalSinceMs =
@@ -216,6 +217,7 @@ export class LocalState {
       hasResult: before?.hasResult === true && this.check(id)?.Status === check.Status,
       hasMoved: before !== undefined && (before.hasMoved || before.value?.ServiceID !== check.ServiceID),
     };
+
     this.setCheckRow(id, row);
     this.#checkIds.add(id);
     this.#notify(localOwnerId(check));
@@ -260,8 +262,10 @@ export class LocalState {
       // A denied check is reported even if this result only confirms its initial status.
       if (row.syncError !== undefined) this.#deps.changed();
     }
+
     const shown = this.discardOutput ? "" : output;
     if (row.value.Status === status && row.value.Output === shown) return;
+
     const criticalSinceMs =
       status === "critical" ? (row.criticalSinceMs ?? this.#deps.clock.monotonicMs()) : undefined;
     const value = { ...row.value, Status: status, Output: shown };
@@ -270,6 +274,7 @@ export class LocalState {
       this.setCheckRow(id, { ...row, value, deferred: row.deferred ?? this.#defer(id) });
       return;
     }
+
     row.deferred?.[Symbol.dispose]();
     this.setCheckRow(id, {
       ...row,

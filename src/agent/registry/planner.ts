@@ -78,6 +78,7 @@ export class Planner {
     const source = this.#source;
     // The catalog tells empty from absent, and the service's file does not. A restart would otherwise change the row.
     const service = withoutOmittedEmpties(NodeService, this.#completed(wanted.service));
+
     // The catalog would reject it on every sync.
     const address = isAnyAddress(service.Address) ? "Invalid service address" : undefined;
     const problem =
@@ -89,6 +90,7 @@ export class Planner {
     // A persisted proxy with this mistake still loads.
     const conflict = source === "disk" ? undefined : upstreamPortConflict(service);
     if (conflict !== undefined) throw new InvalidDefinitionError(conflict);
+
     // The default checks of a persisted sidecar have files of their own.
     const types = source === "disk" ? wanted.checks : checksOrDefaults(service, wanted.checks);
     const ids = checkIdsOf(service.ID, types);
@@ -101,6 +103,7 @@ export class Planner {
         source,
       };
     });
+
     this.#planned.set(localServiceId(service), service);
     return { service, token, source, checks };
   }

@@ -183,6 +183,7 @@ export class Registrar {
     const given = parseServiceRequest(definition, options.token);
     const admission = new Admission(this.#deps.state);
     const prefetches: Prefetch[] = [];
+
     // A sidecar may have a token of its own.
     const input = Promise.all(
       given.map(async (one) => ({ ...one, authorizer: await this.#authorizerFor(one.token) })),
@@ -190,6 +191,7 @@ export class Registrar {
       const namespace = options.namespace ?? resolved[0]?.authorizer.tokenNamespace ?? "";
       const callers = resolved.map((one) => ({ ...one, service: withNamespace(one.service, namespace) }));
       if (namespace !== "") await options.requireQuota?.(growthOf(this.#deps.state, namespace, callers));
+
       for (const { service, token, authorizer } of callers) {
         const isAllowed = authorizer.in(service.Namespace ?? "").may("service:write", service.Service);
         const prefetch = isAllowed ? this.#defaults.prefetch(service, token) : undefined;
@@ -198,6 +200,7 @@ export class Registrar {
       for (const { ready } of prefetches) await ready;
       return { callers, namespace };
     });
+
     try {
       await this.#change(keysOfServices(given), input, ({ callers }) => {
         for (const { service, authorizer } of callers) authorizeLocalService(this.#deps, authorizer, service);
@@ -209,6 +212,7 @@ export class Registrar {
             demandCheckRegistration(this.#deps, authorizer, check);
           }
         }
+
         for (const plan of plans) admission.addService(plan);
         this.#putServices(plans, options.replaceExistingChecks);
       });
@@ -238,6 +242,7 @@ export class Registrar {
   async registerCheck(request: CheckRequest & Tenancy): Promise<void> {
     const given = parseCheckRequest(request);
     const { CheckID, ServiceID } = given.check;
+
     const admit = (tenant: Tenant): Tenant | Promise<Tenant> => {
       const { namespace } = tenant;
       if (namespace === "" || request.requireQuota === undefined) return tenant;
@@ -248,6 +253,7 @@ export class Registrar {
       this.#tenantOf(request.token, ServiceID === "" ? "" : request.namespace),
       admit,
     );
+
     const admission = new Admission(this.#deps.state);
     await this.#change(keysOfCheck(CheckID, ServiceID), input, ({ authorizer, namespace }) => {
       const wanted = { ...given, check: withNamespace(given.check, namespace) };
@@ -261,6 +267,7 @@ export class Registrar {
           ServiceName: service?.Service ?? "",
         });
       }
+
       const plan = new Planner(this.#deps, "api").check(wanted);
       admission.addCheck(plan);
       this.#writer.putCheck(plan);

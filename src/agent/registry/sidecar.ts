@@ -82,6 +82,7 @@ export function sidecarPort(
   if (range === undefined || range.min < 1) {
     throw new RpcError("no port provided for sidecar_service and auto-assignment disabled in config");
   }
+
   const upstreamPorts = (sidecar.Proxy.Upstreams ?? []).map((upstream) => upstream.LocalBindPort);
   const used = new Set(upstreamPorts);
   for (const service of services) {
@@ -95,6 +96,7 @@ export function sidecarPort(
     }
     if (inRange) used.add(service.Port);
   }
+
   for (let port = range.min; port <= range.max; port += 1) if (!used.has(port)) return port;
   throw new RpcError(
     `no port provided for sidecar_service and none left in the configured range [${range.min}, ${range.max}]`,

@@ -120,6 +120,7 @@ export class Writer {
     // A reload may move a configured check. `Configuration` finds duplicates within the files.
     const isMoved = source === "config" && state.checks.get(id)?.fromConfig === true;
     if (!isMoved) this.warnIfTakenOver(last, given);
+
     const { Status, Output } = last !== undefined && keepsResult(last, given) ? last : given;
     const check = { ...given, Node: settings.nodeName, Status, Output };
     state.putCheck(check, { token, fromConfig: source === "config", isDamaged });
@@ -128,11 +129,13 @@ export class Writer {
       // Without a runner, this status is the check's only result.
       state.updateCheck(id, Status, Output);
     } else this.#startRunner({ checkId: id, type, token, isRequested: source === "api" });
+
     const isReplaced = last !== undefined && (last.Type !== given.Type || last.ServiceID !== given.ServiceID);
     if (isReplaced) this.ttlFiles.remove(id);
     // A registration starts the TTL as an update does. Damping may hold back the status of the last update.
     if (source === "api" && Status !== "critical") this.#saveTtl(id, this.ttlFiles.last(id) ?? check);
     if (last === undefined || isReplaced) this.#awaitTtlFile(id);
+
     this.identify(id, owner);
     if (source === "config") this.removeCheckFile(id, owner);
     if (source !== "api") return;

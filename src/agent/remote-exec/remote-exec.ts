@@ -52,6 +52,7 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
   log.debug("received remote exec event", { id: event.ID });
   const order = parseJobLocation(event.Payload);
   if (order === undefined) return log.error("failed to decode remote exec event");
+
   const folder = posix.join(order.prefix, order.session);
   const cancel = new AbortController();
   /** Returns false if the write failed, as it does once the session has ended. */
@@ -66,9 +67,11 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
       return false;
     }
   };
+
   try {
     const job = await findJob(deps, posix.join(folder, "job"));
     if (job === undefined || !(await write("ack", new Uint8Array(0)))) return;
+
     log.info("remote exec script", { script: shown(job.program) });
     const upload = new OutputUpload({ clock, heartbeatMs: job.heartbeatMs, write });
     let code = notStartedCode;
@@ -77,6 +80,7 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
     } catch (error) {
       log.error("failed to start remote exec", { error: messageOf(error) });
     }
+
     const isComplete = await upload.end();
     await write("exit", utf8.encode(String(isComplete ? code : notStartedCode)));
   } catch (error) {

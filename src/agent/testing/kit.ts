@@ -32,6 +32,7 @@ export class FakeCatalog implements Rpc {
   call<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
     this.calls.push({ name: method.name, request });
     if (this.failure !== undefined) return Promise.reject(this.failure);
+
     const given = request as unknown;
     const meta = { Index: 1, KnownLeader: true, LastContact: 0, ConsistencyLevel: "" };
     const reply = (value: unknown): Promise<R> => Promise.resolve(value as R);

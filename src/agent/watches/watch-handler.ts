@@ -63,6 +63,7 @@ async function runCommand(
     log.error("Failed to run watch handler", { watch_handler: shown, error: error.message });
     return;
   }
+
   if (result.exitCode !== 0) {
     const error = result.exitCode === undefined ? "terminated by a signal" : `exit status ${result.exitCode}`;
     log.error("Failed to run watch handler", { watch_handler: shown, error });
@@ -74,6 +75,7 @@ async function post({ io, log }: HandlerDeps, config: HttpHandlerConfig, view: W
   const { url, method, timeoutMs, headers, tlsSkipVerify } = config;
   const watch = redactPassword(url);
   const never = new AbortController().signal;
+
   try {
     const { status, statusText, output } = await io.http(
       {
@@ -95,6 +97,7 @@ async function post({ io, log }: HandlerDeps, config: HttpHandlerConfig, view: W
       },
       never,
     );
+
     const text = outputText(output);
     if (status >= 200 && status <= 299) {
       log.trace("http watch handler output", { watch, output: text });

@@ -27,6 +27,7 @@ export async function* blockingQueries<Result>(
   const { clock, signal } = loop;
   let last: Result | undefined;
   let retry = 0;
+
   while (!signal.aborted) {
     let outcome: QueryOutcome<Result>;
     try {
@@ -41,6 +42,7 @@ export async function* blockingQueries<Result>(
       retry += 1;
     }
     yield outcome;
+
     const delayMs = outcome.kind === "failure" ? outcome.retryMs : loop.restMs?.(outcome.result);
     if (delayMs === undefined) continue;
     if (loop.wait === undefined) await pause(clock, delayMs, signal);

@@ -21,10 +21,12 @@ export function failover<Value>(
       waiting.length = 0;
       timer?.[Symbol.dispose]();
     };
+
     const startNext = (): void => {
       timer?.[Symbol.dispose]();
       const attempt = waiting.shift();
       if (attempt === undefined) return runningCount === 0 ? resolve(undefined) : undefined;
+
       runningCount += 1;
       if (attempt.headStartMs !== undefined && waiting.length > 0) {
         timer = clock.after(attempt.headStartMs, startNext);
@@ -42,6 +44,7 @@ export function failover<Value>(
         },
       );
     };
+
     startNext();
   });
 }

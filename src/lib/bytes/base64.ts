@@ -68,6 +68,7 @@ function fromAnyBase64(text: string): Uint8Array {
 function badBase64At(text: string): number {
   const bytes = new TextEncoder().encode(text);
   const isBreak = (byte: number | undefined): boolean => byte === 10 || byte === 13;
+
   /** Digits seen in the current group of four. */
   let count = 0;
   for (let at = 0; at < bytes.length; at += 1) {
@@ -77,6 +78,7 @@ function badBase64At(text: string): number {
       count = (count + 1) % 4;
       continue;
     }
+
     if (byte !== 61 || count < 2) return at;
     let next = at + 1;
     while (isBreak(bytes[next])) next += 1;
@@ -88,6 +90,7 @@ function badBase64At(text: string): number {
     while (isBreak(bytes[next])) next += 1;
     return next;
   }
+
   return bytes.length - count;
 }
 

@@ -37,6 +37,7 @@ export function* diffLists<T>(
     });
     at += removedCount;
   };
+
   let positions: ReadonlyMap<string, number> | undefined;
   for (let next = 0, steps = 1; next < after.length; steps += 1) {
     if (steps % stepsPerYield === 0) yield;
@@ -47,6 +48,7 @@ export function* diffLists<T>(
       at = end;
       continue;
     }
+
     const key = keyOf(row);
     const isInPlace = at < before.length && keyOf(before[at] as T) === key;
     const found = isInPlace ? at : ((positions ??= yield* positionsOf(before, at, keyOf)).get(key) ?? -1);
@@ -57,6 +59,7 @@ export function* diffLists<T>(
       next += 1;
     }
   }
+
   if (at < before.length) edit(before.length - at, 0);
   return { splices, added };
 }

@@ -28,6 +28,7 @@ export function parseGoDuration(text: string): bigint {
   let rest = signed ? text.slice(1) : text;
   if (rest === "0") return 0n;
   if (rest === "") throw invalid();
+
   let totalNs = 0n;
   while (rest !== "") {
     const [matched, int = "", dot = "", fraction = "", unit = ""] = termPattern.exec(rest) ?? [""];
@@ -41,6 +42,7 @@ export function parseGoDuration(text: string): bigint {
       const quoted = JSON.stringify(unit);
       throw new DecodeError(`time: unknown unit ${quoted} in duration ${JSON.stringify(text)}`);
     }
+
     totalNs += parseDecimal(int) * perUnit;
     // Go keeps 18 digits of a fraction; the rest is below a nanosecond of an hour.
     const digits = dot === "" ? "" : fraction.slice(0, 18);
@@ -48,6 +50,7 @@ export function parseGoDuration(text: string): bigint {
     if (totalNs > int64Max) throw invalid();
     rest = rest.slice(matched.length);
   }
+
   return text.startsWith("-") ? -totalNs : totalNs;
 }
 

@@ -18,6 +18,7 @@ const overlongPenalty = 100_000;
 export function wrapText(text: string, width: number): readonly string[] {
   const words = text.split(/\s+/u).filter((word) => word !== "");
   const count = words.length;
+
   // breakAfter[i]: where the line that begins with word i ends in the best layout of words i…
   const costs = Array.from({ length: count + 1 }, () => 0);
   const breakAfter = Array.from({ length: count + 1 }, () => count);
@@ -35,6 +36,7 @@ export function wrapText(text: string, width: number): readonly string[] {
     // A last word that is too long by itself has no later break.
     costs[first] = best === Number.POSITIVE_INFINITY ? 0 : best;
   }
+
   const lines: string[] = [];
   for (let at = 0; at < count; at = breakAfter[at] ?? count) {
     lines.push(words.slice(at, breakAfter[at]).join(" "));

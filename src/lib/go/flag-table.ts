@@ -302,6 +302,7 @@ export function readFlags<Table extends FlagTable>(table: Table, argv: readonly 
   const values: Record<string, unknown> = {};
   const uses: (readonly [string, string])[] = [];
   for (const [name, flag] of Object.entries(table)) values[name] = flag.initial;
+
   const entryOf = (typed: string): readonly [string, Flag<unknown>] | undefined =>
     Object.entries(table).find(([name, flag]) => name === typed || flag.formerName === typed);
   const take = (typed: string, text: string): void => {
@@ -317,6 +318,7 @@ export function readFlags<Table extends FlagTable>(table: Table, argv: readonly 
     values[name] = reading.value;
     uses.push([name, text]);
   };
+
   const rest = readFlagWords(
     { isBoolean: (name) => entryOf(name)?.[1].isBoolean, take, names: () => Object.keys(table) },
     argv,

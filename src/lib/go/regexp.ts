@@ -85,10 +85,12 @@ function partsOf(source: string): number {
   let total = 0;
   let last = 0;
   let unclosed = 0;
+
   for (const [piece, min, max] of source.matchAll(pieces)) {
     // Each unclosed class has scanned the rest of the pattern.
     if (piece === "[") unclosed += source.length;
     if (total > partsMax || unclosed > unclosedBytesMax) return Infinity;
+
     if (piece === "(") {
       outer.push(total);
       total = 0;
@@ -104,5 +106,6 @@ function partsOf(source: string): number {
       last *= times;
     }
   }
+
   return outer.reduce((sum, one) => sum + one, total);
 }

@@ -65,11 +65,13 @@ export class SlowLog {
     const longestPhase = phases[0]?.[0] ?? "other";
     this.entries.unshift({ ...request, longestPhase, timeMs: this.#clock.wallMs() });
     if (this.entries.length > entriesMax) this.entries.pop();
+
     const nowMs = this.#clock.monotonicMs();
     if (nowMs < this.#nextLineMs) {
       this.#suppressedCount += 1;
       return;
     }
+
     const { address, node = "" } = parseOrigin(request.address);
     this.log.warn("slow request", {
       operation: request.operation,

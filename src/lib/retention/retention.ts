@@ -104,6 +104,7 @@ export class Retention {
       this.#unlink(entry);
       released?.(removed);
     };
+
     return {
       get size() {
         return entries.size;
@@ -113,10 +114,12 @@ export class Retention {
         if (entry !== undefined) entry.usedAt = this.#useCount += 1;
         return entry?.value as V | undefined;
       },
+
       hold: (key) => {
         const entry = entries.get(key);
         return entry && this.#hold(entry);
       },
+
       set: (key, value, bytes = 0) => {
         remove(key);
         const usedAt = (this.#useCount += 1);
@@ -134,10 +137,12 @@ export class Retention {
         if (isProtected) this.#protected.count += 1;
         this.#charge(entry, entryBytes + bytes);
       },
+
       adopt: (key, value, part) => {
         const entry = entries.get(key);
         if (entry !== undefined && entry.value === value) this.#chargeFor(entry, part);
       },
+
       delete: remove,
       clear: () => {
         for (const key of entries.keys()) remove(key);

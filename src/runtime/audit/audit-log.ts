@@ -31,12 +31,14 @@ export function openAuditLog(sinks: readonly AuditSinkConfig[], deps: AuditLogDe
   }));
   const trailDeps = { ...deps, timestamp: timestamps() };
   const identifying = new Set<Promise<void>>();
+
   return {
     wants: (operation, endpoint, status) =>
       open.some(
         ({ filter }) =>
           filter.wants(operation, endpoint) && (status === undefined || filter.wantsStatus(status)),
       ),
+
     begin: (request) => {
       const wanting = open.filter(({ filter }) => filter.wants(request.operation, request.endpoint));
       const trail = new Trail(wanting, request, trailDeps);
@@ -47,6 +49,7 @@ export function openAuditLog(sinks: readonly AuditSinkConfig[], deps: AuditLogDe
       }
       return trail;
     },
+
     close: async () => {
       await Promise.all(identifying);
       for (const { file } of open) await file.flushed();

@@ -47,6 +47,7 @@ export async function transferOutside(
   if (!/^https?:\/\/[^/?#]/iu.test(url) || !URL.canParse(url)) {
     throw fail(`invalid address ${JSON.stringify(url)}`);
   }
+
   const request = {
     method,
     url,
@@ -55,6 +56,7 @@ export async function transferOutside(
     tlsServerName,
     tlsSkipVerify,
   };
+
   using deadline = new Deadline(limits.timeoutMs, limits.signal ?? new AbortController().signal);
   try {
     const reply = await exchange(request, limits, deadline.signal);
@@ -66,6 +68,7 @@ export async function transferOutside(
         if (length > limits.responseBytesMax) throw fail("the response is too large");
         chunks.push(chunk as Uint8Array);
       }
+
       return {
         status: reply.status,
         headers: reply.headers,

@@ -22,6 +22,7 @@ const responseBytesMax = 4 * 1024 * 1024;
 export function createOutsideHost(env: Environment): ExternalHost {
   // Calls that wait for a hung volume must not use up the thread pool.
   const fileReads = new Semaphore(1);
+
   return {
     http: async (
       { bypassProxy: isNear = false, timeoutMs = defaultTimeoutMs, ...request },
@@ -32,6 +33,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
         tlsServerName: connection.serverName ?? "",
         tlsSkipVerify: connection.skipsVerify ?? false,
       };
+
       try {
         return await callOutside(call, {
           tls: await (hasFiles(connection) ? fileReads.run(() => loadTls(connection)) : loadTls(connection)),
@@ -48,6 +50,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
         throw new NetworkError(`no response from ${peer}: ${error.message}`, facts);
       }
     },
+
     readFile: (path) => fileReads.run(() => readAs(path, decodeTextFile)),
     environment: (name) => environmentValue(env, name),
     run: (program) => runCredentialHelper(program, { env }),

@@ -18,9 +18,11 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
     stdin: probe.stdin ?? "ignore",
     output: "merged",
   });
+
   const tail = new TailBuffer(probe.outputBytesMax);
   output.on("data", (chunk: Uint8Array) => tail.write(chunk));
   const drained = new Promise((resolve) => void output.on("error", resolve).on("close", resolve));
+
   return new Promise((resolve) => {
     const settle = (result: Omit<CommandResult, "output">): void => {
       clearTimeout(timer);
@@ -33,9 +35,11 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
       settle({ exitCode: undefined, timedOut, gone: exited.then(() => undefined) });
     };
     const stop = (): void => kill(false);
+
     let timer = probe.timeoutMs === undefined ? undefined : setTimeout(() => kill(true), probe.timeoutMs);
     signal.addEventListener("abort", stop);
     if (signal.aborted) stop();
+
     void exited.then(async ({ code }) => {
       const done = (): void => settle({ exitCode: code ?? undefined, timedOut: false });
       // The output stays open for background processes, which would otherwise die of SIGPIPE.

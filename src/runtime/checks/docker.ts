@@ -46,6 +46,7 @@ export async function requestDocker(
       typeof target === "string"
         ? await dialUnix(target, deadline.signal)
         : await dial({ ...target, resolveHost: requested.resolveHost }, deadline.signal);
+
     const name = typeof target === "string" ? "docker" : shown;
     return await overSocket(
       { request: requested, path: basePath + requested.path, host: name },
@@ -75,11 +76,13 @@ function overSocket(
     const body = requested.body === undefined ? undefined : JSON.stringify(requested.body);
     const typed = { "Content-Type": "application/json", "Content-Length": Buffer.byteLength(body ?? "") };
     const headers = { Host: host, Connection: "close", ...(body === undefined ? {} : typed) };
+
     const giveUp = (): void => {
       socket.destroy();
       reject(new Error("the check was stopped"));
     };
     signal.addEventListener("abort", giveUp);
+
     const sent = request({ method: requested.method, path, headers, createConnection: () => socket });
     sent.on("response", (response) => {
       const isDocument = requested.framed !== true && (response.statusCode ?? 0) < 300;
@@ -87,6 +90,7 @@ function overSocket(
       const output = new CommandOutput((bytes) => tail.write(bytes));
       const isFramed = requested.framed === true && response.statusCode === 200;
       response.on("data", (chunk: Uint8Array) => (isFramed ? output.push(chunk) : tail.write(chunk)));
+
       const done = (): void => {
         socket.destroy();
         resolve({ status: response.statusCode ?? 0, output: tail.captured() });
@@ -96,6 +100,7 @@ function overSocket(
       response.on("error", done);
       response.on("close", done);
     });
+
     sent.on("error", reject);
     sent.end(body);
   });

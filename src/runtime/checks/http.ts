@@ -50,6 +50,7 @@ export async function probeHttp(
   using deadline = new Deadline(probe.timeoutMs, signal);
   let hop: Hop = { ...probe, url: origin, headers: withDefaultHeaders(probe) };
   let response: HttpProbeResponse | undefined;
+
   try {
     for (let redirects = 0; ; redirects += 1) {
       response = await exchange(
@@ -57,6 +58,7 @@ export async function probeHttp(
         environment,
         deadline.signal,
       );
+
       const next = probe.followRedirects ? redirected(hop, response, origin) : undefined;
       if (next === undefined) break;
       response.close();
@@ -64,6 +66,7 @@ export async function probeHttp(
       hop = next;
       if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
     }
+
     const output = await readTail(response, probe.outputBytesMax, deadline.signal);
     deadline.signal.throwIfAborted();
     return { status: response.status, statusText: response.statusText, output };

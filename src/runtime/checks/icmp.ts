@@ -51,12 +51,15 @@ export async function icmpEcho(
   const [calls, ip] = [library(), packIp(address)];
   if (isWindows && ip !== undefined) return pingProgram(address, timeoutMs, signal);
   if (calls === undefined || ip === undefined) return undefined;
+
   const version = ip.length === 4 ? ipv4 : ipv6;
   const socket = calls.socket(version.family, socketDatagram, version.protocol);
   if (socket < 0) return undefined;
+
   try {
     const target = socketAddress(version, ip);
     if (calls.connect(socket, target, target.length) !== 0) return false;
+
     const request = echoRequest(version);
     const received = Buffer.alloc(128);
     const startMs = systemClock.monotonicMs();
@@ -67,6 +70,7 @@ export async function icmpEcho(
         calls.send(socket, request, request.length, dontWait);
         sendAtMs = elapsedMs + resendMs;
       }
+
       const length = Number(calls.recv(socket, received, received.length, dontWait));
       if (length > 0 && isReply(version, request, received.subarray(0, length))) return true;
       if (elapsedMs >= timeoutMs) break;

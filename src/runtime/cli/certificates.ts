@@ -43,6 +43,7 @@ export async function createAuthority(request: CaRequest): Promise<CertificatePa
     organization,
     commonName: request.commonName || `Proconsul Agent CA ${BigInt(`0x${serial.toString("hex")}`)}`,
   });
+
   const days = request.days === 0 ? authorityDaysIfZero : request.days;
   const keyId = keyIdOf(key.publicKey);
   const spec: Omit<CertificateSpec, "scheme"> = {
@@ -61,6 +62,7 @@ export async function createAuthority(request: CaRequest): Promise<CertificatePa
     uris: request.uris,
     permittedDnsNames: request.permittedDnsNames,
   };
+
   const cert = explained("error generating CA certificate", () => signed(spec, key.privateKey));
   return { cert: encodePem({ label: "CERTIFICATE", bytes: cert }), key: key.pem };
 }
@@ -77,6 +79,7 @@ export async function createCertificate(request: CertificateRequest): Promise<Ce
       "failed to create certificate: x509: provided PrivateKey doesn't match parent's PublicKey",
     );
   }
+
   const key = newKey();
   const ipAddresses = request.ipAddresses.map(readIp);
   const times = { notBeforeMs: nowMs, notAfterMs: nowMs + request.days * dayMs };
@@ -96,6 +99,7 @@ export async function createCertificate(request: CertificateRequest): Promise<Ce
     permittedDnsNames: [],
   };
   const cert = explained("failed to create certificate", () => signed(spec, signer));
+
   const problem = checkIssued({ ...times, dnsNames, ipAddresses }, issuer, nowMs);
   if (problem !== undefined) throw new CertificateError(problem);
   // An issuer name that does not round-trip byte for byte would break the chain, so fail here.

@@ -32,18 +32,22 @@ export function openMeshNet(): MeshNet {
   // Cached per identity, which rotates every few days. Parsing certificates costs more than a handshake.
   const servers = new WeakMap<MeshIdentity, HandshakeServer>();
   const contexts = new WeakMap<MeshIdentity, SecureContext>();
+
   return {
     listen: (at, accept) => systemNet.listen(at, accept),
     connect: (to, options) => systemNet.connect(to, options),
+
     accept: async (client, identity, timeoutMs) => {
       const server = getOrCreate(servers, identity, () => serverOf(identity, timeoutMs));
       const secured = await server.accept(socketOf(client));
       const found = withPeer(secured);
       if (chainsToTrustDomain(found.peer.uri, secured.socket, identity)) return found;
+
       found.connection.destroy();
       const problem = `${found.peer.uri} has a certificate from another cluster's CA`;
       throw new TlsHandshakeError(problem, { certificate: found.peer.uri });
     },
+
     connectSecurely: async (to, identity, { timeoutMs, announces }) => {
       const { cert, key, authorities } = identity;
       const server = await systemNet.connect(to, { timeoutMs });

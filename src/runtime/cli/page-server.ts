@@ -44,6 +44,7 @@ export async function servePages(
     sent.add(work);
     void work.finally(() => sent.delete(work));
   });
+
   server.listen(at);
   try {
     await once(server, "listening");
@@ -52,6 +53,7 @@ export async function servePages(
     const text = bindErrorMessage("tcp", renderHostPort(at.host, at.port), { errno, message });
     throw new NetworkError(text, { errno, address: at.host, cause });
   }
+
   const bound = server.address();
   return {
     port: typeof bound === "object" && bound !== null ? bound.port : at.port,

@@ -83,12 +83,14 @@ class DataDirFiles implements JournaledAgentFiles {
     const journal = await this.#journal();
     // Copied first, because a checkpoint may move a change while the directory is read.
     const pending = [...journal.pending].filter(([name]) => posix.dirname(name) === kind);
+
     const names = (await this.#namesIn(kind)).filter((name) => !isTempFile(name));
     const texts = new Map<string, string | undefined>(names.map((name) => [name, undefined]));
     await forEachConcurrent(names, readsMax, async (name) => {
       texts.set(name, await textOf(join(this.#dataDir, name)));
     });
     for (const [name, text] of pending) texts.set(name, text);
+
     return [...texts].flatMap(([name, text]) => {
       const path = join(this.#dataDir, name);
       const assignTo = async (id: QualifiedId): Promise<boolean> => {
@@ -175,9 +177,11 @@ class DataDirFiles implements JournaledAgentFiles {
         failures.set(name, error);
       }
     };
+
     // The order matters to a program that ignores the journal.
     const steps = inRegistrationOrder(wanted, (name) => posix.dirname(name) === "checks");
     for (const step of steps) await forEachConcurrent(step, writesMax, apply);
+
     for (const [folder, names] of changed) {
       try {
         await folder.flush();
@@ -204,18 +208,21 @@ function overwriteAll(): (wanted: PendingWrites) => Promise<ReadonlyMap<string, 
       await unlink(path).catch(ignoreMissing);
       return;
     }
+
     const page = padded(text);
     const isPage = page.length === pageBytes;
     if (isPage && pages.has(path)) {
       await writeInFolder(path, page, constants.O_WRONLY | constants.O_CREAT);
       return;
     }
+
     pages.delete(path);
     const aside = `${path}${tempSuffix}`;
     await writeInFolder(aside, page, "w");
     await rename(aside, path);
     if (isPage) pages.add(path);
   };
+
   return async (wanted) => {
     const failures = new Map<string, unknown>();
     for (const [path, text] of wanted) {

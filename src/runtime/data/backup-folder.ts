@@ -26,6 +26,7 @@ export function backupFolder(given: string): BackupStore {
       throw isAbsent ? new UnavailableBackup("absent", message) : new FileError(message, { cause });
     }
   };
+
   return {
     write: (name, bytes) =>
       at("write", name, async (path) => {

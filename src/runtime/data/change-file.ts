@@ -57,6 +57,7 @@ export class ChangeFile {
   async recover(damaged: () => void): Promise<readonly Change[]> {
     const content = await readFile(this.#path).catch(ignoreMissing);
     if (content === undefined) return [];
+
     const changes: (readonly Change[])[] = [];
     let lastId: string | undefined;
     for (;;) {
@@ -69,6 +70,7 @@ export class ChangeFile {
       changes.push(found.record.Changes);
     }
     if (this.#end > 0 && hasRecordFrom(content, this.#run, this.#end + pageBytes)) damaged();
+
     const handle = await this.#open();
     // Records behind a damaged one must not follow a new one.
     await this.#cutTail(handle)
@@ -79,9 +81,11 @@ export class ChangeFile {
         if (!isDiskFull(error)) throw error;
         return syncData(handle.fd);
       });
+
     const piggybacked =
       lastId === undefined ? [] : findPiggybacked(await readRaftJournal(dirname(this.#path)), lastId);
     if (piggybacked.length > 0) await this.#writeRecord(piggybacked);
+
     const all = [...changes, piggybacked].flat();
     for (const [name] of all) this.#names.add(name);
     return all;

@@ -38,6 +38,7 @@ export function claimDataDir(path: string): Disposable {
   } catch (cause) {
     throw new DataDirError(`the data directory ${path} cannot be written: ${reason(cause)}`, { cause });
   }
+
   const lock = join(path, "proconsul.lock");
   let held: Disposable | undefined;
   const claim = {
@@ -46,6 +47,7 @@ export function claimDataDir(path: string): Disposable {
       tryRemove(lock);
     },
   };
+
   for (let attempt = 0; ; attempt += 1) {
     try {
       writeFileSync(lock, ownerText(), { flag: "wx", mode: 0o600 });
@@ -57,6 +59,7 @@ export function claimDataDir(path: string): Disposable {
       if (errnoOf(cause) !== "EEXIST") {
         throw new DataDirError(`the data directory ${path} cannot be written: ${reason(cause)}`, { cause });
       }
+
       const owner = readOwner(lock);
       if (attempt > 0 || owner !== undefined) {
         throw new DataDirError(

@@ -38,6 +38,7 @@ export async function watchFiles(
   let settling: Disposable | undefined;
   let timer: Disposable | undefined;
   let isOver = false;
+
   const compare = coalesce(async () => {
     const now = await fingerprint(await allPaths());
     if (isOver || now === seen) return;
@@ -48,6 +49,7 @@ export async function watchFiles(
     settling = undefined;
     comparing = compare();
   };
+
   const onActivity = (): void => {
     if (!isOver) settling ??= clock.after(debounceMs, check);
   };
@@ -57,10 +59,12 @@ export async function watchFiles(
       scheduleCheck();
     });
   };
+
   const folders = new Set<string>();
   for (const path of initial) folders.add((await filesIn(path)) === undefined ? dirname(path) : path);
   const watchers = [...folders].flatMap((folder) => openWatcher(folder, onActivity));
   scheduleCheck();
+
   return {
     settled: () => comparing,
     [Symbol.dispose]: () => {

@@ -55,6 +55,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     const late = startTimer(timeoutMs, () => reject(this.#unavailable(`no response within ${timeoutMs} ms`)));
     this.#calls.add(reject);
+
     const exchange = (started: GrpcExchange): void => {
       const { stream } = started;
       const frames = new GrpcFrames(messageBytesMax);
@@ -72,6 +73,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
       if (call.staysOpen === true) stream.write(encodeGrpcMessage(call.message));
       else stream.end(encodeGrpcMessage(call.message));
     };
+
     this.#request(call).then(exchange).catch(reject);
     return promise.finally(() => {
       late[Symbol.dispose]();
@@ -117,6 +119,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
   }: ChannelOptions): Promise<DialedSession> {
     const [scheme, authority = ""] = this.#endpoint.split("://");
     const address = must(parseHostPort(authority), "the configuration has validated the endpoint");
+
     try {
       const serverName = files.serverName ?? address.host;
       const tls = scheme === "https" ? { ...(await loadTls()), serverName } : undefined;

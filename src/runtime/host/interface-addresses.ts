@@ -28,9 +28,11 @@ export function readInterfaceTable(): InterfaceTable | undefined {
   const c = process.platform === "linux" ? library() : undefined;
   const head = new BigUint64Array(1);
   if (c?.getifaddrs(head) !== 0) return undefined;
+
   const { read, CString } = process.getBuiltinModule("bun:ffi") as typeof Ffi;
   const follow = (from: Ffi.Pointer, offset: number): Ffi.Pointer => read.ptr(from, offset) as Ffi.Pointer;
   const first = Number(head[0]) as Ffi.Pointer;
+
   const table: InterfaceTable = { links: [], addresses: [] };
   for (let entry = first; entry > 0; entry = follow(entry, offsets.next)) {
     const name = new CString(follow(entry, offsets.name)).toString();
@@ -54,6 +56,7 @@ export function readInterfaceTable(): InterfaceTable | undefined {
       });
     }
   }
+
   c.freeifaddrs(first);
   return table;
 }

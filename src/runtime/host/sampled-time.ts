@@ -70,6 +70,7 @@ function samplesOf({ profile }: SampleSegment): readonly Sample[] {
       line: callFrame.lineNumber + 1,
     });
   }
+
   const stacks = new Map<number, readonly ProfileFrame[]>();
   const stackOf = (leaf: number): readonly ProfileFrame[] => {
     const known = stacks.get(leaf);
@@ -82,6 +83,7 @@ function samplesOf({ profile }: SampleSegment): readonly Sample[] {
     stacks.set(leaf, stack);
     return stack;
   };
+
   let atUs = startTime;
   const worked: Sample[] = [];
   for (const [index, node] of samples.entries()) {

@@ -294,11 +294,13 @@ export class HttpConnection {
     const isCommon = keeps && request.takesCommonResponse && body.length <= joinedBytesMax;
     const same = isCommon ? last.find(response, encodings) : undefined;
     if (same !== undefined) return void this.#write(same.bytes(date.text()));
+
     let lines = this.#headLines(request, response, keeps);
     if (!hasBody(response.status)) {
       this.#write(`${lines}\r\n`);
       return undefined;
     }
+
     if (gzip.shouldCompressResponse(request, response, body)) {
       if (body.length > inlineGzipBytesMax) {
         const packed = withGzipHeader(response);
@@ -312,12 +314,14 @@ export class HttpConnection {
       body = gzip.compress(body);
       lines += "Content-Encoding: gzip\r\n";
     }
+
     const size = typeof body === "string" ? Buffer.byteLength(body) : body.length;
     const head = `${lines}Content-Length: ${size}\r\n\r\n`;
     if (isCommon) last.record(response, encodings, [head, body]);
     if (request.repeat !== undefined && keeps) {
       request.storeRepeat(this.#options.repeats, head.length + size, () => new RepeatedResponse(head, body));
     }
+
     if (request.method === "HEAD" || size === 0) this.#write(head);
     else if (size > pieceBytes) {
       this.#write(head);
@@ -384,6 +388,7 @@ export class HttpConnection {
       this.#headLines(request, response, keeps && isChunked) + (isGzip ? "Content-Encoding: gzip\r\n" : "");
     this.#write(`${lines}${isChunked ? "Transfer-Encoding: chunked\r\n" : ""}\r\n`);
     if (request.method === "HEAD") return true;
+
     let turnMs = performance.now();
     for await (const part of isGzip ? gzipParts(body) : body) {
       if (this.#socket.destroyed) return false;
@@ -395,6 +400,7 @@ export class HttpConnection {
       else await new Promise<void>((resolve) => void (this.#channel.defer ?? setImmediate)(resolve));
       turnMs = performance.now();
     }
+
     if (isChunked) this.#write("0\r\n\r\n");
     return !this.#socket.destroyed;
   }

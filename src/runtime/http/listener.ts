@@ -123,20 +123,24 @@ class HttpListener implements Listener {
       if (this.#queue !== undefined) return this.#queue.add(client, socket);
       return isRetry ? this.#rejectOverLimit(socket) : this.#retryAccept(socket);
     }
+
     const release = (): void => {
       releaseSlot();
       const next = this.#queue?.take(client);
       if (next !== undefined) this.#accept(next);
     };
+
     if (this.#target.kind === "tcp") socket.setKeepAlive(true, keepAliveMs);
     const { tls, threads } = this.#options;
     if (tls === undefined) return this.#servePlain(socket, release);
+
     const from = remoteOf(socket);
     const fd = threads?.wantsHandshake(this.#connections.count) === true ? detachSocket(socket) : undefined;
     if (fd === undefined) {
       socket.on("close", release);
       return this.#handshake?.(socket);
     }
+
     tls.tls().then(
       (settings) => threads?.adopt({ ...this.#handed(fd, release), tls: settings }),
       (error: unknown) => {

@@ -20,6 +20,7 @@ export function toDuplex(connection: Connection, rest: Uint8Array): Duplex {
       done(error);
     },
   });
+
   const wake = (): void => {
     const waiting = drained;
     drained = undefined;
@@ -28,6 +29,7 @@ export function toDuplex(connection: Connection, rest: Uint8Array): Duplex {
   const push = (bytes: Uint8Array): void => {
     if (!duplex.push(bytes)) connection.pause();
   };
+
   connection.handle({
     data: push,
     ended: () => void duplex.push(null),

@@ -50,10 +50,12 @@ export function openGrpcCaller(
       );
     }
   };
+
   const connectionTo = (server: Server): Promise<PooledConnection> => {
     const poolKey = `${server.datacenter ?? ""} ${hostPort(server.rpc)}`;
     const known = connections.get(poolKey);
     if (known !== undefined) return known;
+
     const forget = (): void => {
       if (connections.get(poolKey) === made) connections.delete(poolKey);
     };
@@ -65,6 +67,7 @@ export function openGrpcCaller(
     made.catch(forget);
     return made;
   };
+
   return {
     call: async (server, request) => {
       let pooled = await connectionTo(server);
@@ -158,6 +161,7 @@ async function callOn(session: ClientHttp2Session, request: GrpcRequest): Promis
   const { path, metadata, message, timeoutMs, signal } = request;
   const broken = (reason: string): Error =>
     new RpcConnectionError(makingCallPrefix + reason, { mayHaveArrived: true });
+
   const exchange = new GrpcExchange(session, { ...metadata, ...grpcHeaders(path) });
   const cancel = (): void => exchange.cancel();
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
@@ -167,6 +171,7 @@ async function callOn(session: ClientHttp2Session, request: GrpcRequest): Promis
   });
   signal?.addEventListener("abort", cancel);
   if (signal?.aborted === true) cancel();
+
   exchange
     .unary(message, responseBytesMax)
     .then(resolve, (error: unknown) => reject(broken(messageOf(error))));
@@ -174,6 +179,7 @@ async function callOn(session: ClientHttp2Session, request: GrpcRequest): Promis
     late[Symbol.dispose]();
     signal?.removeEventListener("abort", cancel);
   });
+
   const { outcome, headers } = exchange;
   if (outcome === undefined) throw broken("the response ended without a status");
   if (outcome.status !== grpcStatus.ok) throw relayedGrpcError(outcome.status, outcome.text);

@@ -32,6 +32,7 @@ function clientStream({ session, hangUp }: DialedSession, path: string): GrpcCli
   const { stream } = exchange;
   const write = writerOf(stream);
   session.on("error", (error) => (exchange.error ??= error));
+
   return {
     async *messages() {
       yield* messagesOf(stream, messageBytesMax);
@@ -42,6 +43,7 @@ function clientStream({ session, hangUp }: DialedSession, path: string): GrpcCli
       }
       if (outcome.status !== grpcStatus.ok) throw new GrpcError(outcome.status, outcome.text);
     },
+
     send: async (message) => {
       if (!stream.destroyed && !stream.writableEnded) await write(encodeGrpcMessage(message));
     },

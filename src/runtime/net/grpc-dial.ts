@@ -58,6 +58,7 @@ async function dial(
     });
   });
   if (tls === undefined) return connection;
+
   assert(connection instanceof SocketConnection, "TLS requires a native socket");
   const rules = { minVersion: "TLS_AUTO", cipherSuites: [] } as const;
   try {

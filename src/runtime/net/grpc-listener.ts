@@ -50,6 +50,7 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
   assert(others === undefined || onPlaintext === undefined, "a listener routes by SNI or by protocol");
   const handshakes = tls && handshakesFor(sessions, tls);
   const otherHandshakes = tls && others && handshakesFor(others.sessions, { ...tls, tls: others.tls });
+
   const undecided = new Set<Socket>();
   const accept = async (socket: Socket): Promise<void> => {
     if (onPlaintext !== undefined) {
@@ -59,12 +60,14 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
       if (protocol === "request") return onPlaintext(socket);
       if (protocol !== "handshake") return void socket.destroy();
     }
+
     if (others === undefined) return handshakes?.begin(socket);
     const name = await peekServerName(socket, clientHelloTimeoutMs);
     if (name === undefined) return void socket.destroy();
     const isOther = name !== "" && (await others.matchesServerName(name));
     (isOther ? otherHandshakes : handshakes)?.begin(socket);
   };
+
   const server: Server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => undefined);
     if (clients?.admit(socket) === false) {
@@ -72,10 +75,12 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
       socket.destroy();
       return;
     }
+
     if (target.kind === "tcp") socket.setKeepAlive(true, keepAliveMs);
     if (handshakes === undefined) sessions.accept(socket);
     else accept(socket).catch(() => socket.destroy());
   });
+
   await bindServer(server, target);
   const address = server.address();
   return {

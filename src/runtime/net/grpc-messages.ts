@@ -53,6 +53,7 @@ async function* chunksOf(
   let waitingBytes = 0;
   let isEnded = stream.readableEnded || stream.destroyed;
   let wake = (): void => undefined;
+
   stream.on("data", (chunk: Uint8Array) => {
     waiting.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
     waitingBytes += costOf(chunk);
@@ -61,12 +62,14 @@ async function* chunksOf(
     buffered?.(costOf(chunk));
     wake();
   });
+
   const end = (): void => {
     isEnded = true;
     wake();
   };
   stream.on("end", end);
   stream.on("close", end);
+
   for (;;) {
     const chunk = waiting.shift();
     if (chunk !== undefined) {
@@ -74,6 +77,7 @@ async function* chunksOf(
       yield chunk;
       continue;
     }
+
     if (isEnded) return;
     await new Promise<void>((resolve) => {
       wake = resolve;

@@ -34,6 +34,7 @@ export function createGrpcServer(
     settings: { maxConcurrentStreams: streamsMax, initialWindowSize: windowBytes },
     maxSessionMemory: sessionMegabytesMax,
   });
+
   const accept = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, budget: BufferBudget): void => {
     const refusal = refusalOf(headers[":method"], headers["content-type"]);
     if (refusal !== undefined) {
@@ -41,11 +42,13 @@ export function createGrpcServer(
       stream.respond({ ":status": refusal }, { endStream: true });
       return;
     }
+
     serve(toGrpcCall(stream, headers, budget)).catch((error: unknown) => {
       log.error("a gRPC call failed unexpectedly", { error: String(error) });
       stream.close(constants.NGHTTP2_INTERNAL_ERROR);
     });
   };
+
   server.on("sessionError", (error) => log.debug("gRPC connection failed", { error: error.message }));
   server.on("session", (session) => {
     const budget = new BufferBudget(bufferLimits);

@@ -23,6 +23,7 @@ export function toGrpcCall(
     const value = headers[name];
     return typeof value === "string" ? value : (value?.[0] ?? "");
   };
+
   let bufferedBytes = 0;
   const buffered = (change: number): boolean => {
     bufferedBytes += change;
@@ -33,6 +34,7 @@ export function toGrpcCall(
     gone.abort();
     return false;
   };
+
   const timeoutMs = parseGrpcTimeout(text("grpc-timeout"));
   const late =
     timeoutMs === undefined
@@ -41,6 +43,7 @@ export function toGrpcCall(
           response.end(grpcStatus.deadlineExceeded, "context deadline exceeded");
           gone.abort();
         });
+
   // Stream errors surface as `close`.
   stream.on("error", () => undefined);
   stream.on("close", () => {
@@ -48,6 +51,7 @@ export function toGrpcCall(
     budget.release(stream);
     gone.abort();
   });
+
   return {
     path: text(":path"),
     from: peerHost(stream.session?.socket.remoteAddress),

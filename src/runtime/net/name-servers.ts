@@ -39,6 +39,7 @@ export class NameServers {
     const over = new AbortController();
     const cancel = (): void => over.abort();
     signal.addEventListener("abort", cancel);
+
     const pending = new Set<number>();
     let failure: unknown;
     const attempts = this.#servers.map((server, rank) => ({
@@ -48,6 +49,7 @@ export class NameServers {
         pending.add(rank);
         const result = await this.#pool.query(name, server, over.signal);
         pending.delete(rank);
+
         if (result.failure !== undefined) {
           if (errnoOf(result.failure) !== "ECONNREFUSED") failure ??= result.failure;
           return undefined;
@@ -58,6 +60,7 @@ export class NameServers {
         return { server, result };
       },
     }));
+
     try {
       const first = await failover(systemClock, attempts);
       if (first === undefined) return { addresses: [], failure };

@@ -52,6 +52,7 @@ function connectTcp(to: NetAddress, options: ConnectOptions): Promise<Connection
       allowHalfOpen: true,
       ...(options.localHost === undefined ? {} : { localAddress: options.localHost }),
     });
+
     const timer = startTimer(options.timeoutMs, () => {
       fail(Object.assign(new Error(`dial tcp ${to.host}:${to.port}: i/o timeout`), { code: "ETIMEDOUT" }));
     });
@@ -60,6 +61,7 @@ function connectTcp(to: NetAddress, options: ConnectOptions): Promise<Connection
       socket.destroy();
       reject(toNetworkError(error));
     };
+
     socket.once("error", fail);
     socket.once("connect", () => {
       timer[Symbol.dispose]();
@@ -79,6 +81,7 @@ function listenTcp(at: NetAddress, accept: (connection: Connection) => void): Pr
       const text = bindErrorMessage("tcp", hostPort(at), { errno, message });
       reject(new NetworkError(text, { errno, address, cause: error }));
     });
+
     server.listen({ host: at.host, port: at.port }, () => {
       const bound = server.address();
       const port = typeof bound === "object" && bound !== null ? bound.port : at.port;

@@ -25,8 +25,10 @@ export async function serveDatagrams(
     });
     return socket;
   };
+
   const main = await bind(at);
   if (!isWildcard) return main;
+
   const sockets = new Map<string, UdpSocket>();
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isClosed = false;
@@ -37,6 +39,7 @@ export async function serveDatagrams(
       (host) => !host.includes(":") || (at.host === "::" && !host.startsWith("fe80:")),
     );
     const wanted = new Set(served.slice(0, socketsMax));
+
     for (const [host, socket] of sockets) {
       if (wanted.delete(host)) continue;
       socket.close();
@@ -48,8 +51,10 @@ export async function serveDatagrams(
       if (isClosed) return socket?.close();
       if (socket !== undefined) sockets.set(host, socket);
     }
+
     timer = setTimeout(() => void scan(), scanIntervalMs * Math.max(1, all.length / 100)).unref();
   };
+
   await scan();
   return {
     close: () => {

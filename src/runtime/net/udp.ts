@@ -70,6 +70,7 @@ async function bindOnBun(at: NetAddress, receive: Receive, sharesPort: boolean):
       error: () => undefined,
     },
   });
+
   const queue = new DatagramQueue(socket);
   let isFlushing = false;
   let isClosed = false;
@@ -77,6 +78,7 @@ async function bindOnBun(at: NetAddress, receive: Receive, sharesPort: boolean):
     isFlushing = false;
     if (!isClosed) queue.flush();
   };
+
   return {
     address: { host: at.host, port: socket.port },
     send: (to, bytes) => {
@@ -105,6 +107,7 @@ function bindOnNode(at: NetAddress, receive: Receive, sharesPort: boolean): Prom
       socket.close();
       reject(error);
     });
+
     socket.bind({ address: at.host, port: at.port, exclusive: true }, () => {
       // ICMP errors from an unreachable peer must not close the socket.
       socket.removeAllListeners("error").on("error", () => undefined);
@@ -112,6 +115,7 @@ function bindOnNode(at: NetAddress, receive: Receive, sharesPort: boolean): Prom
         const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
         receive(plain, { host: from.address, port: from.port });
       });
+
       const { port } = socket.address();
       resolve({
         address: { host: at.host, port },

@@ -26,15 +26,18 @@ export async function openUnixDatagrams(path: string): Promise<UnixDatagrams | u
   if (name.length > pathBytesMax) return undefined;
   const calls = library();
   if (calls === undefined) return undefined;
+
   const address = socketAddress(name);
   let descriptor = connected(calls, address);
   if (descriptor < 0) return undefined;
+
   const isSent = (bytes: Buffer): boolean =>
     descriptor >= 0 && Number(calls.send(descriptor, bytes, bytes.length, sendFlags)) === bytes.length;
   const close = (): void => {
     if (descriptor >= 0) calls.close(descriptor);
     descriptor = -1;
   };
+
   let isOver = false;
   return {
     send: (data) => {
@@ -42,6 +45,7 @@ export async function openUnixDatagrams(path: string): Promise<UnixDatagrams | u
         typeof data === "string" ? Buffer.from(data) : Buffer.from(data.buffer, data.byteOffset, data.length);
       if (isOver) return false;
       if (isSent(bytes)) return true;
+
       // A restarted receiver binds a new socket under the same name.
       close();
       descriptor = connected(calls, address);

@@ -72,10 +72,12 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
     input: typeof spec.stdin === "string" ? undefined : await openPipe(),
     output: isCaptured ? await openPipe() : undefined,
   };
+
   const { env = process.env } = spec;
   const id = spec.tracksDescendants === true ? randomUUID() : undefined;
   let pid: number | undefined;
   const adopting = spec.isOnlyChild === true ? adoptOrphans(() => pid) : undefined;
+
   try {
     const child = spawn(file, args, {
       ...options,
@@ -85,11 +87,13 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
     });
     pid = child.pid;
     child.once("exit", () => adopting?.[Symbol.dispose]());
+
     // Subscribes before the first wait: the child may exit at once.
     const exited = new Promise<ProcessExit>((resolve) => {
       child.once("exit", (code, signal) => resolve({ code, signal }));
     });
     if (child.pid === undefined) await once(child, "spawn");
+
     return {
       child,
       tree: treeOf(child, { id, hasOwnGroup: hasOwnGroup(spec), adoptsOrphans: adopting !== undefined }),

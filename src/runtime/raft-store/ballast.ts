@@ -46,11 +46,13 @@ export function ballastIn(raft: string, statfs: Statfs = systemStatfs): Ballast 
         heldBytes: (await stat(path).catch(ignoreMissing))?.size,
       };
     },
+
     grow: async (bytes) => {
       await using file = await open(path, "a", 0o600);
       const { size } = await file.stat();
       const piece = new Uint8Array(pieceBytes);
       const syncs = (await statfs(raft)).type === btrfsType;
+
       try {
         for (let left = bytes, count = 1; left > 0; count += 1) {
           await promisify(randomFill)(piece);
@@ -64,6 +66,7 @@ export function ballastIn(raft: string, statfs: Statfs = systemStatfs): Ballast 
         throw error;
       }
     },
+
     shrinkTo: (bytes) => truncate(path, bytes),
   };
 }

@@ -35,6 +35,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
   try {
     const folder = diskFolder(path);
     await folder.ensureExists();
+
     const lock = await lockFile(join(path, "process.lock"));
     if (lock.kind === "held") {
       throw new StorageError(
@@ -47,6 +48,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         path,
       });
     }
+
     const release = lock.kind === "locked" ? lock.release : (): void => undefined;
     try {
       return await openOnDisk(folder, options, release);

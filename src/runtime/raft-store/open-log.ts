@@ -50,6 +50,7 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
   else if (!canOpenFromCopy(folder)) await createLog(options);
   // A killed process may have left a change of the directory only in the page cache.
   await folder.sync();
+
   const { manifest, damage: manifestDamage } = readManifest(folder);
   const files = new SegmentFiles({ ...options, nonce: manifest.nonce });
   try {
@@ -57,12 +58,14 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
     for (const segment of listed) files.open(segment);
     // A torn write may have left the last record without its padding.
     files.open(manifest.active, manifest.offset - blockBytes + 1);
+
     const stored = new SegmentedLog(files, manifest);
     const damage = stored.replay(acknowledged);
     if (damage !== undefined) throw damage;
     const commits = stored.layout.state.sequence - manifest.state.sequence;
     if (commits > 0) log.info("found commits in the journal", { commits, path: folder.path });
     stored.rewriteReplayed();
+
     // A rename needs no space.
     if (manifestDamage !== undefined) await publishFile(folder, manifestCopyName, manifestName);
     const copyDamage = await stored.ensureManifestCopy();
@@ -70,6 +73,7 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
     if (problem !== undefined) {
       log.error("found damaged data: restoring it from its copy", { error: problem });
     }
+
     await removeUnused(folder, listed);
     await ensureStub(folder).catch((error: unknown) => {
       if (!isDiskFull(error)) throw error;
@@ -175,11 +179,13 @@ async function openOldLog({
     const name = segments.length > 0 ? manifestName : tableName;
     throw damageOf("it is missing or empty, but the log has been used", join(folder.path, name));
   }
+
   const old = new (await import("./lmdb/lmdb-log.ts")).LmdbLog(folder, codec, acknowledged ?? 0);
   if (old.damage !== undefined) {
     old[Symbol.dispose]();
     throw old.damage;
   }
+
   const { firstIndex, lastIndex } = old.state;
   log.info("converting the raft log to segments", { entries: lastIndex - firstIndex + 1, path: folder.path });
   return old;

@@ -70,6 +70,7 @@ export function openPeersFile(folder: string, log: Log): PlannedPeersFile {
       });
     }
   };
+
   const cannotDelete = "failed to delete peers.json, please delete manually (see peers.info for details)";
   if (!existsSync(info)) {
     attempt("failed to write peers.info file", () => {
@@ -82,10 +83,12 @@ export function openPeersFile(folder: string, log: Log): PlannedPeersFile {
       log.info("deleted peers.json file (see peers.info for details)");
     }
   }
+
   // The plan was withdrawn, or a crash interrupted its removal.
   if (!existsSync(peers) && existsSync(plan)) {
     attempt(`failed to delete ${recoveryFileName}`, () => rmSync(plan));
   }
+
   return {
     readPlan: () =>
       existsSync(plan)

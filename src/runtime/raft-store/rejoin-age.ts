@@ -94,6 +94,7 @@ export function recordLastSeen(
   const aside = `${path}.tmp`;
   let timer: Disposable;
   let recordedMs = 0;
+
   const text = (): string => {
     recordedMs = clock.wallMs();
     const last_seen_unix = Math.floor(recordedMs / 1000);
@@ -105,6 +106,7 @@ export function recordLastSeen(
     };
     return JSON.stringify(metadata);
   };
+
   const reportError = (error: unknown): void =>
     log.error("error writing server metadata", { error: String(error) });
   /** Synchronous. Used only at startup and shutdown, when no requests are served. */
@@ -116,6 +118,7 @@ export function recordLastSeen(
       reportError(error);
     }
   };
+
   /** Periodic writes are asynchronous, so that a hung disk does not block. */
   let writing: Promise<void> | undefined;
   const check = (): void => {
@@ -126,6 +129,7 @@ export function recordLastSeen(
     }
     timer = clock.after(clockCheckIntervalMs, check);
   };
+
   recordNow();
   timer = clock.after(clockCheckIntervalMs, check);
   return {

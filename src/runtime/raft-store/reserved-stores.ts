@@ -28,6 +28,7 @@ export function withReserve(
     if (end !== undefined) await snapshots.removeBefore(end);
     await awaitCompaction(reserve);
   };
+
   return {
     store: new ReservedLog(store, reserve),
     snapshots: {

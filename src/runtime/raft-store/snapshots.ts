@@ -118,9 +118,11 @@ class FileSnapshotStore implements SnapshotStore {
           `snapshot ${id} was damaged in transit: its checksum does not match`,
         );
       }
+
       const meta = { ...metadata, id, ...state };
       await this.#metadata.write(temporary, meta);
       await syncDirectory(temporary);
+
       await rename(temporary, join(this.#path, id));
       await syncDirectory(this.#path);
       await this.#reap();
@@ -263,6 +265,7 @@ async function writeState(
     sizeBytes += bytes.length;
     await handle.writeFile(bytes);
   };
+
   for await (const chunk of chunks) {
     if (filled + chunk.length > bufferBytes) {
       await put(buffer.subarray(0, filled));
@@ -274,6 +277,7 @@ async function writeState(
       filled += chunk.length;
     }
   }
+
   await put(buffer.subarray(0, filled));
   await syncAll(handle.fd);
   return { sizeBytes, crc: sum.digest() };

@@ -22,6 +22,7 @@ export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
       "its server keeps the log in etcd and has nothing to recover: repair etcd, and start any server",
     );
   }
+
   checkDataFormat(dataDir);
   const hasLog = existsSync(logFolderOf(raft));
   if (!hasLog && !(existsSync(join(raft, "snapshots")) && readKnownVoters(dataDir) !== undefined)) {
@@ -32,6 +33,7 @@ export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
         : "it is not the data directory of a server: raft/log is missing",
     );
   }
+
   const agentLock = join(dataDir, "proconsul.lock");
   const pid = existsSync(agentLock) ? liveOwnerPid(agentLock) : undefined;
   const lock =

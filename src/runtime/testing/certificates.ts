@@ -70,6 +70,7 @@ function issue({ name, names, by }: Wanted): TestCertificate & { readonly author
     publicKey.export({ type: "spki", format: "der" }),
     der(0xa3, sequence(...extensions)),
   );
+
   const signature = sign("sha256", signed, signer.key);
   const certificateDer = sequence(signed, ecdsaSha256, der(0x03, Uint8Array.of(0), signature));
   const base64 = Buffer.from(certificateDer).toString("base64").replace(/.{64}/gu, "$&\n");

@@ -21,6 +21,7 @@ export async function until<T>(
   const deadline = performance.now() + timeoutMs;
   let last: unknown;
   let pauseMs: number = pollMs.first;
+
   for (;;) {
     const sentMs = performance.now();
     try {
@@ -30,10 +31,12 @@ export async function until<T>(
     } catch (error) {
       last = error;
     }
+
     const tookMs = performance.now() - sentMs;
     if (performance.now() > deadline) {
       throw new Error(`waited ${timeoutMs} ms for ${what}; last: ${String(last)}\n${explain?.() ?? ""}`);
     }
+
     // Capped, since a response that took seconds was blocked and used no CPU.
     const restMs = Math.min(pollMs.rest, 3 * tookMs);
     await new Promise((tick) => setTimeout(tick, Math.max(pauseMs, restMs)));

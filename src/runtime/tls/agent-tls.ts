@@ -272,6 +272,7 @@ export class AgentTls implements RpcTls {
     const beganMs = performance.now();
     const connection = await net.connect(to, options);
     connection.write(Uint8Array.of(firstByte));
+
     const address = hostPort(to);
     const serverName = serverNameOf(options.datacenter ?? datacenter, domain);
     try {
@@ -323,6 +324,7 @@ function prepare(config: Config, given: DynamicTls, files = readTlsFiles(config.
   const isIssued = isCertifiedByServers(config);
   const signing = findSigningAuthority(files);
   const material = signing === undefined ? files : { ...files, ...given.renewed };
+
   if (rules.verifyIncoming && material.ca === undefined) {
     throw new TlsSetupError("VerifyIncoming set but no CA certificates were provided");
   }
@@ -334,6 +336,7 @@ function prepare(config: Config, given: DynamicTls, files = readTlsFiles(config.
   if (rules.verifyOutgoing && material.ca === undefined && !isIssued) {
     throw new TlsSetupError("VerifyOutgoing set but no CA certificates were provided");
   }
+
   return {
     rules,
     files,

@@ -71,6 +71,7 @@ export function tlsOptions(
   if (ca?.some((text) => !text.includes("CERTIFICATE-----")) === true) {
     throw new TlsSetupError("Failed to load the CA certificates: a file has no certificate in PEM");
   }
+
   const options: TlsOptions = {
     ...(cert === undefined || key === undefined ? {} : { cert, key }),
     ...(ca === undefined ? {} : { ca: [...ca] }),
@@ -79,6 +80,7 @@ export function tlsOptions(
     ...(cipherSuites.length === 0 ? {} : { ciphers: cipherSuites.map(opensslCipher).join(":") }),
     ...(ecdhCurves.length === 0 ? {} : { ecdhCurve: ecdhCurves.join(":") }),
   };
+
   try {
     createSecureContext(options);
   } catch (cause) {

@@ -19,6 +19,7 @@ export function peekServerName(socket: Socket, timeoutMs: number): Promise<strin
     };
     const gone = (): void => settle(undefined);
     const late = startTimer(timeoutMs, gone);
+
     const read = (chunk: Uint8Array): void => {
       pieces.push(chunk);
       const joined = joinBytes(pieces);
@@ -28,6 +29,7 @@ export function peekServerName(socket: Socket, timeoutMs: number): Promise<strin
       settle(hello.serverName);
       socket.unshift(joined);
     };
+
     socket.on("data", read);
     socket.on("close", gone);
     socket.on("end", gone);

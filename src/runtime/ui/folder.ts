@@ -30,6 +30,7 @@ export function folderFiles(folder: string, log: Log, retention: Retention): UiF
   if (!existsSync(join(folder, "index.html"))) {
     log.warn("ui_config.dir has no index.html: only its files are served", { folder });
   }
+
   return {
     find: async (name) => {
       if (!isInside(name)) return undefined;

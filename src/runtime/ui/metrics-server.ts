@@ -15,6 +15,7 @@ export const queryMetricsServer: MetricsServer = async (url, headers, signal) =>
     tlsSkipVerify: false,
   };
   const response = await exchange(request, { tls: {}, env: process.env }, signal);
+
   const { status, headers: given } = response;
   if (status === 204 || status === 304) {
     response.close();
@@ -26,6 +27,7 @@ export const queryMetricsServer: MetricsServer = async (url, headers, signal) =>
       `it redirects to ${response.location ?? "another place"}, which may be the correct base_url`,
     );
   }
+
   async function* body(): AsyncGenerator<Uint8Array> {
     try {
       yield* response.body as AsyncIterable<Buffer>;

@@ -42,6 +42,7 @@ export function openApiDocument(version: string): JsonObject {
       (paths[path] ??= {})[method.toLowerCase()] = { tags: [area.title], ...operationOf(entry, registry) };
     }
   }
+
   return {
     openapi: "3.1.1",
     info: {
@@ -75,6 +76,7 @@ function operationOf({ path, method, operation }: Entry, registry: SchemaRegistr
     ...Object.entries(query).map(([name, parameter]) => queryParameter(name, parameter)),
     { $ref: "#/components/parameters/pretty" },
   ];
+
   return {
     operationId: operationId(method, path),
     summary,

@@ -32,8 +32,10 @@ export function portProblem(service: NodeService | ServiceDefinition): string | 
       (one, at) => [`Proxy.Expose.Paths[${at}].LocalPathPort`, one.LocalPathPort] as const,
     ),
   ];
+
   const wrong = ports.find(([, port]) => !isPort(port));
   if (wrong !== undefined) return `${wrong[0]} must be between 0 and ${portMax}, got ${wrong[1]}`;
+
   const sidecar = connect?.SidecarService ?? null;
   const inner = sidecar === null ? undefined : portProblem(sidecar);
   return inner === undefined ? undefined : `Connect.SidecarService.${inner}`;

@@ -87,6 +87,7 @@ export function toServiceNode({
     CreateIndex: row.CreateIndex,
     ModifyIndex: row.ModifyIndex,
   };
+
   const loose = made as Record<string, unknown>;
   for (let i = 0; i < serviceKeys.length; i += 1) loose[flatNames[i] as string] = row[serviceKeys[i] as Own];
   made.ServiceMeta ??= noMeta;

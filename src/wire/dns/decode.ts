@@ -49,6 +49,7 @@ export function decodeHeader(
 export function decodeMessage(bytes: Uint8Array): DnsMessage {
   const head = decodeHeader(bytes);
   if (head === undefined) throw new DecodeError("dns: a message has at least 12 bytes");
+
   let at = headerBytes;
   const questions: DnsQuestion[] = [];
   for (let index = 0; index < head.counts.questions; index += 1) {
@@ -56,6 +57,7 @@ export function decodeMessage(bytes: Uint8Array): DnsMessage {
     questions.push(question);
     at = end;
   }
+
   let edns: Edns | undefined;
   let highCode = 0;
   const section = (count: number): readonly DnsRecord[] => {
@@ -67,6 +69,7 @@ export function decodeMessage(bytes: Uint8Array): DnsMessage {
       const start = end + 10;
       at = start + size;
       if (at > bytes.length) throw new DecodeError("dns: a record goes beyond the message");
+
       if (type === dnsType.OPT) {
         const version = bytes[end + 5] ?? 0;
         edns ??= {
@@ -81,6 +84,7 @@ export function decodeMessage(bytes: Uint8Array): DnsMessage {
     }
     return records;
   };
+
   const answers = section(head.counts.answers);
   const authority = section(head.counts.authority);
   const additional = section(head.counts.additional);

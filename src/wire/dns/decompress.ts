@@ -23,6 +23,7 @@ export function decompress(bytes: Uint8Array, bytesMax: number): Uint8Array | un
 function expand(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
   const counts = decodeHeader(bytes)?.counts;
   if (counts === undefined) return undefined;
+
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const output: number[] = [];
   let at = 0;
@@ -35,11 +36,13 @@ function expand(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
     output.push(0);
     at = end;
   };
+
   copy(headerBytes);
   for (let left = counts.questions; left > 0; left -= 1) {
     copyName();
     copy(4);
   }
+
   for (
     let left = counts.answers + counts.authority + counts.additional;
     left > 0 && at < bytes.length;
@@ -49,6 +52,7 @@ function expand(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
     const type = view.getUint16(at);
     const end = at + 10 + view.getUint16(at + 8);
     copy(10);
+
     const start = output.length;
     const { offset = 0, nameCount = 0 } = layouts.find(({ types }) => types.includes(type)) ?? {};
     copy(offset);
@@ -56,8 +60,10 @@ function expand(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
     if (at > end) return undefined;
     copy(end - at);
     if (output.length > bytesMax) return undefined;
+
     const size = output.length - start;
     output.splice(start - 2, 2, size >> 8, size & 0xff);
   }
+
   return Uint8Array.from(output);
 }

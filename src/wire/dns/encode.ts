@@ -163,6 +163,7 @@ class Encoder {
       const known = this.#compress ? this.#names.get(rest) : undefined;
       if (known !== undefined && compress) return this.#u16(0xc000 | known);
       if (known === undefined && this.#length <= pointerOffsetMax) this.#names.set(rest, this.#length);
+
       const dot = rest.indexOf(".");
       const plain = rest.slice(0, dot);
       if (plainLabel.test(plain)) {
@@ -176,6 +177,7 @@ class Encoder {
         this.#raw(bytes);
         rest = rest.slice(label.length + 1) || ".";
       }
+
       if (this.#length - start >= nameBytesMax) {
         throw new DnsEncodeError("dns: a name is longer than 255 bytes");
       }

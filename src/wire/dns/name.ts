@@ -31,10 +31,12 @@ export function decodeName(
   let length = 1;
   let pointers = 0;
   let name = "";
+
   for (;;) {
     const size = bytes[at];
     if (size === undefined) throw new DecodeError("dns: a name goes beyond the message");
     if (size === 0) return { name: name === "" ? "." : name, end: end ?? at + 1 };
+
     if ((size & pointerFlag) === pointerFlag) {
       const low = bytes[at + 1];
       if (low === undefined) throw new DecodeError("dns: a name goes beyond the message");
@@ -44,6 +46,7 @@ export function decodeName(
       at = ((size & 0x3f) << 8) | low;
       continue;
     }
+
     if (size > labelBytesMax) throw new DecodeError("dns: a label of an unknown kind");
     length += size + 1;
     if (length > nameBytesMax) throw new DecodeError("dns: a name is longer than 255 bytes");

@@ -57,27 +57,32 @@ export function* assignChecks(
     meta: NodeMeta ?? {},
     isAllowed: addressFilter(AllowedNetworks ?? []),
   }));
+
   const candidates = yield* filterSliced(
     yield* candidatesOf(catalog),
     ({ check }) => namespace === "" || check.ServiceID !== "",
   );
   const setting =
     namespace === "" ? "external_checks.enabled" : `"${namespace}" in external_checks.namespaces`;
+
   return yield* mapSliced(candidates, (candidate) => {
     const { check, node, probe, isLeased } = candidate;
     const unassigned = (reason: string): Assignment => ({ ...candidate, monitor: "", reason });
     if (typeof probe === "string") return unassigned(probe);
     if (hasEsm) return unassigned("consul-esm holds its leader lock, so agents stand back");
     if (all.length === 0) return unassigned(`no running agent has ${setting} and a sufficient token`);
+
     const willing = all.filter(({ meta }) => isLeased || (node !== undefined && hasMeta(node, meta)));
     if (willing.length === 0) {
       return unassigned(`the node lacks the metadata ${JSON.stringify(all[0]?.meta)}`);
     }
+
     const host = hostOf(probe);
     const able = parseIp(host) === undefined ? willing : willing.filter(({ isAllowed }) => isAllowed(host));
     if (able.length === 0) {
       return unassigned(`${host} is not in any agent's external_checks.allowed_networks`);
     }
+
     const hash = hashOf(checkKey(check));
     const winner = able.reduce((best, one) => (mix(hash ^ one.hash) > mix(hash ^ best.hash) ? one : best));
     return { ...candidate, monitor: winner.name, reason: "" };
@@ -91,6 +96,7 @@ function* candidatesOf({ nodes, checks }: ExternalCatalog): SlicedWork<Candidate
   yield* forEachSliced(checks, (check) => byKey.set(checkKey(check), check));
   const find = (node: string, CheckID: string): HealthCheck | undefined =>
     byKey.get(checkKey({ Node: node, CheckID }));
+
   const pinged = new Set<HealthCheck>();
   const candidates: Candidate[] = [];
   yield* forEachSliced(nodes, (node) => {
@@ -101,6 +107,7 @@ function* candidatesOf({ nodes, checks }: ExternalCatalog): SlicedWork<Candidate
     pinged.add(check);
     candidates.push({ check, node, probe: { kind: "ping", target: node.Address }, isLeased: false });
   });
+
   yield* forEachSliced(byKey.values(), (check) => {
     if (pinged.has(check) || isLeaseCheck(check) || find(check.Node, gossipCheckId) !== undefined) return;
     const lease = find(check.Node, leaseCheckId(check.ServiceID));

@@ -134,6 +134,7 @@ function positive(match: GuardedMatch, shape: Shape): Test {
       const all = new Set<unknown>([wanted, ...others]);
       return (value) => all.has(value);
     }
+
     case "matches": {
       if (shape.kind !== "text") throw noOperator(match);
       const regexp = regexpOf(match);
@@ -144,10 +145,12 @@ function positive(match: GuardedMatch, shape: Shape): Test {
           : regexp.test(value);
       };
     }
+
     case "empty":
       if (shape.kind === "list") return (value) => asList(value).length === 0;
       if (shape.kind === "map") return (value) => !isRecord(value) || Object.keys(value).length === 0;
       throw noOperator(match);
+
     case "in":
       return membership(match, shape);
     default:

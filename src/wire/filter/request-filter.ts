@@ -123,16 +123,19 @@ function timed<T>(test: (row: T) => boolean, budget: Budget): (row: T) => boolea
     atMs,
     cpuMs: clock.cpuMs?.() ?? atMs,
   });
+
   let spentMs = 0;
   /** Elapsed time in `test` since the last charge. It includes the time in which the process did not run. */
   let busyMs = 0;
   let charged = reading(clock.monotonicMs());
+
   return (row) => {
     const startMs = clock.monotonicMs();
     const passes = test(row);
     const atMs = clock.monotonicMs();
     busyMs += atMs - startMs;
     if (busyMs < chargeMs) return passes;
+
     const now = reading(atMs);
     const idleMs = refills ? atMs - charged.atMs - busyMs : 0;
     spentMs = Math.max(0, spentMs - idleMs) + Math.min(busyMs, now.cpuMs - charged.cpuMs);

@@ -55,10 +55,12 @@ export function parseServer({ name, address, tags }: Member): ServerInfo | undef
   const port = integer(tags["port"]);
   const build = /\d+\.\d+\.\d+/.exec(tags["build"] ?? "")?.[0];
   if (port === undefined || integer(tags["vsn"]) === undefined || build === undefined) return undefined;
+
   const expect = integer(tags["expect"] ?? "0");
   const raftVersion = integer(tags["raft_vsn"] ?? "0");
   const wanJoinPort = integer(tags["wan_join_port"] ?? "0");
   if (expect === undefined || raftVersion === undefined || wanJoinPort === undefined) return undefined;
+
   return {
     name,
     id: tags["id"] ?? "",

@@ -111,6 +111,7 @@ export function writeMessage(writer: MsgpackWriter, message: GossipMessage): voi
       return Ack.encode(writer, { SeqNo: message.seqNo, Payload: message.payload });
     case "nack":
       return Nack.encode(writer, { SeqNo: message.seqNo });
+
     case "suspect":
     case "dead":
       return Suspect.encode(writer, {
@@ -128,6 +129,7 @@ export function writeMessage(writer: MsgpackWriter, message: GossipMessage): voi
         Meta: message.meta,
         Vsn: Uint8Array.from(message.vsn),
       });
+
     case "user":
       return writer.raw(message.bytes);
     default:
@@ -152,6 +154,7 @@ export function decodeMessage(input: Uint8Array): GossipMessage {
     }
     case messageType.nack:
       return { kind: "nack", seqNo: Nack.decode(reader).SeqNo };
+
     case messageType.suspect:
     case messageType.dead: {
       const { Incarnation, Node, From } = Suspect.decode(reader);
@@ -169,6 +172,7 @@ export function decodeMessage(input: Uint8Array): GossipMessage {
         vsn: versions(Node, Vsn),
       };
     }
+
     case messageType.user:
       return { kind: "user", bytes: input.subarray(1) };
     case undefined:

@@ -24,9 +24,11 @@ export function decodeRemoval(payload: Uint8Array | null): Removal {
     throw new DecodeError("invalid JSON", { cause: error });
   }
   if (typeof given !== "object" || given === null) throw new DecodeError("not an object");
+
   const { Scoped: scoped, ...plain } = given as Record<string, unknown>;
   // Older agents would act on fields that were not authorized.
   if (scoped !== undefined && Object.keys(plain).length > 0) throw new DecodeError("two removals");
+
   const {
     ServiceID = "",
     CheckID = "",
@@ -38,6 +40,7 @@ export function decodeRemoval(payload: Uint8Array | null): Removal {
   if (typeof Namespace !== "string" || namespaceNameProblem(namespaceText(Namespace)) !== undefined) {
     throw new DecodeError("invalid namespace");
   }
+
   return {
     ServiceID: ServiceID.toWellFormed(),
     CheckID: CheckID.toWellFormed(),

@@ -53,6 +53,7 @@ export class LzwEncoder {
     const codes = this.#codes;
     let generationTag = this.#generation << generationShift;
     let saved = input[0] as number;
+
     for (let at = 1; at < input.length; at += 1) {
       const byte = input[at] as number;
       const key = generationTag | (saved << 8) | byte;
@@ -65,6 +66,7 @@ export class LzwEncoder {
         saved = codes[slot] as number;
         continue;
       }
+
       this.#write(saved);
       if (this.#advance()) {
         keys[slot] = key;
@@ -72,6 +74,7 @@ export class LzwEncoder {
       } else generationTag = this.#generation << generationShift;
       saved = byte;
     }
+
     this.#write(saved);
     this.#advance();
   }
@@ -185,6 +188,7 @@ export function lzwDecode(input: Uint8Array, bytesMax: number): Uint8Array {
   let highest = endCode;
   /** Length of the previous code's output; 0 if there is no previous code. */
   let lastLength = 0;
+
   for (;;) {
     const code = reader.read(width);
     if (code === endCode) return output.take();
@@ -195,6 +199,7 @@ export function lzwDecode(input: Uint8Array, bytesMax: number): Uint8Array {
       continue;
     }
     if (code > highest) throw new DecodeError(`lzw: code ${code} where the table ends at ${highest}`);
+
     // This code completes an entry: the previous output plus the first byte of this one.
     const isOwn = code === highest && lastLength > 0;
     const length = code < clearCode ? 1 : isOwn ? lastLength + 1 : (lengths[code] ?? 0);
@@ -204,11 +209,13 @@ export function lzwDecode(input: Uint8Array, bytesMax: number): Uint8Array {
       const from = isOwn ? start - lastLength : (starts[code] ?? 0);
       for (let i = 0; i < length; i += 1) output.set(start + i, output.get(from + i));
     }
+
     if (lastLength > 0) {
       starts[highest] = start - lastLength;
       lengths[highest] = lastLength + 1;
     }
     lastLength = length;
+
     highest += 1;
     if (highest < 1 << width) continue;
     if (width < widthMax) width += 1;

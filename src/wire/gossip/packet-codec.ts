@@ -149,6 +149,7 @@ class Unpacker {
       this.#drops.push({ reason: "compound", text: `containers nest more than ${nestingMax} deep` });
       return;
     }
+
     switch (bytes[0]) {
       case messageType.compound:
         return this.#attempt("compound", () => {
@@ -161,12 +162,14 @@ class Unpacker {
           }
           for (const part of parts) this.unpack(part, depth + 1);
         });
+
       case messageType.compress:
         return this.#attempt("compress", () => {
           const inner = decodeCompressed(bytes, this.#bytesLeft);
           this.#bytesLeft -= inner.length;
           this.unpack(inner, depth + 1);
         });
+
       case undefined:
       default:
         return this.#attempt("message", () => void this.#messages.push(decodeMessage(bytes)));

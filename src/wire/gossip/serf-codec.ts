@@ -122,6 +122,7 @@ function decodeSerf(input: Uint8Array): SerfMessage {
   if (type === undefined) throw new DecodeError("serf: an empty message");
   const kind = kinds[type];
   if (kind === undefined) return { kind: "unknown", type };
+
   const reader = new MsgpackReader(input, 1);
   switch (kind) {
     case "leave":

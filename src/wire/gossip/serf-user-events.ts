@@ -57,6 +57,7 @@ export function decodeUserEvent(bytes: Uint8Array): UserEventWire {
   const texts: Record<string, string> = { ID: "", n: "", nf: "", sf: "", tf: "" };
   let payload: Uint8Array | null = null;
   let version = 0;
+
   const count = reader.mapHeader() ?? 0;
   for (let i = 0; i < count; i += 1) {
     const key = reader.text();
@@ -65,6 +66,7 @@ export function decodeUserEvent(bytes: Uint8Array): UserEventWire {
     else if (Object.hasOwn(texts, key)) texts[key] = reader.text();
     else reader.skip();
   }
+
   const { ID = "", n = "", nf = "", sf = "", tf = "" } = texts;
   if (n === "") throw new DecodeError("user event: no name");
   return {

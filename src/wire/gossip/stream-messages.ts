@@ -28,15 +28,18 @@ export function encodeStreamMessage(message: StreamMessage): Uint8Array {
     case "ack":
       writeMessage(writer, message);
       break;
+
     case "user":
       writer.byte(messageType.user);
       UserHeader.encode(writer, { UserMsgLen: message.bytes.length });
       writer.raw(message.bytes);
       break;
+
     case "error":
       writer.byte(messageType.error);
       ErrorBody.encode(writer, { Error: message.text });
       break;
+
     case "pushPull":
       writer.byte(messageType.pushPull);
       PushPullHeader.encode(writer, {
@@ -47,6 +50,7 @@ export function encodeStreamMessage(message: StreamMessage): Uint8Array {
       for (const node of message.nodes) writeNode(writer, node);
       writer.raw(message.userState);
       break;
+
     default:
       unreachable(message);
   }

@@ -58,13 +58,16 @@ export class HclLexer {
     if (char === undefined) return { kind: "EOF", at, text: "" };
     if (char === '"') return this.#string(at);
     if (char === "<") return this.#heredoc(at);
+
     const word = this.#match(identifier);
     if (word === "true" || word === "false") return { kind: "BOOL", at, text: word, value: word === "true" };
     if (word !== undefined) return { kind: "IDENT", at, text: word, value: word };
+
     const float = this.#match(floating);
     if (float !== undefined) return this.#number(at, float, "FLOAT");
     const integral = this.#match(integer);
     if (integral !== undefined) return this.#number(at, integral, "NUMBER");
+
     const kind = Object.hasOwn(punctuation, char) ? punctuation[char] : undefined;
     if (char === "\0") this.fail(at, "unexpected null character (0x00)");
     if (kind === undefined) {
@@ -130,6 +133,7 @@ export class HclLexer {
       if (char === undefined || (char === "\n" && braces === 0)) {
         throw new HclError(positionAt(this.#text, at), "literal not terminated");
       }
+
       if (char === '"' && braces === 0) {
         const text = this.#text.slice(start, at + 1);
         const value = unquote(text.slice(1, -1));
@@ -137,6 +141,7 @@ export class HclLexer {
         this.#at = at + 1;
         return { kind: "STRING", at: start, text, value };
       }
+
       if (braces === 0 && char === "$" && this.#text[at + 1] === "{") {
         braces = 1;
         at += 1;
@@ -160,6 +165,7 @@ export class HclLexer {
       this.fail(start, isOpen ? "invalid characters in heredoc anchor" : "heredoc not terminated");
     }
     if (name === "") this.fail(start, "zero-length heredoc anchor");
+
     const bodyStart = start + opening.length;
     for (let lineStart = bodyStart; ;) {
       const lineEnd = this.#text.indexOf("\n", lineStart);

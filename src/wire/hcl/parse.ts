@@ -40,6 +40,7 @@ class Values {
     const result = new Map<string, HclValue>();
     const done = new Set<string>();
     const offsets = new Map<string, number>();
+
     for (const { keys, value } of items) {
       const [key = "", ...more] = keys.map((one) => one.value);
       if (done.has(key)) continue;
@@ -53,6 +54,7 @@ class Values {
         offsets.set(key, at);
         continue;
       }
+
       // All blocks of a name are decoded when the first labelled one is reached.
       done.add(key);
       const labelled = items.filter((one) => one.keys[0]?.value.toLowerCase() === key.toLowerCase());
@@ -64,6 +66,7 @@ class Values {
       const known = result.get(key);
       result.set(key, Array.isArray(known) ? [...(known as readonly HclValue[]), ...objects] : objects);
     }
+
     return Object.fromEntries(result);
   }
 

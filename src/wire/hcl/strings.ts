@@ -19,6 +19,7 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Unescapes a string body, except inside `${…}`. Returns `undefined` for an invalid escape. */
 export function unquote(text: string): string | undefined {
   if (!text.includes("\\")) return text;
+
   let result = "";
   // Hex and octal escapes are UTF-8 bytes: `\xc3\xa9` is é.
   let bytes: number[] = [];
@@ -27,6 +28,7 @@ export function unquote(text: string): string | undefined {
     bytes = [];
     result += more;
   };
+
   for (let at = 0; at < text.length;) {
     if (text.startsWith("${", at)) {
       const end = interpolationEnd(text, at + 2);
@@ -46,6 +48,7 @@ export function unquote(text: string): string | undefined {
       at += 1;
     }
   }
+
   add("");
   return result;
 }

@@ -171,12 +171,14 @@ class Parser {
         needsComma = false;
         continue;
       }
+
       if (needsComma) {
         this.#lexer.fail(token.at, `error parsing list, expected comma or list end, got: ${token.kind}`);
       }
       if (!startsValue(token)) {
         this.#lexer.fail(token.at, `unexpected token while parsing list: ${token.kind}`);
       }
+
       items.push(yield* this.#value());
       // Consul does not require a comma after a nested list, and files rely on that.
       needsComma = token.kind !== "LBRACK";

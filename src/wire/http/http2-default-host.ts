@@ -96,11 +96,13 @@ function lacksHost(block: Uint8Array): boolean {
     }
     return value;
   };
+
   const readString = (): Uint8Array => {
     const length = readInteger(0x7f);
     at += length;
     return block.subarray(at - length, at);
   };
+
   while (at < block.length) {
     const first = block[at] ?? 0;
     const isTableSize = first >> 5 === 1;

@@ -137,6 +137,7 @@ export class ResponseParser {
         return;
       case "fields":
         return line === "" ? this.#endHead() : this.#addFieldLine(line);
+
       case "chunk size": {
         const size = /^[\da-f]{1,16}(?=[ \t]*(?:;|$))/iu.exec(line)?.[0];
         if (size === undefined) throw new DecodeError("invalid byte in chunk length");
@@ -149,6 +150,7 @@ export class ResponseParser {
         if (line !== "") throw new DecodeError("malformed chunked encoding");
         this.#phase = "chunk size";
         return;
+
       case "data":
       case "chunk data":
       case "done":

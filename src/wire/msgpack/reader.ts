@@ -133,6 +133,7 @@ export class MsgpackReader {
     const tag = this.#bytes[this.#need(1)] as number;
     if (tag <= 0x7f) return tag;
     if (tag >= 0xe0) return tag - 0x100;
+
     switch (tag) {
       case 0xc0:
         return 0;
@@ -364,6 +365,7 @@ export class MsgpackReader {
       this.#at += size;
       return 0;
     }
+
     switch (this.peek()) {
       case "nil":
       case "bool":

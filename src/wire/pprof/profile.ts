@@ -62,6 +62,7 @@ export function encodeProfile({ valueTypes, samples, timeNs, durationNs, period 
   const text = (value: string): number => stringTable.dedup(value);
   const functions = new InternTable<CodeFunction>();
   const locations = new InternTable<Location>();
+
   const functionOf = ({ name, file }: ProfileFrame): number =>
     functions.idOf(JSON.stringify([name, file]), (id) => {
       return new CodeFunction({ id, name: text(name), systemName: text(name), filename: text(file) });
@@ -75,6 +76,7 @@ export function encodeProfile({ valueTypes, samples, timeNs, durationNs, period 
     });
   const valueType = ([type, unit]: ValueType): MeasuredType =>
     new MeasuredType({ type: text(type), unit: text(unit) });
+
   return new Message({
     stringTable,
     sampleType: valueTypes.map(valueType),

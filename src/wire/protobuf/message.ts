@@ -65,6 +65,7 @@ export function protoMessage<const F extends ProtoFields>(
     // The cast is safe: it has the fields of `F`, each with a value of its type.
     return built as ValueOf<F>;
   };
+
   const writeFields = (writer: ProtoWriter, message: Loose): ProtoWriter => {
     for (const { name, fieldNumber, type } of all) {
       const value = message[name];
@@ -74,6 +75,7 @@ export function protoMessage<const F extends ProtoFields>(
     }
     return writer;
   };
+
   const decode = (bytes: Uint8Array, budget: FieldBudget = { left: Infinity }): ValueOf<F> => {
     const byNumber = new Map<number, ProtoField[]>();
     for (const field of decodeProto(bytes, budget)) {
@@ -86,6 +88,7 @@ export function protoMessage<const F extends ProtoFields>(
       return type.readAll === undefined ? type.read(last, budget) : type.readAll(found, budget);
     });
   };
+
   return {
     zero: null,
     make: (given: Loose) => build(({ name, type }) => given[name] ?? type.zero),
@@ -147,6 +150,7 @@ export function protoMap<T, Input>(
     }
     return entries;
   };
+
   return {
     zero: Object.freeze(emptyRecord<T>()),
     write: (writer, fieldNumber, entries) => {

@@ -97,6 +97,7 @@ export function writeRequest<Q, R>(
     method.carriesRestrictions === true || method.isRetainable === true || method.list !== undefined;
   const isFollowUp = method.isFollowUp === true;
   const { sequence } = method;
+
   const optionCount =
     Number(base !== undefined) +
     Number(isFollowUp) +
@@ -105,6 +106,7 @@ export function writeRequest<Q, R>(
     Number(origin !== "") +
     Number(traceId !== "");
   writer.mapHeader(2 + optionCount + Number(selector !== undefined) + Number(sequence !== undefined));
+
   if (base !== undefined) {
     writer.raw(baseKey);
     ListId.encode(writer, base);
@@ -125,10 +127,12 @@ export function writeRequest<Q, R>(
     writer.raw(retainKey);
     bool.encode(writer, true);
   }
+
   writer.raw(seqKey);
   writer.int(seq);
   writer.raw(serviceMethodKey);
   writer.text(wireNameOf(method));
+
   if (selector !== undefined) {
     writer.raw(tenantsKey);
     writer.text(selector);
@@ -141,6 +145,7 @@ export function writeRequest<Q, R>(
     writer.raw(updateKey);
     Sequence.encode(writer, sequence);
   }
+
   // A server decodes each argument into a new struct, and most fields of a query are zero.
   writer.isSparse = method.isRetainable === true;
   try {
@@ -335,6 +340,7 @@ export class PairReader {
       throw new DecodeError(`rpc: a message has more than ${valuesMax} values or ${mapsMax} maps`);
     }
     if (this.#valuesLeft > 0 || this.#at > this.#end) return undefined;
+
     const bytes = this.#bytes;
     const start = this.#start;
     const length = this.#at - start;
@@ -345,6 +351,7 @@ export class PairReader {
       this.push(noBytes);
       this.#grown = undefined;
     }
+
     if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024) {
       return bytes.slice(start, start + length);
     }
@@ -386,6 +393,7 @@ export class PairReader {
     let left = this.#valuesLeft;
     let values = 0;
     let maps = 0;
+
     while (left > 0 && at < end) {
       const tag = bytes[at] as number;
       if (tag <= 0x7f || tag >= 0xe0) at += 1;
@@ -411,9 +419,11 @@ export class PairReader {
         }
         at += headerBytes;
       }
+
       left -= 1;
       values += 1;
     }
+
     this.#values += values;
     this.#maps += maps;
     this.#at = at;

@@ -28,6 +28,7 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     create: () => [],
     readNext: (reader, items) => void items.push(item.decode(reader)),
   };
+
   return {
     zero: null,
     get shape() {
@@ -35,16 +36,19 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     },
     form: { kind: "list", item },
     isEmpty: (value) => value === null || value.length === 0,
+
     encode: (writer, value) => {
       if (value === null) return writer.nil();
       writer.arrayHeader(value.length);
       writeElements(writer, value, item);
     },
+
     decode: (reader) => {
       const count = reader.arrayHeader();
       if (count === null) return null;
       const intercepted = reader.interceptElements?.(reader, count, collector);
       if (intercepted !== undefined) return intercepted;
+
       // Lists are frequent, and `collect` would cost another indirect call for each element.
       const items: T[] = [];
       reader.enter();
@@ -52,6 +56,7 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
       reader.leave();
       return items;
     },
+
     ...jsonMethods<readonly T[] | null>((writer, value) => {
       if (value === null) return writer.raw("null");
       if (writer.omitted === undefined) return writer.array(value, writeItem);
@@ -60,6 +65,7 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
       else writer.omitted.push({ at: writer.length, json: membersJson(value, writeItem) });
       writer.punctuation("]");
     }),
+
     fromJson: (value, path, origin) => {
       if (value === null) return null;
       if (!Array.isArray(value)) throw jsonMismatch(value, path, "[]");
@@ -104,6 +110,7 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
       item.encode(writer, value[key] as T);
     },
   });
+
   return {
     zero: null,
     get shape() {
@@ -111,6 +118,7 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     },
     form: { kind: "map", item },
     isEmpty: (value) => value === null || Object.keys(value).length === 0,
+
     encode: (writer, value) => {
       if (value === null) return writer.nil();
       const keys = Object.keys(value);
@@ -124,11 +132,13 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
         item.encode(writer, value[key] as T);
       }
     },
+
     decode: (reader) => {
       const count = reader.mapHeader();
       if (count === null) return null;
       return reader.interceptElements?.(reader, count, collector) ?? reader.collect(count, collector);
     },
+
     ...jsonMethods<Readonly<Record<string, T>> | null>((writer, value) => {
       if (value === null) return writer.raw("null");
       const keys = Object.keys(value);
@@ -138,6 +148,7 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
       } else if (keys.length > 0) writeMembers(writer, inKeyOrder(keys), entryWriter(value));
       writer.punctuation("}");
     }),
+
     fromJson: (value, path, origin) => {
       if (value === null) return null;
       const entries = emptyRecord<T>();

@@ -61,6 +61,7 @@ type Limits = "none" | "depth" | "all";
  */
 export function normalized(value: JsonValue, limits: Limits, depth = 0): JsonValue {
   if (typeof value === "string") return value.toWellFormed();
+
   // JSON prints 1e18 as digits, which read back as an integer. The catalog would see that as a change.
   if (
     limits === "all" &&
@@ -77,12 +78,14 @@ export function normalized(value: JsonValue, limits: Limits, depth = 0): JsonVal
     }
     return Number(value);
   }
+
   if (value === null || typeof value !== "object") return value;
   if (limits !== "none" && depth >= freeFormDepthMax) {
     throw new DecodeError(`a free-form value is nested more than ${freeFormDepthMax} levels deep`);
   }
   if (value instanceof FoldedValue) return value;
   if (depth >= foldDepth) return new FoldedValue(value);
+
   if (isJsonArray(value)) return value.map((one) => normalized(one, limits, depth + 1));
   const entries = emptyRecord<JsonValue>();
   for (const key of Object.keys(value)) {
@@ -135,6 +138,7 @@ function decodeNode(reader: MsgpackReader, open: OpenCollection[]): JsonValue {
     open.push({ members, left: count ?? 0 });
     return members;
   };
+
   switch (reader.peek()) {
     case "nil":
       reader.takeNil();
@@ -166,11 +170,13 @@ function anyJson(root: JsonValue): string {
       text += next;
       continue;
     }
+
     const value = unfolded(next[0]);
     if (value === null || typeof value !== "object") {
       text += scalarJson(value);
       continue;
     }
+
     const members = isJsonArray(value)
       ? value.map((one) => ["", one] as const)
       : sortedKeys(value).map((key) => [`${quoteJson(key)}:`, value[key]] as const);

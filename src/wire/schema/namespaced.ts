@@ -61,6 +61,7 @@ export class DefaultNamer {
   *#copy<T extends object>({ form }: Formed, value: T, { steps, isInList }: Position): SlicedWork<T> {
     const fields = value as Readonly<Record<string | number, unknown>>;
     let copy: Record<string | number, unknown> | undefined;
+
     if (form?.kind === "struct") {
       for (const { name, codec } of form.members) {
         const member = fields[name];
@@ -81,6 +82,7 @@ export class DefaultNamer {
         if ((steps.count += 1) % stepsPerYield === 0) yield;
       }
     }
+
     return (copy ?? value) as T;
   }
 }

@@ -99,6 +99,7 @@ export function compileEncoder(fields: readonly WireField[], zero: Loose): Codec
       const has${at} = ${omitEmpty ? isFilled(codec, at) : isSet};
       if (!has${at}) count -= 1; ${omitEmpty && added !== undefined ? `else writer.recordAddition(p${at}.added);` : ""}`;
   });
+
   const writing = fields.map(
     ({ wireKey }, at) => `if (has${at}) {
       ${wireKey.length > wordBytesMax ? `writer.raw(k${at})` : `writer.words(${wordsOf(wireKey)})`};
@@ -106,6 +107,7 @@ export function compileEncoder(fields: readonly WireField[], zero: Loose): Codec
       else encodeExactly(writer, p${at}, value);
     }`,
   );
+
   return compile(
     `function encodeStruct(writer, value) {
       const exacts = value[exactKey];
@@ -154,6 +156,7 @@ export function compileDecoder(
   const isZero = ["true", ...members.map(({ key }, at) => `Object.is(value[${literal(key)}], z${at})`)].join(
     " && ",
   );
+
   const inOrder = fields.map(
     (
       { key, wireKey },
@@ -165,6 +168,7 @@ export function compileDecoder(
       next = reader.peekPair();
     }`,
   );
+
   return compile(
     `function decodeStruct(reader) {
       let left = reader.mapHeader();
@@ -227,6 +231,7 @@ export function compileJsonConverter(
       ${codec.form?.kind === "int" ? keeping : ""}
       break;`;
   });
+
   // `for…in` is safe on parsed JSON, and `Object.entries` would cost more than the conversion.
   return compile(
     `function convertStruct(object, places, origin) {
@@ -255,6 +260,7 @@ export function compileRenderer(fields: readonly JsonField[]): WriteJson<Loose> 
         from = ${at + 1};
       }`,
   );
+
   return compile(
     `function renderStruct(writer, value) {
       const exacts = value[exactKey];

@@ -149,6 +149,7 @@ export function struct<const D extends Declared>(
   const derived = once(() => derive(name, fields, options));
   let encodeCount = 0;
   let decodeCount = 0;
+
   const codec: StructCodec<Loose> = {
     name,
     get fieldNames() {
@@ -163,6 +164,7 @@ export function struct<const D extends Declared>(
     get form() {
       return derived().form();
     },
+
     fieldOf: (key) => fields[key] && asField(fields[key]),
     make: (given) => {
       const result = derived().copier()();
@@ -174,6 +176,7 @@ export function struct<const D extends Declared>(
       value === derived().zero() ||
       derived().entries.every(({ key, spec }) => spec.codec.isEmpty(value[key])),
     json: (value) => jsonText(codec.writeJson, value),
+
     // Each replaces itself once compiled, which saves two calls for every nested struct.
     encode: (writer, value) =>
       encodeCount++ < interpretedCallsMax
@@ -220,12 +223,14 @@ function derive(name: string, fields: Declared, options: StructOptions): Derived
   );
   const fieldNames = once(() => entries.map(({ key }) => key));
   const copier = once(() => compileCopy(zero()));
+
   const wire = once(() => wireFields(entries));
   const byName = once(
     () => new Map(entries.map(({ key, spec }) => [spec.wire ?? key, { key, codec: spec.codec }])),
   );
   const encoder = once(() => compileEncoder(wire(), zero()));
   const decoder = once(() => compileDecoder(wire(), byName(), { create: copier(), zero: zero() }));
+
   const renderer = once(() => compileRenderer(jsonFields(entries)));
   const fromJson = once(() => {
     const members = entries.map(({ key, spec }) => ({ key, codec: spec.codec }));
@@ -235,6 +240,7 @@ function derive(name: string, fields: Declared, options: StructOptions): Derived
       compileJsonConverter(members, jsonPositions(entries, options), copier()),
     );
   });
+
   const shape = once(() => structShape(entries));
   const form = once(() => structForm(name, entries, zero()));
   return {
@@ -274,6 +280,7 @@ function structForm(name: string, entries: readonly Entry[], zero: object): Form
         };
       }),
   );
+
   return {
     kind: "struct",
     name,

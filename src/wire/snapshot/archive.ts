@@ -178,6 +178,7 @@ async function readFiles(
   const files = readTar(plain);
   const next = (): Promise<IteratorResult<TarEntry>> =>
     withErrorPrefix("failed reading snapshot", () => files.next());
+
   for (let step = await next(); step.done !== true; step = await next()) {
     const { size, bytes } = step.value;
     listener.onFile?.(size);
@@ -190,10 +191,12 @@ async function readFiles(
       });
       continue;
     }
+
     if (texts.has(name)) throw new DecodeError(`file ${quoteGo(name)} is in the snapshot twice`);
     const pieces: Uint8Array[] = [];
     texts.set(name, pieces);
     if (name !== stateName && size > textBytesMax) throw new DecodeError(`${name} is too large`);
+
     await withErrorPrefix(failure, async () => {
       for await (const chunk of bytes) {
         await sums.get(name)?.add(chunk);
@@ -203,12 +206,14 @@ async function readFiles(
       if (name === metaName) listener.onMeta?.(new TextDecoder().decode(joinBytes(pieces)));
     });
   }
+
   const textOf = (name: string): string => new TextDecoder().decode(joinBytes(texts.get(name) ?? []));
   const actual = new Map([...sums].map(([name, sum]) => [name, sum.hex()]));
   await withErrorPrefix("failed checking integrity of snapshot", async () =>
     verify(textOf(sumsName), actual),
   );
   if (!texts.has(metaName) || !texts.has(stateName)) throw new DecodeError("unexpected EOF");
+
   return withErrorPrefix("failed to decode snapshot metadata", async () => parseMeta(textOf(metaName)));
 }
 

@@ -26,6 +26,7 @@ export function* summarizeNode({
   const [AgentStatus = ""] = yield* collectSliced(checks, ({ CheckID, Status }) =>
     CheckID === gossipCheckId ? Status : undefined,
   );
+
   return {
     Node,
     Address,

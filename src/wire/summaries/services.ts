@@ -170,12 +170,14 @@ export function* summarizeServices(
       of(qualify(Namespace, target), peer).push(instance);
     }
   }
+
   const liveLinks = links.filter(({ Gateway }) => services.has(joinName(Gateway)));
   const linked = new Set(liveLinks.map(({ Service }) => joinName(Service)));
   const linkCounts = new Map<string, number>();
   for (const { Gateway } of liveLinks) {
     linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
   }
+
   const states: ServiceState[] = [];
   for (const serviceKey of yield* sortSliced([...services.keys()], byQualifiedName)) {
     const group = services.get(serviceKey) ?? [];
@@ -188,6 +190,7 @@ export function* summarizeServices(
       yield;
       continue;
     }
+
     const peer = group[0]?.Node?.PeerName ?? "";
     const gathered = yield* accumulate(
       localName(peer === "" ? serviceKey : serviceKey.slice(0, -peer.length - 1)),
@@ -199,6 +202,7 @@ export function* summarizeServices(
     known.set(first, { inputs, state });
     states.push(state);
   }
+
   return states;
 }
 

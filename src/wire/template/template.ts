@@ -179,10 +179,12 @@ class TemplateReader<Other> {
     const value = this.#pipeline();
     const fail = this.#cursor.failureSince(from);
     this.#cursor.close("range");
+
     this.#rangeDepth += 1;
     const body = this.#statements();
     this.#rangeDepth -= 1;
     const otherwise = this.#otherwise(body.end, undefined);
+
     const { values: rules } = this.#language;
     return (scope, output) => {
       const of = value(scope);
@@ -190,6 +192,7 @@ class TemplateReader<Other> {
       const count = typeof of === "number" ? of : list?.length;
       if (count === undefined) return fail(`range can't iterate over ${rules.render(of)}`);
       if (count <= 0) return otherwise(innerScope(scope, scope.dot), output);
+
       for (let index = 0; index < count; index += 1) {
         output.rounds += 1;
         if (output.rounds > iterationsMax) fail("too many iterations");

@@ -90,12 +90,14 @@ function factsOf({ tbsCertificate }: Certificate): CertificateInfo {
     const bytes = extensions.get(id);
     return bytes === undefined ? undefined : AsnConvert.parse(bytes, type);
   };
+
   const basic = read(id_ce_basicConstraints, BasicConstraints);
   const usage = read(id_ce_keyUsage, KeyUsage);
   const purposes = read(id_ce_extKeyUsage, ExtendedKeyUsage);
   const constraints = read(id_ce_nameConstraints, NameConstraints);
   // Certificates before version 3 have no extensions, so they are assumed to be CAs.
   const isAuthority = tbsCertificate.version < 2 || basic?.cA === true;
+
   return {
     serial: withoutZeros(new Uint8Array(tbsCertificate.serialNumber)),
     publicKey: new Uint8Array(AsnConvert.serialize(tbsCertificate.subjectPublicKeyInfo)),

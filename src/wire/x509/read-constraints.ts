@@ -35,20 +35,24 @@ export function readConstraints(certificate: Uint8Array): CertificateConstraints
   const extensions = encoded === undefined ? [] : listExtensions(new DerReader(encoded.content));
   const values = new Map(extensions.map(({ id, value }) => [id, value]));
   if (values.size < extensions.length) throw new DecodeError("x509: an extension is repeated");
+
   const open = (name: keyof typeof extensionIds): DerReader | undefined => {
     const value = values.get(extensionIds[name]);
     return value === undefined ? undefined : new DerReader(value);
   };
+
   const bits = open("keyUsage")?.next(tag.bitString).content;
   const hasBit = (mask: number): boolean => ((bits?.[1] ?? 0) & mask) !== 0;
   const purposes = open("extendedKeyUsage")
     ?.inside()
     .rest()
     .map(({ content }) => toHex(content));
+
   const names = readNames(values.get(extensionIds.subjectAltName) ?? Uint8Array.of(tag.sequence, 0));
   const trees = open("nameConstraints")?.inside();
   const permitted = basesOf(trees?.maybe(contextTag(0))?.content);
   const excluded = basesOf(trees?.maybe(contextTag(1))?.content);
+
   const isVersionOne = fields[0]?.type !== contextTag(0);
   return {
     isVersionOne,

@@ -29,11 +29,13 @@ export function readLeaf(pem: string): LeafCertInfo {
   const validity = body.inside();
   const notBeforeMs = timeOf(validity);
   const notAfterMs = timeOf(validity);
+
   let extensions = new Map<string, Uint8Array>();
   while (!body.atEnd) {
     const { type, content } = body.next();
     if (type === contextTag(3)) extensions = readExtensions(new DerReader(content));
   }
+
   const names = extensions.get(extensionIds.subjectAltName);
   return {
     serial: serial.subarray(

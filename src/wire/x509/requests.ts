@@ -33,17 +33,20 @@ export function readRequest(pem: string): ParsedCsr {
   const block = decodePem(pem);
   if (block === undefined) throw new DecodeError("no PEM-encoded data found");
   if (block.label !== label) throw new DecodeError(`first PEM-block should be ${label} type`);
+
   const request = new DerReader(block.bytes).inside();
   const info = request.next(tag.sequence);
   const algorithm = request.next(tag.sequence).encoded;
   // The first byte counts the unused bits of the last one: none.
   const signature = request.next(tag.bitString).content.subarray(1);
+
   const fields = new DerReader(info.content);
   fields.next(tag.integer);
   const subject = fields.next(tag.sequence).encoded;
   const publicKey = fields.next(tag.sequence).encoded;
   const names = requestedSans(fields);
   const scheme = schemeOfAlgorithm(algorithm);
+
   return {
     subject,
     publicKey,

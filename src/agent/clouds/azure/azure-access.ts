@@ -84,9 +84,11 @@ export async function azureToken(
     "ARM_CLIENT_CERTIFICATE_PATH",
   );
   const tokenFile = variable("AZURE_FEDERATED_TOKEN_FILE");
+
   if (tenant === "" || client === "" || secret + path + tokenFile === "") {
     return managedIdentityToken(`${resource}/`, client, host);
   }
+
   const url = `${loginUrl}/${encodeURIComponent(tenant)}/oauth2/v2.0/token`;
   const form = {
     grant_type: "client_credentials",
@@ -94,6 +96,7 @@ export async function azureToken(
     scope: `${resource}/.default`,
   };
   if (secret !== "") return requestToken(host, url, { ...form, client_secret: secret });
+
   const assertion = async (): Promise<string> => {
     if (path === "") return (await host.readFile(tokenFile)).trim();
     const password = variable(

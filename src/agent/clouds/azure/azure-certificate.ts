@@ -23,6 +23,7 @@ export async function certificateAssertion(
   if (matching === undefined) {
     throw new DiscoveryError(`${file.path}: no certificate matches the private key`);
   }
+
   const header = {
     x5t: createHash("sha1").update(matching.raw).digest("base64url"),
     // Subject name and issuer authentication needs the chain.
@@ -30,6 +31,7 @@ export async function certificateAssertion(
       raw.toString("base64"),
     ),
   };
+
   const now = Math.floor(host.wallMs() / 1_000);
   const claims = {
     aud: audience,

@@ -24,6 +24,7 @@ export async function managedIdentityToken(
   };
   const get = async (url: string, headers: Readonly<Record<string, string>>): Promise<string> =>
     parseAccessToken(await getJson(host, url, headers));
+
   const [endpoint, header] = [environment("IDENTITY_ENDPOINT"), environment("IDENTITY_HEADER")];
   if (endpoint !== "" && header !== "") {
     // Service Fabric sets the thumbprint.
@@ -34,6 +35,7 @@ export async function managedIdentityToken(
   if (endpoint !== "" && environment("IMDS_ENDPOINT") !== "") {
     return arcToken(urlOf(endpoint, "2019-08-15"), host);
   }
+
   const [legacyEndpoint, secret] = [environment("MSI_ENDPOINT"), environment("MSI_SECRET")];
   if (legacyEndpoint === "") return get(urlOf(imdsUrl, "2018-02-01"), metadataHeader);
   if (secret !== "") return get(urlOf(legacyEndpoint, "2017-09-01", "clientid"), { Secret: secret });

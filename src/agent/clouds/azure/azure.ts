@@ -17,6 +17,7 @@ export const discoverAzure: Discover = async (setting, host) => {
     host.environment("ARM_SUBSCRIPTION_ID") ||
     host.environment("AZURE_SUBSCRIPTION_ID");
   if (subscription === "") throw new DiscoveryError("subscription_id is missing");
+
   const cloud = azureCloud(host);
   const audience = { loginUrl: cloud.loginUrl, resource: cloud.managementUrl };
   let token = await azureToken(setting, audience, host);
@@ -29,6 +30,7 @@ export const discoverAzure: Discover = async (setting, host) => {
     token = await azureToken(setting, audience, host);
     return get(url, false);
   };
+
   const first = `${cloud.managementUrl}/subscriptions/${encodeURIComponent(subscription)}${path}?api-version=${apiVersion}`;
   return allPages(async (page) => {
     const url = page === "" ? first : page;
@@ -36,6 +38,7 @@ export const discoverAzure: Discover = async (setting, host) => {
     if (!URL.canParse(url) || new URL(url).origin !== cloud.managementUrl) {
       throw new DiscoveryError("the link to the next page points to a different host");
     }
+
     const response = await get(url, true);
     const found = listAt(response, "value")
       .filter(isWanted)

@@ -57,9 +57,11 @@ async function tokenFor(request: TokenRequest, host: CloudHost): Promise<string>
   const type = textAt(file, "type");
   const isImpersonating = textAt(file, "service_account_impersonation_url") !== "";
   const refresh_token = textAt(file, "refresh_token");
+
   switch (type) {
     case "service_account":
       return serviceAccountToken(request, host);
+
     case "authorized_user":
       return requestToken(host, textAt(file, "token_uri") || tokenUrl, {
         grant_type: "refresh_token",
@@ -67,14 +69,17 @@ async function tokenFor(request: TokenRequest, host: CloudHost): Promise<string>
         client_secret: textAt(file, "client_secret"),
         refresh_token,
       });
+
     case "external_account_authorized_user":
       return requestToken(asClient(file, host), textAt(file, "token_url"), {
         grant_type: "refresh_token",
         refresh_token,
       });
+
     case "external_account":
       if (!isImpersonating) return federatedToken(request, host);
       return impersonate(request, await federatedToken({ ...request, scope: platformScope }, host), host);
+
     case "impersonated_service_account": {
       const source = at(file, "source_credentials");
       if (!isImpersonating || source === undefined) {
@@ -84,6 +89,7 @@ async function tokenFor(request: TokenRequest, host: CloudHost): Promise<string>
       }
       return impersonate(request, await tokenFor({ path, file: source, scope: platformScope }, host), host);
     }
+
     default:
       throw new DiscoveryError(`${path}: credentials of the type ${quoteGo(type)} are not supported`);
   }

@@ -18,6 +18,7 @@ export async function subjectToken(path: string, account: unknown, host: CloudHo
     textAt(source, "file"),
     textAt(source, "url"),
   ];
+
   if (environment === "aws1") return awsToken(account, host);
   if (environment !== "") {
     throw new DiscoveryError(`${path}: the environment_id ${JSON.stringify(environment)} is not supported`);
@@ -28,6 +29,7 @@ export async function subjectToken(path: string, account: unknown, host: CloudHo
       `${path}: credential_source needs a file, a url, an executable or an environment_id`,
     );
   }
+
   const headers = Object.fromEntries(
     Object.entries(at(source, "headers") ?? {}).map(([name, value]) => [name, String(value)]),
   );
@@ -36,6 +38,7 @@ export async function subjectToken(path: string, account: unknown, host: CloudHo
   const text = await (file === ""
     ? requestText(host, { method: "GET", url, headers, body: "", bypassProxy: isNear })
     : host.readFile(file));
+
   const field = textAt(source, "format", "subject_token_field_name");
   const token = textAt(source, "format", "type") === "json" ? textAt(tryParseJson(text), field) : text.trim();
   if (token === "") throw new DiscoveryError(`${path}: credential_source returned no token`);
@@ -53,12 +56,15 @@ async function executableToken(account: unknown, host: CloudHost): Promise<strin
     if (at(response, "version") !== 1 || at(response, "success") !== true || isExpired) return "";
     return textAt(response, textAt(response, "token_type").endsWith(":saml2") ? "saml_response" : "id_token");
   };
+
   const cached =
     outputFile === "" ? "" : tokenOf(tryParseJson((await readOptionalFile(host, outputFile)) ?? ""));
   if (cached !== "") return cached;
+
   if (host.environment(allowExecutables) !== "1") {
     throw new DiscoveryError(`set ${allowExecutables}=1 to run the executable of credential_source`);
   }
+
   const argv = textAt(executable, "command").trim().split(/\s+/u);
   const [, email] =
     /([^/]+):generateAccessToken$/u.exec(textAt(account, "service_account_impersonation_url")) ?? [];
@@ -69,6 +75,7 @@ async function executableToken(account: unknown, host: CloudHost): Promise<strin
     ...(email === undefined ? {} : { GOOGLE_EXTERNAL_ACCOUNT_IMPERSONATED_EMAIL: email }),
     ...(outputFile === "" ? {} : { GOOGLE_EXTERNAL_ACCOUNT_OUTPUT_FILE: outputFile }),
   };
+
   const timeoutMs = Number(at(executable, "timeout_millis")) || executableTimeoutMs;
   const response = tryParseJson(await host.run({ argv, env, timeoutMs }));
   const token = tokenOf(response);
@@ -90,6 +97,7 @@ async function awsToken(account: unknown, host: CloudHost): Promise<string> {
   });
   const read = async (from: string): Promise<string> =>
     (await requestText(near, { method: "GET", url: from, headers: await session(), body: "" })).trim();
+
   // `region_url` gives the availability zone, such as us-east-2b.
   const region =
     host.environment("AWS_REGION") ||
@@ -101,6 +109,7 @@ async function awsToken(account: unknown, host: CloudHost): Promise<string> {
   if (credentials === undefined) {
     throw new DiscoveryError("AWS returned no credentials for the instance role");
   }
+
   const request = {
     service: "sts",
     region,
@@ -109,6 +118,7 @@ async function awsToken(account: unknown, host: CloudHost): Promise<string> {
     body: "",
   };
   const signed = await signAwsRequest(request, credentials, host.wallMs());
+
   const { authorization = "", ...others } = signed.headers;
   const headers = Object.entries({ Authorization: authorization, host: new URL(signed.url).host, ...others });
   return encodeURIComponent(

@@ -67,10 +67,12 @@ async function loadCredentials(settings: S3Destination, plain: CloudHost): Promi
     arn: settings.role_arn || (isChained ? "" : host.environment("AWS_ROLE_ARN")),
     sessionName,
   };
+
   const hasKeys = settings.access_key_id !== "";
   const tokenFile = settings.web_identity_token_file || (hasKeys ? "" : ambientTokenFile);
   const stsHost = settings.sts_endpoint === "" ? host : withStsEndpoint(host, settings.sts_endpoint);
   if (role.arn !== "" && tokenFile !== "") return assumeRoleWithWebIdentity(stsHost, role, tokenFile);
+
   const keys = hasKeys
     ? {
         accessKeyId: settings.access_key_id,

@@ -70,6 +70,7 @@ export function send(
       return { request, status: 0, headers: {}, bytes: noBody, body: error.message };
     }
   };
+
   return withRetries(attempt, policy, host.sleeper);
 }
 

@@ -45,6 +45,7 @@ export function fakeCloudHost({
     if (text === undefined) throw new FileError(`open ${path}: no such file or directory`);
     return text;
   };
+
   const runs: ProgramCall[] = [];
   const sleptMs: number[] = [];
   const clock = new ManualClock();
@@ -53,6 +54,7 @@ export function fakeCloudHost({
     queueMicrotask(fire);
     return { [Symbol.dispose]: () => undefined };
   };
+
   return {
     calls,
     runs,
@@ -74,6 +76,7 @@ export function fakeCloudHost({
           cause: undefined,
         });
       }
+
       const given =
         typeof response === "function"
           ? (response as (request: CloudCall) => string | object)(call)

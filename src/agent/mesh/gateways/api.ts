@@ -28,10 +28,12 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
   const gateway = read(sources.entry("api-gateway", identityOf(service)));
   const bound = read(sources.entry("bound-api-gateway", identityOf(service)));
   if (gateway === undefined || bound === undefined) return undefined;
+
   const closedPorts = new Set<number>();
   const boundListeners = (gateway?.Listeners ?? []).flatMap((listener): readonly OpenListener[] => {
     const uses = bound?.Listeners?.find(({ Name }) => Name === listener.Name);
     if (gateway === null || uses === undefined || isInConflict(gateway, listener.Name)) return [];
+
     const routes = routesOf(deps, uses);
     const certificates = certificatesOf(deps, listener);
     const isUncertified = certificates.length === 0 && (listener.TLS.Certificates ?? []).length > 0;
@@ -42,10 +44,12 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
   const listeners = boundListeners
     .filter(({ listener }) => !closedPorts.has(listener.Port))
     .map((open) => withUnboundRoutes(deps, open));
+
   const dnsNames = gateway?.TLS.Enabled === true ? leafNames(boundListeners, deps) : [];
   const leaf = deps.readLeaf(sources.leaf(identityOf(service), { dnsNames }), identityOf(service));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
   const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
+
   if (common === undefined || leaf === undefined) return undefined;
   return {
     ...common,

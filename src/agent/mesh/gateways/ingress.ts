@@ -44,6 +44,7 @@ function ingressServiceState(
     Services?.find((one) => one.Name === wildcardOf(Name));
   const chain = readPart(sources.chain(Name, { EvaluateInDatacenter: datacenter }));
   if (named === undefined || chain === undefined) return undefined;
+
   const upstream = Upstream.make({
     ...destinationFields(Name),
     LocalBindPort: Port,

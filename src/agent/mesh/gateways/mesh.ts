@@ -20,6 +20,7 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
     resolver: resolvers?.find((one) => one.Name === name),
     instances: readPart(sources.instances({ service: name, datacenter, filter: "" })) ?? [],
   }));
+
   const isFederated = service.Meta?.[federationMeta] === "1";
   // Also names the datacenters whose servers have left the WAN pool.
   const federated = read(sources.federatedGateways()) ?? {};
@@ -32,11 +33,13 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
       (isFederated ? federated[name] : null) ?? readEndpoints(sources.meshGateways(name)),
     ]),
   );
+
   const isPeeringHere = common?.mesh?.Peering?.PeerThroughMeshGateways === true;
   const query = { service: "consul", datacenter, filter: "", isConnect: false };
   const servers = isFederated || isPeeringHere ? (read(sources.instances(query)) ?? []) : [];
   const peered = exportsAndImports(deps);
   const dialed = isPeeringHere ? (read(sources.peers.all()) ?? []) : [];
+
   if (common === undefined || names === undefined) return undefined;
   return {
     ...common,

@@ -38,9 +38,11 @@ function linkedService(
   // The gateway connects to the service itself, not to its proxies.
   const query = { service, datacenter, filter: "", isConnect: false };
   const instances = isDestination ? [] : readEndpoints(sources.instances(query));
+
   if (leaf === undefined || intentions === undefined || defaults === undefined) return undefined;
   // Without its resolver, the default subset would have all instances.
   if (resolver === undefined) return undefined;
+
   const row = listed.find(({ Name }) => Name === (link.FromWildcard ? wildcardOf(service) : service));
   return {
     link,

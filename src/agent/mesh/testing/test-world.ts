@@ -89,8 +89,10 @@ export class MeshWorld {
       Chain: compileChain(entriesIn([]), { service, datacenter, trustDomain: "1.consul" }),
     }));
     this.servers.handle(intentionMatch, () => ({ Matches: [null] }));
+
     this.dbAt("10.0.0.1");
     this.register(sidecar);
+
     const access = {
       settings: { defaultPolicy: "deny" },
       authorizerNow: () => this.authorizer ?? allowAll,

@@ -37,6 +37,7 @@ export function createHttp2Acceptor(options: Http2Options): Http2Acceptor {
     // As in Go and in HTTP/1, a token that was pasted with a trailing space still counts.
     strictFieldWhitespaceValidation: false,
   });
+
   return (socket, openChannel) => {
     let opened: ServerHttp2Session | undefined;
     server.once("session", (session) => (opened = session)).emit("connection", withDefaultHost(socket));

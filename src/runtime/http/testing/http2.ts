@@ -22,6 +22,7 @@ export function sendHttp2(
       ":path": path,
       ...headers,
     });
+
     const parts: Buffer[] = [];
     let received: IncomingHttpHeaders | undefined;
     stream.on("response", (fields) => (received = fields));
@@ -31,6 +32,7 @@ export function sendHttp2(
         reject(new Error(`reset with code ${stream.rstCode}`));
       } else resolve({ status: Number(received[":status"]), headers: received, body: Buffer.concat(parts) });
     });
+
     stream.end(body);
   });
 }

@@ -24,6 +24,7 @@ export async function listenThreaded(
     },
     ...options.pool,
   });
+
   const listener = await listenHttp(app, target, { ...options, threads: pool });
   return {
     pool,

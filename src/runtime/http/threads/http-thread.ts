@@ -110,6 +110,7 @@ export class HttpThread {
       case "sent":
       case "aborted":
         return this.#connections.get(message[1])?.receive(message);
+
       case "opened": {
         const [, id, address, port, isHttp2] = message;
         return void this.#connections.set(
@@ -123,10 +124,12 @@ export class HttpThread {
         return take(this.#sockets, message[1])?.closed();
       case "returned":
         return take(this.#sockets, message[1])?.returned(message[2], message[3]);
+
       case "refused":
         return this.#events.refused(message[1]);
       case "refusedTls":
         return this.#events.refusedTls(message[1], message[2]);
+
       case "ready":
         this.isReady = true;
         return;

@@ -66,6 +66,7 @@ export class RemoteConnection {
         const repeat = isWanted ? { isWanted } : undefined;
         return this.#handle(new RemoteRequest(this, this.#heads.parse(text), { repeat, body }));
       }
+
       case "progress":
         return this.#reading?.onProgress?.(message[2]);
       case "body":
@@ -74,12 +75,14 @@ export class RemoteConnection {
         return;
       case "unreadable":
         return this.#failRead(message[2]);
+
       case "pull":
         return this.#pull(message[2]);
       case "sent":
         this.#sent?.();
         this.#sent = undefined;
         return;
+
       case "aborted":
         return this.#gone();
       case "closed":

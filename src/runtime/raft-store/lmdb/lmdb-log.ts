@@ -87,6 +87,7 @@ export class LmdbLog implements Disposable {
       const wasUsed = acknowledged > 0 || journalNames.some((name) => folder.sizeOf(name) > blockBytes);
       return wasUsed ? damageOf("it is empty, but its journal has been used", this.#file.path) : undefined;
     }
+
     const present = journalNames.filter((name) => folder.sizeOf(name) >= blockBytes);
     // Formats 1 to 6 created their journal files empty.
     const lost = this.#seed === undefined ? undefined : journalNames.find((name) => !present.includes(name));
@@ -95,6 +96,7 @@ export class LmdbLog implements Disposable {
       const [record] = consecutiveRecords({ file, start: 0 }, nonce);
       return record?.head.sequence ?? 0;
     };
+
     try {
       const damage = replayJournal({
         nonce,

@@ -54,6 +54,7 @@ export function decodeEarlierState(
     if (value < 0 || !Number.isSafeInteger(value)) throw new DecodeError(`${key} is not a number of 8 bytes`);
     return value;
   };
+
   const base = number("LogBase");
   let first: number | undefined;
   let last = base;
@@ -64,6 +65,7 @@ export function decodeEarlierState(
     first ??= key;
     last = key;
   }
+
   const current = number(stateKey);
   // A vote from an older term stays stored.
   const vote = number("LastVoteTerm") === current ? conf.get("LastVoteCand") : undefined;

@@ -50,6 +50,7 @@ function readRun(
     for (const record of consecutiveRecords({ file, start }, nonce, end)) {
       // A lost write leaves a record from an earlier use of the file.
       if (record.head.sequence < sequence) break;
+
       for (const change of decodeRecord(record.bytes, record.head, codec).changes) {
         for (const entry of change.entries) {
           if (entry.index < first || entry.index > last) continue;

@@ -94,6 +94,7 @@ export function replayJournal(replay: Replay): StorageError | undefined {
   let sequence = replay.after;
   const paths = from.map(({ file }) => file.path).join(" or ");
   let path = paths;
+
   try {
     for (const position of from) {
       path = position.file.path;
@@ -103,6 +104,7 @@ export function replayJournal(replay: Replay): StorageError | undefined {
         sequence += 1;
       }
     }
+
     path = paths;
     if (acknowledged > sequence || from.some((position) => hasLaterRecord(position, nonce, sequence))) {
       throw new DecodeError(`the acknowledged commit ${sequence + 1} cannot be read`);

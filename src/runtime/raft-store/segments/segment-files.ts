@@ -99,12 +99,14 @@ export class SegmentFiles {
         entries: batch,
       };
       const { record, bytes } = writer.encode(sequence, { changes: [change] });
+
       const previous = extents.at(-1);
       const { segment, end: start } =
         previous !== undefined && previous.end < segmentBytes
           ? previous
           : { segment: await this.#create(), end: 0 };
       await this.get(segment).write(start, record);
+
       const first = must(batch[0], "a batch has entries").index;
       const last = first + batch.length - 1;
       extents.push({

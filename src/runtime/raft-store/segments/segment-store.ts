@@ -221,10 +221,12 @@ export class SegmentStore implements LogStore {
           if (!isMissing(error)) throw toDamage(error, path);
         }
       }
+
       yield 0;
       if (this.#repairing !== undefined) return;
       stored.verify();
       if (!stored.hasManifestCopy) this.#startCheckpoint(true);
+
       const { lastIndex } = this;
       for (let extent = stored.layout.extents[0]; extent !== undefined;) {
         const { damage } = stored.files.read(extent);

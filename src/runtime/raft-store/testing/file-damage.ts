@@ -28,10 +28,12 @@ export function damageFile(path: string, kind: DamageKind, rng: Rng): string {
     (_, block) => block * blockBytes,
   );
   const used = starts.filter((at) => !isZero(blockAt(at)));
+
   const pick = (): number => used[rng.below(used.length)] ?? 0;
   const start = pick();
   const { length } = blockAt(start);
   const at = start + rng.below(rng.chance(1, 2) ? Math.min(headerBytes, length) : length);
+
   switch (kind) {
     case "flipped byte":
       overwrite(path, at, Uint8Array.of((bytes[at] ?? 0) ^ (1 << rng.below(8))));

@@ -25,6 +25,7 @@ export function buildChain(leaf: X509Certificate, candidates: Candidates): Chain
   const problems: CertificateProblem[] = [];
   const isTrusted = ({ raw }: X509Certificate): boolean =>
     candidates.trusted.some((one) => one.raw.equals(raw));
+
   for (let last = leaf; !isTrusted(last);) {
     const label = labelOf(last, last !== leaf);
     // A root ends the chain, even if its cross-signed copy follows.
@@ -35,11 +36,13 @@ export function buildChain(leaf: X509Certificate, candidates: Candidates): Chain
       const fact = `${label} has no valid signature of a configured CA: its issuer is ${quoteName(last.issuer)}`;
       return { links, problems: [...problems, problem("unknown-authority", fact)] };
     }
+
     problems.push(...issuerProblems(last, issuer, label));
     if (rivals > 0) {
       const fact = `${label} does not tell apart the CAs named ${quoteName(last.issuer)}, and only one is tried`;
       problems.push(problem("ambiguous-issuer", fact));
     }
+
     links.push(issuer);
     last = issuer;
   }

@@ -34,6 +34,7 @@ export function checkOtherNames(
   ]) {
     const form = forms[type];
     if (form === undefined) continue;
+
     const [permitted = [], excluded = []] = [bases.permitted, bases.excluded].map((all) =>
       all
         .filter((base) => base.type === type)

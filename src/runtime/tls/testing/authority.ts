@@ -38,6 +38,7 @@ export async function testAuthority(folder: string, isIntermediate = false): Pro
   const authority = isIntermediate ? await signedBy(root, nowMs) : root;
   const caFile = join(folder, "ca.pem");
   writeFileSync(caFile, authority.cert);
+
   let count = 0;
   return {
     caFile,
@@ -53,6 +54,7 @@ export async function testAuthority(folder: string, isIntermediate = false): Pro
         ipAddresses: [],
         roles: ["server", "client"],
       });
+
       count += 1;
       const certFile = join(folder, `cert-${count}.pem`);
       const keyFile = join(folder, `key-${count}.pem`);
@@ -81,6 +83,7 @@ export async function signedBy(
   const { subject, subjectKeyId } = readCertificate(root.cert);
   const key = await keyTools.generate({ type: "ec", bits: 256 });
   const { publicKey } = keyTools.open(key);
+
   const cert = issueCertificate(keyTools.open(root.key), {
     serial: Uint8Array.of(7),
     issuer: subject,

@@ -103,6 +103,7 @@ export function oddCertificate(spec: OddSpec): OddCertificate {
   const issuer = spec.issuer ?? { name, keys };
   const key = issuer.keys.privateKey;
   const algorithm = fromHex(algorithms[scheme ?? key.asymmetricKeyType ?? ""] ?? "");
+
   const atMs = (day: number): number => Date.now() + day * 86_400_000;
   const body = sequence(
     ...(extensions.length === 0 ? [] : [der(contextTag(0), integer(2))]),
@@ -114,6 +115,7 @@ export function oddCertificate(spec: OddSpec): OddCertificate {
     keys.publicKey.export({ type: "spki", format: "der" }),
     ...(extensions.length === 0 ? [] : [der(contextTag(3), sequence(...extensions))]),
   );
+
   const signature =
     scheme === "pss"
       ? sign("sha256", body, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 32 })

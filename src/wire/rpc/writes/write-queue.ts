@@ -137,21 +137,25 @@ export class WriteQueue {
       job.trace?.during("room", turn);
       return turn.then(() => this.#yield(job));
     }
+
     if (this.#deps.isForwarding?.() === true) {
       releaseMemory(attempt);
       return undefined;
     }
+
     const room = write.hasLongReply?.() === true ? job.reserve() : undefined;
     if (room !== undefined) {
       // A write with a reply's memory may wait for a proposal's, so the reverse would deadlock.
       releaseMemory(attempt);
       return room.then(() => this.#yield(job));
     }
+
     if (bytes > 0 && attempt.claim === undefined && attempt.isOverdue !== true) {
       attempt.claim = job.claimProposal();
       const admission = attempt.claim.acquire(bytes);
       if (admission !== undefined) return Promise.allSettled([admission]).then(() => this.#yield(job));
     }
+
     // No yield follows, in which the session in flight could start again.
     const contended = this.#acquisitions.contend(write.acquisitions?.() ?? []);
     return contended.length === 0 ? undefined : Promise.all(contended);
@@ -169,6 +173,7 @@ export class WriteQueue {
     const order = position.enter();
     const wasLocal = this.#isLocal();
     this.#heldCount += 1;
+
     try {
       {
         using sender = this.#watchSender(attempt);
@@ -177,10 +182,12 @@ export class WriteQueue {
           await write.resume?.();
         }
       }
+
       const sending = this.#send(write);
       const awaitsReply = order.refusedSinceMs !== undefined || this.#mayBeOvertaken(attempt, wasLocal);
       if (order.isSuspended || !awaitsReply) position.leave();
       else if (!this.#isLocal() && position.isRemote) order.forwarded.add(position);
+
       const reply = await sending;
       order.isSuspended = false;
       order.refusedSinceMs = undefined;

@@ -47,6 +47,7 @@ function renameReferences(entry: ConfigEntry, rename: Rename): ConfigEntry {
       Service: rename({ ...one, Name: one.Service || (isElsewhere ? nameOfEntry(entry) : "") }),
     };
   };
+
   switch (entry.Kind) {
     case "service-router":
       return {
@@ -72,6 +73,7 @@ function renameReferences(entry: ConfigEntry, rename: Rename): ConfigEntry {
       const { UpstreamConfig: config } = entry;
       return { ...entry, UpstreamConfig: config && { ...config, Overrides: each(config.Overrides, named) } };
     }
+
     case "service-intentions":
       return { ...entry, Sources: each(entry.Sources, named) };
     case "ingress-gateway":
@@ -79,6 +81,7 @@ function renameReferences(entry: ConfigEntry, rename: Rename): ConfigEntry {
     case "terminating-gateway":
     case "exported-services":
       return withServices(entry);
+
     case "api-gateway":
       return {
         ...entry,
@@ -91,6 +94,7 @@ function renameReferences(entry: ConfigEntry, rename: Rename): ConfigEntry {
       return { ...entry, Parents: each(entry.Parents, named), Rules: each(entry.Rules, withServices) };
     case "tcp-route":
       return { ...withServices(entry), Parents: each(entry.Parents, named) };
+
     case "bound-api-gateway":
     case "file-system-certificate":
     case "inline-certificate":
@@ -120,6 +124,7 @@ function mapBindings(
     );
     return { ...entry, Listeners, Services: entry.Services && Object.fromEntries(services) };
   }
+
   if (!("Status" in entry)) return entry;
   return {
     ...entry,

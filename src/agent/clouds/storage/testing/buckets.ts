@@ -46,6 +46,7 @@ export class Bucket {
         `<ListBucketResult>${keys.map((key) => `<Contents><Key>${key}</Key></Contents>`).join("")}${rest}</ListBucketResult>`,
       );
     }
+
     if (query.has("uploads")) {
       return reply(
         200,
@@ -60,6 +61,7 @@ export class Bucket {
     if (query.get("uploadId") === "u+1") {
       return method === "POST" ? this.#join(name, body, /<ETag>(.*?)</gu) : reply(204);
     }
+
     return (
       this.#object(name, { method, body, range: headers["range"] }) ??
       (method === "DELETE" ? reply(204) : reply(404))
@@ -95,6 +97,7 @@ export class Bucket {
     if (query.get("uploadType") === "resumable") {
       return reply(200, "", { location: `${origin}/session?name=${name}` });
     }
+
     if (pathname === "/session") {
       const [, first, total] = /^bytes (\d+)-\d+\/(\d+)$/u.exec(headers["content-range"] ?? "") ?? [];
       // Stores less than it was sent, as the service may.
@@ -105,6 +108,7 @@ export class Bucket {
       this.objects.set(name, this.#upload);
       return reply(200);
     }
+
     if (name !== "") return this.#object(name, { method, body, range: headers["range"] }) ?? reply(404);
     const { names, next } = this.#page(query.get("prefix"), query.get("pageToken"));
     return reply(

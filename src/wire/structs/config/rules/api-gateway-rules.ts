@@ -38,6 +38,7 @@ export function* gatewayProblems(entry: APIGateway): Problems {
   yield* asMultiError(metaProblems(entry.Meta));
   const listeners = entry.Listeners ?? [];
   if (listeners.length === 0) yield "api gateway must have at least one listener";
+
   const names = new Set<string>();
   for (const { Name: name } of listeners) {
     if (!listenerName.test(name)) {
@@ -47,6 +48,7 @@ export function* gatewayProblems(entry: APIGateway): Problems {
     if (names.has(name)) yield `found multiple listeners with the name ${quoteGo(name)}`;
     names.add(name);
   }
+
   const byPort = new Map<number, APIGatewayListener>();
   for (const listener of listeners) {
     const other = byPort.get(listener.Port) ?? listener;
@@ -55,6 +57,7 @@ export function* gatewayProblems(entry: APIGateway): Problems {
     }
     byPort.set(listener.Port, listener);
   }
+
   for (const listener of listeners) yield* listenerProblems(listener);
   if (entry.ExtAuthz !== null) yield enterpriseText("ExtAuthz");
   yield* tlsProblems(entry.TLS);

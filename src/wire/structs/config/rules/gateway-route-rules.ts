@@ -91,6 +91,7 @@ function* filterProblems({
   }
   yield* jwtProblems(Filters.JWT, "Filters.JWT");
   yield* gatewayRateProblems(Filters.RateLimits, "Filters.RateLimits");
+
   // Envoy would reject the routes of the whole listener.
   for (const { Add, Set: set, Remove } of ResponseFilters.Headers ?? []) {
     for (const name of [...Object.keys({ ...Add, ...set }), ...(Remove ?? [])]) {
@@ -131,12 +132,14 @@ const queryMatchTypes = ["exact", "regex", "present"];
 
 function* matchProblems({ Method: method, Query, Headers, Path: path }: HTTPMatch): Problems {
   if (method !== "" && !httpMethods.has(method)) yield `Method contains an invalid method ${quoteGo(method)}`;
+
   for (const [at, { Name, Match }] of (Query ?? []).entries()) {
     if (Name === "") yield `Query[${at}], missing required Name field`;
     if (!queryMatchTypes.includes(Match)) {
       yield `Query[${at}], match type should be one of present, exact, or regex`;
     }
   }
+
   for (const [at, { Name, Match, Value, Invert }] of (Headers ?? []).entries()) {
     if (Name === "") yield `Headers[${at}], missing required Name field`;
     // Proxies get no condition for an empty value, so the rule would match the requests that it is to exclude.
@@ -147,6 +150,7 @@ function* matchProblems({ Method: method, Query, Headers, Path: path }: HTTPMatc
       yield `Headers[${at}], match type should be one of present, exact, prefix, suffix, or regex`;
     }
   }
+
   if (!["exact", "prefix", "regex"].includes(path.Match)) {
     yield "Path, match type should be one of exact, prefix, or regex";
   }

@@ -53,6 +53,7 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
     yield `Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2' ${where}`;
   }
   if (TLS !== null) yield* tlsProblems(TLS);
+
   const seen = new Set<string>();
   for (const service of services) {
     const { Name: name } = service;
@@ -67,6 +68,7 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
         yield `${direction} headers only valid for http, http2 and grpc protocols ${location}`;
       }
     }
+
     if (!isHttp && name === "*") yield `Wildcard service name is only valid for protocol = 'http' ${where}`;
     if (!isHttp && hosts.length > 0) {
       yield `Associating hosts to a service is not supported for the ${Protocol} protocol ${where}`;
@@ -75,6 +77,7 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
     if (name === "*" && hosts.length > 0) {
       yield `Associating hosts to a wildcard service is not supported ${where}`;
     }
+
     const qualified = qualify(service.Namespace || namespace, name);
     if (seen.has(qualified)) yield `Service ${name} cannot be added multiple times ${where}`;
     seen.add(qualified);

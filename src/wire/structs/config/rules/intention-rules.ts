@@ -111,12 +111,14 @@ function* sourceProblems(
   if (Buffer.byteLength(source.Description) > descriptionLengthMax) {
     yield `${errorPrefix}.Description exceeds maximum length ${descriptionLengthMax}`;
   }
+
   if (writer === "legacy") {
     if (source.Peer !== "") yield `${errorPrefix}.Peer cannot be set by legacy intentions`;
     for (const problem of metaProblems(source.LegacyMeta)) yield `${errorPrefix}.${problem}`;
   } else if (Object.keys(source.LegacyMeta ?? {}).length > 0) {
     yield `${errorPrefix}.LegacyMeta must be omitted`;
   }
+
   if (permissions.length === 0 && !isDecision(source.Action)) {
     yield `${errorPrefix}.Action must be set to 'allow' or 'deny'`;
   }
@@ -126,6 +128,7 @@ function* sourceProblems(
   if (permissions.length > 0 && isForAll) {
     yield `${errorPrefix}.Permissions cannot be specified on intentions with wildcarded destinations`;
   }
+
   if (source.Type !== "consul") yield `${errorPrefix}.Type must be set to 'consul'`;
   for (const [at, one] of permissions.entries()) {
     yield* permissionProblems(one, `${errorPrefix}.Permissions[${at}]`);

@@ -95,6 +95,7 @@ function* failoverProblems(
   const { Service, ServiceSubset } = failover;
   const datacenters = failover.Datacenters ?? [];
   const targets = failover.Targets ?? [];
+
   yield* first(enterpriseProblems(failover), `${errorPrefix}: `);
   if (subset !== "*" && !isSubset(subset)) yield `${errorPrefix}: not a valid subset subset`;
   if (Service + ServiceSubset + failover.Namespace === "" && datacenters.length + targets.length === 0) {
@@ -112,6 +113,7 @@ function* failoverProblems(
   ) {
     yield `${errorPrefix}: ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(Service)}`;
   }
+
   if (targets.length > 0) {
     if (datacenters.length > 0) yield `${errorPrefix}: Targets cannot be set with Datacenters`;
     if (ServiceSubset !== "") yield `${errorPrefix}: Targets cannot be set with ServiceSubset`;
@@ -129,6 +131,7 @@ function* failoverProblems(
       yield `${start}ServiceSubset ${quoteGo(target.ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
     }
   }
+
   if (datacenters.includes("")) yield `${errorPrefix}.Datacenters: found empty datacenter`;
 }
 
