@@ -212,7 +212,9 @@ function* picked<T>(
   names: readonly string[],
 ): SlicedWork<Readonly<Record<string, T>>> {
   const shown = Object.create(null) as Record<string, T>;
-  yield* forEachSliced(names, (name) => (shown[name] = rows[name] as T));
+  yield* forEachSliced(names, (name) => {
+    shown[name] = rows[name] as T;
+  });
   return shown;
 }
 

@@ -105,19 +105,24 @@ async function waitAndRead<T>(
     const watch = new WatchSet();
     const found = runRead(caller, read(caller.scope.recording(watch)));
     let isOvertaken = false;
-    const overtake = (): void => void (isOvertaken = true);
-    const earlyWatch = found instanceof Promise ? caller.scope.watches.watch(watch, overtake) : undefined;
-    // Never await a synchronous result: a change during that gap would be missed.
     let result: ReadResult<T>;
-    try {
-      result = found instanceof Promise ? await found : found;
-      const refreshing = found instanceof Promise ? caller.refresh?.() : undefined;
-      if (refreshing !== undefined) {
-        caller.job.release();
-        await refreshing;
+    if (found instanceof Promise) {
+      const earlyWatch = caller.scope.watches.watch(watch, () => {
+        isOvertaken = true;
+      });
+      try {
+        result = await found;
+        const refreshing = caller.refresh?.();
+        if (refreshing !== undefined) {
+          caller.job.release();
+          await refreshing;
+        }
+      } finally {
+        earlyWatch[Symbol.dispose]();
       }
-    } finally {
-      earlyWatch?.[Symbol.dispose]();
+    } else {
+      // Never await a synchronous result: a change during that gap would be missed.
+      result = found;
     }
     const index = Math.max(1, result.index);
     if (index < awaitedIndex && mayBeLowered({ server, scope: caller.scope }, awaitedIndex)) {
@@ -130,10 +135,10 @@ async function waitAndRead<T>(
       caller.assertToken?.();
       continue;
     }
-    if (index < awaitedIndex && isBeyondLog(server, awaitedIndex)) awaitedIndex = index;
+    awaitedIndex = reachableIndex(server, awaitedIndex, index);
     const changed = index > awaitedIndex || result.index < seenIndex || isRestored;
     seenIndex = result.index;
-    if (changed || leftMs <= 0 || caller.signal?.aborted === true) {
+    if (changed || isWaitOver(caller, leftMs)) {
       return { value: result.value, meta: readMeta(server, options, index) };
     }
     // The next run sees a later state, which the token may have lost the right to read.
@@ -147,9 +152,15 @@ async function waitAndRead<T>(
   }
 }
 
-function isBeyondLog({ consensus }: ServerContext, index: number): boolean {
+/** Returns the index to wait for: the result's own, if the awaited one is beyond the leader's log. */
+function reachableIndex({ consensus }: ServerContext, awaitedIndex: number, resultIndex: number): number {
+  if (resultIndex >= awaitedIndex) return awaitedIndex;
   const { role, lastIndex } = consensus.status();
-  return role === "leader" && index > lastIndex;
+  return role === "leader" && awaitedIndex > lastIndex ? resultIndex : awaitedIndex;
+}
+
+function isWaitOver(caller: Reader["caller"], leftMs: number): boolean {
+  return leftMs <= 0 || caller.signal?.aborted === true;
 }
 
 export interface Wait {
@@ -259,6 +270,11 @@ export function readMeta(server: ServerContext, options: ReadOptions, index: num
     LastContact:
       options.hasReadIndex && KnownLeader && LastContact <= currentAgeMsMax * millisecondNs ? 0 : LastContact,
     ResultsFilteredByACLs: false,
-    ConsistencyLevel: options.RequireConsistent ? "consistent" : options.AllowStale ? "stale" : "leader",
+    ConsistencyLevel: consistencyLevelOf(options),
   };
+}
+
+function consistencyLevelOf(options: ReadOptions): ReadMeta["ConsistencyLevel"] {
+  if (options.RequireConsistent) return "consistent";
+  return options.AllowStale ? "stale" : "leader";
 }

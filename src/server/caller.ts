@@ -124,6 +124,7 @@ export class TokenCaller implements Caller {
     this.#meter = access?.meter;
   }
 
+  /** Caches the resolution, so that `assertToken` can tell whether permissions have changed since their first use. */
   get authorizer(): Authorizer {
     if (this.#access === undefined) return allowAll;
     // A request keeps its permissions while changed rules compile. Code that waits must call `refresh`.
@@ -140,8 +141,8 @@ export class TokenCaller implements Caller {
   watchToken(scope: Scope): void {
     if (this.#access === undefined) return;
     const latest = this.latestAuthorizer();
-    const authorizer = (this.#firstAuthorizer ??= latest);
-    if (authorizer !== undefined) watchPermissions(scope, latest ?? authorizer);
+    this.#firstAuthorizer ??= latest;
+    if (this.#firstAuthorizer !== undefined) watchPermissions(scope, latest ?? this.#firstAuthorizer);
   }
 
   assertToken(): void {

@@ -168,16 +168,20 @@ function* hiddenAfter<T>(
   { length, isReadable }: { readonly length: number; readonly isReadable: (row: T) => boolean },
 ): SlicedWork<Uint8Array | undefined> {
   let hidden = before && new Uint8Array(length);
-  let [from, to, next] = [0, 0, 0];
+  let from = 0;
+  let to = 0;
+  let next = 0;
   for (const { at, removedCount, addedCount } of splices) {
     if (before !== undefined) hidden?.set(before.subarray(from, at), to);
     to += at - from;
     from = at + removedCount;
     for (const end = to + addedCount; to < end; to += 1) {
       if (!isReadable(must(added[next], "the splices count the added rows"))) {
-        (hidden ??= new Uint8Array(length))[to] = 1;
+        hidden ??= new Uint8Array(length);
+        hidden[to] = 1;
       }
-      if ((next += 1) % checksPerYield === 0) yield;
+      next += 1;
+      if (next % checksPerYield === 0) yield;
     }
   }
   assert(next === added.length, "each added row is checked");

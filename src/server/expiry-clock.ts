@@ -58,7 +58,8 @@ export class ExpiryClock {
 
   /** Returns the time with the applied steps; `undefined` without a reading. */
   knownMs(clock: Clock): number | undefined {
-    const [anchor, steps] = [this.#anchor, this.#steps()];
+    const anchor = this.#anchor;
+    const steps = this.#steps();
     if (anchor === undefined || anchor.epoch !== this.#store?.changes.epoch) return undefined;
     if (steps.length === clockStepsMax && steps.every(({ index }) => index > anchor.index)) return undefined;
     let { offsetMs } = anchor;
@@ -92,7 +93,8 @@ export class ExpiryClock {
   /** Moves this clock while `moveKeys` is in flight. From then on, the step counts if the log has it. */
   async step(clock: Clock, byMs: number, moveKeys: () => Promise<unknown>): Promise<void> {
     this.set(clock, { timeMs: this.nowMs(clock), index: this.#includedIndex() });
-    const pending = (this.#pending = { byMs, afterIndex: this.#lastStepIndex() });
+    const pending = { byMs, afterIndex: this.#lastStepIndex() };
+    this.#pending = pending;
     try {
       await moveKeys();
       this.steppedMs += byMs;
@@ -103,7 +105,8 @@ export class ExpiryClock {
 
   /** Starts from the wall clock at a log index, but not behind the last command, which would extend the keys' lives. */
   trustWallClock(clock: Clock, index: number): number {
-    const [wallMs, lastMs = 0] = [Math.round(clock.wallMs()), this.#store && lastExpiryTimeMs(this.#store)];
+    const wallMs = Math.round(clock.wallMs());
+    const lastMs = (this.#store && lastExpiryTimeMs(this.#store)) ?? 0;
     const timeMs = wallMs > lastMs - stepMinMs ? wallMs : lastMs;
     this.set(clock, { timeMs, index: Math.max(index, this.#lastStepIndex()) });
     return timeMs;

@@ -59,7 +59,11 @@ class RestoreTracker {
 
   /** Returns the monotonic time of the last restore since the first call; `-Infinity` without one. */
   lastMs(scope: Scope, clock: Clock): number {
-    if (this.#firstCallMs === undefined) scope.watches.onReplaced(() => (this.#lastMs = clock.monotonicMs()));
+    if (this.#firstCallMs === undefined) {
+      scope.watches.onReplaced(() => {
+        this.#lastMs = clock.monotonicMs();
+      });
+    }
     this.#firstCallMs ??= clock.monotonicMs();
     return this.#lastMs;
   }

@@ -46,7 +46,9 @@ export class RetainedReplies {
   follow(watch: WatchSet): Disposable & { isOvertaken(): boolean } {
     const generation = this.#generation;
     let hasChanged = false;
-    const watching = this.#server.store.watches.watchGrowing(watch, () => (hasChanged = true));
+    const watching = this.#server.store.watches.watchGrowing(watch, () => {
+      hasChanged = true;
+    });
     return {
       isOvertaken: () => hasChanged || generation !== this.#generation,
       [Symbol.dispose]: () => watching[Symbol.dispose](),
@@ -66,7 +68,9 @@ export class RetainedReplies {
     const past: PastResolution =
       resolution.kind === "known" ? new WeakRef(resolution.authorizer) : resolution.text;
     let isUnchanged = true;
-    const watching = store.watches.watchFirst(watch, () => (isUnchanged = false));
+    const watching = store.watches.watchFirst(watch, () => {
+      isUnchanged = false;
+    });
     const confirm = (): Confirmation =>
       isUnchanged && generation === this.#generation && isSameResolution(past, resolveNow(access, secret))
         ? freshness()

@@ -21,7 +21,8 @@ export class WaitingQueries {
     { AllowStale, hasReadIndex }: { readonly AllowStale: boolean; readonly hasReadIndex?: true },
     end: End,
   ): Disposable {
-    const waiting = this.#waiting[AllowStale ? "stale" : hasReadIndex ? "follower" : "leader"].add(end);
+    const role = hasReadIndex ? "follower" : "leader";
+    const waiting = this.#waiting[AllowStale ? "stale" : role].add(end);
     return { [Symbol.dispose]: () => void waiting.delete(end) };
   }
 

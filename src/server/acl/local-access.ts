@@ -161,7 +161,9 @@ export class LocalAccess implements Access {
     requireBoundedRules(token, rows);
     const work = tokenAuthorizer(token, pinnedLookup(token, rows), this.#authorizerDeps);
     let isOutdated = false;
-    const watching = store.watches.watch(watch, () => void (isOutdated = true));
+    const watching = store.watches.watch(watch, () => {
+      isOutdated = true;
+    });
     // One token at a time, since a changed policy can outdate many.
     const compiling = this.#lastCompilation
       .then(async () => {

@@ -34,7 +34,8 @@ export class AssertionSigner {
 
   /** Returns the form fields that authenticate one token request. */
   fields(nowMs: number): Readonly<Record<string, string>> {
-    const [id, now] = [this.#clientId, Math.floor(nowMs / 1000)];
+    const id = this.#clientId;
+    const now = Math.floor(nowMs / 1000);
     const aud = this.#audience.length === 1 ? this.#audience[0] : this.#audience;
     const claims = { iss: id, sub: id, aud, jti: randomUUID(), iat: now, exp: now + lifetimeSeconds };
     const text = `${encode({ alg: "RS256", typ: "JWT" })}.${encode(claims)}`;

@@ -88,7 +88,8 @@ export class OidcValidator implements Validator {
     }
     const { authorizationUrl } = await this.#provider.facts();
     if (!URL.canParse(authorizationUrl)) throw new LoginError("the provider has no authorization_endpoint");
-    const [nonce, verifier] = [freshNonce(), freshNonce()];
+    const nonce = freshNonce();
+    const verifier = freshNonce();
     const until = this.#deps.clock.wallMs() + loginMs;
     const state = { until, redirectUri, nonce, verifier, clientNonce, meta };
     const url = new URL(authorizationUrl);

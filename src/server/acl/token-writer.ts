@@ -136,7 +136,8 @@ function expirationTimeOf(token: AclToken, nowMs: number): bigint | null {
   if (ttlNs > 0 && given !== null) {
     throw new RpcError("Token Expiration TTL and Expiration Time cannot both be set");
   }
-  const lifeMs = ttlNs > 0 ? ttlNs / millisecondNs : given === null ? undefined : given - nowMs;
+  const untilGivenMs = given === null ? undefined : given - nowMs;
+  const lifeMs = ttlNs > 0 ? ttlNs / millisecondNs : untilGivenMs;
   if (lifeMs === undefined) return null;
   if (lifeMs < 0) throw new RpcError("ExpirationTime cannot be before CreateTime");
   if (lifeMs < lifeMinMs) {

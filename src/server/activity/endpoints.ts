@@ -24,7 +24,8 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
   const afterIndex = after === "" ? Infinity : Number(/^\d+(?=\/)/u.exec(after)?.[0]);
   if (Number.isNaN(afterIndex)) throw invalidQuery("after must be the cursor of an earlier page");
   const page = new Page(Math.min(request.Limit, activityPageMax));
-  let [Total, restCount] = [0, 0];
+  let Total = 0;
+  let restCount = 0;
   const meta = await selectActivity({ server, caller }, request, (event) => {
     Total += 1;
     if (event.Index > afterIndex || (event.Index === afterIndex && cursorOf(event) <= after)) return;

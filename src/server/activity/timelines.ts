@@ -53,7 +53,8 @@ function* summarize(
 ): SlicedWork<HealthTimeline[]> {
   const isVisible = (check: Pick<CheckTimeline, "Node" | "ServiceName">): boolean =>
     authorizer.isUnlimited || mayReadCheck(authorizer, check);
-  const [ofNodes, ofServices] = [new Map<string, CheckTimeline>(), new Map<string, CheckTimeline>()];
+  const ofNodes = new Map<string, CheckTimeline>();
+  const ofServices = new Map<string, CheckTimeline>();
   const visit = (check: CheckTimeline): void =>
     ByNode || check.ServiceName === ""
       ? merge(ofNodes, check.Node, check)

@@ -119,7 +119,8 @@ function authorizeForAgent(node: string, host: string, caller: Authorizer): void
 function isOwnName(service: QualifiedName, name: string, rules: NameRules): boolean {
   const label = localName(service).toLowerCase();
   if (!/^[\w-]+$/u.test(label)) return false;
-  const [namespace, datacenter] = [namespacePart(service), rules.datacenter.toLowerCase()];
+  const namespace = namespacePart(service);
+  const datacenter = rules.datacenter.toLowerCase();
   const datacenterSuffixes =
     namespace === "" ? ["", `.${datacenter}`] : [`.${namespace}.ns`, `.${namespace}.ns.${datacenter}.dc`];
   const names = serviceKinds.flatMap((kind) =>

@@ -164,7 +164,9 @@ function* tagsByName(
     addTags(found, yield* filterRows(visible, filter));
   }
   const services = Object.create(null) as Record<string, readonly string[]>;
-  yield* forEachSliced(found, ([name, tags]) => (services[name] = [...tags]));
+  yield* forEachSliced(found, ([name, tags]) => {
+    services[name] = [...tags];
+  });
   return services;
 }
 

@@ -131,7 +131,9 @@ function servicesRead(request: NodeRequest): Read<NodeServices | null> {
 
 function* mergedServices(found: NodeServices | null, merge: MergeService): SlicedWork<NodeServices | null> {
   const Services = emptyRecord<NodeService>();
-  yield* forEachSliced(Object.values(found?.Services ?? {}), (row) => (Services[row.ID] = merge(row)));
+  yield* forEachSliced(Object.values(found?.Services ?? {}), (row) => {
+    Services[row.ID] = merge(row);
+  });
   return found && { ...found, Services };
 }
 

@@ -60,7 +60,9 @@ export function serviceHealth(scope: Scope, query: HealthQuery): ServiceHealth |
       );
       if (!(result instanceof SharedWork)) return { result, samples: lookup.samples, base: undefined };
       const health: ServiceHealth = { result, samples: lookup.samples, base: reused && base };
-      result.whenComplete(() => (health.base = undefined));
+      result.whenComplete(() => {
+        health.base = undefined;
+      });
       return health;
     },
   );

@@ -24,7 +24,8 @@ export class SharedRead<T> {
 
   /** Returns the result for the present state, whose change wakes the members. A failed run is not kept. */
   result(scope: Scope, read: (scope: Scope) => T): T {
-    return (this.#run ??= this.#start(scope, read)).result;
+    this.#run ??= this.#start(scope, read);
+    return this.#run.result;
   }
 
   leave(member: Member): void {
@@ -37,12 +38,15 @@ export class SharedRead<T> {
 
   #start(scope: Scope, read: (scope: Scope) => T): { readonly result: T } {
     assert(this.members.size > 0, "a member will end the watches of a run");
-    const [all, content] = [new WatchSet("content and indexes"), new WatchSet()];
+    const all = new WatchSet("content and indexes");
+    const content = new WatchSet();
     const result = read(scope.recording(all));
     content.include(all);
     this.#unwatch();
     this.#watching = [
-      scope.watches.watchFirst(all, () => (this.#run = undefined)),
+      scope.watches.watchFirst(all, () => {
+        this.#run = undefined;
+      }),
       scope.watches.watch(content, () => this.members.forEach((member) => member.wake())),
     ];
     return { result };
@@ -70,7 +74,10 @@ export class SharedReads {
   join<T>(member: Member, { isDefault, peerName, namespace, isHidden }: Scope, name: string): SharedRead<T> {
     const key = isDefault && peerName === "" ? name : JSON.stringify([peerName, namespace, isHidden, name]);
     let shared = this.#reads.get(key);
-    if (shared === undefined) this.#reads.set(key, (shared = new SharedRead(() => this.#reads.delete(key))));
+    if (shared === undefined) {
+      shared = new SharedRead(() => this.#reads.delete(key));
+      this.#reads.set(key, shared);
+    }
     shared.members.add(member);
     return shared as SharedRead<T>;
   }
@@ -80,7 +87,8 @@ export class SharedReads {
     const key = getOrCreate(this.#tokenKeys, authorizer, () => Symbol("token"));
     let shared = this.#tokens.get(key);
     if (shared === undefined) {
-      (shared = new SharedRead()).members.add(retained);
+      shared = new SharedRead();
+      shared.members.add(retained);
       this.#tokens.set(key, shared);
     }
     shared.members.add(member);

@@ -109,21 +109,26 @@ class Waiter<T> {
     this.shared = server.sharedReads.join(this, scope, query.name);
     this.#timer = server.clock.after(Math.max(0, leftMs), this.#end);
     this.#releasing = server.waitingQueries.add(query.request, this.#end);
-    (this.#signal = caller.signal)?.addEventListener("abort", this.#end);
+    this.#signal = caller.signal;
+    this.#signal?.addEventListener("abort", this.#end);
   }
 
   watchToken({ server, caller }: Tenant): void {
     const { authorizer, scope } = caller;
     if (authorizer !== this.#authorizer) {
       this.#token?.leave(this);
-      this.#token = server.sharedReads.joinToken(this, (this.#authorizer = authorizer));
+      this.#authorizer = authorizer;
+      this.#token = server.sharedReads.joinToken(this, authorizer);
     }
     this.#token?.result(scope.cluster, (recording) => caller.watchToken?.(recording));
   }
 
   /** Returns no promise after a wake-up during the last reply. */
   woken(): Promise<void> | undefined {
-    return this.isWoken || this.isMoved ? undefined : new Promise((resolve) => (this.#resolve = resolve));
+    if (this.isWoken || this.isMoved) return undefined;
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
   }
 
   wake(): void {

@@ -82,10 +82,17 @@ export class DataVerifier implements Disposable {
       }),
       endpoint({
         method: operatorVerify,
-        // Callers share a run, since a second checkpoint would replace the first.
-        handle: () => (this.#verifying ??= this.#verify().finally(() => (this.#verifying = undefined))),
+        handle: () => this.#verifyShared(),
       }),
     ];
+  }
+
+  /** Callers share a run, since a second checkpoint would replace the first. */
+  #verifyShared(): Promise<Verification> {
+    this.#verifying ??= this.#verify().finally(() => {
+      this.#verifying = undefined;
+    });
+    return this.#verifying;
   }
 
   /** Compares with all peers now, and returns the known mismatches. Never rejects. */
@@ -115,8 +122,9 @@ export class DataVerifier implements Disposable {
     const [{ Tables }, compared] = await Promise.all([own, Promise.all(this.#peers().map(compare))]);
     this.#publish();
     const isComplete = compared.every(({ StateIndex }) => StateIndex === Index);
+    const statusWithoutMismatch = isComplete ? "passing" : "warning";
     return {
-      Status: compared.some(isMismatch) ? "critical" : isComplete ? "passing" : "warning",
+      Status: compared.some(isMismatch) ? "critical" : statusWithoutMismatch,
       Leader: settings.nodeName,
       Index,
       Tables: (Tables ?? []).length,

@@ -29,7 +29,9 @@ export class StateCheckpoints implements CheckpointListener, Disposable {
     this.#release();
     this.#index = index;
     this.#records = records;
-    this.#timer = this.#clock.after(captureKeepMs, () => (this.#records = undefined));
+    this.#timer = this.#clock.after(captureKeepMs, () => {
+      this.#records = undefined;
+    });
   }
 
   restored(): void {

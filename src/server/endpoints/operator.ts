@@ -145,7 +145,8 @@ const meshKinds = ["connect-proxy", "mesh-gateway", "terminating-gateway", "ingr
 /** Counts services, instances and nodes. O(namespaces). */
 export function countUsage(scope: Scope): ServiceUsage {
   const kinds = new Map(["connect-native", ...meshKinds].map((kind) => [kind, 0]));
-  let [names, instances] = [0, 0];
+  let names = 0;
+  let instances = 0;
   for (const one of namespaceScopes(scope)) {
     names += countsByName.read(one).size;
     instances += services.scan(one).size;

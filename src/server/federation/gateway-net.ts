@@ -175,7 +175,9 @@ class PacketConnection {
         this.#timer?.[Symbol.dispose]();
         this.#deps.closed();
       },
-      drained: () => (this.#isFull = false),
+      drained: () => {
+        this.#isFull = false;
+      },
     });
     this.#connection = connection;
     const waiting = this.#waiting;

@@ -25,7 +25,10 @@ export function queryDatacenters(deps: QueryDatacentersDeps): QueryDatacenters {
     byDistance: () =>
       [...distances(deps)]
         .filter(([name]) => name !== ownDatacenter)
-        .sort(([a, near], [b, far]) => (near === far ? (a < b ? -1 : 1) : near - far))
+        .sort(([a, near], [b, far]) => {
+          if (near !== far) return near - far;
+          return a < b ? -1 : 1;
+        })
         .map(([name]) => name),
     timeoutMs: (datacenter) => datacenters.timeoutMs(datacenter),
     execute: (request, signal) =>

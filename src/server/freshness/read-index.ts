@@ -56,7 +56,8 @@ export class ReadIndex {
   async admit(call: RoutedCall): Promise<RoutedCall & { readonly request: ReadOptions }> {
     const { clock, settings } = this.#context;
     const startMs = clock.monotonicMs();
-    const index = await (this.#next ??= this.#reachReadIndex());
+    this.#next ??= this.#reachReadIndex();
+    const index = await this.#next;
     const request = withWaitSpent(call.request as ReadOptions, clock.monotonicMs() - startMs, settings);
     // Only the leader can tell that an index is from before a rebuild.
     return { ...call, request: request.MinQueryIndex > index ? request : { ...request, hasReadIndex: true } };

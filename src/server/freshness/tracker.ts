@@ -69,7 +69,9 @@ export class FreshnessTracker {
       if (isDue && pending.length < announcementsMax) pending.push({ index, contactMs, seenMs: nowMs });
       assert(pending.length > 0, "a server that is behind has a pending announcement");
     }
-    return Math.max(silentMs, nowMs - (this.#confirmedMs ?? (this.#startMs ??= contactMs)));
+    if (this.#confirmedMs !== undefined) return Math.max(silentMs, nowMs - this.#confirmedMs);
+    this.#startMs ??= contactMs;
+    return Math.max(silentMs, nowMs - this.#startMs);
   }
 
   /** Judges the data alone, without `isRelaying`. */

@@ -73,7 +73,9 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
 /** Returns an upper bound of the size of the encoded batch. Throws `RpcError`. */
 function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
   let bytes = 0;
-  yield* forEachSliced(ops, (op) => (bytes += sizeOf(op)));
+  yield* forEachSliced(ops, (op) => {
+    bytes += sizeOf(op);
+  });
   const problem = batchSizeProblem({ count: ops.length, bytes });
   if (problem !== undefined) throw new RpcError(problem);
   const keys = new Set<string>();

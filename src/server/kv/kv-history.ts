@@ -139,7 +139,9 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
     const body = TxnRequest.make({ Ops: [TxnOp.make({ KV })] });
     return (await proposeKeyWrite(leader, { ...write, command: extendedTxnCommand, body })).Errors === null;
   }
-  const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
+  const deleteOp = CAS ? "delete-cas" : "delete";
+  const setOp = CAS ? "cas" : "set";
+  const Op: KvOp = Deleted ? deleteOp : setOp;
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
   if (!Deleted && (await caller.job.run(kvWasCounter(caller.scope, Key, Version)))) {

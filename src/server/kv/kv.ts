@@ -124,13 +124,15 @@ const listKeys = endpoint({
     const { Prefix: prefix, Seperator: separator } = request;
     // Each run has its own filter, so that a blocking query uses the current permissions.
     let aclFilter = new AclFilter(caller);
-    const read = belowRead(prefix, (scope) =>
-      caller.authorizer.isUnlimited
-        ? cachedWork(scope, [kvsListKeys.name, { prefix, separator }], (recording) =>
-            keysBelow(recording, request, undefined),
-          )
-        : keysBelow(scope, request, (aclFilter = new AclFilter(caller))),
-    );
+    const read = belowRead(prefix, (scope) => {
+      if (caller.authorizer.isUnlimited) {
+        return cachedWork(scope, [kvsListKeys.name, { prefix, separator }], (recording) =>
+          keysBelow(recording, request, undefined),
+        );
+      }
+      aclFilter = new AclFilter(caller);
+      return keysBelow(scope, request, aclFilter);
+    });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Keys: value.length === 0 ? null : value, ...aclFilter.markFiltered(meta) };
   },

@@ -42,7 +42,8 @@ export class PendingWrites {
 
   /** Protects the call's keys until `run` settles. A dropped renewal counts as refused. */
   async during<T>({ method, request }: Call, writer: Writer, run: () => Promise<T>): Promise<T> {
-    const serial = (this.#serial += 1);
+    this.#serial += 1;
+    const serial = this.#serial;
     const writes = (method.writeTargets?.(request as never) ?? [])
       .filter(({ extent }) => extent === "key")
       .map((target) => ({ serial, writer, target, namespace: target.Namespace ?? method.namespace ?? "" }));

@@ -37,7 +37,8 @@ export function clockSteps(
       if (Math.abs(surveyedMs) < stepMinMs || !context.consensus.gate.has(features.clockSteps)) return;
       if (isOutvoted(await survey(), surveyedMs)) return pause(clock, surveyPauseMs, signal);
       if (signal.aborted || Math.abs(offsetMs() - surveyedMs) >= stepMinMs) return;
-      const [TimeBefore, Time] = [expiryClock.nowMs(clock), Math.round(clock.wallMs())];
+      const TimeBefore = expiryClock.nowMs(clock);
+      const Time = Math.round(clock.wallMs());
       const byMs = Time - TimeBefore;
       const command = KeyHistoryCommand.make({ Op: "clock-step", Time, TimeBefore });
       await expiryClock.step(clock, byMs, () => propose(consensus, kvHistoryCommand, command));

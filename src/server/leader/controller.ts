@@ -27,7 +27,9 @@ export function leaderController(
       const watch = new WatchSet();
       const settling = settle(store.recording(watch), signal);
       let isChanged = false;
-      let wake = (): void => void (isChanged = true);
+      let wake = (): void => {
+        isChanged = true;
+      };
       const watching = store.watches.watch(watch, () => wake());
       let delayMs = intervalMs;
       try {

@@ -142,7 +142,8 @@ export class Reconciler {
     const unknown = await clock.slicer.run(listing);
     return this.#inBatches(unknown, async ({ Node: name }) => {
       if (changes.has(name.toLowerCase())) return true;
-      const [node, gossipCheck] = [getNode(store, name), getCheck(store, name, gossipCheckId)];
+      const node = getNode(store, name);
+      const gossipCheck = getCheck(store, name, gossipCheckId);
       if (node === undefined || gossipCheck === undefined || sameName(name, ownName)) return true;
       if (leaderForMs < discoveryGraceMs) return false;
       const offsetMs = this.#wallOffsets.get(gossipCheck) ?? clock.wallMs() - clock.monotonicMs();

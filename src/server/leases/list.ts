@@ -43,7 +43,8 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
 
 /** Returns the leases to list. */
 function* failingFirst(leases: readonly HealthCheck[]): SlicedWork<readonly HealthCheck[]> {
-  const [failing, passing]: [HealthCheck[], HealthCheck[]] = [[], []];
+  const failing: HealthCheck[] = [];
+  const passing: HealthCheck[] = [];
   yield* forEachSliced(leases, (lease) => (lease.Status === "passing" ? passing : failing).push(lease));
   return failing.concat(passing.slice(0, listedMax)).slice(0, listedMax);
 }

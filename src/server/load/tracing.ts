@@ -12,12 +12,8 @@ type Call = TracedCall & { readonly method: Pick<RpcMethod<unknown, unknown>, "a
 
 /** Traces a call that no listener traces, such as a cache refresh. */
 export function traceOwnCall(job: Job, operation: string, run: Run): Promise<unknown> {
-  const trace = (job.trace = job.load.begin({
-    address: job.address,
-    operation,
-    isClient: false,
-    traceId: "",
-  }));
+  const trace = job.load.begin({ address: job.address, operation, isClient: false, traceId: "" });
+  job.trace = trace;
   const reply = run();
   if (trace === undefined) return reply;
   trace.endStep();
@@ -60,7 +56,9 @@ export function setForwarded({ trace }: Job, isForwarded: boolean): void {
 /** Opens the wait first, so that the endpoint's own waits take precedence. It lasts until `endEndpoint`. */
 export function traceEndpoint(caller: TokenCaller, call: TracedCall, run: Run): Promise<unknown> {
   const { trace } = caller.job;
-  return trace === undefined ? run() : trace.step(run, (caller.endpointWait = waitOf(call)));
+  if (trace === undefined) return run();
+  caller.endpointWait = waitOf(call);
+  return trace.step(run, caller.endpointWait);
 }
 
 export function endEndpoint(caller: TokenCaller): void {

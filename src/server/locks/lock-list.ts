@@ -41,11 +41,11 @@ export async function listLocks(
   caller: Caller,
 ): Promise<LockList> {
   let aclFilter = new AclFilter(caller);
-  const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-    request.IsPrefix
-      ? readPrefix(scope, request, (aclFilter = new AclFilter(caller)))
-      : readKey(scope, request),
-  );
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    if (!request.IsPrefix) return readKey(scope, request);
+    aclFilter = new AclFilter(caller);
+    return readPrefix(scope, request, aclFilter);
+  });
   const describe = (row: Contender): LockParty => partyOf(caller.scope, caller.authorizer, row);
   const Locks = value.locks.map(([Key, rows]) => ({
     Key,

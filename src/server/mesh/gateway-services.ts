@@ -206,7 +206,8 @@ function* servicesBehind(scope: Scope, entry: Gateway): SlicedWork<readonly Gate
 
 /** Lists each spelling of the services that have an instance outside the mesh. */
 function* servicesOutsideMesh(scope: Scope): SlicedWork<readonly string[]> {
-  const [spellings, outside] = [new Set<string>(), new Set<string>()];
+  const spellings = new Set<string>();
+  const outside = new Set<string>();
   yield* forEachSliced(services.scan(scope).values(), (instance) => {
     spellings.add(instance.row.Service);
     if (isOutsideMesh(instance)) outside.add(foldName(instance.row.Service));

@@ -83,7 +83,8 @@ export class ProxyShare implements XdsStreamLimiter, Disposable {
   /** Recomputes the limit and returns the number of proxies. */
   #updateLimit(): number {
     const { metrics, proxies, servers } = this.#deps;
-    const [all, among] = [proxies(), servers()];
+    const all = proxies();
+    const among = servers();
     if (all === 0 || among === 0) return all;
     const max = Math.ceil((all / among) * (1 + spareShare));
     metrics.gauge("xds.server.idealStreamsMax", max);

@@ -99,12 +99,13 @@ function* neighbours(
 ): SlicedWork<Neighbours> {
   const about = { side, name: service } as const;
   const sources: Record<string, TopologySource> = Object.create(null) as Record<string, TopologySource>;
-  yield* forEachSliced(declared, (name) => (sources[name] = "proxy-registration"));
+  yield* forEachSliced(declared, (name) => {
+    sources[name] = "proxy-registration";
+  });
   const intended = withIntended ? yield* intendedServices(scope, { ...about, isAllowedByDefault }) : [];
-  yield* forEachSliced(
-    intended,
-    ({ name, decision }) => (sources[name] ??= sourceOf(decision, isAllowedByDefault)),
-  );
+  yield* forEachSliced(intended, ({ name, decision }) => {
+    sources[name] ??= sourceOf(decision, isAllowedByDefault);
+  });
   const otherSide = side === "source" ? "destination" : "source";
   const options = { isAllowedByDefault, mayHavePermissions: false } as const;
   const decide = yield* decider(yield* asSliced(collectMatches(scope, about)), otherSide, options);

@@ -68,7 +68,8 @@ export function worstHalted(feeds: readonly SourceFeed[]): SourceFeed | undefine
 export function showsRestore(known: readonly SourceFeed[], feeds: readonly SourceFeed[]): boolean {
   const rangeOf = ({ Namespace, Prefix, Path }: SourceFeed): string =>
     JSON.stringify([Namespace, Prefix, Path]);
-  const [clusters, ranges] = [new Set(known.map(({ Cluster }) => Cluster)), new Set(known.map(rangeOf))];
+  const clusters = new Set(known.map(({ Cluster }) => Cluster));
+  const ranges = new Set(known.map(rangeOf));
   return feeds.some(
     (feed) =>
       originOf(feed.Cluster) !== feed.Cluster && !clusters.has(feed.Cluster) && ranges.has(rangeOf(feed)),
@@ -95,7 +96,8 @@ export function loopProblem(
   mirror: MirrorMapping,
   feeds: readonly SourceFeed[],
 ): string | undefined {
-  const [cluster, namespace] = [historyIdOf(scope), namespaceText(scope.namespace)];
+  const cluster = historyIdOf(scope);
+  const namespace = namespaceText(scope.namespace);
   const own = feeds.find(
     ({ Cluster, Namespace, Prefix }) =>
       Cluster === cluster && cluster !== "" && Namespace === namespace && overlapsTree(mirror, Prefix),

@@ -52,7 +52,9 @@ export class HeldDeletion {
     });
     const command = MirrorCommand.make({ Op: "hold", Name, ModifyIndex, Progress });
     if (keys.length === 0) return command;
-    const [ID, Count, Total] = [yield* deletionId(keys.sort()), keys.length, countKeys(stored, local)];
+    const ID = yield* deletionId(keys.sort());
+    const Count = keys.length;
+    const Total = countKeys(stored, local);
     if (ID === held.ID && Total === held.Total) return undefined;
     const Reason = this.#reasonOf(stored, Count === Total);
     return { ...command, Deletion: { ...held, ID, Reason, Count, Total, Keys: keys.slice(0, shownKeysMax) } };

@@ -114,8 +114,9 @@ export class MirrorRun {
       this.#inheritedLagMs(wallMs),
     );
     const hasCopy = stored.Progress.SyncedAt !== 0;
+    const contactState = isInContact && hasCopy ? "following" : "connecting";
     const observed = {
-      State: failure !== undefined ? "failing" : isInContact && hasCopy ? "following" : "connecting",
+      State: failure === undefined ? contactState : "failing",
       Address: this.#address,
       SourceIndex: core.applied.index,
       Pending: core.pendingCount,
@@ -245,7 +246,8 @@ export class MirrorRun {
       if (problem !== undefined) throw new RpcError(problem);
       const halted = worstHalted(feeds);
       this.#upstream = halted && { feed: halted, wallMs: clock.wallMs() };
-      const [Feeds, known] = [boundedFeeds(feeds), mirrors.get(store, Name)?.Feeds ?? []];
+      const Feeds = boundedFeeds(feeds);
+      const known = mirrors.get(store, Name)?.Feeds ?? [];
       if (signal.aborted || isSameValue(Feeds, known)) break;
       const isRestored = showsRestore(known, Feeds);
       const isStored = isRestored && this.#context.consensus.gate.has(features.sourceRestores);
@@ -287,7 +289,11 @@ export class MirrorRun {
       if (checkpoint !== undefined) return this.#propose(checkpoint);
       const watch = (wake: () => void): Disposable => {
         this.#wake = wake;
-        return { [Symbol.dispose]: () => (this.#wake = undefined) };
+        return {
+          [Symbol.dispose]: () => {
+            this.#wake = undefined;
+          },
+        };
       };
       // Read after the plan, since a step that arrived meanwhile has woken nobody.
       const { dueMs } = this.#core;

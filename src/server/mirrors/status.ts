@@ -38,7 +38,8 @@ interface Reporter {
 
 /** Counts the ready items of the queues that a mirror covers. O(those queues). */
 function countReadyItems(scope: Scope, mirror: StoredMirror): number {
-  const [head, start] = [queueGroup("ready", ""), queueGroup("ready", mirror.TargetPrefix)];
+  const head = queueGroup("ready", "");
+  const start = queueGroup("ready", mirror.TargetPrefix);
   let total = 0;
   for (const [group, count] of kvs.counts(scope).withPrefix(start)) {
     if (coversKey(mirror, sequencePrefix(unescapeKey(group.slice(head.length))))) total += count;

@@ -100,7 +100,10 @@ export class NamespaceDispatcher {
     if (row === undefined) return contextIn(root, namespace);
     const rate = row.Quota?.RequestsPerSecond ?? 0;
     let context = this.#contexts.get(row);
-    if (context === undefined) this.#contexts.set(row, (context = contextIn(root, namespace)));
+    if (context === undefined) {
+      context = contextIn(root, namespace);
+      this.#contexts.set(row, context);
+    }
     if (rate === 0 || caller.admittedIn?.has(namespace) === true) return context;
     if (this.#claimExemption(call, context.store)) return context;
     // A stranger must not use up the rate.
@@ -114,7 +117,8 @@ export class NamespaceDispatcher {
         ? this.#bucketOf(row.Name, `${rateClass} follow-up`, followUpsMax * rate)
         : this.#bucketOf(row.Name, rateClass, rate);
     if (bucket.take(root.clock.monotonicMs())) {
-      (caller.admittedIn ??= new Set()).add(namespace);
+      caller.admittedIn ??= new Set();
+      caller.admittedIn.add(namespace);
       return context;
     }
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);

@@ -89,7 +89,7 @@ async function replicate(
   for (const source of wanted.values()) {
     const local = present.get(source.Name);
     const row = { ...source, SourceIndex: source.Name === defaultNamespace ? 0 : source.CreateIndex };
-    if (local?.SourceIndex === row.SourceIndex && definitionOf(local) === definitionOf(row)) continue;
+    if (isCopyOf(local, row)) continue;
     await run("upsert", { ...row, Quota: row.Quota ?? NamespaceQuota.zero });
     // The other loops skip the rows of a namespace until it exists here and follows the primary.
     if (local?.SourceIndex !== row.SourceIndex) {
@@ -99,6 +99,10 @@ async function replicate(
     }
   }
   return there.Index;
+}
+
+function isCopyOf(local: Namespace | undefined, row: Namespace): boolean {
+  return local?.SourceIndex === row.SourceIndex && definitionOf(local) === definitionOf(row);
 }
 
 function definitionOf(row: Namespace): string {

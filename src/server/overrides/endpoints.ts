@@ -64,7 +64,8 @@ const applyToNode = endpoint({
   handle: async (server, request, caller) => {
     validate(request);
     const view = await currentView(server, caller);
-    const [node, record] = [getNode(view, request.Node), getOverride(view, nodeTarget(request.Node))];
+    const node = getNode(view, request.Node);
+    const record = getOverride(view, nodeTarget(request.Node));
     const name = (node ?? record)?.Node ?? request.Node;
     if (!permits(caller.authorizer, nodeRead, name)) throw new PermissionDeniedError();
     requirePermission(caller.authorizer, "node:write", name);

@@ -39,10 +39,8 @@ export function removesDrainCheck(scope: Scope, { Node, ServiceID, CheckID }: De
 /** Tests if a completed registration of an overridden instance has only what its owner has registered already. */
 export function repeatsRegistration(scope: Scope, request: RegisterRequest): boolean {
   if (request.Service === null || !hasOverrides(scope)) return false;
-  const [node, stored] = [
-    getNode(scope, request.Node),
-    registeredService(scope, request.Node, request.Service.ID),
-  ];
+  const node = getNode(scope, request.Node);
+  const stored = registeredService(scope, request.Node, request.Service.ID);
   if (node === undefined || stored === undefined) return false;
   const { Drain, Weight } = settingsOf(scope, request.Node, stored);
   return (

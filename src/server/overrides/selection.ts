@@ -63,10 +63,7 @@ export function* selectTargets(
   request: OverrideRequest,
   { authorizer, filter }: Selecting,
 ): SlicedWork<readonly OverrideTarget[]> {
-  const named = request.ServiceName || getService(scope, request.Node, request.ServiceID)?.Service;
-  if (request.ServiceName !== "") enforce(authorizer, serviceWrite, request.ServiceName);
-  else if (named !== undefined) requireWrite(authorizer, named);
-  else if (!authorizer.maySome("service:write")) throw new PermissionDeniedError();
+  const named = authorizeSelection(scope, request, authorizer);
   const isStart = startsOverride(request.Op);
   const targets: OverrideTarget[] = [];
   let foreign: string | undefined;
@@ -90,6 +87,19 @@ export function* selectTargets(
   }
   if (foreign !== undefined && named === undefined && targets.length === 0) requireWrite(authorizer, foreign);
   return targets;
+}
+
+/** Returns the service that the request names, directly or by an instance. Throws `PermissionDeniedError`. */
+function authorizeSelection(
+  scope: Scope,
+  request: OverrideRequest,
+  authorizer: Authorizer,
+): string | undefined {
+  const named = request.ServiceName || getService(scope, request.Node, request.ServiceID)?.Service;
+  if (request.ServiceName !== "") enforce(authorizer, serviceWrite, request.ServiceName);
+  else if (named !== undefined) requireWrite(authorizer, named);
+  else if (!authorizer.maySome("service:write")) throw new PermissionDeniedError();
+  return named;
 }
 
 /** Encoded size of a target without its names. */
@@ -126,7 +136,8 @@ function requireWrite(authorizer: Authorizer, service: string): void {
 }
 
 function healthRowOf(scope: Scope, target: OverrideTarget): CheckServiceNode | undefined {
-  const [Node, Service] = [getNode(scope, target.Node), targetInstance(scope, target)];
+  const Node = getNode(scope, target.Node);
+  const Service = targetInstance(scope, target);
   const Checks = ["", target.ServiceID].flatMap((id) => checksOfService(scope, target.Node, id));
   return Node && Service && { Node, Service, Checks };
 }

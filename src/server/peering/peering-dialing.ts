@@ -101,17 +101,22 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
     if (dialParams === undefined) return;
     // A new secret makes this cluster the original.
     if (dialParams.secret !== secret) yieldsTo = [];
-    ({ secret } = dialParams);
+    secret = dialParams.secret;
     const beganMs = clock.monotonicMs();
     const peer = dialParams.peering.Name;
     const groups = dialParams.addresses;
     left = left.filter((one) => groups.flat().includes(one));
-    const candidates = left.length > 0 ? left : (groups[round++ % groups.length] ?? []);
+    let candidates = left;
+    if (left.length === 0) {
+      candidates = groups[round % groups.length] ?? [];
+      round += 1;
+    }
     let address = candidates.join(",");
     left = [];
     try {
       const dialed = await dial(deps, dialParams.peering, candidates);
-      ({ address, others: left } = dialed);
+      address = dialed.address;
+      left = dialed.others;
       await stream(deps, dialed.connection, { ...dialParams, yieldsTo, signal });
       log.info("closed outbound stream", { peer });
       return;
@@ -148,7 +153,9 @@ async function dial(
   const dialed = await dialFirst(addresses, {
     clock,
     open: (address) => lines.open(targetOf(peering, address), streamResourcesPath, connectMs),
-    onFailure: (_address, error) => void (failure = error),
+    onFailure: (_address, error) => {
+      failure = error;
+    },
   });
   if (dialed === undefined) throw failure;
   return dialed;

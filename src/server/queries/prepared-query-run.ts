@@ -138,7 +138,8 @@ function filterOf(wanted: ServiceQuery): (instance: CheckServiceNode) => boolean
   const tags = (wanted.Tags ?? []).map((tag) => tag.toLowerCase());
   const needed = tags.filter((tag) => !tag.startsWith("!"));
   const banned = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
-  const [matchesNode, matchesService] = [metaMatcher(wanted.NodeMeta), metaMatcher(wanted.ServiceMeta)];
+  const matchesNode = metaMatcher(wanted.NodeMeta);
+  const matchesService = metaMatcher(wanted.ServiceMeta);
   return ({ Node: node, Service: service }) => {
     if (!matchesNode(node?.Meta) || !matchesService(service?.Meta)) return false;
     if (tags.length === 0) return true;
@@ -178,7 +179,8 @@ function ownFirst(nodes: readonly CheckServiceNode[], name: string): readonly Ch
   if (name === "") return nodes;
   const wanted = name.toLowerCase();
   const at = nodes.slice(0, searchDepth).findIndex((one) => nodeNameOf(one).toLowerCase() === wanted);
-  const [own, first] = [nodes[at], nodes[0]];
+  const own = nodes[at];
+  const first = nodes[0];
   if (at <= 0 || own === undefined || first === undefined) return nodes;
   return nodes.with(0, own).with(at, first);
 }

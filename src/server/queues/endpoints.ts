@@ -45,7 +45,8 @@ async function apply(server: ServerContext, request: QueueRequest, caller: Calle
   const problem = requestProblem(request);
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
   const write = { command: queueCommand, author: { kind: "caller", caller } } as const;
-  let [After, Count] = [noKey, 0];
+  let After = noKey;
+  let Count = 0;
   for (;;) {
     const body = { ...request, After };
     const reply = unlessRefused(await proposeKeyWrite({ server, scope: caller.scope }, { ...write, body }));
@@ -76,9 +77,12 @@ function* takePage<Source, Row>(
 ): SlicedWork<{ readonly rows: readonly Row[]; readonly next: ByteString }> {
   aclFilter.pinPermissions();
   const rows: Row[] = [];
-  let [last, bytes, count] = [noKey, 0, 0];
+  let last = noKey;
+  let bytes = 0;
+  let count = 0;
   for (const source of all) {
-    if ((count += 1) > 1) yield;
+    count += 1;
+    if (count > 1) yield;
     const key = keyOf(source);
     if (aclFilter.keeps(key, (authorizer) => permits(authorizer, checks, key))) {
       const isFull = rows.length >= Math.min(limit, queueRowsMax) || bytes >= rangeBytesMax;

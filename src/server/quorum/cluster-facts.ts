@@ -73,9 +73,10 @@ export function countsOtherVoters(
   other: RespondingServer,
 ): boolean {
   const keysOf = ({ Configuration }: ServerReport): string[] =>
-    (Configuration ?? []).flatMap(({ ID, Address, Voter }) =>
-      server.Partial || other.Partial ? [Address] : Voter ? [ID] : [],
-    );
+    (Configuration ?? []).flatMap(({ ID, Address, Voter }) => {
+      if (server.Partial || other.Partial) return [Address];
+      return Voter ? [ID] : [];
+    });
   return other.Report.ExternalLog === "" && !areSameServers(keysOf(server.Report), keysOf(other.Report));
 }
 

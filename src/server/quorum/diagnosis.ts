@@ -49,7 +49,8 @@ export function diagnose(
   );
   const { leader, voters, responding } = facts;
   const isExternal = responding.some(({ Report }) => Report.ExternalLog !== "");
-  const quorum = voters.length === 0 ? 0 : isExternal ? 1 : quorumOf(voters.length);
+  let quorum = 0;
+  if (voters.length > 0) quorum = isExternal ? 1 : quorumOf(voters.length);
   const problems = voterProblems(facts);
   const healthy = leader === undefined ? [] : voters.filter((one) => !problems.has(one));
   const found = [
@@ -74,9 +75,10 @@ export function diagnose(
   const findings = mismatch === undefined ? found : [mismatch.finding];
   const worst = findings[0]?.Severity ?? "info";
   const isDown = leader === undefined || worst === "critical";
+  const statusWhileUp = worst === "warning" ? "warning" : "passing";
   const names = (some: readonly SurveyedServer[]): string[] => some.map(({ Name }) => Name);
   return {
-    Status: isDown ? "critical" : worst === "warning" ? "warning" : "passing",
+    Status: isDown ? "critical" : statusWhileUp,
     Leader: leader?.Name ?? "",
     Voters: names(voters),
     Quorum: quorum,

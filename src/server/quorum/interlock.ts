@@ -58,8 +58,8 @@ export class Interlock {
     this.#deps = deps;
   }
 
-  /** The fields of this server's report that announce a stop. */
-  get announced(): Pick<ServerReport, "Stop" | "ShuttingDown" | "Leaves"> {
+  /** Drops expired announcements, and returns the fields of this server's report that announce a stop. */
+  refreshAnnouncements(): Pick<ServerReport, "Stop" | "ShuttingDown" | "Leaves"> {
     const nowMs = this.#deps.clock.monotonicMs();
     for (const one of this.#announcements) if (one.endMs <= nowMs) this.#announcements.delete(one);
     const all = [...this.#announcements];

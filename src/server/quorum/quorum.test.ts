@@ -244,7 +244,7 @@ describe("Interlock", () => {
     const locks = new Map<string, Interlock>();
     const inspect = async (): Promise<SurveyedServer[]> => {
       await Promise.resolve();
-      return [...locks].map(([id, lock]) => (gone.has(id) ? down(id) : up(id, lock.announced)));
+      return [...locks].map(([id, lock]) => (gone.has(id) ? down(id) : up(id, lock.refreshAnnouncements())));
     };
     for (const ownId of "abc") {
       locks.set(

@@ -21,7 +21,12 @@ export function withLastVerdict(check: ReadyCheck): () => Promise<ReadyVerdict> 
     const Reason = wasReady ? "no leader responds; DNS and stale reads still work" : "no leader responds";
     return verdict ?? { Ready: wasReady, Reason };
   };
-  return () => (running ??= run().finally(() => (running = undefined)));
+  return () => {
+    running ??= run().finally(() => {
+      running = undefined;
+    });
+    return running;
+  };
 }
 
 export interface ServerReadinessDeps {

@@ -182,7 +182,7 @@ export class ServerQuorum implements QuorumService {
       HasCAKey: this.#deps.joining?.caHash() !== undefined,
       WasOverdue: this.#deps.clock.monotonicMs() < this.#overdueUntilMs,
       ClockOffsetMs: this.#deps.expiryClock.wallOffsetMs(this.#deps.clock) ?? null,
-      ...this.#interlock.announced,
+      ...this.#interlock.refreshAnnouncements(),
       ExternalLog: describeExternalLog(status),
       ExternalLogError: status.externalLog?.problem ?? "",
       ExternalLogLostEntries: status.externalLog?.hasLostEntries === true,

@@ -199,13 +199,18 @@ async function fetchPartialReport(
     LastTerm: stats.LastTerm,
     LastIndex: stats.LastIndex,
     ID: server.Gossip === "alive" ? server.ID : (members.get(server.Address)?.id ?? server.ID),
-    Role: leader === "" ? "" : leader === server.Address ? "leader" : "follower",
+    Role: roleOf(server.Address, leader),
     Leader: leader,
     Configuration: (peers ?? []).map((Address) => {
       const info = members.get(Address);
       return { ID: info?.id ?? Address, Address, Voter: info?.nonVoter !== true };
     }),
   });
+}
+
+function roleOf(address: string, leaderAddress: string): string {
+  if (leaderAddress === "") return "";
+  return address === leaderAddress ? "leader" : "follower";
 }
 
 function rpcServerOf({ Name, Address }: SurveyedServer): RpcServer {

@@ -151,7 +151,8 @@ export class TimeSync implements Disposable {
     const found = this.#memberOf(id);
     const rpc = parseHostPort(found?.address ?? address);
     if (rpc === undefined) return undefined;
-    const [startMs, { epoch }] = [clock.monotonicMs(), store.changes];
+    const startMs = clock.monotonicMs();
+    const { epoch } = store.changes;
     const request = { method: statusTime, request: statusTime.request.zero, timeoutMs: stepMinMs };
     try {
       const to = { name: found?.member.name ?? address, rpc };

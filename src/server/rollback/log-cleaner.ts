@@ -85,7 +85,8 @@ class LogCleaner {
 
   #currentPeriod(level: number): QuietPeriod {
     const { consensus, store, clock } = this.#deps;
-    const [{ term }, usedIndex] = [consensus.status(), lastUseIndex(store, level)];
+    const { term } = consensus.status();
+    const usedIndex = lastUseIndex(store, level);
     const known = this.#periods.get(level);
     if (known?.term === term && known.usedIndex === usedIndex) return known;
     const period = { term, usedIndex, startMs: clock.monotonicMs() };

@@ -41,7 +41,11 @@ export function addsValue(
   if (Verb === "unlock" && sameBytes(stored?.Value ?? null, Value)) return false;
   if (isSpent && Key.length + (Value?.length ?? 0) > spentBytesMax) return true;
   if (Verb === "lock" || Verb === "unlock" || isSemaphore) return false;
-  return TTL === 0 || Verb === "sequence" || (stored?.ExpiresAt ?? 0) === 0;
+  return Verb === "sequence" || !renewsExpiry(stored, TTL);
+}
+
+function renewsExpiry(stored: TxnKVOp["DirEnt"] | undefined, ttl: number): boolean {
+  return ttl !== 0 && (stored?.ExpiresAt ?? 0) !== 0;
 }
 
 /** Existing rows may change, since an agent sends a check's node and service with each update of the check. */

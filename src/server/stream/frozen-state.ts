@@ -101,7 +101,8 @@ export class FrozenState {
         row += 1;
         if (event === undefined) continue;
         events.push(event);
-        if ((units += event.Data.length) >= unitsMax) break;
+        units += event.Data.length;
+        if (units >= unitsMax) break;
         yield;
       }
       this.#retain(page, shared);
@@ -164,7 +165,9 @@ function indexOf({ kind, row }: TopicRow): MaybeSliced<number> {
 
 function* highest<T>(parts: readonly T[], indexOfPart: (part: T) => number): SlicedWork<number> {
   let index = 0;
-  yield* forEachSliced(parts, (part) => (index = Math.max(index, indexOfPart(part))));
+  yield* forEachSliced(parts, (part) => {
+    index = Math.max(index, indexOfPart(part));
+  });
   yield;
   return index;
 }

@@ -24,9 +24,10 @@ export class FrozenStates {
     if (known !== undefined) return known;
     const state = new FrozenState(scope, subscription);
     if (key === undefined) return state;
-    const latest = (this.#latest ??= scope.retention.map((old: FrozenState) => {
+    this.#latest ??= scope.retention.map((old: FrozenState) => {
       if (!this.isHeld(old)) old.releaseRenderings();
-    }));
+    });
+    const latest = this.#latest;
     latest.set(key, state, key.length);
     state.pages.whenComplete(() => {
       if (latest.get(key) === state) latest.set(key, state, key.length + state.bytes);
@@ -63,7 +64,8 @@ export class FrozenStates {
     held.count += 1;
     return {
       [Symbol.dispose]: () => {
-        if ((held.count -= 1) > 0) return;
+        held.count -= 1;
+        if (held.count > 0) return;
         this.#held.delete(state);
         state.releaseRenderings();
         held.claim[Symbol.dispose]();

@@ -108,7 +108,8 @@ export class EventCache {
     if (this.#results !== undefined && this.#version === version) return this.#results;
     this.#results?.outdate();
     this.#version = version;
-    return (this.#results = new SharedResults(scope.retention));
+    this.#results = new SharedResults(scope.retention);
+    return this.#results;
   }
 }
 
@@ -174,19 +175,25 @@ function* visibleEvents(
 ): SlicedWork<readonly StreamEvent[]> {
   const result = isSliced(found) ? yield* found : found;
   const events: StreamEvent[] = [];
-  let [count, units, yieldedUnits, isWhole] = [0, 0, 0, true];
+  let count = 0;
+  let units = 0;
+  let yieldedUnits = 0;
+  let isWhole = true;
   for (const one of result.all) {
     const seen = one.seenBy(authorizer);
     const event = isSliced(seen) ? yield* seen : seen;
     if (event !== undefined) events.push(event);
     units += event?.Data.length ?? 0;
     isWhole &&= one.isSnapshotEvent(event);
-    if ((count += 1) % stepsPerYield !== 0 && units - yieldedUnits < bytesPerYield) continue;
+    count += 1;
+    if (count % stepsPerYield !== 0 && units - yieldedUnits < bytesPerYield) continue;
     yieldedUnits = units;
     yield;
   }
   recordRendered(units);
-  return isWhole ? (result.snapshotEvents ??= events) : events;
+  if (!isWhole) return events;
+  result.snapshotEvents ??= events;
+  return result.snapshotEvents;
 }
 
 /** A client may follow hundreds of keys, of which few change at a time. */

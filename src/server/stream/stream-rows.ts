@@ -82,9 +82,12 @@ export class SharedEvent {
     if (this.#rendering !== undefined) return this.#rendering.join();
     const rendered = afterWork(render(this.#source, this.#about), (event: StreamEvent) => {
       this.#rendering = undefined;
-      return (this.#snapshotEvent = event);
+      this.#snapshotEvent = event;
+      return event;
     });
-    return isSliced(rendered) ? (this.#rendering = new SharedWork(rendered)).join() : rendered;
+    if (!isSliced(rendered)) return rendered;
+    this.#rendering = new SharedWork(rendered);
+    return this.#rendering.join();
   }
 
   /** Reports whether `event` is the unfiltered rendering. */

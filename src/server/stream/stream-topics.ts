@@ -40,7 +40,8 @@ function refuseOverlap(topics: readonly NamedTopic[]): void {
     if ("prefix" in topic) count = prefixes.filter((outer) => coversPrefix(outer, text)).length;
     else if ("service" in topic) {
       const name = foldName(displayText(text));
-      spellings.set(name, (count += spellings.get(name) ?? 0));
+      count += spellings.get(name) ?? 0;
+      spellings.set(name, count);
     }
     if (count > streamOverlapMax) {
       throw new RpcError(

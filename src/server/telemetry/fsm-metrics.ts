@@ -49,7 +49,10 @@ export function instrumentFsm(machine: StateMachine, { clock, metrics }: Meter):
   const labelsOf = (operation: unknown): readonly MetricLabel[] | undefined => {
     if (typeof operation !== "string" || operation === "") return undefined;
     let labels = byOperation.get(operation);
-    if (labels === undefined) byOperation.set(operation, (labels = [{ name: "op", value: operation }]));
+    if (labels === undefined) {
+      labels = [{ name: "op", value: operation }];
+      byOperation.set(operation, labels);
+    }
     return labels;
   };
   return {

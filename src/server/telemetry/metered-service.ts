@@ -183,7 +183,8 @@ export class MeteredService implements RpcService {
     { ServiceName = "", ServiceTags, Connect, Ingress }: SeenRequest,
     isMissing: boolean,
   ): void {
-    const kind = Ingress === true ? "ingress" : Connect === true ? "connect" : "service";
+    const instanceKind = Connect === true ? "connect" : "service";
+    const kind = Ingress === true ? "ingress" : instanceKind;
     const prefix = serviceReads.get(method)?.[kind];
     if (prefix === undefined || ServiceName === "") return;
     const { metrics } = this.#deps;

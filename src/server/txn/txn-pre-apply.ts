@@ -79,7 +79,7 @@ interface Checking extends Tenant {
 
 /** Checks the first field that is set, in the FSM's order. Throws `RpcError` or `PermissionDeniedError`. */
 function checkedOp(checking: Checking, op: TxnOp): TxnOp {
-  const { server, caller, catalogAuthorizer } = checking;
+  const { server, caller } = checking;
   // A Consul server in the same cluster would apply it, and nothing authorizes it.
   if (op.Intention !== null) throw new RpcError("intention operations are not allowed in transactions");
   if (op.KV !== null) {
@@ -89,6 +89,11 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
     const KV = normalizeKvOp(checking, op.KV);
     return KV === op.KV ? op : { ...op, KV };
   }
+  return checkedCatalogOrSessionOp(checking, op);
+}
+
+function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
+  const { caller, catalogAuthorizer } = checking;
   if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;
   refuseImported(op.Node?.Node ?? op.Service?.Service ?? op.Check?.Check ?? null);
   if (op.Node !== null) {

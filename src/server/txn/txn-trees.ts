@@ -43,7 +43,8 @@ export function isLongRead(
 function listTrees({ tenantOf }: BoundTxn, ops: readonly TxnOp[], verb: string): readonly Tree[] {
   const trees = ops.flatMap((op, OpIndex) => {
     if (op.KV?.Verb !== verb) return [];
-    const [{ caller }, prefix] = [tenantOf(op), op.KV.DirEnt.Key];
+    const { caller } = tenantOf(op);
+    const prefix = op.KV.DirEnt.Key;
     return { caller, prefix, path: `${caller.scope.namespace}/${prefix}`, OpIndex, isNested: false };
   });
   trees.sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path));

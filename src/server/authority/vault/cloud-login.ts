@@ -77,7 +77,8 @@ export async function azureLogin(
   { text, needed }: { readonly text: Param; readonly needed: Param },
   context: LoginContext,
 ): Promise<JsonObject> {
-  const [role, resource] = [needed("role"), needed("resource")];
+  const role = needed("role");
+  const resource = needed("resource");
   const read = async (path: string, fields: Readonly<Record<string, string>>): Promise<unknown> => {
     const given = Object.entries(fields).filter(([, value]) => value !== "");
     const query = new URLSearchParams([["api-version", "2018-02-01"], ...given]).toString();

@@ -59,7 +59,11 @@ export async function loginRequest(
   if (type === "gcp" && text("type") === "gce") {
     return { path, body: await gceLogin(needed("role"), context) };
   }
-  if (type === "gcp") throw new CaError(`auth method "gcp" needs the type "gce" or a 'jwt' value`);
-  if (type === "alicloud") throw new CaError("missing 'identity_request_url' value");
-  throw new CaError(`auth method ${JSON.stringify(type)} is not supported`);
+  throw unsupportedLogin(type);
+}
+
+function unsupportedLogin(type: string): CaError {
+  if (type === "gcp") return new CaError(`auth method "gcp" needs the type "gce" or a 'jwt' value`);
+  if (type === "alicloud") return new CaError("missing 'identity_request_url' value");
+  return new CaError(`auth method ${JSON.stringify(type)} is not supported`);
 }

@@ -86,7 +86,9 @@ export class VaultToken {
       this.#loggedInAtMs = clock.monotonicMs();
       this.#adopt(leaseOf(auth, "lease_duration"));
     };
-    this.#loggingIn ??= logIn().finally(() => (this.#loggingIn = undefined));
+    this.#loggingIn ??= logIn().finally(() => {
+      this.#loggingIn = undefined;
+    });
     return this.#loggingIn;
   }
 

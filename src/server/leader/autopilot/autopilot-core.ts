@@ -154,11 +154,12 @@ function serverView(
   const { nodeStatus } = known;
   const healthy = isHealthy({ nodeStatus, stats }, leaderLog(inputs), inputs.settings);
   const unchanged = before?.healthy === healthy ? before : undefined;
+  const followerState = voter ? "voter" : "non-voter";
   return {
     ...known,
     // The Raft address overrides the gossip address.
     address,
-    state: id === inputs.leaderId ? "leader" : voter ? "voter" : "non-voter",
+    state: id === inputs.leaderId ? "leader" : followerState,
     stats,
     hasResponded: inputs.stats.has(id),
     healthy,

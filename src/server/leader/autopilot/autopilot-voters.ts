@@ -115,7 +115,8 @@ export function parseUpgradeVersion(text: string): readonly number[] | undefined
 
 /** An invalid version is lower than every valid one. */
 function compareVersions(one: string, other: string): number {
-  const [a, b] = [parseUpgradeVersion(one) ?? [-1], parseUpgradeVersion(other) ?? [-1]];
+  const a = parseUpgradeVersion(one) ?? [-1];
+  const b = parseUpgradeVersion(other) ?? [-1];
   return a.map((part, at) => part - (b[at] ?? 0)).find((difference) => difference !== 0) ?? 0;
 }
 

@@ -271,7 +271,9 @@ export class Autopilot implements Disposable {
 
   /** Builds a new view. Concurrent callers share it. */
   #update(): Promise<ClusterView> {
-    this.#updating ??= this.#nextView().finally(() => (this.#updating = undefined));
+    this.#updating ??= this.#nextView().finally(() => {
+      this.#updating = undefined;
+    });
     return this.#updating;
   }
 

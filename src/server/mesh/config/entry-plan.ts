@@ -128,7 +128,9 @@ async function simulate(
   const taken: Step[] = [];
   let tries = 0;
   const take: TakeStep = async ({ Entry, Op }) => {
-    if (tries++ % stepsPerTurn === 0) await yieldTurn();
+    const isTurnOver = tries % stepsPerTurn === 0;
+    tries += 1;
+    if (isTurnOver) await yieldTurn();
     await proposeConfigEntry(log, { Datacenter: "", Token: "", Entry, Op }, "copy");
     taken.push({ Entry, Op });
   };

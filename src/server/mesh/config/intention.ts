@@ -247,10 +247,8 @@ const aboutGateway = endpoint({
     const gateway = must(request.Match?.Entries?.[0], "the request names one gateway");
     function* read(scope: Scope): SlicedWork<ReadResult<readonly Intention[]>> {
       const linking = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
-      const [tenantIndex, entriesIndex] = [
-        tenantGatewayIndex(scope, gateway.Name),
-        configEntriesIndex(scope),
-      ];
+      const tenantIndex = tenantGatewayIndex(scope, gateway.Name);
+      const entriesIndex = configEntriesIndex(scope);
       const collecting = freezingRead(scope, [configEntries.topic, legacyIntentions.topic], function* (view) {
         const { value: services, index } = yield* asSliced(linking);
         // Deduplicates wildcard intentions, which match every service.

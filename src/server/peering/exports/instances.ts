@@ -104,11 +104,15 @@ function overallCheck(
   const name = "overall-check";
   const isAll = (...statuses: readonly string[]): boolean =>
     checks.every(({ Status }) => statuses.includes(Status));
+  const worstStatus = () => {
+    if (isAll("passing")) return "passing";
+    return isAll("passing", "warning") ? "warning" : "critical";
+  };
   const check = HealthCheck.make({
     Node: node,
     CheckID: `${ID}:${name}`,
     Name: name,
-    Status: isAll("passing") ? "passing" : isAll("passing", "warning") ? "warning" : "critical",
+    Status: worstStatus(),
     ServiceID: ID,
     ServiceName: Service,
   });

@@ -90,7 +90,11 @@ class ResourceWatcher implements Disposable {
   change(signal: AbortSignal): Promise<void> {
     return waitForWake((wake) => {
       this.#wake = wake;
-      return { [Symbol.dispose]: () => (this.#wake = () => undefined) };
+      return {
+        [Symbol.dispose]: () => {
+          this.#wake = () => undefined;
+        },
+      };
     }, signal);
   }
 
