@@ -94,12 +94,23 @@ const everywhere: readonly { readonly rule: string; readonly source: string }[] 
 const everywherePath = (index: number): string => `src/agent/a${index}.ts`;
 const worldly = `const f = (): void => undefined;\nexport const all = [${globals.join(", ")}, f, Math.random()];\n`;
 const runtimeSource = "export const x = Bun.version;\n";
+const tangled = "export const a = 1, f = (x: number): number => (x < 0 ? -1 : x > 0 ? 1 : 0);\n";
+
+/** Returns a function with that many paths. Its switch adds only one. */
+function branching(count: number): string {
+  const ifs = Array.from({ length: count - 2 }, (_, at) => `if (x === ${at}) return;`);
+  return `export function f(x: number): void { ${ifs.join(" ")} switch (x) { case -1: case -2: f(0); } }\n`;
+}
 
 /** One run for all files, since starting the linter dominates the cost. */
 const rules = lint({
   ...Object.fromEntries(pureFolders.map((folder) => [`${folder}/a.ts`, worldly])),
   "src/lib/a.test.ts": "export const x = [Date.now(), Bun.version];\n",
   "src/agent/a.ts": runtimeSource,
+  "src/server/tangled.ts": tangled,
+  "src/server/tangled.test.ts": tangled,
+  "src/server/at-limit.ts": branching(20),
+  "src/server/over-limit.ts": branching(21),
   "src/runtime/a.ts": runtimeSource,
   ...Object.fromEntries(everywhere.map(({ source }, index) => [everywherePath(index), source])),
 });
@@ -126,3 +137,13 @@ test.each(everywhere.map(({ rule }, index) => [rule, index] as const))(
     expect(rules[everywherePath(index)]).toEqual([rule]);
   },
 );
+
+test("the core's sources nest no conditionals, and declare one name at a time", () => {
+  expect(rules["src/server/tangled.ts"]).toEqual(["eslint(no-nested-ternary)", "eslint(one-var)"]);
+  expect(rules["src/server/tangled.test.ts"]).toEqual([]);
+});
+
+test("a function has at most 20 branches", () => {
+  expect(rules["src/server/at-limit.ts"]).toEqual([]);
+  expect(rules["src/server/over-limit.ts"]).toEqual(["eslint(complexity)"]);
+});

@@ -12,6 +12,7 @@ import { parseSync, Visitor, type ParseResult } from "oxc-parser";
 import { blockingCallProblems } from "./blocking-calls.ts";
 import { commentStyleProblems } from "./comment-style.ts";
 import { errorMatchingProblems } from "./error-matching.ts";
+import { plainStatementProblems } from "./plain-statements.ts";
 import { rawPathProblems } from "./raw-paths.ts";
 import { codeFolders, filesBelow, isTestFile, isTypeScript } from "./source-files.ts";
 import { rawTimerProblems } from "./raw-timers.ts";
@@ -86,7 +87,7 @@ function checkCode(path: string, text: string): readonly string[] {
   problems.push(...moduleStateProblems(path, text), ...slotAccessProblems(path, text));
   problems.push(...errorMatchingProblems(path, text));
   problems.push(...rawPathProblems(path, parsed, text), ...blockingCallProblems(path, parsed, text));
-  problems.push(...rawTimerProblems(path, parsed, text));
+  problems.push(...rawTimerProblems(path, parsed, text), ...plainStatementProblems(path, parsed, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.
