@@ -42,7 +42,7 @@ export interface Recording {
 export class AclRecorder {
   readonly #clock: Clock;
   readonly #limits: RecorderLimits;
-  readonly #tapes = new Map<string, RecordingBuffer>();
+  readonly #recordings = new Map<string, RecordingBuffer>();
   readonly #startListeners: (() => void)[] = [];
   #watched = new WeakMap<Authorizer, Authorizer>();
   readonly #unwatched = new WeakMap<Authorizer, Authorizer>();
@@ -55,11 +55,11 @@ export class AclRecorder {
   /** Starts or restarts recording for an accessor ID. Evicts the oldest recording at the limit. */
   start(accessor: string, durationMs: number): void {
     this.stop(accessor);
-    const [oldest] = this.#tapes.keys();
-    if (this.#tapes.size >= this.#limits.recordingsMax && oldest !== undefined) this.stop(oldest);
-    const tape = new RecordingBuffer(this.#limits);
-    tape.timer = this.#clock.after(durationMs, () => this.#end(tape));
-    this.#tapes.set(accessor, tape);
+    const [oldest] = this.#recordings.keys();
+    if (this.#recordings.size >= this.#limits.recordingsMax && oldest !== undefined) this.stop(oldest);
+    const recording = new RecordingBuffer(this.#limits);
+    recording.timer = this.#clock.after(durationMs, () => this.#end(recording));
+    this.#recordings.set(accessor, recording);
     for (const listener of this.#startListeners) listener();
   }
 
@@ -69,31 +69,37 @@ export class AclRecorder {
   }
 
   isRecording(accessor: string): boolean {
-    return this.#tapes.get(accessor)?.isRunning === true;
+    return this.#recordings.get(accessor)?.isRunning === true;
   }
 
   /** Ends a recording and discards its notes. */
   stop(accessor: string): void {
-    const tape = this.#tapes.get(accessor);
-    if (tape === undefined) return;
-    tape.timer?.[Symbol.dispose]();
-    this.#end(tape);
-    this.#tapes.delete(accessor);
+    const recording = this.#recordings.get(accessor);
+    if (recording === undefined) return;
+    recording.timer?.[Symbol.dispose]();
+    this.#end(recording);
+    this.#recordings.delete(accessor);
   }
 
   of(accessor: string): Recording | undefined {
-    const tape = this.#tapes.get(accessor);
-    return tape && { isRunning: tape.isRunning, permissions: tape.permissions(), dropped: tape.dropped };
+    const recording = this.#recordings.get(accessor);
+    return (
+      recording && {
+        isRunning: recording.isRunning,
+        permissions: recording.permissions(),
+        dropped: recording.dropped,
+      }
+    );
   }
 
   /** Returns a cached recording wrapper, or `authorizer` itself if its token is not being recorded. */
   watched(authorizer: Authorizer): Authorizer {
-    if (this.#tapes.size === 0) return authorizer;
-    const tape = this.#tapes.get(authorizer.accessor);
-    if (tape === undefined || !tape.isRunning) return authorizer;
+    if (this.#recordings.size === 0) return authorizer;
+    const recording = this.#recordings.get(authorizer.accessor);
+    if (recording === undefined || !recording.isRunning) return authorizer;
     const known = this.#watched.get(authorizer);
     if (known !== undefined) return known;
-    const watched = recorded(authorizer, tape, (namespace) => this.watched(authorizer.in(namespace)));
+    const watched = recorded(authorizer, recording, (namespace) => this.watched(authorizer.in(namespace)));
     this.#watched.set(authorizer, watched);
     this.#unwatched.set(watched, authorizer);
     return watched;
@@ -104,8 +110,8 @@ export class AclRecorder {
     return this.#unwatched.get(authorizer) ?? authorizer;
   }
 
-  #end(tape: RecordingBuffer): void {
-    tape.isRunning = false;
+  #end(recording: RecordingBuffer): void {
+    recording.isRunning = false;
     // The next recording must not reuse wrappers bound to this one.
     this.#watched = new WeakMap();
   }
@@ -144,10 +150,10 @@ class RecordingBuffer {
   }
 }
 
-function recorded(authorizer: Authorizer, tape: RecordingBuffer, bind: Authorizer["in"]): Authorizer {
+function recorded(authorizer: Authorizer, recording: RecordingBuffer, bind: Authorizer["in"]): Authorizer {
   const { namespace, tokenNamespace } = authorizer;
   const add = (entry: RecordedPermission): boolean =>
-    tape.add(namespace !== "" && isNamespaced(entry.permission) ? { ...entry, namespace } : entry);
+    recording.add(namespace !== "" && isNamespaced(entry.permission) ? { ...entry, namespace } : entry);
 
   return {
     namespace,

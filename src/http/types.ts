@@ -19,7 +19,7 @@ import type { Tenancy } from "../wire/api/operation.ts";
 import type { Feature } from "../wire/gossip/features.ts";
 import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
-import type { RestoreListener } from "../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../domain/joining/restore-report.ts";
 
 export interface HttpRequest {
   readonly method: string;

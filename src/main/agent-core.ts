@@ -53,7 +53,7 @@ export interface AgentCore {
   readonly peerStreams?: PeerStreamAcceptor;
   /** Present on a sole voter that has deferred its election. */
   readonly firstElection?: FirstElection;
-  /** Returns a promise of the restore while this server is isolated until one. */
+  /** Returns a promise of the restore while this server is quarantined until one. */
   readonly pendingRestore?: () => Promise<void> | undefined;
   /** Names the live members without tokens. Servers only. */
   readonly findMissingTokens?: (readable?: NodeFilter) => Promise<QuorumFinding | undefined>;

@@ -15,7 +15,7 @@ import { systemNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import type { AgentCore } from "./agent-core.ts";
 import type { ClientCoreDeps } from "./client/client-core.ts";
-import { withIsolation } from "./joining/isolation.ts";
+import { withQuarantine } from "./joining/quarantine.ts";
 import { reportProcess } from "./process-metrics.ts";
 import type { ServerCoreDeps } from "./server/server-core.ts";
 
@@ -50,7 +50,7 @@ export function systemHost({ dataDir }: Config): ProcessHost {
     openPrivateFile: (name) => (dataDir === undefined ? undefined : openPrivateFile(dataDir, name)),
     // Import lazily: a client does not need Raft and the state store, which are most of the code.
     startServerCore: async (deps) =>
-      withIsolation(deps, (await import("./server/server-core.ts")).startServerCore),
+      withQuarantine(deps, (await import("./server/server-core.ts")).startServerCore),
     startClientCore: async (deps) => (await import("./client/client-core.ts")).startClientCore(deps),
   };
 }

@@ -1,7 +1,7 @@
 /** Interfaces between the RPC layer and the server behind it. */
 import type { IndexRaise, RestoreOptions } from "../domain/index-raise.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
-import type { RestoreListener } from "../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../domain/joining/restore-report.ts";
 
 /** A server whose methods can be looked up by name. `call` stops blocking when the signal fires. */
 export interface RpcService extends Rpc {

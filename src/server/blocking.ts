@@ -257,7 +257,7 @@ export function contactMeta({
   const status = consensus.status();
   return {
     KnownLeader: knowsLeader(status),
-    LastContact: freshness.ageMs(status, clock.monotonicMs()) * millisecondNs,
+    LastContact: freshness.updateAgeMs(status, clock.monotonicMs()) * millisecondNs,
   };
 }
 

@@ -13,7 +13,7 @@ import {
   setGossipKey,
   settle,
   setUp,
-  startIsolated,
+  startQuarantined,
 } from "./advice.ts";
 import { advisedCommands } from "./command-tally.ts";
 import type { Machine } from "./machine.ts";
@@ -62,7 +62,7 @@ async function loseData(site: Site, rng: Rng): Promise<void> {
   // Beside stopped servers, `init` cannot tell the loss of one from the loss of all.
   const { isOk, output } = await runSetup(machine, init);
   const awaitsRestore = isOk && output.includes("awaits a restore");
-  if (awaitsRestore) await startIsolated(site, machine);
+  if (awaitsRestore) await startQuarantined(site, machine);
   for (const server of site.servers) await server.start();
   if (isOk && !awaitsRestore) await requireWorking(site, machine);
 }
@@ -100,7 +100,7 @@ async function awaitRestore(site: Site, machine: Machine): Promise<readonly (rea
   setGossipKey(site, machine);
   const { output } = await runSetup(machine, init);
   if (!output.includes("awaits a restore")) throw new Error(`init on an emptied server: ${output}`);
-  await startIsolated(site, machine);
+  await startQuarantined(site, machine);
   return advisedCommands(output);
 }
 

@@ -75,7 +75,7 @@ export async function requireWorking(site: Site, machine: Machine): Promise<void
 }
 
 /** Starts an agent that may be a second cluster, and offers it a write. */
-export async function startIsolated(site: Site, machine: Machine): Promise<void> {
+export async function startQuarantined(site: Site, machine: Machine): Promise<void> {
   await machine.start();
   await until(`${machine.name} to await its restore`, () => machine.call("agent/ready", { token: "" }), {
     timeoutMs,
@@ -90,7 +90,7 @@ export async function setUp(site: Site, machine: Machine, first: readonly string
     const { isOk, output } = await runSetup(machine, argv);
     if (isOk && !output.includes("awaits a restore")) break;
     if (attempt === attemptsMax) throw new Error(`the advice does not mend ${machine.name}: ${output}`);
-    if (isOk) await startIsolated(site, machine);
+    if (isOk) await startQuarantined(site, machine);
     argv = await followRefusal(site, machine, { argv, output });
   }
   if (argv[1] === "join") machine.lastJoin = argv;

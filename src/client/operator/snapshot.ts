@@ -4,7 +4,7 @@ import { type HttpClient, type ReadOptions, readQuery, readRequest, readText } f
 import { apiRoute } from "../http/route.ts";
 import { bootstrapOpen } from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { openBootstrapText, type RestoreListener } from "../../domain/joining/machine-tokens.ts";
+import { openBootstrapText, type RestoreListener } from "../../domain/joining/restore-report.ts";
 
 /** Takes a snapshot. `index` is the last Raft index that it includes. */
 export async function snapshotSave(

@@ -36,8 +36,8 @@ function setup(): Fixture {
     }
     orders.push(`${Order} ${AccessorID} ${DurationMs}`);
     const isRunning = orders.some((order) => order.startsWith("start"));
-    const tape = { Node: "s1", Running: true, Notes: seen, Dropped: 0 };
-    return AclRecordResponse.make({ Tapes: isRunning ? [tape] : [], Missing: ["old"] });
+    const recording = { Node: "s1", Running: true, Notes: seen, Dropped: 0 };
+    return AclRecordResponse.make({ Tapes: isRunning ? [recording] : [], Missing: ["old"] });
   };
   const rpc = {
     call: async (method: { readonly name: string }, args: object) => respond(method.name, args),

@@ -43,30 +43,31 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
     "/v1/acl/record/{accessor}": {
       GET: async (request, context) => {
         const join = joinOf(request.query.get("join"));
-        const order = parseCommand(request, { Order: "read", DurationMs: 0 });
-        const reply = await sendCommand(agent, order, { request, context });
-        const tapes = reply.Tapes ?? [];
-        if (tapes.length === 0) throw new HttpError(404, `No recording exists for token ${order.AccessorID}`);
+        const command = parseCommand(request, { Order: "read", DurationMs: 0 });
+        const reply = await sendCommand(agent, command, { request, context });
+        const recordings = reply.Tapes ?? [];
+        if (recordings.length === 0)
+          throw new HttpError(404, `No recording exists for token ${command.AccessorID}`);
 
         const needsList = accessOf(agent).settings.keyListPolicy;
-        const permissions = mergeRecorded(tapes.flatMap(({ Notes }) => Notes ?? [])).filter(
+        const permissions = mergeRecorded(recordings.flatMap(({ Notes }) => Notes ?? [])).filter(
           ({ Right }) => needsList || Right !== "key:list",
         );
 
-        const recording: AclRecording = {
-          AccessorID: order.AccessorID,
-          Running: tapes.some(({ Running }) => Running),
-          Nodes: tapes.map(({ Node }) => Node).sort(),
+        const merged: AclRecording = {
+          AccessorID: command.AccessorID,
+          Running: recordings.some(({ Running }) => Running),
+          Nodes: recordings.map(({ Node }) => Node).sort(),
           Missing: reply.Missing,
-          Dropped: tapes.reduce((sum, { Dropped }) => sum + Dropped, 0),
+          Dropped: recordings.reduce((sum, { Dropped }) => sum + Dropped, 0),
           Rules: rulesOf(permissions, join),
           Notes: permissions,
         };
-        return jsonResponse(request, renderJson(AclRecording, recording));
+        return jsonResponse(request, renderJson(AclRecording, merged));
       },
 
       PUT: async (request, context) => {
-        const order = parseCommand(request, {
+        const command = parseCommand(request, {
           Order: "start",
           DurationMs: durationOf(request.query.get("for")),
         });
@@ -78,13 +79,13 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
           AclTokenGetRequest.make({
             Datacenter: datacenterOf(request, context),
             Token: tokenOf(request),
-            TokenID: order.AccessorID,
+            TokenID: command.AccessorID,
             TokenIDType: "accessor",
           }),
         );
         if (Token === null) throw new HttpError(404, "Supplied token does not exist");
 
-        await sendCommand(agent, order, { request, context });
+        await sendCommand(agent, command, { request, context });
         return plainResponse(200, "");
       },
 
@@ -99,10 +100,10 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
   });
 }
 
-type Order = Pick<AclRecordRequest, "AccessorID" | "Order" | "DurationMs">;
+type Command = Pick<AclRecordRequest, "AccessorID" | "Order" | "DurationMs">;
 
-function parseCommand(request: RoutedRequest, order: Omit<Order, "AccessorID">): Order {
-  return { AccessorID: requiredPathName(request, "Missing accessor ID of a token"), ...order };
+function parseCommand(request: RoutedRequest, command: Omit<Command, "AccessorID">): Command {
+  return { AccessorID: requiredPathName(request, "Missing accessor ID of a token"), ...command };
 }
 
 function accessOf({ access }: RouteAgent): Access {
@@ -113,18 +114,18 @@ function accessOf({ access }: RouteAgent): Access {
 /** Sends a recording command to all servers and to this agent. */
 async function sendCommand(
   agent: RouteAgent,
-  order: Order,
+  command: Command,
   { request, context }: { readonly request: RoutedRequest; readonly context: HttpContext },
 ): Promise<AclRecordResponse> {
   const { recorder } = accessOf(agent);
   const toServers = { Datacenter: context.datacenter, Token: tokenOf(request), IsRelayed: false };
-  const reply = await context.rpc.call(aclRecord, { ...order, ...toServers }).catch((error: unknown) => {
+  const reply = await context.rpc.call(aclRecord, { ...command, ...toServers }).catch((error: unknown) => {
     throw isUnknownMethod(error) ? new HttpError(501, foreignText) : error;
   });
   const { nodeName } = agent.settings;
   // A server shares its agent's recorder, so it has already run the command.
   const isServer = (reply.Tapes ?? []).some(({ Node }) => Node === nodeName);
-  const local = recorder === undefined || isServer ? [] : runRecorderCommand(recorder, order, nodeName);
+  const local = recorder === undefined || isServer ? [] : runRecorderCommand(recorder, command, nodeName);
   return { ...reply, Tapes: [...(reply.Tapes ?? []), ...local] };
 }
 

@@ -1,7 +1,7 @@
 /** `/v1/snapshot`: saves and restores snapshot archives. Source: Consul's HTTP API. */
 import * as codes from "../../domain/errors/codes.ts";
 import { raisedIndexMax } from "../../domain/index-raise.ts";
-import type { RestoreReport } from "../../domain/joining/machine-tokens.ts";
+import type { RestoreReport } from "../../domain/joining/restore-report.ts";
 import { snapshotApi } from "../../wire/api/cluster.ts";
 import { withStatus } from "../errors/status.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";

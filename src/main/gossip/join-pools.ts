@@ -33,7 +33,7 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
   const { config, core, host, log, signal } = joining;
   const restored = core.pendingRestore?.();
   if (restored !== undefined) {
-    // An isolated server has finished its start, and must not use up `retry_max`.
+    // A quarantined server has finished its start, and must not use up `retry_max`.
     joining.joined();
     await restored;
   }

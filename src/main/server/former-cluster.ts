@@ -92,7 +92,7 @@ export async function yieldToCluster(deps: ServerDeps): Promise<boolean> {
   const entries = config.join.retryLan.filter((entry) => entry !== own.host && entry !== hostPort(own));
   if (cluster === undefined || entries.length === 0) return false;
   const dataDir = raftDataDir(deps);
-  // A server that awaits its restore is isolated, so no agent could respond.
+  // A server that awaits its restore is quarantined, so no agent could respond.
   if (dataDir !== undefined && (await readRestoreMarker(dataDir)) !== undefined) return false;
   log.info("looking for an existing cluster in retry_join before bootstrapping");
   const cloud = new AbortController();

@@ -15,7 +15,7 @@ import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { RpcServer, SavedSnapshot, SnapshotTarget } from "../service.ts";
-import type { RestoreListener } from "../../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 
 const responseBytesMax = 64 * 1024;
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */

@@ -32,7 +32,7 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
 import { withLaterMachines, withoutInvitations, type Machines } from "../joining/restore.ts";
-import type { RestoreListener } from "../../domain/joining/machine-tokens.ts";
+import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 import { findEndedInvitations, withClosedBootstrap } from "../joining/restored-access.ts";
 
 /** Bounds an HTTP header. */
@@ -128,7 +128,7 @@ export class Snapshots {
       archive,
       index,
       knownLeader: knowsLeader(status),
-      lastContactMs: freshness.ageMs(status, clock.monotonicMs()),
+      lastContactMs: freshness.updateAgeMs(status, clock.monotonicMs()),
     };
   }
 

@@ -27,7 +27,7 @@ import { hasContact } from "./tracker.ts";
 export const relayedMax = { blocking: 4_096, immediate: 1_024 } as const;
 const tickMs = 100;
 const soleServerTickMs = currentAgeMsMax / 2;
-const surveyIntervalMs = 500;
+const pollIntervalMs = 500;
 /** Time for which the leader must ignore RPCs while its heartbeats arrive. */
 const unreachableAfterMs = 2_000;
 
@@ -41,7 +41,7 @@ export class ReadRelay implements Disposable {
   #floorIndex = 0;
   /** Without a destination, reads wait for the floor until this time. */
   #floorUntilMs = 0;
-  #surveyAtMs = -Infinity;
+  #pollAtMs = -Infinity;
   #unreachableMs = 0;
   #timer: Disposable | undefined;
 
@@ -141,7 +141,7 @@ export class ReadRelay implements Disposable {
     if (this.#destination === undefined && (hasReachedFloor || nowMs >= this.#floorUntilMs)) {
       this.#floorIndex = 0;
     }
-    if (this.#needsDestination(freshness, status) && nowMs >= this.#surveyAtMs) void this.#survey(status);
+    if (this.#needsDestination(freshness, status) && nowMs >= this.#pollAtMs) void this.#poll(status);
   }
 
   #needsDestination(freshness: Freshness, { role }: ConsensusStatus): boolean {
@@ -149,13 +149,13 @@ export class ReadRelay implements Disposable {
   }
 
   /** Chooses the destination, and moves the waiting queries for which it has found a current server. */
-  async #survey({ servers, leaderId, appliedIndex }: ConsensusStatus): Promise<void> {
+  async #poll({ servers, leaderId, appliedIndex }: ConsensusStatus): Promise<void> {
     const { clock, consensus, freshness: tracker, random, settings, waitingQueries } = this.#context;
-    this.#surveyAtMs = Infinity;
+    this.#pollAtMs = Infinity;
     const indexMin = Math.max(appliedIndex, this.#floorIndex);
     const others = [...shuffled(servers, random)].filter(({ id }) => id !== settings.nodeId);
     const reports = await Promise.all(others.map((server) => this.#forwarder.statsOf(server)));
-    this.#surveyAtMs = clock.monotonicMs() + surveyIntervalMs;
+    this.#pollAtMs = clock.monotonicMs() + pollIntervalMs;
     const status = consensus.status();
     const freshness = tracker.assess(status, clock.monotonicMs());
     if (this.#timer === undefined || !this.#needsDestination(freshness, status)) return;
@@ -174,7 +174,7 @@ export class ReadRelay implements Disposable {
     const chosen = followers.find(({ id }) => id === this.#destination?.id) ?? followers[0] ?? current[0];
     if (chosen === undefined) return;
     if (chosen.id !== this.#destination?.id) {
-      // Replies have raised the floor during the survey. It stands still for the next one.
+      // Replies have raised the floor during the poll. It stands still for the next one.
       if (this.#floorIndex > indexMin) return this.#use(undefined);
       this.#use(chosen);
     }

@@ -19,7 +19,7 @@ function sampler(first: Changes = {}) {
   let nowMs = 0;
   const sample = (changes: Changes) => {
     const status = { ...follower, ...changes } as ConsensusStatus;
-    return `${tracker.assess(status, nowMs)} ${tracker.ageMs(status, nowMs)}`;
+    return `${tracker.assess(status, nowMs)} ${tracker.updateAgeMs(status, nowMs)}`;
   };
   let last = sample(first);
   return (ms: number, changes: Changes | ((nowMs: number) => Changes) = {}) => {

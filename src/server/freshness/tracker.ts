@@ -45,8 +45,8 @@ export class FreshnessTracker {
   /** The time of the data at the last verdict `current`. */
   #currentMs: number | undefined;
 
-  /** Returns the age of the data, which is a reply's `LastContact`. It is 0 on a leader with a lease. */
-  ageMs(status: ConsensusStatus, nowMs: number): number {
+  /** Records the status, and returns the data's age: a reply's `LastContact`. It is 0 on a leader with a lease. */
+  updateAgeMs(status: ConsensusStatus, nowMs: number): number {
     const silentMs = silenceOf(status);
     const contactMs = nowMs - silentMs;
     const { appliedIndex, commitIndex, leaderCommitIndex = 0 } = status;
@@ -74,9 +74,9 @@ export class FreshnessTracker {
     return Math.max(silentMs, nowMs - this.#startMs);
   }
 
-  /** Judges the data alone, without `isRelaying`. */
+  /** Records the status, and judges the data alone, without `isRelaying`. */
   assess(status: ConsensusStatus, nowMs: number): Freshness {
-    const ageMs = this.ageMs(status, nowMs);
+    const ageMs = this.updateAgeMs(status, nowMs);
     if (!hasContact(status) || this.isLeaderUnreachable) return "isolated";
     const oldest = this.#pending[0];
     const lagMs = oldest === undefined ? 0 : nowMs - oldest.seenMs;

@@ -1,6 +1,7 @@
 /** Keeps a user's restore from changing silently who can get access. */
 import { globalManagement } from "../../acl/rules/built-in.ts";
-import { openBootstrapText, parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
+import { parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
+import { openBootstrapText } from "../../domain/joining/restore-report.ts";
 import { commandType } from "../../fsm/command.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";

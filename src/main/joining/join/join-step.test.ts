@@ -23,7 +23,7 @@ test.each<[Partial<JoinFacts>, JoinStep]>([
   [{ membership: "unknown" }, "enroll-member"],
   [{ membership: "unknown", isRepeated: true }, "keep"],
   [{ membership: "unknown", isRunning: true }, "keep"],
-  [{ membership: "none", log: "awaits-restore" }, "enroll-isolated"],
+  [{ membership: "none", log: "awaits-restore" }, "enroll-quarantined"],
   [unconfigured, "enroll-unused"],
   [{ record: "none" }, "enroll-emptied"],
   [{ record: "other" }, "enroll-unused"],

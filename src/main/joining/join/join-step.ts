@@ -21,7 +21,7 @@ export interface JoinFacts {
 }
 
 /** The steps that use the invitation. Only a member brings a log into the cluster. */
-export type EnrollStep = "enroll-member" | "enroll-emptied" | "enroll-isolated" | "enroll-unused";
+export type EnrollStep = "enroll-member" | "enroll-emptied" | "enroll-quarantined" | "enroll-unused";
 export type JoinStep = EnrollStep | "keep" | "refuse-cluster" | "refuse-role" | "refuse-log";
 
 /** Reports whether the machine can work without the invitation. */
@@ -35,13 +35,13 @@ export function joinStep(facts: JoinFacts): JoinStep {
   assert(log === "usable" || logCluster === "unknown", "only a usable log has a cluster ID");
   assert(isConfigured || record !== "own", "only a configuration owns data");
   assert(isConfigured || membership === "none", "only a configured machine has credentials");
-  assert(log !== "awaits-restore" || membership === "none", "an isolated server is no member");
+  assert(log !== "awaits-restore" || membership === "none", "a quarantined server is no member");
   if (conflict === "cluster") return "refuse-cluster";
   if (conflict === "role") return "refuse-role";
   if (keepsCredentials(facts)) return "keep";
   switch (log) {
     case "awaits-restore":
-      return "enroll-isolated";
+      return "enroll-quarantined";
     case "none":
       if (record === "own") return "enroll-member";
       // The agent has started on an empty disk, with this cluster's configuration.

@@ -122,7 +122,7 @@ type Outcome = "changed" | "unchanged" | "inspect-again";
 const inspectionsMax = 3;
 
 /** A server that has lost its log must not vote under its old ID. The marker goes last, with the log. */
-const isolatedFiles = [
+const quarantinedFiles = [
   "node-id",
   "node-id.copy",
   "serf",
@@ -218,8 +218,8 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
     "only a member brings a log",
   );
   assert(
-    (step === "enroll-isolated") === (log.kind === "awaits-restore"),
-    "only an isolated log is set aside",
+    (step === "enroll-quarantined") === (log.kind === "awaits-restore"),
+    "only a quarantined log is set aside",
   );
 
   const prepared = await prepare(machine, enrollment);
@@ -241,8 +241,8 @@ async function configure(machine: Machine, enrollment: Enrollment): Promise<Outc
 
   const settings = securitySettings(machine, { ...reply, isServer, recoveryToken });
   requireNoConflicts(machine, settings);
-  if (step === "enroll-isolated") {
-    await setDataAside(machine, isolatedFiles);
+  if (step === "enroll-quarantined") {
+    await setDataAside(machine, quarantinedFiles);
     await saveNodeId(machine, config);
   }
 
@@ -310,7 +310,7 @@ async function runStep(machine: Machine, attempt: Attempt, findings: Findings): 
       return keepMember(machine, attempt, membership);
     case "enroll-member":
     case "enroll-emptied":
-    case "enroll-isolated":
+    case "enroll-quarantined":
     case "enroll-unused":
       assert(cluster !== undefined, "only a verified server receives the invitation");
       return withAdvice(machine, findings, configure(machine, { ...attempt, ...findings, cluster, step }));

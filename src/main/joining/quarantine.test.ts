@@ -9,7 +9,7 @@ import { aclBootstrap } from "../../wire/rpc/acl-methods.ts";
 import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import type { AgentCore } from "../agent-core.ts";
-import { withIsolation } from "./isolation.ts";
+import { withQuarantine } from "./quarantine.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 
 const at = { host: "127.0.0.1", port: 1 };
@@ -42,7 +42,7 @@ async function start(dataDir: string, path: string) {
     },
   };
   const config = { dataDir, addresses: { http: [{ kind: "unix", path }] } } as unknown as Config;
-  const core = await withIsolation(
+  const core = await withQuarantine(
     { config, net, clock: new ManualClock(), log: silentLog },
     async (deps) => {
       ({ net } = deps);
@@ -66,8 +66,8 @@ async function start(dataDir: string, path: string) {
   return { core, tryAll };
 }
 
-test("only a successful restore outside cluster init ends the isolation, and for good", async () => {
-  using folder = openTempDirectory("proconsul-isolation-");
+test("only a successful restore outside cluster init ends the quarantine, and for good", async () => {
+  using folder = openTempDirectory("proconsul-quarantine-");
   await writeRestoreMarker(folder.path, { setupSocket: "/setup", formerServers: [] });
   const setup = await start(folder.path, "/setup");
   await setup.core.snapshots.restore(bytes, target);

@@ -1,4 +1,4 @@
-/** Isolates a server that awaits its restore from other agents and from applications: its cluster may still exist. */
+/** Quarantines a server that awaits its restore from other agents and applications: its cluster may still exist. */
 import * as codes from "../../domain/errors/codes.ts";
 import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
@@ -11,7 +11,7 @@ import { retainOrCall } from "../../wire/rpc/retained.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { requireNoOtherLog, type RestoreGuardDeps } from "./restore-guard.ts";
 
-interface IsolationDeps extends RestoreGuardDeps {
+interface QuarantineDeps extends RestoreGuardDeps {
   readonly log: Log;
 }
 
@@ -20,7 +20,7 @@ function refuse(): Promise<never> {
   return Promise.reject(new RpcError(`${codes.noLeader.text}: ${awaitsRestoreText}`));
 }
 
-/** Binds its ports as usual, so that the isolation can end without a restart. */
+/** Binds its ports as usual, so that the quarantine can end without a restart. */
 function gatedNet(net: Net, isOpen: () => boolean): Net {
   return {
     resolve: (host) => net.resolve(host),
@@ -54,7 +54,7 @@ function gatedRpc(rpc: Rpc, allows: (method: string) => boolean): Rpc {
 }
 
 /** Starts a server's core. Wraps it only if the data directory has the marker. */
-export async function withIsolation<Deps extends IsolationDeps>(
+export async function withQuarantine<Deps extends QuarantineDeps>(
   deps: Deps,
   start: (deps: Deps) => Promise<AgentCore>,
 ): Promise<AgentCore> {
