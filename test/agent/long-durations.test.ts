@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { allKeys } from "../../src/config/keys/keys.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { Consul } from "../../src/sdk/consul.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 
@@ -20,7 +21,7 @@ beforeAll(async () => {
     .map(({ path }) => path.split(".").reduceRight((inner, name) => `{ ${name} = ${inner} }`, `"${year}"`));
   agent = await startAgent(undefined, {
     https: "proxy",
-    extra: settings.map((one) => `-hcl=${one.slice(1, -1)}`),
+    extra: ["-enable-script-checks", ...settings.map((one) => `-hcl=${one.slice(1, -1)}`)],
   });
 });
 
@@ -46,4 +47,14 @@ test("an agent whose durations are all a year serves HTTPS and gRPC", async () =
 test("the client library accepts a timeout of a year", async () => {
   await using consul = new Consul({ address: agent.httpUrl, timeoutMs: yearMs });
   expect(await consul.instances("absent")).toEqual([]);
+});
+
+test("a script check with a timeout of a year runs to its end", async () => {
+  const check = { Name: "slow", Args: ["sh", "-c", "sleep 0.05; echo done"], Interval: "1s", Timeout: year };
+  await fetch(`${agent.httpUrl}/v1/agent/check/register`, { method: "PUT", body: JSON.stringify(check) });
+
+  const read = async () =>
+    (await fetch(`${agent.httpUrl}/v1/agent/checks`)).json() as Promise<{ slow: { Output: string } }>;
+  await until("the first result", async () => (await read()).slow.Output !== "");
+  expect(await read()).toMatchObject({ slow: { Status: "passing", Output: "done\n" } });
 });

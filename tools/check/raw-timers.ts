@@ -31,7 +31,7 @@ export function rawTimerProblems(
   text: string,
 ): readonly string[] {
   if (!path.startsWith("src/") || isTestFile(path) || !timerWord.test(text)) return [];
-  if (path === "src/lib/async/timer.ts" || path.startsWith("src/runtime/checks/")) return [];
+  if (path === "src/lib/async/timer.ts") return [];
 
   const textOf = ({ start, end }: Span): string => text.slice(start, end);
   const sleeps = module.staticImports

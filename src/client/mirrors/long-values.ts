@@ -28,9 +28,8 @@ export async function* withoutLongValues(
   let value: { parts: Uint8Array[]; bytes: number } | undefined;
   let tail = "";
 
-  for await (const chunk of body)
-  // A value that begins and ends within one piece is short enough.
-  {
+  for await (const chunk of body) {
+    // A value that begins and ends within one piece is short enough.
     for (let at = 0; at < chunk.length; at += keptBytesMax) {
       let piece = chunk.subarray(at, at + keptBytesMax);
       if (value !== undefined) {

@@ -2,6 +2,7 @@
 import type { CommandProbe, CommandResult } from "../../agent/checks/io.ts";
 import { TailBuffer } from "../../lib/collections/tail-buffer.ts";
 import { startProcess } from "../process/start-process.ts";
+import { startTimer } from "../timer.ts";
 
 /** Time to wait for more output after the exit of a program that has no timeout. */
 const lastOutputMs = 1_000;
@@ -25,7 +26,7 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
 
   return new Promise((resolve) => {
     const settle = (result: Omit<CommandResult, "output">): void => {
-      clearTimeout(timer);
+      timer?.[Symbol.dispose]();
       signal.removeEventListener("abort", stop);
       resolve({ ...result, output: tail.captured() });
     };
@@ -36,14 +37,14 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
     };
     const stop = (): void => kill(false);
 
-    let timer = probe.timeoutMs === undefined ? undefined : setTimeout(() => kill(true), probe.timeoutMs);
+    let timer = probe.timeoutMs === undefined ? undefined : startTimer(probe.timeoutMs, () => kill(true));
     signal.addEventListener("abort", stop);
     if (signal.aborted) stop();
 
     void exited.then(async ({ code }) => {
       const done = (): void => settle({ exitCode: code ?? undefined, timedOut: false });
       // The output stays open for background processes, which would otherwise die of SIGPIPE.
-      if (probe.timeoutMs === undefined) timer = setTimeout(done, lastOutputMs);
+      if (probe.timeoutMs === undefined) timer = startTimer(lastOutputMs, done);
       await drained;
       return done();
     });

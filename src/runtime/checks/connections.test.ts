@@ -163,6 +163,17 @@ test("a body that the connection cuts short has an error", async () => {
   expect(await rejection(text(body))).toThrow("unexpected EOF");
 });
 
+test("a body below its Content-Length has an error, which a check ignores", async () => {
+  const port = await serveHttp2((socket) => socket.end(responseFrames(["content-length: 3"])));
+  const request = { ...common, url: `https://127.0.0.1:${port}`, method: "GET", headers: {}, body: "" };
+
+  const { headers, body } = await exchange(request, { tls: { ca: [authority.cert] }, env: {} }, never);
+
+  expect(headers).toEqual({ "content-length": "3" });
+  expect(await rejection(text(body))).toThrow("unexpected EOF");
+  expect(await post(port)).toMatchObject({ status: 200 });
+});
+
 test("an HTTP/2 service that closes without a response fails before the timeout", async () => {
   expect(await rejection(post(await serveHttp2((socket) => socket.end())))).toThrow("EOF");
 });

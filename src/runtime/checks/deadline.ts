@@ -4,26 +4,21 @@
  * Disposing releases the timer and the signal's listeners. `AbortSignal.timeout` would retain the run's memory for the
  * whole timeout: ten seconds, even if the service responds in one millisecond.
  */
-
-/** Maximum delay of `setTimeout`. */
-const delayMaxMs = 2 ** 31 - 1;
+import { startTimer } from "../timer.ts";
 
 export class Deadline implements Disposable {
   readonly #controller = new AbortController();
-  readonly #timer: ReturnType<typeof setTimeout>;
+  readonly #timer: Disposable;
   readonly #stopped: AbortSignal;
   readonly #stop = (): void => this.#controller.abort();
   #isOver = false;
 
   constructor(timeoutMs: number, stopped: AbortSignal) {
     this.#stopped = stopped;
-    this.#timer = setTimeout(
-      () => {
-        this.#isOver = true;
-        this.#stop();
-      },
-      Math.min(timeoutMs, delayMaxMs),
-    );
+    this.#timer = startTimer(timeoutMs, () => {
+      this.#isOver = true;
+      this.#stop();
+    });
     stopped.addEventListener("abort", this.#stop);
     if (stopped.aborted) this.#stop();
   }
@@ -38,7 +33,7 @@ export class Deadline implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    clearTimeout(this.#timer);
+    this.#timer[Symbol.dispose]();
     this.#stopped.removeEventListener("abort", this.#stop);
   }
 }

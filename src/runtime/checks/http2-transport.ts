@@ -4,6 +4,7 @@ import type { ClientHttp2Stream, IncomingHttpHeaders, OutgoingHttpHeaders } from
 import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { declaredLengthName } from "../../wire/grpc/response-rewriter.ts";
 import { closeGracefully } from "./close.ts";
 import { openCheckSession } from "./http2-session.ts";
 import type { HttpProbeResponse, HttpRequest } from "./http-request.ts";
@@ -31,18 +32,27 @@ export function sendHttp2(request: HttpRequest, socket: Socket): Promise<HttpPro
     };
     stream.on("error", reject);
     stream.on("close", () => reject(new Error("EOF")));
-    stream.on("response", (headers) => {
+    stream.on("response", ({ [declaredLengthName]: length, ...headers }) => {
       const status = Number(headers[":status"]);
       const location = headers.location as ByteString | undefined;
       const statusText = STATUS_CODES[status] ?? "";
-      resolve({ status, statusText, location, headers: joined(headers), body: bodyOf(stream), close });
+      const hasBody = request.method !== "HEAD" && status !== 204 && status !== 304;
+      const body = bodyOf(stream, hasBody ? Number(length) : 0);
+      resolve({
+        status,
+        statusText,
+        location,
+        headers: joined({ ...headers, "content-length": length?.toString() }),
+        body,
+        close,
+      });
     });
     if (!endStream) stream.end(request.body);
   });
 }
 
 /** Starts to read at once: the runtime destroys a complete stream that has no reader, and a later one gets an error. */
-function bodyOf(stream: ClientHttp2Stream): AsyncIterable<Uint8Array> {
+function bodyOf(stream: ClientHttp2Stream, bytesMin: number): AsyncIterable<Uint8Array> {
   const received = stream.pipe(new PassThrough());
   let failure: Error | undefined;
   stream.on("error", (error) => {
@@ -55,8 +65,14 @@ function bodyOf(stream: ClientHttp2Stream): AsyncIterable<Uint8Array> {
   });
 
   async function* body(): AsyncGenerator<Uint8Array> {
-    yield* received as AsyncIterable<Uint8Array>;
+    let byteCount = 0;
+    for await (const chunk of received as AsyncIterable<Uint8Array>) {
+      byteCount += chunk.length;
+      yield chunk;
+    }
+
     if (failure !== undefined) throw failure;
+    if (byteCount < bytesMin) throw new Error("unexpected EOF");
   }
   return body();
 }

@@ -8,6 +8,7 @@ import { Deadline } from "./deadline.ts";
 import { dial, dialAddresses, dialTarget, startTls, type Resolving } from "./dial.ts";
 import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
+import { startTimer } from "../timer.ts";
 
 /** Resolves once connected, after the TLS handshake if requested. */
 export async function probeTcp(
@@ -48,7 +49,7 @@ export async function probeUdp(probe: UdpProbe & Resolving, signal: AbortSignal)
     const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
     let local = "";
     const settle = (error?: Error): void => {
-      clearTimeout(timer);
+      timer[Symbol.dispose]();
       signal.removeEventListener("abort", giveUp);
       socket.removeAllListeners();
       socket.on("error", () => undefined);
@@ -57,7 +58,7 @@ export async function probeUdp(probe: UdpProbe & Resolving, signal: AbortSignal)
       else reject(error);
     };
     const giveUp = (): void => settle(new Error("the check was stopped"));
-    const timer = setTimeout(() => settle(), probe.timeoutMs);
+    const timer = startTimer(probe.timeoutMs, () => settle());
     signal.addEventListener("abort", giveUp);
     socket.on("message", () => settle());
     socket.on("error", (error) => {

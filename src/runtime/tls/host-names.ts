@@ -40,8 +40,11 @@ export function serviceNameProblem(
   names: readonly string[],
   certificate: PeerCertificate,
 ): Error | undefined {
-  if (names.some((name) => matchesHost(name, certificate.raw, { fallback: true }))) return undefined;
-  return checkServerIdentity(names[0] ?? "", certificate);
+  // The usual certificate matches at once, and is not parsed again at each probe.
+  const problem = checkServerIdentity(names[0] ?? "", certificate);
+  if (problem === undefined) return undefined;
+
+  return names.some((name) => matchesHost(name, certificate.raw, { fallback: true })) ? undefined : problem;
 }
 
 /** Drops the brackets and zone of an address, and the final dot of a name. Certificates and SNI have none. */

@@ -1,17 +1,18 @@
 import { expect, test } from "bun:test";
 import { frame, headerFrames } from "../http/testing/http2-frames.ts";
-import { createResponseRewriter } from "./response-rewriter.ts";
+import { createResponseRewriter, declaredLengthName } from "./response-rewriter.ts";
 
 const rewrite = (...frames: readonly Buffer[]): Buffer =>
   Buffer.concat(createResponseRewriter().push(Buffer.concat(frames)));
 const block = (hex: string): Buffer => frame([1, 4, 1], Buffer.from(hex.replaceAll(" ", ""), "hex"));
 
-test("drops Huffman-coded and indexed names, and keeps later references valid", () => {
+test("rewrites Huffman-coded and indexed names, and keeps later references valid", () => {
   // Status 200; then "a: b", "upgrade: c" and "content-length: 2", which enter the dynamic table.
   const first = block("88 40 0161 0162 40 85b6b9ac1c85 0163 5c 0132");
+  const length = `00 19${Buffer.from(declaredLengthName).toString("hex")} 0132`;
 
   expect(rewrite(first, block("be bf c0"))).toEqual(
-    Buffer.concat([block("88 00 0161 0162"), block("00 0161 0162")]),
+    Buffer.concat([block(`88 00 0161 0162 ${length}`), block(`${length} 00 0161 0162`)]),
   );
 });
 
