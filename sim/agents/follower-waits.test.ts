@@ -1,4 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
+import { must } from "../../src/lib/assert.ts";
+import type { ServerHost } from "../../src/main/server/server-deps.ts";
+import { PausedCommand } from "../../src/ports/consensus.ts";
 import type { ReadOptions } from "../../src/server/blocking.ts";
 import { ReadIndex } from "../../src/server/freshness/read-index.ts";
 import type { SimHost } from "../cluster/host.ts";
@@ -11,10 +14,38 @@ const register = (host: SimHost, Port: number, headers = {}) =>
     body: { Node: "n", Address: "10.1.1.1", Service: { Service: "web", Port } },
   });
 
+/** Longer than a request for the read index, and short enough that the follower stays current. */
+const applyDelayMs = 200;
+
+/** Delays every eighth command of a server that has not led, so that its applied index trails its commit index. */
+function applyingSlowly(host: SimHost, plain: ServerHost): ServerHost {
+  const { clock } = must(host.life, "the host is up");
+  let delayMs = 0;
+  return {
+    ...plain,
+    pausesAtEachYield: true,
+    defer: (resume) => void clock.after(delayMs, resume),
+    watch: (machine, store) => {
+      const watched = plain.watch?.(machine, store) ?? machine;
+      return {
+        ...watched,
+        apply: (index, command, decoded) => {
+          delayMs = host.hasLed || index % 8 !== 0 ? 0 : applyDelayMs;
+          return new PausedCommand(() => {
+            delayMs = 0;
+            return watched.apply(index, command, decoded);
+          });
+        },
+      };
+    },
+  };
+}
+
 /** Writes rising ports while servers pause and crash. Returns the number of replies, and of those that miss a write. */
 function run(seed: number): { readonly replies: number; readonly stale: number } {
   const network = { delayMs: 5, longDelayMs: 150, longDelayRate: 0.05, lossRate: 0, copyRate: 0 };
-  const cluster = new SimCluster({ seed, plan: { serverCount: 3, network } }).start();
+  const hostWorld = { serverHost: applyingSlowly };
+  const cluster = new SimCluster({ seed, plan: { serverCount: 3, network }, hostWorld }).start();
   const rng = cluster.rng.fork("test");
   const seen = { replies: 0, stale: 0 };
   let acknowledged = 0;

@@ -104,3 +104,7 @@ test("a server is unsteady for a while after a pause, but not after its start", 
   expect([5_000, 6_000].map(isUnsteadyAt)).toEqual([false, false]);
   for (let ms = 0; ms <= unsteadyMs; ms += 1_000) expect(isUnsteadyAt(7_500 + ms)).toBe(ms < unsteadyMs);
 });
+
+test("entries that are committed here, but not applied, age the data", () => {
+  expect(sampler()(300, { appliedIndex: 10, commitIndex: 12, leaderCommitIndex: 11 })).toBe("current 300");
+});
