@@ -139,6 +139,7 @@ export class AclFilter {
       list?.lists.forget(list.key);
       return check(scoped, all, may);
     }
+
     const checking =
       list === undefined
         ? check(scoped, all, may)
@@ -150,6 +151,7 @@ export class AclFilter {
     ) {
       return checking;
     }
+
     // `CheckedLists` knows only finished checks of followed lists.
     const byAuthorizer = this.#retention.derive(all, "ACL checks", (): ListChecks => new WeakMap());
     const byTest = getOrCreate(byAuthorizer, scoped, () => new WeakMap());

@@ -101,6 +101,7 @@ async function waitAndRead<T>(
   const { epoch } = caller.scope.changes;
   let seenIndex = 0;
   let awaitedIndex = options.MinQueryIndex;
+
   for (;;) {
     const watch = new WatchSet();
     const found = runRead(caller, read(caller.scope.recording(watch)));
@@ -124,27 +125,32 @@ async function waitAndRead<T>(
       // Never await a synchronous result: a change during that gap would be missed.
       result = found;
     }
+
     const index = Math.max(1, result.index);
     if (index < awaitedIndex && mayBeLowered({ server, scope: caller.scope }, awaitedIndex)) {
       deadlineMs = Math.min(deadlineMs, server.clock.monotonicMs() + loweredWaitMs);
     }
     const leftMs = deadlineMs - server.clock.monotonicMs();
+
     const isRestored = caller.scope.changes.epoch !== epoch;
     // A read in progress during the restore may have seen the old state.
     if (isRestored && isOvertaken) {
       caller.assertToken?.();
       continue;
     }
+
     awaitedIndex = reachableIndex(server, awaitedIndex, index);
     const changed = index > awaitedIndex || result.index < seenIndex || isRestored;
     seenIndex = result.index;
     if (changed || isWaitOver(caller, leftMs)) {
       return { value: result.value, meta: readMeta(server, options, index) };
     }
+
     // The next run sees a later state, which the token may have lost the right to read.
     caller.assertToken?.();
     caller.job.release();
     if (isOvertaken) continue;
+
     const { end } = await waitForChange({ server, caller }, watch, { options, leftMs, interrupt });
     if (end === "moved") throw new QueryMovedError();
     if (end === "released") deadlineMs = 0;
@@ -187,6 +193,7 @@ export async function waitForChange(
   const { scope } = caller;
   const woken = { end: undefined as WaitEnd | undefined, unchangedThrough: 0 };
   caller.watchToken?.(scope.cluster.recording(watch));
+
   const subscribe = (wake: () => void): Disposable => {
     let hasFired = false;
     const release = (end: WaitEnd = "released"): void => {
@@ -208,9 +215,11 @@ export async function waitForChange(
       },
     };
   };
+
   caller.job.release();
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
   if (woken.end === "moved") await pauseBeforeMove({ server, caller });
+
   await caller.job.checkpoint("queries");
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;

@@ -171,10 +171,12 @@ function* hiddenAfter<T>(
   let from = 0;
   let to = 0;
   let next = 0;
+
   for (const { at, removedCount, addedCount } of splices) {
     if (before !== undefined) hidden?.set(before.subarray(from, at), to);
     to += at - from;
     from = at + removedCount;
+
     for (const end = to + addedCount; to < end; to += 1) {
       if (!isReadable(must(added[next], "the splices count the added rows"))) {
         hidden ??= new Uint8Array(length);
@@ -184,6 +186,7 @@ function* hiddenAfter<T>(
       if (next % checksPerYield === 0) yield;
     }
   }
+
   assert(next === added.length, "each added row is checked");
   assert(before === undefined || to + before.length - from === length, "the edits lead to the checked list");
   if (before !== undefined) hidden?.set(before.subarray(from), to);

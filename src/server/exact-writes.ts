@@ -129,8 +129,10 @@ function stepsOf(scope: Scope, op: TxnOp): readonly TxnOp[] {
   const { KV, Node: node, Service: service, Check: check } = op;
   const verb = KV === null ? (node ?? service ?? check)?.Verb : undefined;
   if (verb !== "set" && verb !== "cas") return [op];
+
   // Repeating a write changes nothing, but reports the error that `cas` swallows.
   if (node !== null) return verb === "cas" ? [op, { ...op, Node: { ...node, Verb: "set" } }] : [op];
+
   if (service !== null) {
     const row = service.Service;
     if (
@@ -145,6 +147,7 @@ function stepsOf(scope: Scope, op: TxnOp): readonly TxnOp[] {
       { ...op, Service: { ...service, Verb: "set" } },
     ];
   }
+
   if (check === null) return [op];
   const row = check.Check;
   const set = { ...op, Check: { ...check, Verb: "set" } };

@@ -40,11 +40,13 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
   const { endpoint, caller } = call;
   let request = call.request as ReadOptions;
   const deadlineMs = clock.monotonicMs() + queryWaitMs(request, settings);
+
   for (;;) {
     try {
       return await endpoint.handle(server, request, caller);
     } catch (error) {
       if (!(error instanceof PermissionsChangedError)) throw error;
+
       const immediate = { ...request, MinQueryIndex: 0 };
       const former = {
         authorizer: error.before.in(caller.scope.namespace),
@@ -57,6 +59,7 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
       const now = await endpoint.handle(server, immediate, caller);
       if (!isSameValue(contentOf(now), contentOf(before))) return now;
     }
+
     const leftMs = Math.max(1, Math.floor(deadlineMs - clock.monotonicMs()));
     request = { ...request, MaxQueryTime: leftMs * millisecondNs };
   }

@@ -62,6 +62,7 @@ export class RetainedReplies {
     assert(watch.recordsIndexes, "a reply depends on the last indexes that it reports");
     if (resolution.kind === "pending" || watch.isEmpty || caller.isMetered) return undefined;
     if (access?.recorder?.isRecording(caller.knownAccessor) === true) return undefined;
+
     const generation = this.#generation;
     // The closures must not capture the caller or its resolution, which hold the token's rules.
     const { secret } = caller;
@@ -71,6 +72,7 @@ export class RetainedReplies {
     const watching = store.watches.watchFirst(watch, () => {
       isUnchanged = false;
     });
+
     const confirm = (): Confirmation =>
       isUnchanged && generation === this.#generation && isSameResolution(past, resolveNow(access, secret))
         ? freshness()

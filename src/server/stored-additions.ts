@@ -69,6 +69,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
       level: features.namespaces.level,
     };
   }
+
   yield* addedTablesInUse(scope);
   for (const { Name, SourceRestoredAt } of mirrors.all(scope)) {
     if (SourceRestoredAt !== 0) {
@@ -80,6 +81,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
       };
     }
   }
+
   for (const { ID, Ephemeral } of invitations.all(scope)) {
     if (Ephemeral) {
       yield {
@@ -90,6 +92,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
       };
     }
   }
+
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
   for (const { ID, BindType } of aclBindingRules.all(scope)) {
@@ -102,6 +105,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
       };
     }
   }
+
   yield* additionsIn(aclAuthMethods.all(scope), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
   yield* additionsIn(aclPolicies.all(scope), AclPolicy, ({ Name }) => `policy ${quoteGo(Name)}`);
   yield* additionsIn(preparedQueryList(scope), PreparedQuery, ({ ID }) => `prepared query ${ID}`);

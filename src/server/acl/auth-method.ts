@@ -71,6 +71,7 @@ async function set(
   if (!isAuthMethodName(given.Name)) {
     throw refused("invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
   }
+
   const existing = aclAuthMethods.get(scope, given.Name);
   const method = { ...given, Type: given.Type === "" ? (existing?.Type ?? "") : given.Type };
   if (existing !== undefined && existing.Type !== method.Type) {
@@ -82,11 +83,13 @@ async function set(
   }
   checkRowSize(scope, "an auth method", { before: existing, after: method });
   checkLocality(server, method);
+
   try {
     checkTokenNameFormat(method.TokenNameFormat);
   } catch (error) {
     throw error instanceof HilError ? refused(`invalid TokenNameFormat: ${error.message}`) : error;
   }
+
   try {
     const validator = known.open(server, method);
     if (selectsNamespaces(method)) {
@@ -101,6 +104,7 @@ async function set(
     if (error instanceof ProconsulError) throw refused(error.message);
     throw error;
   }
+
   const refusal = await proposeAcl(server.consensus, aclWrites.setAuthMethods, { AuthMethods: [method] });
   unlessRefused(refusal, "Failed to apply auth method upsert request: ");
   return aclAuthMethods.get(scope, method.Name) ?? method;
@@ -148,6 +152,7 @@ export function authMethodEndpoints(known: MethodValidators): readonly AnyEndpoi
         if (aclAuthMethods.get(caller.scope, name) === undefined) {
           throw aclNotFound("auth method does not exist");
         }
+
         await timed(server, "authmethod.delete", async () => {
           const body = { AuthMethodNames: [name] };
           const refusal = await proposeAcl(server.consensus, aclWrites.deleteAuthMethods, body);

@@ -101,11 +101,13 @@ async function setRule(
     { server, scope },
     given.BindVars?.Name === "" ? { ...given, BindVars: null } : given,
   );
+
   if (rule.AuthMethod === "") throw new RpcError("Invalid Binding Rule: no AuthMethod is set");
   const method = aclAuthMethods.get(scope, rule.AuthMethod);
   if (method === undefined) {
     throw new RpcError(`cannot find auth method with name ${quoteGo(rule.AuthMethod)}`);
   }
+
   checkBindingRuleLimits(scope, rule, () => rulesOf(scope, rule.AuthMethod));
   checkBindingRule(rule, known.of({ server, scope }, method).bindingSchema);
   if (rule.BindType === "node" && scope.namespace !== "") {
@@ -117,6 +119,7 @@ async function setRule(
       text: `The BindType ${quoteGo(rule.BindType)}`,
     });
   }
+
   const refusal = await proposeAcl(server.consensus, aclWrites.setBindingRules, { BindingRules: [rule] });
   unlessRefused(refusal, "Failed to apply binding rule upsert request: ");
   return aclBindingRules.get(scope, rule.ID) ?? rule;

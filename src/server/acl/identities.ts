@@ -36,9 +36,11 @@ export function normalizeServiceIdentities(
         `Service identity ${quoteGo(ServiceName)} has an invalid name. ${identityNameCharacters}`,
       );
     }
+
     const all = new Set([...(found.get(ServiceName) ?? []), ...(Datacenters ?? [])]);
     found.set(ServiceName, all.size === 0 ? null : [...all].toSorted());
   }
+
   if (found.size === 0) return null;
   return [...found].map(([ServiceName, Datacenters]) => ({ ServiceName, Datacenters }));
 }

@@ -86,12 +86,15 @@ export class OidcValidator implements Validator {
     if (JSON.stringify(meta).length > metaLengthMax) {
       throw new LoginError(`Meta is longer than ${metaLengthMax} characters`);
     }
+
     const { authorizationUrl } = await this.#provider.facts();
     if (!URL.canParse(authorizationUrl)) throw new LoginError("the provider has no authorization_endpoint");
+
     const nonce = freshNonce();
     const verifier = freshNonce();
     const until = this.#deps.clock.wallMs() + loginMs;
     const state = { until, redirectUri, nonce, verifier, clientNonce, meta };
+
     const url = new URL(authorizationUrl);
     const query = {
       client_id: OIDCClientID,
@@ -119,6 +122,7 @@ export class OidcValidator implements Validator {
     if (state === undefined || state.clientNonce !== end.clientNonce) {
       throw failed("Expired or missing OAuth state.");
     }
+
     let tokens: JsonObject;
     try {
       tokens = await this.#exchange(end.code, state);
@@ -126,6 +130,7 @@ export class OidcValidator implements Validator {
       if (!(error instanceof ProconsulError)) throw error;
       throw failed(`Error exchanging oidc code: ${error.message}`);
     }
+
     try {
       return { identity: await this.#identityOf(tokens, state), meta: state.meta };
     } catch (error) {
@@ -159,6 +164,7 @@ export class OidcValidator implements Validator {
   ): Promise<LoginReply> {
     const { OIDCClientID: id, OIDCClientSecret: secret, OIDCClientUsePKCE } = this.#settings;
     const { tokenUrl } = await this.#provider.facts();
+
     const inBody =
       this.#signer?.fields(this.#deps.clock.wallMs()) ??
       (isSecretInBody ? { client_id: id, client_secret: secret } : undefined);
@@ -169,6 +175,7 @@ export class OidcValidator implements Validator {
       ...(OIDCClientUsePKCE ? { code_verifier: verifier } : {}),
       ...inBody,
     });
+
     const credentials = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`);
     return this.#send({
       method: "POST",

@@ -89,6 +89,7 @@ async function tokenFor(
     server.log.named("acl").debug("no binding rule matches the login", { method: method.Name, who });
     throw new PermissionDeniedError();
   }
+
   const baseDescription = "token created via login";
   const hasMeta = Object.keys(meta ?? {}).length > 0;
   const token = AclToken.make({
@@ -100,6 +101,7 @@ async function tokenFor(
     AuthMethodNamespace: home.namespace === "" ? "" : scope.namespace || "default",
     ExpirationTTL: method.MaxTokenTTL,
   });
+
   return createToken(
     {
       server:

@@ -32,6 +32,7 @@ export function resolveDefaults(
     requirePermission(authorizer, "acl:write");
     if (Name === defaultNamespace) requireCurrentDatacenters(server, "A default of the default namespace");
   }
+
   try {
     return (
       given && {

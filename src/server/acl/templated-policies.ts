@@ -21,12 +21,14 @@ export function normalizeTemplatedPolicies(
   const retained = new Set(
     (stored?.TemplatedPolicies ?? []).flatMap((one) => (one === null ? [] : keyOf(one))),
   );
+
   const found = new Map<string, AclTemplatedPolicy>();
   for (const entry of given ?? []) {
     const one = entry ?? AclTemplatedPolicy.zero;
     const key = keyOf(one);
     const problem = retained.has(key) ? undefined : templateUseProblem(one);
     if (problem !== undefined) throw new RpcError(`${codes.invalidTemplatedPolicy.text}: ${problem}`);
+
     found.set(key, {
       TemplateID: policyTemplates.get(one.TemplateName)?.id ?? one.TemplateID,
       TemplateName: one.TemplateName,
@@ -39,5 +41,6 @@ export function normalizeTemplatedPolicies(
       );
     }
   }
+
   return found.size === 0 ? null : [...found.values()];
 }

@@ -71,6 +71,7 @@ const read = endpoint({
           );
       if (found === undefined) throw aclNotFound("token does not exist");
       if (isExpired(found, clock.wallMs())) throw aclNotFound("token has expired");
+
       const scope = requested.in(namespaceOf(found));
       if (!isByAccessor) aclTokens.get(scope, found.AccessorID);
       const shown = withTokenLinkNames(scope.unwatched("indexWithLinks watches the linked tables"), found);
@@ -82,6 +83,7 @@ const read = endpoint({
       const value = { ...info, Token, Redacted, SourceDatacenter: server.settings.datacenter };
       const index = indexWithLinks(scope, "tokens");
       if (isByAccessor || request.KnowsNamespaces) return { index, value };
+
       const only = defaultNamespacePolicy(
         shown,
         expandedInfo(server, shown, scope),
@@ -94,6 +96,7 @@ const read = endpoint({
         value: { ...value, Token: withOnlyPolicy(shown, only), ExpandedPolicies, ExpandedRoles: null },
       };
     };
+
     const { value, meta } = await blockingRead({ server, caller }, request, find);
     return { ...value, ...meta };
   },

@@ -45,9 +45,11 @@ export async function createToken(
 ): Promise<AclToken> {
   const { isLogin = false } = origin;
   checkLocality(server, given);
+
   const isTaken = (id: string): boolean => isInUse(scope, id);
   const AccessorID = given.AccessorID === "" ? freshId(server, isTaken) : newId(scope, given, "AccessorID");
   const SecretID = given.SecretID === "" ? freshId(server, isTaken) : newId(scope, given, "SecretID");
+
   const nowMs = server.clock.wallMs();
   const CreateTime = exactOfMs(nowMs);
   const ExpirationTime = expirationTimeOf(given, nowMs);
@@ -55,6 +57,7 @@ export async function createToken(
   if (!isLogin && given.AuthMethod !== "") {
     throw new RpcError("AuthMethod field is disallowed outside of login");
   }
+
   return write(
     { server, scope },
     {
@@ -76,10 +79,12 @@ export async function updateToken({ server, scope }: ScopedContext, given: AclTo
   const { AccessorID } = given;
   if (!isUuid(AccessorID)) throw new RpcError("AccessorID is not a valid UUID");
   if (rootNames.includes(given.SecretID)) throw new PermissionDeniedError("Cannot modify root ACL");
+
   const before = aclTokens.get(scope, AccessorID);
   if (before === undefined || isExpired(before, server.clock.wallMs())) {
     throw new RpcError(`Cannot find token ${quoteGo(AccessorID)}`);
   }
+
   const isOther = (now: string, then: string): boolean => now !== "" && now !== then;
   if (isOther(given.SecretID, before.SecretID)) {
     throw new RpcError("Changing a token's SecretID is not permitted");
@@ -92,6 +97,7 @@ export async function updateToken({ server, scope }: ScopedContext, given: AclTo
   if (given.ExpirationTTL !== 0 || hasOtherEnd) {
     throw new RpcError(`Cannot change expiration time of ${AccessorID}`);
   }
+
   const { SecretID, AuthMethod, AuthMethodNamespace, ExpirationTime, CreateTime } = before;
   const immutableFields = {
     AccessorID: before.AccessorID,
@@ -158,6 +164,7 @@ async function write(
   if (given.Name.length > tokenNameLengthMax && given.Name !== stored?.Name) {
     throw new RpcError(`Invalid Token: Name must not be longer than ${tokenNameLengthMax} characters`);
   }
+
   // Bounds the links before they are resolved.
   checkHolderSize(scope.namespace, given, linkedRows(scope));
   const Roles = resolveLinks(scope, given.Roles, { table: aclRoles, what: "role" });
@@ -171,10 +178,12 @@ async function write(
   };
   checkGrantsFit(scope, token);
   checkRowSize(scope, "a token or role", { before: stored, after: token });
+
   const hashed = { ...token, Hash: tokenHash(token) };
   const body = { Tokens: [hashed], AllowMissingLinks: isLogin, ProhibitUnprivileged: isLogin };
   const refusal = await proposeAcl(server.consensus, aclWrites.setTokens, body);
   unlessRefused(refusal, "Failed to apply token write request: ");
+
   const immutableFields = aclTokens.get(scope, token.AccessorID);
   if (immutableFields === undefined) throw new RpcError("Failed to retrieve token after insertion");
   return withTokenLinkNames(scope, immutableFields);

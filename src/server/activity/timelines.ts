@@ -25,6 +25,7 @@ async function read(
 ): Promise<HealthTimelines> {
   const aclFilter = new AclFilter(caller);
   const mayReadSome = aclFilter.keeps("health", mayReadKind);
+
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     healthHistoryLog.read(scope);
     scope.dependOn(checks.topic);
@@ -41,6 +42,7 @@ async function read(
       value: isRecordingHealth(scope),
     };
   });
+
   const Timelines = mayReadSome ? await caller.job.run(summarize(caller, request)) : [];
   if (!mayReadWholeKind(caller.authorizer, "health")) aclFilter.recordHidden();
   return { Timelines, IsRecording: value, ...aclFilter.markFiltered(meta) };
@@ -53,6 +55,7 @@ function* summarize(
 ): SlicedWork<HealthTimeline[]> {
   const isVisible = (check: Pick<CheckTimeline, "Node" | "ServiceName">): boolean =>
     authorizer.isUnlimited || mayReadCheck(authorizer, check);
+
   const ofNodes = new Map<string, CheckTimeline>();
   const ofServices = new Map<string, CheckTimeline>();
   const visit = (check: CheckTimeline): void =>
@@ -60,17 +63,20 @@ function* summarize(
       ? merge(ofNodes, check.Node, check)
       : merge(ofServices, check.ServiceName, check);
   yield* visitTimelines(scope, { untilMs: Until, isVisible, visit });
+
   for (const [Node, timeline] of ByNode ? [] : ofNodes) {
     yield* forEachSliced(servicesOfNode(scope, Node), ({ Service: ServiceName }) => {
       if (isVisible({ Node, ServiceName })) merge(ofServices, ServiceName, timeline);
     });
     yield;
   }
+
   const timelines = new Map<string, HealthTimeline>();
   yield* forEachSliced(ByNode ? ofNodes : ofServices, ([Name, { severities, recentChanges }]) => {
     const Statuses = Array.from(severities, (severity) => severityLetters[severity]).join("");
     timelines.set(Name, { Name, Statuses, RecentChanges: recentChanges });
   });
+
   if (MarksNew) {
     const { count, lengthMs } = timelineIntervals;
     const sinceMs = Until - count * lengthMs;
@@ -85,6 +91,7 @@ function* summarize(
       });
     });
   }
+
   return yield* sortSliced([...timelines.values()], (a, b) => (a.Name < b.Name ? -1 : 1));
 }
 

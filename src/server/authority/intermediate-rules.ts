@@ -33,6 +33,7 @@ export function checkIntermediate(
   const refuse = (reason: string): never => {
     throw new CaError(reason);
   };
+
   if (!facts.maySign) refuse("intermediate is not a CA certificate");
   if (facts.uris.length !== 1) {
     refuse(`incoming intermediate cert has unexpected number of URIs: ${facts.uris.length}`);
@@ -43,6 +44,7 @@ export function checkIntermediate(
       `incoming cert URI ${JSON.stringify(uri)} does not match current URI: ${JSON.stringify(given.uri)}`,
     );
   }
+
   const signed = readSigned(certificateBytes(given.intermediate));
   if (signed === undefined || !tools.hasSigned(readCertificate(given.root).publicKey, signed)) {
     refuse("could not verify intermediate cert against root: x509: certificate signed by unknown authority");

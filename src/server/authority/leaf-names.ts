@@ -37,15 +37,18 @@ export function checkLeafNames(
   const refuse = (name: string, reason: string): never => {
     throw new CaError(`CSR SAN contains the DNS name ${quoteGo(name)}, which ${reason}`);
   };
+
   // A server certificate requires `acl:write`, which can grant every other permission.
   if (id.kind === "server") return;
   if (id.kind !== "agent" && ipAddresses.length > 0) {
     throw new CaError("CSR SAN contains an IP address, which only agents may ask for");
   }
+
   for (const given of dnsNames) {
     const name = normalized(given);
     const hosts = hostsInZone(name, rules);
     if (hosts.some(isServerName)) refuse(given, "is reserved for servers");
+
     switch (id.kind) {
       case "agent":
         // Other names come from `auto_encrypt.dns_san` of the agent, which servers do not know.

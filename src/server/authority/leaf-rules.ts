@@ -28,6 +28,7 @@ export function checkLeafRequest(
   const [uri = ""] = uris;
   if (uris.length !== 1) throw new CaError(`CSR SAN contains an invalid number of URIs: ${uris.length}`);
   if (emailAddresses.length > 0) throw new CaError("CSR SAN does not allow specifying email addresses");
+
   const id = parseSpiffeId(uri);
   if (id.kind === "signing") {
     throw new CaError("SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID");
@@ -36,11 +37,13 @@ export function checkLeafRequest(
   if (signed === undefined || !rules.tools.hasSigned(publicKey, signed)) {
     throw new CaError("the signature of the CSR does not match its public key");
   }
+
   // An agent that has not fetched the roots yet cannot know the trust domain.
   if (id.kind === "agent") {
     const localId = { ...id, host: rules.trustDomain };
     return { id: localId, request: { ...request, uris: [renderSpiffeId(localId)] } };
   }
+
   if (id.datacenter !== rules.datacenter) {
     throw new CaError(
       `SPIFFE ID in CSR from a different datacenter: ${id.datacenter}, we are ${rules.datacenter}`,
@@ -49,6 +52,7 @@ export function checkLeafRequest(
   if (id.host.toLowerCase() !== rules.trustDomain) {
     throw new CaError(`${codes.otherTrustDomain.text}: ${id.host}, we are ${rules.trustDomain}`);
   }
+
   // Intentions match the text of the URI, so another spelling would escape those that deny.
   if (id.kind === "service" && id.namespace !== "default") {
     const canonical = renderSpiffeId({
@@ -61,6 +65,7 @@ export function checkLeafRequest(
       uri === canonical ? namespaceNameProblem(id.namespace) : `it must be written ${canonical}`;
     if (problem !== undefined) throw new CaError(`Invalid SPIFFE ID in CSR: ${problem}`);
   }
+
   return { id, request };
 }
 

@@ -72,12 +72,14 @@ export class PrimaryCa implements CaRole {
     checkUpdate(wanted, current);
     const isSameProvider = wanted.Provider === current.Provider;
     if (now !== undefined && isSameConfig(wanted, current)) return now;
+
     const config: CaConfiguration = {
       ...wanted,
       ClusterID: current.ClusterID,
       State: isSameProvider ? current.State : null,
     };
     const provider = await this.#open(config);
+
     try {
       const next = await this.#describe(provider, config);
       const active = caStore.activeRoot();
@@ -91,6 +93,7 @@ export class PrimaryCa implements CaRole {
         log.info("CA provider config updated");
         return { provider, root };
       }
+
       const isForced = config.ForceWithoutCrossSigning;
       const isSameRoot = active?.ID === next.ID;
       const crossed = isSameRoot ? next : await this.#crossSigned({ active, next, now, isForced });

@@ -39,8 +39,10 @@ const register = endpoint({
       refusePlainLease(scope, check);
       refuseDrainCheck(scope, check);
     }
+
     const isUndo = (): boolean => repeatsRegistration(scope, body);
     if (isUndo() && (await confirmNoOp(server, caller, isUndo))) return {};
+
     requireDiskSpace(server.consensus, () => addsRows(scope, body));
     const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
     const consensus = inSequence(server, caller);
@@ -54,6 +56,7 @@ const register = endpoint({
       return propose(consensus, registerCommand, { ...logged, IsMaintenance: true });
     });
     if (refusal !== undefined) throw new RpcError(refusal.text);
+
     await storeUncompared({ server: { consensus }, scope }, body);
     return {};
   },

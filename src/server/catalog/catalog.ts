@@ -76,6 +76,7 @@ const nodes = endpoint({
       index: scope.maxIndex(nodesIndex),
       value: read(scope, request.NodeMetaFilters),
     }));
+
     const aclFilter = new AclFilter(caller, request.PeerName);
     const visible = await caller.job.run(
       aclFilter.rows(value, {
@@ -85,6 +86,7 @@ const nodes = endpoint({
         unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
       }),
     );
+
     const order = { source: sourceOf(request), nodeOf: (node: Node) => node.Node };
     const Nodes = await sortByDistance({ server, caller }, visible, order);
     return { Nodes, ...aclFilter.markFiltered(meta) };
@@ -102,6 +104,7 @@ const services = endpoint({
         ? scope.maxIndex(servicesIndex)
         : scope.maxIndex(servicesIndex, nodesIndex);
     const aclFilter = new AclFilter(caller, request.PeerName);
+
     const isSelecting = Object.keys(wanted ?? {}).length > 0;
     if (filter !== undefined || (isSelecting && !caller.authorizer.isUnlimited)) {
       const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -113,6 +116,7 @@ const services = endpoint({
       const Services = await caller.job.run(tagsByName(value, aclFilter, derivedFilter(filter, passes)));
       return { Services, ...aclFilter.markFiltered(meta) };
     }
+
     using list = server.checkedLists.follow<string>(caller, `services ${request.PeerName}`, String);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       withIndex(
@@ -120,6 +124,7 @@ const services = endpoint({
         cachedWork(scope, ["services", wanted], (recording) => collectServices(recording, wanted)),
       ),
     );
+
     const Services = await caller.job.run(
       aclFilter.map(value, {
         may: (authorizer, name) => permits(authorizer, serviceRead, name),
@@ -177,6 +182,7 @@ const serviceNodes = endpoint({
     if (request.ServiceName === "" && request.ServiceAddress === "") {
       throw new RpcError("Must provide service name");
     }
+
     const filter = rowFilter({ server, caller }, request, ServiceNode);
     const found = (scope: Scope): ReadResult<PendingNodes> =>
       request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(scope, request);
@@ -187,13 +193,16 @@ const serviceNodes = endpoint({
     const read: Read<PendingNodes> = request.MergeCentralConfig
       ? withCentralConfig(joined, { put: mergedNodes, statesOf: ({ instances }) => instances })
       : found;
+
     using list = server.checkedLists.follow(caller, `catalog ${listName(request)}`, serviceNodeKey);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
+
     // Proxies have their own names, so check the requested service explicitly.
     const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
     if (request.Connect && !permits(scopedAuthorizer, serviceRead, request.ServiceName)) {
       return { ServiceNodes: [], ...meta };
     }
+
     const aclFilter = new AclFilter(caller, request.PeerName);
     const unfiltered = withoutSelectors(request);
     const visible = await caller.job.run(
@@ -204,6 +213,7 @@ const serviceNodes = endpoint({
         unselected: unfiltered && (() => rowsOf(nodesOfService(caller.scope, unfiltered).value)),
       }),
     );
+
     const order = { source: sourceOf(request), nodeOf: (row: ServiceNode) => row.Node };
     const ServiceNodes = await sortByDistance({ server, caller }, visible, order);
     return { ServiceNodes, ...aclFilter.markFiltered(meta) };

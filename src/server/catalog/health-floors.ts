@@ -45,6 +45,7 @@ const list = endpoint({
         value: names.flatMap((name) => flooredService(scope, name) ?? []),
       };
     });
+
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
     // Rules match the registered spelling of a name, and shares are stored in lower case.
@@ -58,6 +59,7 @@ const list = endpoint({
           ),
       }),
     );
+
     const Floors: HealthFloor[] = [];
     for (const { instances, rule } of readable) {
       const visible = await caller.job.run(aclFilter.rows(instances, { may: mayReadInstance }));
@@ -78,6 +80,7 @@ async function setFloor(
   for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered])) {
     enforce(authorizer, serviceWrite, name);
   }
+
   if (Service === "" || Service.length > nameLengthMax) {
     throw new RpcError(
       `${codes.invalidFloor.text}: the service name must have 1 to ${nameLengthMax} characters`,
@@ -86,9 +89,11 @@ async function setFloor(
   if (MinHealthyPercent > 100) {
     throw new RpcError(`${codes.invalidFloor.text}: MinHealthyPercent must be from 0 to 100`);
   }
+
   const isNew = floorPercent(scope, Service) === 0;
   if (MinHealthyPercent > 0) server.consensus.gate.require(features.healthFloors);
   else if (isNew) return true;
+
   const write: WriteEntry = (Op, key, Value = "") => {
     const Entry = SystemMetadataEntry.make({ Key: metadataPrefix(scope) + key, Value });
     return propose(server.consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op, Entry }));

@@ -29,6 +29,7 @@ async function read(
       return { newestFirst: transitionsOf(scope, query).reverse(), IsRecording: isRecordingHealth(scope) };
     }),
   }));
+
   const aclFilter = new AclFilter(caller);
   const mayRead = (authorizer: Authorizer, one: HealthTransition): boolean =>
     mayReadTransition(authorizer, one, request.Service);
@@ -41,6 +42,7 @@ async function read(
         aclFilter.rows(value.newestFirst, { may: mayRead, filter: derivedFilter(passesFilter, filter) }),
       )
     : [];
+
   return {
     Transitions: visible.slice(0, request.Limit),
     Total: visible.length,

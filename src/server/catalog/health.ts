@@ -291,6 +291,7 @@ async function readChecks(
         : scope.maxIndex(checksIndex, nodesIndex),
     value: read(scope, request.NodeMetaFilters),
   }));
+
   const aclFilter = new AclFilter(caller, request.PeerName);
   const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null);
   const visible = await caller.job.run(
@@ -301,6 +302,7 @@ async function readChecks(
       unselected,
     }),
   );
+
   const order = { source: sourceOf(request), nodeOf: (check: HealthCheck) => check.Node };
   const HealthChecks = await sortByDistance({ server, caller }, visible, order);
   return { HealthChecks, ...aclFilter.markFiltered(meta) };

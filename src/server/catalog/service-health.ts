@@ -48,9 +48,11 @@ export function serviceHealth(scope: Scope, query: HealthQuery): ServiceHealth |
     (recording, _, earlier) => {
       const lookup = lookUpService(recording, { ...query, health: true });
       if (lookup.count === 0 && !query.connect) return undefined;
+
       const percent = recording.peerName === "" ? floorPercent(recording, query.service) : 0;
       // A proxy depends on the maintenance of the instance behind it.
       if (percent > 0) recording.dependOn(catalogTopics.healthOf(query.service));
+
       // Building on a pending rejoin would chain one join for each commit, so this one shares its base.
       const base = earlier?.value && (earlier.value.base ?? { ...earlier, value: earlier.value.result });
       const changed = base && changedNodesSince(base, lookup.count);
@@ -59,6 +61,7 @@ export function serviceHealth(scope: Scope, query: HealthQuery): ServiceHealth |
         readService(lookup, (rows) => select(rejoinHealth(rows, reused), rows, { ...query, percent })),
       );
       if (!(result instanceof SharedWork)) return { result, samples: lookup.samples, base: undefined };
+
       const health: ServiceHealth = { result, samples: lookup.samples, base: reused && base };
       result.whenComplete(() => {
         health.base = undefined;

@@ -42,6 +42,7 @@ export async function sharedWait<T, R extends ReadMeta>(query: WaitingRead<T, R>
     const { scope, job } = caller;
     const { epoch } = scope.changes;
     waiter = new Waiter(query, scope);
+
     let known = request.MinQueryIndex;
     if (Math.max(1, waiter.shared.result(scope, read).index) < known) {
       // The index is from another server or state.
@@ -50,6 +51,7 @@ export async function sharedWait<T, R extends ReadMeta>(query: WaitingRead<T, R>
       const { value, meta } = await blockingRead(query, request, read);
       return await query.reply(value, meta);
     }
+
     for (;;) {
       const result = waiter.shared.result(scope, read);
       const index = Math.max(1, result.index);
@@ -64,15 +66,18 @@ export async function sharedWait<T, R extends ReadMeta>(query: WaitingRead<T, R>
         if (!(await caller.onChange(reply))) return reply;
         known = index;
       }
+
       job.release();
       await waiter.woken();
       await job.checkpoint("queries");
       if (waiter.isMoved) break;
+
       const refreshing = caller.refresh?.();
       if (refreshing !== undefined) await refreshing;
       caller.assertToken?.();
       waiter.watchToken(query);
     }
+
     await pauseBeforeMove(query);
     throw new QueryMovedError();
   } finally {

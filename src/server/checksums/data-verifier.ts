@@ -205,11 +205,13 @@ export class DataVerifier implements Disposable {
     const comparison = keepsState
       ? { ...fresh, StateIndex: known.StateIndex, StateDifferences: known.StateDifferences }
       : fresh;
+
     const difference = describeMismatch(comparison);
     if (difference === "") {
       if (this.#mismatches.delete(ID)) log.info("the data mismatch with a peer has ended", { peer });
       return comparison;
     }
+
     if (
       known === undefined ||
       (known.LogDiffersFrom === 0 && comparison.LogDiffersFrom > 0) ||

@@ -54,6 +54,7 @@ function listGates(scope: Scope): readonly FeatureGate[] {
     const isDesired = isSet ? settings.get(name) === "true" : isAvailable;
     const asDesired = `${isSet ? "operator" : "default"}-${isDesired ? "enabled" : "disabled"}`;
     const overruled = isAvailable ? "always-enabled" : "not-implemented";
+
     return {
       Name: name,
       Stage: isAvailable ? "stable" : "experimental",
@@ -91,6 +92,7 @@ function setEndpoint(): AnyEndpoint {
     method: operatorSetFeatureGate,
     handle: async ({ consensus }, { Name, Enabled, ExpectedPolicyIndex }, { scope }) => {
       if (!gates.some(({ name }) => name === Name)) throw new RpcError(unknownGateText(Name));
+
       const write = async (): Promise<{ readonly Applied: boolean; readonly Feature: FeatureGate }> => {
         const Applied = ExpectedPolicyIndex === 0 || ExpectedPolicyIndex === policyIndex(scope);
         const settings = settingsOf(scope);
@@ -103,9 +105,11 @@ function setEndpoint(): AnyEndpoint {
             SystemMetadataRequest.make({ Op: "upsert", Entry }),
           );
         }
+
         const gate = listGates(scope).find((one) => one.Name === Name);
         return { Applied, Feature: must(gate, "the gate is known") };
       };
+
       const written = lastWrite.then(write, write);
       lastWrite = written;
       return written;

@@ -76,12 +76,14 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
   const { context, log } = deps;
   const { clock, consensus, settings, store } = context;
   const gauges = new RoundGauges(context.metrics, "federation-state");
+
   const round = async ({ seenIndex: MinQueryIndex, signal }: Round): Promise<number> => {
     if (!hasPrimaryAccess(deps)) return MinQueryIndex;
     const query = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: deps.token() };
     const request = DCSpecificRequest.make({ ...query, MinQueryIndex });
     const { States, Index } = await primary.call(federationStateList, request, signal);
     deps.observer?.recordPrimaryContact?.(true);
+
     const byName = (states: readonly FederationState[]): ReadonlyMap<string, FederationState> =>
       new Map(states.map((state) => [state.Datacenter, state]));
     const there = byName(States ?? []);
@@ -96,6 +98,7 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
       ...gone.map((State) => ({ Op: "delete", State })),
       ...other.map((State) => ({ Op: "upsert", State: { ...State, PrimaryModifyIndex: State.ModifyIndex } })),
     ];
+
     for (const change of changes) {
       if (signal.aborted) break;
       await proposeFederationState(consensus, change);
@@ -103,6 +106,7 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
     gauges.report(Index);
     return Index;
   };
+
   const failed = (error: unknown): void => {
     gauges.report("failed");
     deps.observer?.recordPrimaryContact?.(false);
@@ -110,6 +114,7 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
       error: messageOf(error),
     });
   };
+
   return new LeaderRoutine((signal) => runReplicationLoop({ clock, gauges, round, failed }, signal));
 }
 

@@ -168,6 +168,7 @@ class PacketConnection {
       return;
     }
     if (this.#isClosed) return connection.destroy();
+
     connection.handle({
       data: () => undefined,
       ended: () => connection.destroy(),
@@ -180,6 +181,7 @@ class PacketConnection {
       },
     });
     this.#connection = connection;
+
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const packet of waiting) this.send(packet);

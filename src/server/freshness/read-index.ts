@@ -58,6 +58,7 @@ export class ReadIndex {
     const startMs = clock.monotonicMs();
     this.#next ??= this.#reachReadIndex();
     const index = await this.#next;
+
     const request = withWaitSpent(call.request as ReadOptions, clock.monotonicMs() - startMs, settings);
     // Only the leader can tell that an index is from before a rebuild.
     return { ...call, request: request.MinQueryIndex > index ? request : { ...request, hasReadIndex: true } };
@@ -78,13 +79,16 @@ export class ReadIndex {
     await pause(clock, Math.max(0, this.#sentMs + requestSpacingMs - clock.monotonicMs()));
     this.#next = undefined;
     this.#sentMs = clock.monotonicMs();
+
     const status = consensus.status();
     const leader = otherLeader(status);
     if (leader === undefined) return 0;
+
     // Consul would log an error for the request.
     if (status.term !== this.#askedTerm && runsConsul(pool, leader.id)) this.#unsupportedTerm = status.term;
     this.#askedTerm = status.term;
     if (status.term === this.#unsupportedTerm) return 0;
+
     const timeout = new AbortController();
     using _ = clock.after(timeoutMs, () => timeout.abort());
     try {
@@ -93,6 +97,7 @@ export class ReadIndex {
         { method: statusReadIndex, request: {} },
         timeout.signal,
       );
+
       while (consensus.status().appliedIndex < Index) {
         timeout.signal.throwIfAborted();
         await pause(clock, applyPollMs);

@@ -78,12 +78,14 @@ export class ReadRelay implements Disposable {
     assert(this.takes(method, request), "the relay has room for the read");
     const server = this.#context;
     const { signal, job } = caller;
+
     const inFlight = this.#inFlight[kindOf(request)];
     const aborting = new AbortController();
     const abort = (): void => aborting.abort();
     if (signal?.aborted === true) return undefined;
     signal?.addEventListener("abort", abort);
     inFlight.add(aborting);
+
     try {
       if (this.#destination === undefined) await pause(server.clock, tickMs, aborting.signal);
       else {
@@ -106,6 +108,7 @@ export class ReadRelay implements Disposable {
       inFlight.delete(aborting);
       signal?.removeEventListener("abort", abort);
     }
+
     if (isBlocking(request)) await pauseBeforeMove({ server, caller });
     throw new QueryMovedError();
   }
@@ -121,6 +124,7 @@ export class ReadRelay implements Disposable {
     const status = consensus.status();
     const nowMs = clock.monotonicMs();
     this.#timer = clock.after(status.servers.length === 1 ? soleServerTickMs : tickMs, () => this.#tick());
+
     const leader = otherLeader(status);
     const isIgnored = leader !== undefined && hasContact(status) && !this.#forwarder.reaches(leader);
     this.#unreachableMs = isIgnored ? this.#unreachableMs + tickMs : 0;
@@ -130,10 +134,12 @@ export class ReadRelay implements Disposable {
       });
     }
     tracker.isLeaderUnreachable = this.#unreachableMs >= unreachableAfterMs;
+
     const freshness = tracker.assess(status, nowMs);
     metrics.gauge("server.current", freshness === "current" ? 1 : 0);
     if (freshness !== "current") this.#context.waitingQueries.move("follower");
     if (status.isDiverged === true) this.#context.waitingQueries.move("stale");
+
     const hasReachedFloor = status.appliedIndex >= this.#floorIndex;
     // During an election, the destination still has the newer data.
     if (freshness === "current" || (leader === undefined && hasReachedFloor)) this.#use(undefined);
@@ -141,6 +147,7 @@ export class ReadRelay implements Disposable {
     if (this.#destination === undefined && (hasReachedFloor || nowMs >= this.#floorUntilMs)) {
       this.#floorIndex = 0;
     }
+
     if (this.#needsDestination(freshness, status) && nowMs >= this.#pollAtMs) void this.#poll(status);
   }
 
@@ -156,13 +163,16 @@ export class ReadRelay implements Disposable {
     const others = [...shuffled(servers, random)].filter(({ id }) => id !== settings.nodeId);
     const reports = await Promise.all(others.map((server) => this.#forwarder.statsOf(server)));
     this.#pollAtMs = clock.monotonicMs() + pollIntervalMs;
+
     const status = consensus.status();
     const freshness = tracker.assess(status, clock.monotonicMs());
     if (this.#timer === undefined || !this.#needsDestination(freshness, status)) return;
+
     // A restarted server holds stale reads until it has heard a leader.
     if (reports[others.findIndex(({ id }) => id === this.#destination?.id)]?.LastContact === "never") {
       this.#use(undefined);
     }
+
     const current = others.flatMap((server, at) => {
       const stats = reports[at];
       if (stats === undefined || freshnessOf(stats) !== "current") return [];
@@ -173,11 +183,13 @@ export class ReadRelay implements Disposable {
     const followers = current.filter(({ id }) => id !== leaderId);
     const chosen = followers.find(({ id }) => id === this.#destination?.id) ?? followers[0] ?? current[0];
     if (chosen === undefined) return;
+
     if (chosen.id !== this.#destination?.id) {
       // Replies have raised the floor during the poll. It stands still for the next one.
       if (this.#floorIndex > indexMin) return this.#use(undefined);
       this.#use(chosen);
     }
+
     waitingQueries.move("stale", relayedMax.blocking - this.#inFlight.blocking.size);
     if (freshness === "lagging" && followers.length < current.length) waitingQueries.move("leader");
   }
@@ -185,9 +197,11 @@ export class ReadRelay implements Disposable {
   /** Changes the destination, and recalls the reads in flight. */
   #use(destination: LeaderAddress | undefined): void {
     if (destination === this.#destination) return;
+
     const { clock, freshness, log } = this.#context;
     if (destination === undefined) log.info("stopped passing stale reads on");
     else log.warn("this server lags behind the leader: passing stale reads on", { to: destination.address });
+
     this.#destination = destination;
     freshness.isRelaying = destination !== undefined;
     this.#floorUntilMs = clock.monotonicMs() + 2 * currentAgeMsMax;

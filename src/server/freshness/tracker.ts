@@ -50,10 +50,12 @@ export class FreshnessTracker {
     const silentMs = silenceOf(status);
     const contactMs = nowMs - silentMs;
     const { appliedIndex, commitIndex, leaderCommitIndex = 0 } = status;
+
     const pending = this.#pending;
     while (pending[0] !== undefined && pending[0].index <= appliedIndex) {
       this.#confirmedMs = pending.shift()?.contactMs;
     }
+
     if (knowsLeader(status) && !hasUnconfirmedSnapshot(status)) {
       // A leader applies its own writes before it acknowledges them, so only its backlog as a follower counts.
       const index =
@@ -65,10 +67,12 @@ export class FreshnessTracker {
         this.#confirmedMs = contactMs;
         return silentMs;
       }
+
       const isDue = nowMs - (pending.at(-1)?.seenMs ?? -Infinity) >= announcementSpacingMs;
       if (isDue && pending.length < announcementsMax) pending.push({ index, contactMs, seenMs: nowMs });
       assert(pending.length > 0, "a server that is behind has a pending announcement");
     }
+
     if (this.#confirmedMs !== undefined) return Math.max(silentMs, nowMs - this.#confirmedMs);
     this.#startMs ??= contactMs;
     return Math.max(silentMs, nowMs - this.#startMs);
@@ -78,14 +82,17 @@ export class FreshnessTracker {
   assess(status: ConsensusStatus, nowMs: number): Freshness {
     const ageMs = this.updateAgeMs(status, nowMs);
     if (!hasContact(status) || this.isLeaderUnreachable) return "isolated";
+
     const oldest = this.#pending[0];
     const lagMs = oldest === undefined ? 0 : nowMs - oldest.seenMs;
     const lagMsMax = nowMs < this.#laggingUntilMs ? currentAgeMsMax / 2 : currentAgeMsMax;
     const isBehind = lagMs > lagMsMax || status.diskProblem !== undefined;
     // Catching up after a start is no reason to distrust a server.
     if (isBehind && this.#currentMs !== undefined) this.#laggingUntilMs = nowMs + recoveryMs;
+
     if (this.#confirmedMs === undefined || hasUnconfirmedSnapshot(status)) return "lagging";
     if (isBehind || ageMs > currentAgeMsMax || nowMs < this.#laggingUntilMs) return "lagging";
+
     if (nowMs - (this.#currentMs ?? nowMs) > currentAgeMsMax) this.#unsteadyUntilMs = nowMs + unsteadyMs;
     this.#currentMs = this.#confirmedMs;
     return "current";

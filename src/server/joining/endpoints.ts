@@ -42,6 +42,7 @@ const create = endpoint({
     if (Server && Ephemeral) throw invalid("only clients can be ephemeral");
     const problem = Node === "" ? undefined : nodeNameProblem(Node);
     if (problem !== undefined) throw invalid(problem);
+
     const role: JoinRole = Server ? "server" : "client";
     const text = newInvitationText(server, role);
     const { AccessorID } = changeStamp(server, { caller });
@@ -56,6 +57,7 @@ const create = endpoint({
       AccessorID,
       Ephemeral,
     };
+
     const Invitation = { ...terms, Datacenter: text.datacenter, SecretHash: hashSecret(text.secret) };
     const outcome = await propose(
       server.consensus,
@@ -63,6 +65,7 @@ const create = endpoint({
       InvitationCommand.make({ Op: "create", Invitation }),
     );
     if (outcome instanceof Refusal) throw invalid(outcome.text);
+
     const live = serverMembers(server.pool).filter(({ member }) => member.status === "alive");
     return {
       ...terms,

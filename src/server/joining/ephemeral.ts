@@ -19,6 +19,7 @@ export async function removeEphemeralMachines(context: RootContext): Promise<voi
   const listMembers = (): ReadonlyMap<string, Member> =>
     new Map(pool.members().map((one) => [foldName(one.name), one]));
   const members = listMembers();
+
   const nowMs = Math.round(clock.wallMs());
   const absent = tokens.filter(({ isEphemeral, node }) => isEphemeral && !isLive(members.get(node)));
   const sinceMs = (node: string): number => Number(getSystemMetadata(store, prefix + node) ?? nowMs);
@@ -27,12 +28,14 @@ export async function removeEphemeralMachines(context: RootContext): Promise<voi
     .filter(({ node }) => members.get(node)?.status !== "failed" && getNode(store, node) === undefined)
     .filter(({ node, createdMs }) => nowMs - Math.max(sinceMs(node), createdMs) >= absenceMs)
     .slice(0, revokedMax);
+
   await revokeTokens(context, due);
   await syncMarkers(
     context,
     prefix,
     new Map(absent.map(({ node }) => [prefix + node, String(sinceMs(node))])),
   );
+
   const current = listMembers();
   await Promise.all(
     Array.from(new Set(due.map(({ node }) => node)), async (node) => {

@@ -22,6 +22,7 @@ export async function findMissingTokens(
         (tokenUnknownTag in tags || !held.has(`Agent ${name}`) || !held.has(`DNS ${name}`)),
     );
   if (held.size === 0 || lacking.length === 0) return undefined;
+
   // Only the agent writes its tagged addresses. One that has done so may have tokens from its operator.
   const isCutOff = lacking.some(
     ({ name, tags }) =>
@@ -31,6 +32,7 @@ export async function findMissingTokens(
   if (names.length < lacking.length) {
     names.push(`${lacking.length - names.length} that your token may not read`);
   }
+
   return finding(isCutOff ? "warning" : "info", "machine-tokens", {
     fact: `These live members lack their tokens from "cluster init" or "cluster join": ${names.join(", ")}.`,
     remedy:

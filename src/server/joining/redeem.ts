@@ -119,6 +119,7 @@ async function redeem(context: ScopedContext, request: JoinRequest): Promise<Nod
     KeyHash: hashSecret(MachineKey),
     Time: Math.round(server.clock.wallMs()),
   };
+
   const earlier = findRepeatedUse(scope, attempt)?.AgentAccessorID;
   // A removed ephemeral client returns like a new one.
   const mayReturn = invitation.Ephemeral && server.consensus.gate.has(features.nameReuse);
@@ -131,6 +132,7 @@ async function redeem(context: ScopedContext, request: JoinRequest): Promise<Nod
     if (problem !== undefined) throw joinRefusal(problem);
     await spend(context, invitation, claim);
   }
+
   const use = findRepeatedUse(scope, attempt);
   if (use === undefined) throw joinRefusal(unknownInvitationText);
   const tokenOf = (accessor: string): AclToken => {
@@ -141,6 +143,7 @@ async function redeem(context: ScopedContext, request: JoinRequest): Promise<Nod
   };
   const agent = tokenOf(use.AgentAccessorID);
   const dns = tokenOf(use.DNSAccessorID);
+
   // Also on a repeat: the leader may have failed between the two entries.
   const replaced = tokensOfMachine(context, Node).filter(
     ({ token, isEphemeral }) =>
@@ -197,10 +200,12 @@ async function spend(
     assert(parseMachineLabels(token)?.node === Node, "a removal finds the tokens of a join");
     return { ...token, Hash: tokenHash(token) };
   };
+
   const agent = newToken("Agent", { NodeIdentities: [{ NodeName: Node, Datacenter }] });
   const dns = newToken("DNS", {
     TemplatedPolicies: [AclTemplatedPolicy.make({ TemplateName: "builtin/dns" })],
   });
+
   const command = InvitationCommand.make({
     Op: "use",
     Use: { ...attempt, AgentAccessorID: agent.AccessorID, DNSAccessorID: dns.AccessorID },

@@ -56,9 +56,11 @@ export const removeEndpoint: AnyEndpoint = endpoint({
     const { scope } = caller;
     const name = foldName(Node);
     await verifyBeforeWrite(consensus);
+
     const Stamp = changeStamp(server, { caller });
     const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name));
     const RemainingTokens = await clock.slicer.run(findTokensWithIdentity({ server, scope }, name));
+
     const members = pool.members().filter((one) => foldName(one.name) === name);
     const node = getNode(scope, Node);
     const ids = [node?.ID, ...members.map(({ tags }) => tags["id"])];
@@ -66,6 +68,7 @@ export const removeEndpoint: AnyEndpoint = endpoint({
     const peer = consensus
       .status()
       .servers.find(({ id }) => ids.includes(id) && !isLive(serverById(pool, id)?.member));
+
     const removal = MachineRemoval.make({
       Node,
       Server: peer !== undefined || members.some(isServer),
@@ -77,10 +80,12 @@ export const removeEndpoint: AnyEndpoint = endpoint({
         .flatMap(({ ID, ExpiresAt, Used, Uses }) => (ExpiresAt > clock.wallMs() && Used < Uses ? [ID] : [])),
     });
     if (members.some(isLive)) return { ...removal, Obstacle: "alive" };
+
     if (peer !== undefined) {
       if (costsQuorum(server, peer.id)) return { ...removal, Obstacle: "quorum" };
       await server.autopilot.removeServer(peer.id);
     }
+
     if (node !== undefined) {
       const request = DeregisterRequest.make({ Datacenter: settings.datacenter, Node: node.Node });
       await propose(consensus, deregisterCommand, { ...request, Stamp });

@@ -88,6 +88,7 @@ export function* withLaterMachines(
     saved.push(found);
     newestMs.set(found.node, Math.max(found.createdMs, newestMs.get(found.node) ?? 0));
   });
+
   const members = new Set(pool.members().flatMap(({ name, status }) => (status === "left" ? [] : [name])));
   const records: Uint8Array[] = [];
   const keptLabels = new Map<string, string>();
@@ -102,6 +103,7 @@ export function* withLaterMachines(
       if (members.has(node)) keptLabels.set(token.Name, token.Description);
     }
   }
+
   const replaced = saved
     .filter(({ token }) => keptLabels.has(token.Name))
     // A clone has the same labels, and replaces nothing.

@@ -54,6 +54,7 @@ export function* withClosedBootstrap(
 ): SlicedWork<{ readonly state: Uint8Array; readonly warnings: readonly string[] }> {
   const isPrimary = settings.datacenter === settings.primaryDatacenter;
   if (!isPrimary || !(yield* hasOpenBootstrap(state))) return { state, warnings: [] };
+
   // A leader that was added by hand has no record.
   const isFromInit = call.hasSetupRecord || (yield* listMachineTokens(store, settings)).length > 0;
   const secret = isFromInit ? call.secret : (call.initialSecret ?? "");
@@ -66,6 +67,7 @@ export function* withClosedBootstrap(
         "Use one that has the global-management policy and never expires, and that is not from a login or a machine, such as management.token. Nothing was restored",
     );
   }
+
   const rest = yield* withoutRecords(state, (type, bytes) => {
     if (type === policyRecord) return decodeMsgpack(AclPolicy, bytes).ID === policy.ID;
     if (type !== tokenRecordTypes.current) return false;
@@ -80,6 +82,7 @@ export function* withClosedBootstrap(
     Uint8Array.of(commandType.index),
     encodeMsgpack(IndexEntry, { Key: bootstrapIndex.name, Value: token.CreateIndex }),
   ];
+
   return {
     state: yield* joinBytesSliced([rest, ...records]),
     warnings: [

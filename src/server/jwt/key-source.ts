@@ -91,6 +91,7 @@ export async function discover(provider: string, read: ReadText): Promise<Provid
   if (found["issuer"] !== provider) {
     throw new JwtError(`the provider at ${provider} reports a different issuer`);
   }
+
   const address = (name: string): string => {
     const url = found[name] ?? "";
     if (typeof url !== "string") throw new JwtError(`the provider at ${provider} has no ${name}`);
@@ -99,6 +100,7 @@ export async function discover(provider: string, read: ReadText): Promise<Provid
     }
     return url;
   };
+
   const authMethods = found["token_endpoint_auth_methods_supported"];
   const facts = {
     issuer: provider,

@@ -101,6 +101,7 @@ function logWrite<Body extends LeaderFields, Result>(
     if (capacity === undefined) reportRefusedRenewal(leader, write);
     throw error;
   }
+
   // The leader's own expiry times are on its clock already, and a batch has none.
   const expiring =
     write.author.kind === "caller" && capacity === undefined && keys.withExpiries !== undefined
@@ -108,6 +109,7 @@ function logWrite<Body extends LeaderFields, Result>(
       : given;
   const Stamp = keys.isKeyless?.(given) === true ? null : keyStamp(leader, write);
   const body = { ...expiring, Token: "", IdempotencyKey: "", Idempotency, Stamp } as unknown as Body;
+
   // Every rule has been applied, so the command may pass as a plain one.
   const plain: Omit<Command<Body, Result>, "keys"> = command;
   return capacity === undefined

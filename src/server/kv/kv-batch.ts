@@ -78,6 +78,7 @@ function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
   });
   const problem = batchSizeProblem({ count: ops.length, bytes });
   if (problem !== undefined) throw new RpcError(problem);
+
   const keys = new Set<string>();
   let writes = false;
   for (const { Verb, Key } of ops) {
@@ -93,6 +94,7 @@ function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
     writes ||= kvVerb(Verb).writes;
     if (keys.size % stepsPerYield === 0) yield;
   }
+
   // Checks alone would let a reader of the keys fill the log.
   if (!writes) throw new RpcError(`${codes.invalidRequest.text}: a batch must have an operation that writes`);
   return bytes + (ops.length + 1) * batchOpBytesMax;

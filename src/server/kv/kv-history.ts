@@ -82,6 +82,7 @@ async function deleted(
     const { authorizer } = caller;
     aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
+
     const mayReadAll = authorizer.isUnlimited;
     const mayReadSome = authorizer.maySome("key:read");
     const rows = kvs.scan(scope, prefix).clone();
@@ -94,6 +95,7 @@ async function deleted(
     };
     return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
   });
+
   const { keys, total: Total, hasMore } = value;
   const Keys = keys.map((one) => withAuthor(caller.scope, one));
   const Next = (hasMore ? Keys.at(-1)?.Key : undefined) ?? ("" as ByteString);
@@ -117,6 +119,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const leader = { server, scope: caller.scope };
   const write = { command: kvsCommand, author: { kind: "caller", caller }, cause: "revert" } as const;
   admitKeyWrite(leader, { ...write, body: KVSRequest.make({ Op: "set", DirEnt: entry }) });
+
   const { value: known } = await caller.job.run(kvVersions(caller.scope, Key));
   const wanted = known.find((one) => one.Version === Version);
   if (wanted === undefined) {
@@ -124,6 +127,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   }
   const { Deleted, Value, Flags } = wanted;
   requireDiskSpace(server.consensus, () => !Deleted);
+
   const isItem = !Deleted && parentOfSequenceKey(Key) !== undefined;
   const last = isItem ? await caller.job.run(kvDeletedEntry(caller.scope, Key)) : undefined;
   if (last?.Item !== undefined && last.Item.State !== "") {
@@ -139,11 +143,13 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
     const body = TxnRequest.make({ Ops: [TxnOp.make({ KV })] });
     return (await proposeKeyWrite(leader, { ...write, command: extendedTxnCommand, body })).Errors === null;
   }
+
   const deleteOp = CAS ? "delete-cas" : "delete";
   const setOp = CAS ? "cas" : "set";
   const Op: KvOp = Deleted ? deleteOp : setOp;
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
+
   if (!Deleted && (await caller.job.run(kvWasCounter(caller.scope, Key, Version)))) {
     const mark = TxnKVOp.make({
       Verb: "add",
@@ -153,6 +159,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
     const body = TxnRequest.make({ Ops });
     return (await proposeKeyWrite(leader, { ...write, command: extendedTxnCommand, body })).Errors === null;
   }
+
   const result = await proposeKeyWrite(leader, { ...write, body: KVSRequest.make({ Op, DirEnt }) });
   return unlessRefused(result, "raft apply failed: ") !== false;
 }

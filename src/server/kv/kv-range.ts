@@ -84,6 +84,7 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
   const entries: DirEntry[] = [];
   let bytes = 0;
   let seen = 0;
+
   let key = cursor.next();
   for (; key !== undefined; key = cursor.next()) {
     seen += 1;
@@ -97,6 +98,7 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
         `${codes.outOfReach.text}: the history lacks ${quoteGoBytes(Key)} at index ${index}`,
       );
     }
+
     const row = rowExtent(request, Key);
     cursor.skip(row);
     names.push(row.start);
@@ -105,6 +107,7 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
     entries.push(entry);
     bytes += entry.Value?.length ?? 0;
   }
+
   const Next = (key && names.at(-1)) ?? ("" as ByteString);
   return isNames ? { Keys: names, Entries: null, Next } : { Keys: null, Entries: entries, Next };
 }

@@ -45,12 +45,14 @@ async function apply(server: ServerContext, request: KVSRequest, caller: Caller)
         ? (body, log) => shrinkTree({ server, caller }, request).then(() => log(body))
         : undefined,
   };
+
   if (!isPossible || (Op === "lock" && isHeldWithDelay(caller.scope, DirEnt))) {
     admitKeyWrite(leader, keyWrite);
     // A deposed leader may have missed the release.
     if (isPossible) await verifyBeforeWrite(server.consensus);
     return false;
   }
+
   const result = await proposeKeyWrite(leader, keyWrite);
   server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
   const index = unlessRefused(result, "raft apply failed: ");
@@ -151,6 +153,7 @@ function* keysBelow(
   const rows: ByteString[] = [];
   let folder: ByteString | undefined;
   let folderKeys = 0;
+
   // Only the root listing uses the table index; other prefixes need every entry's index.
   const maySkip = prefix === "" && aclFilter === undefined;
   const index = yield* kvWalk(scope, prefix, (entry) => {
@@ -160,6 +163,7 @@ function* keysBelow(
       folderKeys += 1;
       return maySkip && folderKeys >= folderKeysMax ? afterPrefix(folder) : undefined;
     }
+
     const at = separator === "" ? -1 : key.indexOf(separator, prefix.length);
     folder = at < 0 ? undefined : (key.slice(0, at + separator.length) as ByteString);
     folderKeys = 0;

@@ -58,6 +58,7 @@ export function leaderlessReason({ configuration, present, names, expect, extern
       `no server holds the leader key in ${engine} (${location}): is one running that is no read replica?`
     );
   }
+
   const voters = configuration.filter(({ voter }) => voter);
   if (voters.length === 0) {
     const here = present.map(({ name }) => name).join(", ");
@@ -67,6 +68,7 @@ export function leaderlessReason({ configuration, present, names, expect, extern
     }
     return "this server is new and has not joined a cluster: it needs -retry-join, or -bootstrap-expect for a new cluster";
   }
+
   const missing = voters.filter(({ id }) => !present.some((one) => one.id === id));
   const count = `${missing.length} of ${voters.length} servers`;
   const who = missing.map(({ id, address }) => {
@@ -74,6 +76,7 @@ export function leaderlessReason({ configuration, present, names, expect, extern
     return name === undefined ? address : `${name} (${address})`;
   });
   const list = `${count} ${missing.length === 1 ? "is" : "are"} missing: ${who.join(", ")}`;
+
   const needed = quorumOf(voters.length);
   if (voters.length - missing.length < needed) return `${list}; ${needed} needed for a quorum`;
   const reach =
@@ -160,11 +163,13 @@ export class LeaderAbsence implements Disposable {
       expect,
       externalLog: consensus.status().externalLog,
     });
+
     const since = new Date(clock.wallMs() - (nowMs - this.#sinceMs)).toISOString().slice(0, 19);
     const heading = `${codes.noLeader.text} since ${since}Z (${this.#age(nowMs)})`;
     const report = (cause = reason): void => {
       if (this.#hasWarned && !this.#isDisposed) log.warn(`${heading}: ${cause}`);
     };
+
     this.#hasWarned = true;
     this.#dueMs = nowMs + this.#repeatMs;
     this.#repeatMs = Math.min(repeatMaxMs, 2 * this.#repeatMs);

@@ -187,11 +187,13 @@ export class BootstrapExpect implements Disposable {
       isReadReplica,
       lastIndex: Math.max(lastIndex, repairFromIndex),
     });
+
     if (decision.kind !== "stop") {
       for (const member of decision.strangers) {
         log.warn("Member has a conflicting datacenter, ignoring", { member });
       }
     }
+
     switch (decision.kind) {
       case "stop":
         log.info("Raft data found, disabling bootstrap mode");

@@ -31,6 +31,7 @@ export function leaderController(
         isChanged = true;
       };
       const watching = store.watches.watch(watch, () => wake());
+
       let delayMs = intervalMs;
       try {
         await settling;
@@ -38,6 +39,7 @@ export function leaderController(
         delayMs = retryMs;
         if (!signal.aborted) failed(error);
       }
+
       const next = (done: () => void): Disposable => {
         wake = done;
         return watching;

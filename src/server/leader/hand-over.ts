@@ -50,6 +50,7 @@ export async function handOver({
     await listener.close();
     return server.releaseQueries() > 0 ? pause(clock, drainMs) : undefined;
   }
+
   if (role === "leader") {
     const transfer = consensus.transferLeadership().catch((error: unknown) => {
       log.warn("failed to transfer leadership", { error: String(error) });
@@ -59,6 +60,7 @@ export async function handOver({
     const limitMs = clock.monotonicMs() + writesMs;
     while (server.isHoldingWrites && clock.monotonicMs() < limitMs) await pause(clock, pollMs);
   }
+
   // Not earlier: this server learns of its successor only when that one connects.
   await listener.close();
   server.leave();

@@ -77,17 +77,20 @@ export async function runReplicationLoop(
 ): Promise<void> {
   using _collector = gauges?.keepAlive();
   signal.addEventListener("abort", () => requests.close(), { once: true });
+
   // The loop's own count would also be reset by an interrupted round.
   const backoff = new Backoff(retryPolicy);
   let interrupt = new AbortController();
   let startMs = 0;
   let backoffEndMs = 0;
+
   const query = async (seenIndex = 0): Promise<number> => {
     interrupt = new AbortController();
     startMs = clock.monotonicMs();
     const release = requests.begin(interrupt);
     // A requested round does not block, and runs to its end, or a stream of writers would starve it.
     const [sent, listing] = release === undefined ? [seenIndex, interrupt.signal] : [0, signal];
+
     try {
       const index = await round({ seenIndex: sent, listing, signal });
       backoff.reset();
@@ -104,6 +107,7 @@ export async function runReplicationLoop(
       release?.();
     }
   };
+
   await runBlockingQueries({
     clock,
     signal,

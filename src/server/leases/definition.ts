@@ -42,6 +42,7 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
   if ([node.Node, ...service.ID.split("/")].some((segment) => /^\.{0,2}$/u.test(segment))) {
     refuse('Node and Service.ID form a URL path, so no segment may be empty, "." or ".."');
   }
+
   const owner = {
     Node: node.Node,
     ServiceID: service.ID,
@@ -62,6 +63,7 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
       ),
     }),
   });
+
   const types = checksOfDefinition(given.Service);
   if (types.length > checksMax) refuse(`a service can have at most ${checksMax} checks`);
   const probes = types.map((type, at) =>
@@ -75,6 +77,7 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
   if (new Set(probes.map(({ CheckID }) => foldName(CheckID))).size < probes.length) {
     refuse("two checks have the same ID");
   }
+
   return { node, service, lease, probes };
 }
 

@@ -31,6 +31,7 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
     const { clock, log } = server;
     const renewals = new Renewals();
     leases.renewals = renewals;
+
     let scanDueMs = 0;
     let isBusy = false;
     const work = async (): Promise<void> => {
@@ -46,6 +47,7 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
       }
       isBusy = false;
     };
+
     while (!signal.aborted) {
       if (!isBusy) void work();
       const beforeMs = clock.monotonicMs();

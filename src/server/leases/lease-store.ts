@@ -78,6 +78,7 @@ export class LeaseStore {
         lease,
         authorizer,
       );
+
       this.renewals.record(lease, clock.monotonicMs());
       return lease;
     });
@@ -94,6 +95,7 @@ export class LeaseStore {
       if (found !== undefined) this.renewals.record(found, this.#server.clock.monotonicMs());
       return found;
     };
+
     // Counts at once, however many operations are queued.
     touch();
     const lease = await this.#inOrder(name.Node, async () => {
@@ -104,6 +106,7 @@ export class LeaseStore {
       }, name);
       return touch();
     });
+
     // A deposed leader must not acknowledge a renewal that its successor never sees.
     await this.#server.consensus.verifyLeader();
     // That waits for a long command, and the client sends its next renewal only after the response.

@@ -19,6 +19,7 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
       const { consensus, clock } = server;
       if (request.RequireConsistent) await consensus.verifyLeader();
       const scope = caller.scope.unwatched("a renewal commits nothing, so the reply must not be retained");
+
       const search = request.Search.toLowerCase();
       const filter = (lease: HealthCheck): boolean =>
         `${leaseOf(lease).ID} ${lease.ServiceName}`.toLowerCase().includes(search);
@@ -27,6 +28,7 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
       const leased = caller.authorizer.maySome("node:read") ? checks.walkGroup(scope, "leases", "") : [];
       const all = collectSliced(leased, (lease) => lease);
       const found = await caller.job.run(aclFilter.rows(all, { may: mayReadCheck, filter }));
+
       const renewals = consensus.status().role === "leader" ? leases.renewals : undefined;
       const listing = mapSliced(failingFirst(found), (lease) => {
         const atMs = renewals?.lastRenewalMs(lease);
@@ -35,6 +37,7 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
         return { ...leaseOf(lease), ServiceName: lease.ServiceName, Status: lease.Status, LastRenewal };
       });
       const Leases = await caller.job.run(listing);
+
       const meta = readMeta(server, request, index);
       return { Leases, Total: found.length, ...aclFilter.markFiltered(meta) };
     },

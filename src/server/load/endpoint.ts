@@ -19,6 +19,7 @@ export function loadEndpoint(call: CallOneServer): AnyEndpoint {
         if (token === undefined || !authorizer.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
         return (token.Description || labelOfToken(token)).slice(0, descriptionLengthMax);
       };
+
       const by = request.By ?? [];
       const members = pool.members();
       const own = visibleLoad(clock.slicer.load, {
@@ -30,6 +31,7 @@ export function loadEndpoint(call: CallOneServer): AnyEndpoint {
         members,
         describe,
       });
+
       if (request.IsRelayed) return { Reports: [own] };
       return gatherLoad({ clock, pool, call, datacenter: settings.datacenter }, request, own);
     },

@@ -19,6 +19,7 @@ export async function gatherLoad(
     ({ member, info }) =>
       info.datacenter === deps.datacenter && member.status !== "left" && member.name !== ownName,
   );
+
   const call = { method: operatorLoad, request: { ...request, IsRelayed: true }, timeoutMs: loadTimeoutMs };
   const reports = own === undefined ? [] : [own];
   const missing: AgentLoad[] = [];
@@ -38,6 +39,7 @@ export async function gatherLoad(
     }
   };
   await Promise.all(servers.map(query));
+
   if (reports.length > 0) {
     return { Reports: [...reports, ...missing.map((one) => LoadReport.make({ Agents: [one] }))] };
   }

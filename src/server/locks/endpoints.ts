@@ -86,6 +86,7 @@ function requestProblem({
   if ((Value?.length ?? 0) > queuedValueBytesMax) {
     return `the value of a queued lock can have at most ${queuedValueBytesMax} bytes`;
   }
+
   if (Op === "acquire") return Mode === "exclusive" || Mode === "shared" ? undefined : "unknown mode";
   if (Op === "arrive") {
     return Mode === "barrier" && Limit > 0 && Round > 0 ? undefined : "missing count or round";

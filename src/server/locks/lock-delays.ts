@@ -16,6 +16,7 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
   /** The keys whose delay ends within a millisecond share a timer. */
   const keysByEnd = new Map<number, QualifiedId[]>();
   const bytes = new Map<string, number>();
+
   const count = (key: QualifiedId, sign: 1 | -1): void => {
     const { Namespace: namespace } = splitQualifiedId(key);
     const total = (bytes.get(namespace) ?? 0) + sign * (overheadBytes + key.length);
@@ -26,6 +27,7 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
     endsAtMs.delete(key);
     count(key, -1);
   };
+
   return {
     bytesIn: (namespace) => bytes.get(namespace) ?? 0,
     forget(namespace) {
@@ -41,6 +43,7 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
       const endMs = (clock.monotonicMs() + delayMs) as MonotonicMs;
       if (!endsAtMs.has(key)) count(key, 1);
       endsAtMs.set(key, endMs);
+
       const dueMs = Math.ceil(endMs);
       const keys = keysByEnd.get(dueMs);
       if (keys !== undefined) return void keys.push(key);

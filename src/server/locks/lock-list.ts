@@ -80,11 +80,13 @@ function readPrefix(
   for (const { Key, State } of contenders.all(scope, escapeKey(prefix))) {
     if (State !== "paused") keys.add(Key);
   }
+
   aclFilter.pinPermissions();
   const readable = [...keys].filter((key) =>
     aclFilter.keeps(key, (authorizer) => permits(authorizer, keyRead, key)),
   );
   const remaining = readable.filter((key) => key > After).sort();
+
   const locks: Page["locks"][number][] = [];
   const times = new AcquisitionTimes(scope);
   let parties = 0;
@@ -93,6 +95,7 @@ function readPrefix(
     parties += rows.length;
     if (locks.push([key, rows]) >= Math.min(Limit, listedLocksMax) || parties >= partiesMax) break;
   }
+
   const next = locks.length < remaining.length ? locks.at(-1)?.[0] : undefined;
   return { index: lastIndex(scope), value: { locks, next: next ?? noKey } };
 }

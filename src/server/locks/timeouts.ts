@@ -34,6 +34,7 @@ export function contenderTimeouts(context: RootContext, log: Log): LeaderRoutine
       const scope = store.recording(watch);
       const rows = timedRows(scope);
       const revoked = revokedWaiters(context.access, scope, rows);
+
       for (const row of rows) {
         const deadlineMs = deadlines.get(row) ?? nowMs + row.TimeoutMs;
         deadlines.set(row, deadlineMs);
@@ -41,12 +42,14 @@ export function contenderTimeouts(context: RootContext, log: Log): LeaderRoutine
           delayMs = Math.min(delayMs ?? pollMs, deadlineMs - nowMs);
         } else if (expiring.length < batchMax) expiring.push(expire(context, store, row));
       }
+
       if (expiring.length > 0) {
         const failed = (await Promise.allSettled(expiring)).find((one) => one.status === "rejected");
         if (failed === undefined) continue;
         log.warn("failed to end a lock delay or a wait", { error: messageOf(failed.reason) });
         delayMs = pollMs;
       }
+
       await pauseOrChange((wake) => store.watches.watch(watch, wake), { clock, delayMs, signal });
     }
   });

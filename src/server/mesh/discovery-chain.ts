@@ -27,6 +27,7 @@ const get = endpoint({
     if (server.authority === undefined) throw new RpcError(codes.connectOff.text);
     enforce(caller.authorizer, qualifiedServiceRead, service);
     if (service === "") throw new RpcError("Must provide service name");
+
     const wanted = {
       service,
       datacenter: EvaluateInDatacenter || server.settings.datacenter,
@@ -40,6 +41,7 @@ const get = endpoint({
       before: null,
       after: [wanted.datacenter, wanted.overrides],
     });
+
     const read = (scope: Scope): ReadResult<CompiledDiscoveryChain> => {
       requireStoredRead(caller.authorizer, entriesOf(scope.unwatched("the chain watches its entries")), {
         service,
@@ -53,6 +55,7 @@ const get = endpoint({
         ),
       };
     };
+
     const steady = withStableIndex(read, { statesOf: (chain) => [CompiledDiscoveryChain.json(chain)] });
     const { value: Chain, meta } = await blockingRead({ server, caller }, request, steady);
     return { Chain, ...meta };

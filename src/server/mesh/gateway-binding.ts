@@ -71,6 +71,7 @@ function* plan(scope: Scope, nowNs: bigint): SlicedWork<readonly Step[]> {
       collectSliced(walkEntriesOf(scope, kind), (entry) => entry, unslicedEntriesMax),
     ),
   );
+
   const find = entriesOf(scope);
   const problemOf = (service: string, protocol: string): string | undefined => {
     try {
@@ -83,6 +84,7 @@ function* plan(scope: Scope, nowNs: bigint): SlicedWork<readonly Step[]> {
       throw error;
     }
   };
+
   const { evaluated, bound, gone } = yield* bindRoutes(entries, { problemOf, nowNs });
   return yield* concatSliced<Step>([
     mapSliced(evaluated, ({ Kind: kind, Name: name, Status }) => ({

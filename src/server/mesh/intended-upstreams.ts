@@ -36,6 +36,7 @@ async function upstreams(
   const name = qualify(caller.scope.namespace, request.ServiceName);
   if (authority === undefined) throw new RpcError(codes.connectOff.text);
   if (name === "") throw new RpcError("Must provide a service name");
+
   const isAllowedByDefault = allowsUnmatched(server.settings, access);
   const requested = { side: "source", name, toDestinations, isAllowedByDefault } as const;
   // Cached for all instances of a service. The index is that of the computation, so they block until the next change.
@@ -49,6 +50,7 @@ async function upstreams(
       );
       return { index, value: yield* mapSliced(intendedServices(recording, requested), (one) => one.name) };
     });
+
   const stable = withStableIndex(read, {
     statesOf: (names) => filterSliced(names, (one) => mayReadNamed(caller.authorizer, one)),
   });

@@ -60,10 +60,12 @@ const exportedToAll = endpoint({
       }
       return { index, value };
     }
+
     const stable = withStableIndex(read, {
       statesOf: (lists) => flatMapSliced(lists, ({ peer, names }) => [{ peer }, ...names]),
     });
     const { value, meta } = await blockingRead({ server, caller }, request, stable);
+
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
     const shown: (readonly [string, Names])[] = [];

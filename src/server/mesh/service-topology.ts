@@ -39,6 +39,7 @@ export function* serviceTopology(scope: Scope, request: TopologyQuery): SlicedWo
   const proxies =
     kind === "" ? yield* asSliced(collectInstancesNamed(scope, service, { connect: true })) : [];
   const isOpen = (yield* filterSliced(proxies, catchesAll)).length > 0;
+
   const upstreams = yield* neighbours(scope, {
     side: "source",
     service,
@@ -47,6 +48,7 @@ export function* serviceTopology(scope: Scope, request: TopologyQuery): SlicedWo
     // Other proxies have only their declared upstreams.
     withIntended: isOpen,
   });
+
   const downstreams = yield* neighbours(scope, {
     side: "destination",
     service,
@@ -55,6 +57,7 @@ export function* serviceTopology(scope: Scope, request: TopologyQuery): SlicedWo
     withIntended: true,
   });
   const callers = yield* onlyOpen(downstreams);
+
   return ServiceTopology.make({
     Upstreams: upstreams.instances,
     UpstreamDecisions: upstreams.decisions,
@@ -106,9 +109,11 @@ function* neighbours(
   yield* forEachSliced(intended, ({ name, decision }) => {
     sources[name] ??= sourceOf(decision, isAllowedByDefault);
   });
+
   const otherSide = side === "source" ? "destination" : "source";
   const options = { isAllowedByDefault, mayHavePermissions: false } as const;
   const decide = yield* decider(yield* asSliced(collectMatches(scope, about)), otherSide, options);
+
   const names = Object.keys(sources);
   const instances = new Map<string, CheckServiceNode>();
   for (const name of names) {
@@ -122,6 +127,7 @@ function* neighbours(
     }
     yield;
   }
+
   const decisions = yield* mapSliced(
     names,
     (name) => [name, summaryOf(decide(name), isAllowedByDefault)] as const,

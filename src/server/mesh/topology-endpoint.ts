@@ -48,6 +48,7 @@ const topology = endpoint({
     const { ServiceName: service, ServiceKind: kind } = request;
     const { access, settings } = server;
     if (!kinds.includes(kind)) throw new RpcError(`unsupported kind "${kind}"`);
+
     const isAllowedByDefault = allowsUnmatched(settings, access);
     const query = {
       service: qualify(caller.scope.namespace, service),
@@ -63,6 +64,7 @@ const topology = endpoint({
       { statesOf, applies: (scope) => scope.hasNamespaces || isLargeMesh(scope) },
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
+
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
     const Upstreams = await caller.job.run(
@@ -75,6 +77,7 @@ const topology = endpoint({
     );
     const isComplete =
       Upstreams.length === value.Upstreams?.length && Downstreams.length === value.Downstreams?.length;
+
     // Services without instances appear only in these maps, so filter them by name.
     const named = async <T>(
       byName: Readonly<Record<string, T>> | null,
@@ -86,6 +89,7 @@ const topology = endpoint({
           }),
         ),
       );
+
     return {
       ServiceTopology: {
         ...value,

@@ -144,10 +144,12 @@ export class MirrorCore {
       if (last === undefined) this.#applied = { index: step.index, receivedAt: now.wallMs };
       return true;
     }
+
     // A site without its first copy has nothing that a delay could protect.
     const dueMs = now.monotonicMs + (this.#hasCopy ? this.#mirror.Delay / millisecondNs : 0);
     assert(last === undefined || last.dueMs <= dueMs, "steps become due in the order of the source (MR12)");
     this.#hasCopy = true;
+
     const isCrowded = this.#queue.length >= stepsMax || this.#queueBytes > mergeFromBytes;
     // The first step stays, or a stream of changes could postpone it for ever. The joined one leaves the queue
     // meanwhile, so that no plan takes half of it.
@@ -161,6 +163,7 @@ export class MirrorCore {
       joined?.changes.set(key, entry);
     });
     this.#queueBytes += bytes;
+
     const merged = joined && { ...flagsOf([joined, step]), changes: joined.changes };
     this.#queue.push({ ...step, ...merged, dueMs, receivedAt: now.wallMs, bytes });
     return true;
@@ -175,17 +178,20 @@ export class MirrorCore {
       stored.Progress.Generation === this.#mirror.Progress.Generation,
       "a core plans only for its own generation (MR2)",
     );
+
     let local: LocalKeys | undefined;
     for (;;) {
       const steps = this.#dueSteps(stored, now);
       const last = steps.at(-1);
       if (last === undefined) return undefined;
+
       local ??= live.clone();
       this.#plannedCount = steps.length;
       const { Puts, Deletes, createdCount } = yield* writesOf(yield* merge(steps), local);
       const before = countKeys(this.#mirror, local);
       const after = before + createdCount - Deletes.length;
       const change = { ...flagsOf(steps), before, after, deleted: Deletes.length, wallMs: now.wallMs };
+
       const { Position, SyncedAt } = stored.Progress;
       const isNews =
         change.isComparison && (last.position !== Position || SyncedAt === 0 || stored.Confirmed !== "");

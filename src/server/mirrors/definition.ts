@@ -49,19 +49,23 @@ function normalize(given: MirrorDefinition, existing: StoredMirror | undefined):
     "a name has 1 to 64 lowercase letters, digits, hyphens and underscores, and begins with a letter or digit",
   );
   demand(!reservedNames.includes(Name), `the name "${Name}" is reserved`);
+
   const From = [...new Set((given.From ?? []).map(parseAddress))];
   demand(From.length > 0, "From must have the address of the source");
   demand(From.length <= mirrorAddressesMax, `From can have at most ${mirrorAddressesMax} addresses`);
   demand(Delay >= 0 && Delay <= mirrorDelayMsMax * millisecondNs, "Delay must be between 0s and 24h");
   demand(MaxDeletePercent <= 100, "MaxDeletePercent must be between 1 and 100");
+
   const SourceNamespace = given.SourceNamespace.toLowerCase();
   const problem = SourceNamespace === "" ? undefined : namespaceNameProblem(SourceNamespace);
   demand(problem === undefined, `SourceNamespace: ${problem}`);
+
   const Prefix = parseFolder("Prefix", given.Prefix);
   const TargetPrefix = given.TargetPrefix === "" ? Prefix : parseFolder("TargetPrefix", given.TargetPrefix);
   const mapping = { Prefix, TargetPrefix, Exclude: parseExclusions(Prefix, given.Exclude ?? []) };
   demand(!isWithinRecords(mapping), `the keys under ${recordsRoot} belong to one site, and are never copied`);
   const Exclude = exclusionsOf(mapping).toSorted();
+
   const widening = existing && wideningOf({ From, Prefix, Exclude, SourceNamespace }, existing);
   const reuse = (name: string, secret = ""): string => {
     demand(
@@ -75,6 +79,7 @@ function normalize(given: MirrorDefinition, existing: StoredMirror | undefined):
     Object.values(TLS).every((one) => one === "") || From.every((one) => one.startsWith("https:")),
     "with TLS settings, each address must begin with https://",
   );
+
   return StoredMirror.make({
     Name,
     From,

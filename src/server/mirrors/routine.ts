@@ -21,6 +21,7 @@ export function mirrorRoutine(context: RootContext, log: Log): Routine {
     for (const one of reporting ?? []) one[Symbol.dispose]();
     reporting = undefined;
   };
+
   const update = (): void => {
     const watch = new WatchSet();
     const all = mirrors.all(store.recording(watch));
@@ -29,23 +30,27 @@ export function mirrorRoutine(context: RootContext, log: Log): Routine {
       if (watching === current) update();
     });
     watching = current;
+
     for (const [name, run] of runs) {
       if (mirrors.get(store, name)?.Progress.Generation === run.mirror.Progress.Generation) continue;
       runs.delete(name);
       run.stop();
     }
+
     for (const mirror of all) {
       if (runs.has(mirror.Name) || mirror.PausedAt !== 0) continue;
       const run = new MirrorRun(context, log, mirror);
       runs.set(mirror.Name, run);
       run.start();
     }
+
     if (all.length === 0) return endReports();
     reporting ??= [
       mirrorStatuses.register(store.namespace, runs),
       every(clock, reportIntervalMs, () => reportMetrics(context)),
     ];
   };
+
   const stop = (): void => {
     watching?.[Symbol.dispose]();
     watching = undefined;
@@ -53,6 +58,7 @@ export function mirrorRoutine(context: RootContext, log: Log): Routine {
     runs.clear();
     endReports();
   };
+
   return {
     start: () => {
       stop();

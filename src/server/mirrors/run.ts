@@ -113,6 +113,7 @@ export class MirrorRun {
       nowMs - (core.dueMs ?? nowMs),
       this.#inheritedLagMs(wallMs),
     );
+
     const hasCopy = stored.Progress.SyncedAt !== 0;
     const contactState = isInContact && hasCopy ? "following" : "connecting";
     const observed = {
@@ -124,6 +125,7 @@ export class MirrorRun {
       LastError: failure?.text ?? "",
       LastErrorAt: failure?.wallMs ?? 0,
     } as const;
+
     const run = {
       observed,
       lagMs,
@@ -167,17 +169,20 @@ export class MirrorRun {
     const { clock } = this.#context;
     using source = this.#open(address);
     await this.#checkFeeds(source, signal);
+
     const unmatched: ByteString[] = [];
     for (const one of chosenExclusions(this.mirror)) {
       if (await source.lacksKeys(one, signal)) unmatched.push(one);
     }
     this.#unmatched = unmatched;
+
     const position = this.#needsState ? "" : (this.#held ?? this.#core).position;
     for await (const event of source.follow(position, signal)) {
       // A reset may come from another cluster, or from a token that has lost the whole prefix.
       if (event.kind === "state" && this.#address !== "") await this.#checkFeeds(source, signal);
       await this.#receive(source, event, signal);
       if (signal.aborted) return;
+
       if (this.#failures.read !== undefined) {
         this.#log.info("a mirror has reached its source", { mirror: this.mirror.Name, address });
       }
@@ -281,12 +286,14 @@ export class MirrorRun {
     const { Name, Progress } = this.mirror;
     const stored = mirrors.get(store, Name);
     if (stored?.Progress.Generation !== Progress.Generation) return this.stop();
+
     const plan = await this.#sliced(this.#core.plan(stored, kvs.scan(store), this.#now()));
     if (signal.aborted) return;
     if (plan === undefined) {
       this.#failures.write = undefined;
       const checkpoint = this.#checkpoint(stored);
       if (checkpoint !== undefined) return this.#propose(checkpoint);
+
       const watch = (wake: () => void): Disposable => {
         this.#wake = wake;
         return {
@@ -300,12 +307,14 @@ export class MirrorRun {
       const delayMs = dueMs === undefined ? undefined : Math.max(0, Math.ceil(dueMs - clock.monotonicMs()));
       return pauseOrChange(watch, { clock, delayMs, signal });
     }
+
     const { Puts, Deletes, Deletion } = plan.command;
     // A waiter would recreate its key in the same command, which `noteKeyChange` takes for the mirror's own write.
     await pauseWaiters(this.#context, Deletes ?? []);
     await this.#propose(plan.command, plan.bytes);
     this.#core.settle();
     this.#failures.write = undefined;
+
     metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
     if (Deletion !== null) {
       this.#log.warn("a mirror has stopped until an operator confirms a deletion", {

@@ -60,6 +60,7 @@ export function statusOf(
     upstream &&
     Math.min(upstream.feed.LagSeconds ?? 0, upstreamLagSecondsMax) * 1000 + wallMs - upstream.wallMs;
   const lagMs = haltedAt === undefined ? Math.max(run?.lagMs ?? 0, upstreamLagMs ?? 0) : wallMs - haltedAt;
+
   const status = MirrorStatus.make({
     State: "connecting",
     SourceIndex: Progress.SourceIndex,
@@ -75,6 +76,7 @@ export function statusOf(
       upstream === undefined ? "" : (mirrorStates.find((one) => one === upstream.feed.State) ?? "failing"),
     SourceRestoredAt,
   });
+
   // An exclusion may exist to protect local keys.
   const unmatched = (run?.unmatched ?? []).filter(
     (one) => kvs.scan(scope).countWithPrefix(targetKeyOf(mirror, one)) === 0,

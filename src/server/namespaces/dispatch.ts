@@ -98,16 +98,19 @@ export class NamespaceDispatcher {
     const root = this.#root;
     const row = getNamespace(caller.scope, namespace);
     if (row === undefined) return contextIn(root, namespace);
+
     const rate = row.Quota?.RequestsPerSecond ?? 0;
     let context = this.#contexts.get(row);
     if (context === undefined) {
       context = contextIn(root, namespace);
       this.#contexts.set(row, context);
     }
+
     if (rate === 0 || caller.admittedIn?.has(namespace) === true) return context;
     if (this.#claimExemption(call, context.store)) return context;
     // A stranger must not use up the rate.
     if (isStranger(caller.authorizer, namespace)) return context;
+
     caller.isMetered = true;
     const rateClass = rateClassOf(endpoint.method, request, {
       isMember: caller.tokenNamespace === namespace,
@@ -121,6 +124,7 @@ export class NamespaceDispatcher {
       caller.admittedIn.add(namespace);
       return context;
     }
+
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(errorText(codes.namespaceRateExceeded, namespace, rate));
   }

@@ -61,11 +61,13 @@ async function write(
   caller: Caller,
 ): Promise<Namespace> {
   if (server.primary !== undefined) return callPrimary({ server, caller }, namespaceWrite, request);
+
   const { authorizer, scope } = caller;
   const row = { ...request.Namespace, Name: validName(request.Namespace.Name) };
   if (!authorizer.in(foldNamespace(row.Name)).mayNamespace("write")) {
     throw permissionDenied(authorizer, "operator:write");
   }
+
   const stored = getNamespace(scope, row.Name);
   const changesQuota = row.Quota !== null && !isSameValue(row.Quota, stored?.Quota ?? NamespaceQuota.zero);
   if (changesQuota) requirePermission(authorizer, "operator:write");
@@ -74,6 +76,7 @@ async function write(
   // Comes before the errors of the default policies.
   server.consensus.gate.require(namespaceFeature(row.Name));
   requireDiskSpace(server.consensus, () => true);
+
   const Policy = stored === undefined ? managementPolicy(server) : null;
   const logged = {
     ...row,
@@ -124,16 +127,19 @@ const remove = endpoint({
     if (Name === defaultNamespace) {
       throw new RpcError(`${codes.invalidNamespace.text}: the default namespace cannot be deleted`);
     }
+
     // A namespace from before this datacenter became a secondary one is its own.
     if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0) {
       return callPrimary({ server, caller }, namespaceDelete, request);
     }
+
     const route = findRouteInto(scope.in(Name));
     if (route !== undefined) {
       throw new RpcError(
         `${codes.invalidNamespace.text}: ${route.kind} ${quoteGo(route.name)} routes to "${Name}". Change that entry first`,
       );
     }
+
     if (namespaces.has(scope, Name)) {
       await propose(consensus, namespaceCommand, {
         Op: "mark",
@@ -157,12 +163,14 @@ function readNamespaces(
     const namespace = foldNamespace(row.Name);
     const bound = authorizer.in(namespace);
     if (!bound.mayNamespace("read")) return [];
+
     if (row.ACLs !== null) {
       index = Math.max(
         index,
         indexWithLinks(scope.unwatched("only changed content wakes the reader"), "roles"),
       );
     }
+
     if (!WithUsage || !mayCount(bound)) return row;
     const tenant = scope.in(namespace);
     const withObjects = bound.may("operator:read") || bound.may("acl:read");

@@ -13,6 +13,7 @@ export function reportNamespaces({ store, metrics }: RootContext): void {
   if (!store.hasNamespaces) return;
   const all = listNamespaces(store);
   metrics.gauge("state.namespaces", all.length);
+
   const measured = all.map(({ Name, Quota }) => {
     const scope = store.in(foldNamespace(Name));
     const usage = { ...usageOf(scope), Objects: countObjects(scope) };
@@ -24,6 +25,7 @@ export function reportNamespaces({ store, metrics }: RootContext): void {
     };
   });
   measured.sort((a, b) => b.share - a.share || b.usage.Bytes - a.usage.Bytes);
+
   for (const { Name, Quota, usage } of measured.slice(0, reportedMax)) {
     for (const resource of resources) {
       const limit = Quota?.[resource] ?? 0;

@@ -17,6 +17,7 @@ export function perNamespace(
 ): Routine {
   const running = new Map<string, readonly Routine[]>();
   let watching: Disposable | undefined;
+
   const keepOnly = (names: ReadonlySet<string>): void => {
     for (const [name, routines] of running) {
       if (names.has(name)) continue;
@@ -24,6 +25,7 @@ export function perNamespace(
       for (const routine of routines) routine.stop();
     }
   };
+
   const update = (): void => {
     const watch = new WatchSet();
     const live = listNamespaces(root.store.recording(watch)).filter(({ DeletedAt }) => DeletedAt === 0);
@@ -32,6 +34,7 @@ export function perNamespace(
       if (watching === current) update();
     });
     const current = watching;
+
     keepOnly(new Set(live.map(({ Name }) => Name)));
     for (const { Name } of live) {
       if (running.has(Name)) continue;
@@ -40,11 +43,13 @@ export function perNamespace(
       for (const routine of routines) routine.start();
     }
   };
+
   const stop = (): void => {
     watching?.[Symbol.dispose]();
     watching = undefined;
     keepOnly(new Set());
   };
+
   return {
     start: () => {
       stop();

@@ -60,6 +60,7 @@ async function replicate(
   });
   if (there === undefined) return 0;
   if (!there.IsComplete) log.warn("the replication token cannot read all namespaces: give it operator:read");
+
   const wanted = new Map(
     (there.Namespaces ?? []).filter(({ DeletedAt }) => DeletedAt === 0).map((row) => [row.Name, row]),
   );
@@ -67,6 +68,7 @@ async function replicate(
     round.signal.throwIfAborted();
     unlessRefused(await propose(consensus, namespaceCommand, { Op, Namespace: row, Policy: null }));
   };
+
   for (const local of namespaces.all(store)) {
     const { Name: namespace, SourceIndex } = local;
     if (SourceIndex === 0 || wanted.get(namespace)?.CreateIndex === SourceIndex) continue;
@@ -85,6 +87,7 @@ async function replicate(
       });
     }
   }
+
   const present = new Map(listNamespaces(store).map((row) => [row.Name, row]));
   for (const source of wanted.values()) {
     const local = present.get(source.Name);
@@ -98,6 +101,7 @@ async function replicate(
       }
     }
   }
+
   return there.Index;
 }
 

@@ -36,6 +36,7 @@ export function acrossNamespaces(endpoint: AnyRead): AnyRead {
             `${codes.wildcardRefused.text} in a cluster of this size: read one namespace at a time`,
           );
         }
+
         // An endpoint reads before its first `await`, so all replies show one state.
         const reads = scopes.map(async (one) =>
           endpoint.handle(server, immediate, new BoundCaller(caller, one)),
@@ -43,6 +44,7 @@ export function acrossNamespaces(endpoint: AnyRead): AnyRead {
         const replies = allowedReplies(await Promise.allSettled(reads));
         return { index: Math.max(floor, ...replies.map(({ Index }) => Index)), value: replies };
       });
+
       const ResultsFilteredByACLs = value.some((reply) => reply.ResultsFilteredByACLs);
       return { ...(endpoint.merge?.(value) as object), ...meta, ResultsFilteredByACLs };
     },

@@ -115,15 +115,18 @@ async function change(
   const { authorizer, job } = caller;
   if (startsOverride(Op)) server.consensus.gate.require(features.overrides);
   if (Targets.length === 0) return unchanged(Op);
+
   const bytes = await job.run(measureTargets(Op, Targets));
   // The state machine decides. This only keeps a drain that is bound to fail out of the log.
   if (Op === "drain" && !Force) {
     refuseEndangered(authorizer, await job.run(endangeredServices(view, Targets)));
   }
+
   const isLarge = bytes > smallTargetsBytesMax;
   // The request does not tell this size. Targets carry their authorized names, so they stay valid during the wait.
   using claim = isLarge ? job.claimProposal() : undefined;
   await claim?.acquire(bytes, caller.signal);
+
   const body = {
     Op,
     Targets,
@@ -143,6 +146,7 @@ async function change(
   assert(outcome !== notUnderstood, "a leader understands its own command");
   refuseEndangered(authorizer, outcome.endangered);
   if (outcome.changed.length === 0) return unchanged(Op);
+
   const showing = mapSliced(outcome.changed, (record) => {
     const isKnown = Node !== "" && (ServiceID !== "" || record.ServiceID === "");
     const isShown = isKnown || permits(authorizer, nodeRead, record.Node);

@@ -27,6 +27,7 @@ export function overrideExpiry(context: RootContext, log: Log): LeaderRoutine {
         await pauseOrChange((wake) => store.watches.watch(watch, wake), { clock, delayMs, signal });
         continue;
       }
+
       try {
         await propose(
           consensus,

@@ -74,6 +74,7 @@ function* listRecords(
       permits(authorizer, serviceRead, first.ServiceName)
     );
   };
+
   for (const record of overrides.walkGroup(scope.partition, "byService", "")) {
     if (
       matchesSelector(nodeTarget(selector.Node), record) &&
@@ -83,6 +84,7 @@ function* listRecords(
     }
     yield;
   }
+
   for (const record of candidateRecords(scope, selector)) {
     if (record.ServiceID !== "" && hasSettings(record) && matchesSelector(selector, record)) {
       rows.push(shownOverride(scope, record));

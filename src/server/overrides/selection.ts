@@ -64,6 +64,7 @@ export function* selectTargets(
   { authorizer, filter }: Selecting,
 ): SlicedWork<readonly OverrideTarget[]> {
   const named = authorizeSelection(scope, request, authorizer);
+
   const isStart = startsOverride(request.Op);
   const targets: OverrideTarget[] = [];
   let foreign: string | undefined;
@@ -78,6 +79,7 @@ export function* selectTargets(
       const row = permits(authorizer, serviceNodeRead, found) ? healthRowOf(scope, found) : undefined;
       if (row === undefined || !filter(row)) continue;
     }
+
     // The record of another service that once had this ID must not keep the present one drained.
     if (record?.IsAbsent === true && !permits(authorizer, serviceWrite, ServiceName)) foreign = ServiceName;
     else {
@@ -85,6 +87,7 @@ export function* selectTargets(
       targets.push({ Node, ServiceID, ServiceName });
     }
   }
+
   if (foreign !== undefined && named === undefined && targets.length === 0) requireWrite(authorizer, foreign);
   return targets;
 }

@@ -57,6 +57,7 @@ export class StreamAcceptor {
       }
       throw admission.error;
     }
+
     const { peering, promoted } = admission;
     const dialer = checkedDialer(open?.Dialer ?? unknownDialer);
     const current = this.#streams.get(peering.ID);
@@ -68,6 +69,7 @@ export class StreamAcceptor {
       // The peering, its secret or its stream may have changed during the probe.
       return this.#serve(line, open, current);
     }
+
     return this.#streams.run({
       peering,
       remoteId: "",

@@ -31,6 +31,7 @@ export function admit(scope: Scope, open: Open | null): Admission {
   }
   const { PeerID: id, StreamSecretID: shown } = open;
   if (id === "") return refused("invalidArgument", "initial subscription request must specify a PeerID");
+
   const peering = getPeeringById(scope, id).value;
   if (peering === undefined) {
     return refused("invalidArgument", `initial subscription for unknown PeerID: ${id}`);
@@ -39,6 +40,7 @@ export function admit(scope: Scope, open: Open | null): Admission {
     const shouldNotifyPeer = peering.State !== peeringState.terminated;
     return refused("aborted", `peering is marked as deleted: ${id}`, shouldNotifyPeer);
   }
+
   const secrets = getPeeringSecrets(scope, id);
   if (secrets === undefined) {
     return refused("internal", "unable to authorize connection, peering must be re-established");
@@ -48,6 +50,7 @@ export function admit(scope: Scope, open: Open | null): Admission {
   if (!isActive && (pending === "" || !isSameSecret(pending, shown))) {
     return refused("permissionDenied", "invalid peering stream secret");
   }
+
   if (peering.PeerID !== "") {
     const wrongEnd = "expected PeerID to be empty; the wrong end of peering is being dialed";
     return refused("invalidArgument", wrongEnd);

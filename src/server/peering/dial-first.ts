@@ -39,6 +39,7 @@ export async function dialFirst<Connection extends { close(): void }>(
       if (first === undefined) onFailure(address, error);
     }
   };
+
   const dials: Promise<void>[] = [];
   for (const [at, address] of addresses.entries()) {
     if (first !== undefined) break;
@@ -48,6 +49,7 @@ export async function dialFirst<Connection extends { close(): void }>(
     dials.push(pending);
     await Promise.race([pending, slow.promise, connected.promise]);
   }
+
   await Promise.race([Promise.all(dials), connected.promise]);
   return first;
 }

@@ -67,6 +67,7 @@ export class GrpcPeerDialer implements PeerDialer {
     const onFailure = (address: string, error: unknown): void => void reasons.set(address, messageOf(error));
     const open = (address: string): Promise<GrpcClientStream> =>
       lines.open(targetOf(peering, address), exchangeSecretPath, exchangeMs);
+
     for (let order = addresses; order.length > 0 && clock.monotonicMs() < endMs;) {
       const dialed = await dialFirst(order, { clock, open, onFailure });
       if (dialed !== undefined) {

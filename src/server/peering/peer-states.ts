@@ -18,6 +18,7 @@ export function cachePeerStates(
   let states: PeerStates = new Map();
   let expiresMs = -Infinity;
   let ready = Promise.resolve();
+
   const refresh = async (done: () => void): Promise<void> => {
     expiresMs = Infinity;
     using _ = clock.after(waitMsMax, done);
@@ -30,6 +31,7 @@ export function cachePeerStates(
       done();
     }
   };
+
   return async () => {
     if (clock.monotonicMs() >= expiresMs) ready = new Promise((done) => void refresh(done));
     await ready;

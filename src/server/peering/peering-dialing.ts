@@ -54,10 +54,12 @@ export function peeringDialing(deps: PeeringWorkDeps): LeaderRoutine {
       const open = streams.ids;
       const all = listPeerings(scope).value;
       tracker.keepOnly(new Set(all.map(({ ID }) => ID)));
+
       const livePeerings = all.filter(isPeeringLive);
       const wanted = new Set(livePeerings.map(({ ID }) => ID));
       for (const id of open) if (!wanted.has(id)) streams.delete(id);
       for (const [id, loop] of loops) if (!wanted.has(id) || loop.signal.aborted) stop(loops, id);
+
       for (const { ID } of livePeerings) {
         if (loops.has(ID) || dialParamsOf(scope, ID) === undefined) continue;
         const loop = new AbortController();
@@ -96,12 +98,14 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
   let left: readonly string[] = [];
   let yieldsTo: readonly string[] = [];
   let secret = "";
+
   while (!signal.aborted) {
     const dialParams = dialParamsOf(deps.context.store, id);
     if (dialParams === undefined) return;
     // A new secret makes this cluster the original.
     if (dialParams.secret !== secret) yieldsTo = [];
     secret = dialParams.secret;
+
     const beganMs = clock.monotonicMs();
     const peer = dialParams.peering.Name;
     const groups = dialParams.addresses;
@@ -113,6 +117,7 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
     }
     let address = candidates.join(",");
     left = [];
+
     try {
       const dialed = await dial(deps, dialParams.peering, candidates);
       address = dialed.address;
@@ -126,6 +131,7 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
       if (clock.monotonicMs() - beganMs > heartbeatMs) [failedCount, round, left] = [0, 0, []];
       failedCount += 1;
       yieldsTo = withRefusal(yieldsTo, error);
+
       const delayMs = retryDelayMs(failedCount, error);
       const reason = messageOf(error);
       tracker.record(id, { kind: "unreachable", reason });
@@ -175,6 +181,7 @@ async function stream(
   const { PeerID, Partition } = peering;
   try {
     if (signal.aborted) return;
+
     const { datacenter: Datacenter, locality: Locality = null } = context.settings;
     // The history ID stands in with etcd and beside older servers. A copy inherits neither ID.
     const ClusterID = context.consensus.status().clusterId ?? historyIdOf(context.store);
@@ -187,6 +194,7 @@ async function stream(
       },
     });
     await line.send(replicationMessage.encode(open));
+
     await streams.run({
       peering,
       remoteId: PeerID,

@@ -48,9 +48,11 @@ async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSign
     return signal.aborted || present === undefined || isPeeringLive(present);
   };
   if (isOver()) return;
+
   // Wait for in-flight imports, or their data would be left behind.
   streams.delete(ID);
   await streams.settled(ID);
+
   const nodes = await clock.slicer.run(collectNodes(store.peer(Name), null));
   for (let at = 0; at < nodes.length && !isOver(); at += batchMax) {
     const Ops = nodes.slice(at, at + batchMax).map(({ Node: name, PeerName }) => {
@@ -60,6 +62,7 @@ async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSign
     await propose(consensus, catalogTxnCommand, catalogTxn(Ops, settings.datacenter));
     await pause(clock, betweenMs, signal);
   }
+
   if (isOver()) return;
   const named = PeeringNameRequest.make({ Name, Partition });
   if (getTrustBundle(store, Name).value !== undefined) await propose(consensus, trustBundleDelete, named);

@@ -41,6 +41,7 @@ export function peeringWork(
   const deps: PeeringWorkDeps = { ...shared, context, streams };
   const work = [peeringDialing(deps), peeringRemoval(deps), peeringMetrics(deps)];
   const acceptance = new StreamAcceptor(context, streams);
+
   return {
     accept: (line) => acceptance.accept(line),
     start: () => {

@@ -72,6 +72,7 @@ async function writeAccepting(
       // Reset the state: the FSM ignores writes to a terminated peering, so the token would be rejected.
       ...(isOver ? { State: peeringState.pending } : {}),
     });
+
     const secret = unusedId(server, (id) => isSecretFree(scope, id));
     const problem = await propose(
       server.consensus,
@@ -84,6 +85,7 @@ async function writeAccepting(
         }),
       }),
     );
+
     if (problem === undefined) return { id: peering.ID, secret };
     if (isRetry || !hasCode(problem.text, codes.peeringNameTaken)) {
       throw new RpcError(`failed to write peering: ${problem.text}`);
@@ -101,18 +103,21 @@ const establish = peeringEndpoint({
     const token = await readToken(request.PeeringToken);
     enforce(caller.authorizer, peerWrite, "");
     requireDiskSpace(server.consensus, () => true);
+
     await awaitCa(server, caller);
     const { serverName } = ownTrust(caller.scope, server.settings.datacenter);
     if (serverName === token.ServerName) {
       const text = `cannot create a peering within the same cluster "${serverName}"`;
       throw new RpcError(`${text}: use the token in another cluster`);
     }
+
     const existing = getPeering(caller.scope, request.PeerName).value;
     checkDirection(existing, true);
     const peering = dialingPeering(call, { request, token, existing });
     // Write the peering first, because mesh gateways need it to route to the peer. Keep it on failure: it may be a
     // working peering that is being given a new token.
     await writePeering(server, { Peering: peering });
+
     const ActiveStreamSecret = await deps.dialer.exchangeSecret(peering, token.EstablishmentSecret);
     // Meanwhile an operator may have deleted or replaced the peering, and its stream may have brought new addresses.
     const present = getPeeringById(caller.scope, peering.ID).value;
@@ -121,6 +126,7 @@ const establish = peeringEndpoint({
         "failed to write peering: it was deleted or replaced while it was being established",
       );
     }
+
     await writePeering(server, {
       Peering: { ...present, State: peeringState.establishing },
       SecretsRequest: SecretsWriteRequest.make({ PeerID: peering.ID, Establish: { ActiveStreamSecret } }),

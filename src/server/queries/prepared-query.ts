@@ -62,6 +62,7 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
   if (isNew && given.ID !== "") throw new RpcError("ID must be empty when creating a new prepared query");
   const isFree = (id: string): boolean => preparedQueryGet(caller.scope, id) === undefined;
   const query = isNew ? { ...given, ID: unusedId(server, isFree) } : given;
+
   const access = queryAccess(caller.authorizer);
   access.demandWrite(query);
   if (!isNew) {
@@ -72,6 +73,7 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
     }
     access.demandWrite(existing);
   }
+
   switch (request.Op) {
     case "create":
     case "update": {

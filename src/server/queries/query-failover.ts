@@ -85,12 +85,14 @@ export async function failOver(
     Peer === "" ? peeringState.active : states?.get(Peer.toLowerCase());
   const rank = (target: QueryFailoverTarget): number =>
     Number((stateOf(target) ?? peeringState.active) !== peeringState.active);
+
   let found: PreparedQueryExecuteResponse = { ...failover.reply, Nodes: null };
   const isFound = (): boolean => (found.Nodes ?? []).length > 0;
   let replyCount = 0;
   let isAnyReachable = false;
   const success = Promise.withResolvers<void>();
   const aborting = new AbortController();
+
   const attempt = async (target: QueryFailoverTarget): Promise<void> => {
     const reply = await queryTarget(deps, requestFor(deps, failover, target), aborting.signal);
     if (isFound()) return;
@@ -99,11 +101,13 @@ export async function failOver(
     isAnyReachable ||= reply !== undefined && stateOf(target) === peeringState.active;
     if (isFound()) success.resolve();
   };
+
   const waitFor = async (work: Promise<unknown>, timeoutMs: number): Promise<void> => {
     const timeout = Promise.withResolvers<void>();
     using _ = deps.clock.after(timeoutMs, timeout.resolve);
     await Promise.race([work, success.promise, timeout.promise]);
   };
+
   const attempts: Promise<void>[] = [];
   try {
     for (const target of targets.toSorted((a, b) => rank(a) - rank(b))) {
@@ -115,6 +119,7 @@ export async function failOver(
       attempts.push(pending);
       await waitFor(pending, timeoutMs ?? localTimeoutMs);
     }
+
     await waitFor(Promise.all(attempts), lateTimeoutMs);
     return { ...found, Failovers: attempts.length, IsIncomplete: !isFound() && replyCount < attempts.length };
   } finally {

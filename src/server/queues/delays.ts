@@ -30,6 +30,7 @@ export function itemDelays(context: RootContext, log: Log): LeaderRoutine {
         await pauseOrChange((wake) => store.watches.watch(watch, wake), { clock, delayMs, signal });
         continue;
       }
+
       try {
         const body = QueueRequest.make({ Op: "wake", Time: expiryClock.nowMs(clock) });
         await proposeKeyWrite(

@@ -47,12 +47,14 @@ export function diagnose(
   const facts = clusterFacts(
     mismatch === undefined ? servers : withoutOtherClusters(servers, mismatch.largest),
   );
+
   const { leader, voters, responding } = facts;
   const isExternal = responding.some(({ Report }) => Report.ExternalLog !== "");
   let quorum = 0;
   if (voters.length > 0) quorum = isExternal ? 1 : quorumOf(voters.length);
   const problems = voterProblems(facts);
   const healthy = leader === undefined ? [] : voters.filter((one) => !problems.has(one));
+
   const found = [
     ...divergedFindings(facts, healthy),
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
@@ -73,6 +75,7 @@ export function diagnose(
   ].toSorted((a, b) => severities.indexOf(a.Severity) - severities.indexOf(b.Severity));
   // The other remedies assume one cluster, and could discard the wrong log.
   const findings = mismatch === undefined ? found : [mismatch.finding];
+
   const worst = findings[0]?.Severity ?? "info";
   const isDown = leader === undefined || worst === "critical";
   const statusWhileUp = worst === "warning" ? "warning" : "passing";

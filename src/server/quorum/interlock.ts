@@ -95,6 +95,7 @@ export class Interlock {
     if (shutsDown && waitMs === 0) return { MayStop: true, Reason: "the interlock is disabled" };
     const exemption = this.#deps.exemption({ leaves, shutsDown });
     if (exemption !== undefined) return { MayStop: true, Reason: exemption };
+
     const deadline = new Deadline(clock, waitMs);
     let committedIndex: number | undefined;
     announcement.state = "granted";
@@ -108,10 +109,12 @@ export class Interlock {
         shutsDown,
         committedIndex: committedIndex ?? latest,
       });
+
       if (signal?.aborted === true) return { MayStop: false, Reason: "the request was cancelled" };
       if (verdict.MayStop && (announcement.state === "granted" || request.kind === "check")) return verdict;
       if (shutsDown) deadline.observe(servers);
       if (!verdict.MayStop && round > 0 && deadline.isOver) return verdict;
+
       announcement.state = verdict.MayStop ? "granted" : "waiting";
       if (verdict.MayStop) continue;
       committedIndex = latest;

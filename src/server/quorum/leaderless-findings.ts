@@ -57,6 +57,7 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
         `or ${rebuildSteps}`,
     });
   }
+
   const silent = servers.filter(({ Report }) => Report === null);
   const hasSkipped = responding.some(({ BootstrapExpect }) => BootstrapExpect === 1);
   if (silent.length > 0 && !hasSkipped) {
@@ -68,6 +69,7 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
         `Only if no server has data any more, ${rebuildSteps}`,
     });
   }
+
   const candidates = servers.filter(({ ReadReplica }) => !ReadReplica);
   const expecting = candidates.filter(({ BootstrapExpect }) => BootstrapExpect > 0);
   const [expect, ...others] = new Set(expecting.map(({ BootstrapExpect }) => BootstrapExpect));
@@ -77,6 +79,7 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
       remedy: "Set the same value on all servers and restart those that you changed.",
     });
   }
+
   if (expect === undefined) {
     return finding("critical", "not-bootstrapped", {
       fact: `No responding server has data or sets bootstrap_expect: ${namesOf(responding)}.`,
@@ -84,6 +87,7 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
         'Join an existing cluster with "proconsul join ADDRESS". To rebuild a cluster from "cluster init", stop all servers, and run "proconsul cluster init -restore=FILE" on one. For a new cluster, run "proconsul cluster init" on one server, or restart the servers with -bootstrap-expect.',
     });
   }
+
   if (candidates.length < expect) {
     return finding("critical", "bootstrap-expect-not-reached", {
       fact: `${candidates.length} of ${expect} expected servers have joined: ${namesOf(candidates)}.`,
@@ -91,12 +95,14 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
         'Start the others. If they are running, "proconsul join ADDRESS" joins them or shows why not, such as a cloned node ID.',
     });
   }
+
   if (expect === 1) {
     return finding("critical", "bootstrap-skipped", {
       fact: `${namesOf(expecting.filter(({ Report }) => Report !== null))} did not bootstrap, because its former cluster may have data.`,
       remedy: skippedBootstrapRemedy,
     });
   }
+
   return finding("critical", "bootstrap-pending", {
     fact: `All ${expect} expected servers have joined, but none has written a Raft configuration.`,
     remedy:
@@ -129,6 +135,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
   );
   const quorum = quorumOf(voters.length);
   const present = responding.filter((one) => voters.includes(one));
+
   if (followed !== undefined) {
     return finding("critical", "leader-unreachable", {
       fact: `Some servers follow ${followed.Name}, which does not respond to this agent.`,
@@ -136,6 +143,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
         "If it has just failed, repeat this command in a few seconds. Otherwise check the path to its RPC port. Do not recover.",
     });
   }
+
   if (present.length < quorum) {
     const missing = voters.filter(({ Report }) => Report === null);
     return finding("critical", "quorum-lost", {
@@ -143,6 +151,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
       remedy: lostQuorumRemedy(facts, missing),
     });
   }
+
   const emptied = present.filter(({ Report }) => Report.Repairing);
   if (voters.length - (present.length - emptied.length) >= quorum) {
     const missing = servers.filter(({ Report }) => Report === null);
@@ -154,6 +163,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
           : `An election needs all servers, and a log as new as the lost ones. If none succeeds within a minute, ${recoverySteps(facts)}`,
     });
   }
+
   const writable = present.filter(({ Report }) => Report.Disk === "");
   if (writable.length < quorum) {
     return finding("critical", "disks", {
@@ -161,6 +171,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
       remedy: "Repair the disks. The servers then elect a leader without a restart.",
     });
   }
+
   const links = writable.map(({ Report }) =>
     writable.filter(({ ID }) => !(Report.Unreachable ?? []).some((one) => one.ID === ID)),
   );
@@ -170,6 +181,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
       remedy: "Restore the connections between the servers' RPC ports. Do not recover: no data is lost.",
     });
   }
+
   return finding("critical", "election", {
     fact: `A quorum of voters responds, but none is the leader: ${present.map(({ Name, Report }) => `${Name} is ${Report.Role || "without a leader"}${Report.Term === 0 ? "" : ` in term ${Report.Term}`}`).join(", ")}.`,
     remedy:

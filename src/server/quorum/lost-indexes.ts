@@ -57,14 +57,17 @@ export function* planRestore(
   const cluster = current();
   // The restore reports a corrupt state.
   if (metadata === undefined) return { ...backup, raise: undefined };
+
   const isLost = options.raisesIndex === true || mayHaveLostIndexes(cluster, backup.index, metadata);
   const amount = options.raiseIndexBy ?? (isLost ? defaultIndexRaise : 0);
   if (amount === 0) return { ...backup, raise: undefined };
+
   const from = Math.max(cluster.lastIndex, backup.index);
   const to = from + amount;
   if (to > raisedIndexMax) {
     throw new RpcError(`${codes.invalidIndexRaise.text}: ${from} + ${amount} exceeds ${raisedIndexMax}`);
   }
+
   const { state, index } = backup;
   const Value = formatSkippedIndexes({ after: index, through: to, restoredBy: historyIdOf(cluster.store) });
   const mark = { Key: skippedIndexesKey, Value, CreateIndex: index, ModifyIndex: index };

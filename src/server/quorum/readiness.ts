@@ -52,6 +52,7 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
     return { Ready: false, Reason: "this server's snapshot contradicts the leader's log" };
   }
   if (leaderAddress === undefined) return undefined;
+
   const target = role === "leader" ? lastIndex : await deps.lastIndexAt(leaderAddress);
   if (target === undefined) return undefined;
   for (
@@ -61,6 +62,7 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
   ) {
     await pause(clock, pollMs, new AbortController().signal);
   }
+
   const status = consensus.status();
   // A leader that has lost its quorum cannot commit.
   if (status.leaderAddress === undefined || status.isCutOff === true) return undefined;
@@ -73,6 +75,7 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
   if (status.repairFromIndex !== undefined) {
     return { Ready: false, Reason: "this server's log is not complete yet" };
   }
+
   // A leader with a full disk has found no successor, and may be the last server that serves reads.
   if (status.role !== "leader" && deps.freshness.assess(status, clock.monotonicMs()) === "lagging") {
     const cause =
@@ -81,6 +84,7 @@ export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdi
         : `its disk is ${status.diskProblem}`;
     return { Ready: false, Reason: `this server is not current: ${cause}` };
   }
+
   const isVoter = status.servers.some(({ id, voter }) => id === ownId && voter);
   return isVoter || !serversFormQuorum(status) || deps.mayStandBy()
     ? { Ready: true, Reason: "this server has caught up with the leader" }

@@ -76,6 +76,7 @@ function membershipFindings({
     (voters) => [voters, configured.filter((one) => describe(one) === voters)] as const,
   );
   const text = views.map(([voters, holders]) => `[${voters}] according to ${namesOf(holders)}`).join("; ");
+
   const leaders = responding.filter(({ Report }) => Report.Role === "leader");
   // A deposed leader of the same cluster is a voter of its successor, and the reverse.
   const isSplit =
@@ -85,6 +86,7 @@ function membershipFindings({
   if (isSplit) {
     return [twoClustersFinding(configured, `The servers form separate clusters. The voters are ${text}.`)];
   }
+
   // A leader sends nothing to a server that it has removed.
   const peers = configured.filter(
     ({ ID, Report }) =>
@@ -120,6 +122,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
         "A leader replaces the entry by itself. Without one, restore the old data directory, or treat the old server as lost.",
     });
   }
+
   const who = Name === Address ? `The server ${ID} at ${Address}` : `${Name} (${Address})`;
   if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true)) {
     return finding("warning", "lost", {
@@ -127,6 +130,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
       remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${shellWord(Name)}" once there is a leader.`,
     });
   }
+
   if (isTlsFailure(error)) {
     return finding("warning", "tls", {
       fact: `${who} fails the TLS handshake: ${error}.`,
@@ -140,6 +144,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
         "Unless it has just stopped, check the firewall, its load, and that all agents agree on tls.internal_rpc.",
     });
   }
+
   return finding("warning", "down", {
     fact: `${who} is down: ${error}.`,
     remedy:
@@ -208,6 +213,7 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
   const found: QuorumFinding[] = [];
   const warn = (kind: string, fact: string, remedy: string): void =>
     void found.push(finding("warning", kind, { fact, remedy }));
+
   if (Report.Disk === "full") {
     warn(
       "disk-full",
@@ -228,6 +234,7 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
       "Check the volume and the kernel log.",
     );
   }
+
   if (Report.ExternalLogError !== "") {
     found.push(
       finding(server === leader ? "critical" : "warning", "external-log", {
@@ -237,6 +244,7 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
       }),
     );
   }
+
   if (Report.ExternalLog !== "" || voters.length === 0) return found;
   const refusal = leader?.Report.Refused?.find((one) => one.ID === ID);
   if (refusal !== undefined) {
@@ -258,6 +266,7 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
       "The leader adds it within seconds. If this lasts, resolve the other findings and read the leader's log.",
     );
   } else if (!ReadReplica && !entry.Voter) found.push(nonVoterFinding(facts, server));
+
   if (entry !== undefined && entry.Address !== Address) {
     warn(
       "address-changed",

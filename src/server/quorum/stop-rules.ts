@@ -30,6 +30,7 @@ export function judgeStop(servers: readonly SurveyedServer[], request: StopQuery
   const exemption = exemptionOf(facts, request);
   if (exemption !== undefined) return yes(exemption);
   if (leader === undefined) return no("no leader responds: an election may be in progress");
+
   const others = voters.filter(({ ID }) => ID !== request.ownId);
   const problemOf = (server: SurveyedServer): string | undefined =>
     voterProblem(server, leader, request.committedIndex);
@@ -39,6 +40,7 @@ export function judgeStop(servers: readonly SurveyedServer[], request: StopQuery
     const problem = stopProblem(server, queues ? request.ownId : undefined) ?? problemOf(server);
     return problem === undefined ? [] : [`${server.Name} ${problem}`];
   });
+
   const healthyCount = others.length - problems.length;
   const needed = quorumOf(request.leaves ? others.length : voters.length);
   const count = `${healthyCount} healthy ${healthyCount === 1 ? "voter" : "voters"} would remain, and the quorum is ${needed}`;
@@ -54,6 +56,7 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
   const candidates = [...facts.voters, ...futureVoters(facts)];
   const others = candidates.filter(({ ID }) => ID !== ownId);
   const localReport = candidates.find(({ ID }) => ID === ownId)?.Report;
+
   const risk = dataLossRisk(facts, ownId);
   if (risk !== undefined) {
     return no(`${risk}: run "proconsul snapshot save -stale FILE" on it before you stop it`);
@@ -66,6 +69,7 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
   }
   if (localReport?.ExternalLogError !== "") return yes("this server cannot lead");
   if (others.length === 0) return yes("this server is the only voter");
+
   const problems: string[] = [];
   for (const server of others) {
     const { Name, Report } = server;

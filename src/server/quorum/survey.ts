@@ -193,6 +193,7 @@ async function fetchPartialReport(
     deps.call(to, { method: statusLeader, request, timeoutMs }),
     deps.call(to, { method: statusPeers, request, timeoutMs }),
   ]);
+
   const members = new Map(localMembers(deps).map(({ address, info }) => [address, info]));
   return ServerReport.make({
     LastContact: stats.LastContact,

@@ -40,6 +40,7 @@ export function recordTermStarts({
     const historyId = historyIdOf(store);
     // In a later term, the entry may have been overwritten.
     if (historyId === "" || consensus.status().term !== start.term) return;
+
     const known = parseTermStarts(getSystemMetadata(store, termStartsKey) ?? "");
     const starts = [...(known.historyId === historyId ? known.starts : []), start].slice(-termsMax);
     const Value = [historyId, ...starts.map(({ term, index }) => `${term}:${index}`)].join(",");
@@ -49,6 +50,7 @@ export function recordTermStarts({
       encodeCommand(systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry })),
     );
   };
+
   return consensus.onLeadership((isLeading) => {
     const { lastTerm, lastIndex, servers } = consensus.status();
     if (!isLeading || servers.length < 2) return;

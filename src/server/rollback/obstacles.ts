@@ -80,11 +80,13 @@ export function compactionProblem(cluster: Cluster, level: number): string | und
   ) {
     return "The servers compact their logs once no namespace, fair lock, barrier, mirror, override, invitation, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
   }
+
   // Any server can read an external log. An older one has skipped the commands, and keeps that state until it stops.
   const [older] = serversFormQuorum(consensus.status()) ? [] : liveServersBelow(pool, level);
   if (older !== undefined) {
     return `Stop ${older.member.name}, which has skipped these commands, and start it once no obstacle remains.`;
   }
+
   const live = serverMembers(pool).filter(({ member }) => member.status === "alive");
   for (const { id, address } of compactingPeers(cluster, level)) {
     const member = live.find(({ info }) => info.id === id)?.member;

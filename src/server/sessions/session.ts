@@ -60,6 +60,7 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   }
   requireDiskSpace(server.consensus, () => request.Op === "create" && outgrows(undefined, request.Session));
   const ttlMs = checkedTtlMs(server, request.Session.TTL);
+
   const isFree = (id: string): boolean => sessionGet(caller.scope, id) === undefined;
   const Session = {
     ...request.Session,
@@ -71,6 +72,7 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
     { command: sessionCommand, body: { ...request, Session }, author: { kind: "caller", caller } },
   );
   const result = unlessRefused(outcome, "apply failed: ");
+
   if (request.Op === "destroy") server.sessionTimers.forget(Session.ID.toLowerCase());
   else if (ttlMs > 0) server.sessionTimers.renew(Session.ID, ttlMs);
   server.metrics.timer("session.apply", server.clock.monotonicMs() - startMs);
@@ -100,6 +102,7 @@ function checkedOperation(
       if (existing !== undefined) enforce(authorizer, sessionWrite, existing.Node);
       return existing !== undefined;
     }
+
     case "create":
       if (Session.Node === "") throw new RpcError("Must provide Node");
       enforce(authorizer, sessionWrite, Session.Node);
@@ -114,6 +117,7 @@ function checkedOperation(
         );
       }
       return true;
+
     default:
       throw new RpcError(`Invalid session operation ${quoteGo(Op)}`);
   }

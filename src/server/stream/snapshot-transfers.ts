@@ -83,6 +83,7 @@ export class SnapshotTransfers {
     caller.job.release();
     const content = { Events: events, Transfer: "", Epoch: epoch, Index: state.index };
     if (next === undefined) return content;
+
     const bytes = state.bytes + chunkUnits;
     if (start.claim !== undefined) start.claim.resize(bytes);
     else if (!this.#states.isHeld(state)) {
@@ -90,6 +91,7 @@ export class SnapshotTransfers {
       const admission = start.claim.acquire(bytes, caller.signal);
       if (admission !== undefined) return { admission };
     }
+
     const hold = this.#states.hold(state, start.claim);
     start.claim = undefined;
     const id = server.uuid();

@@ -174,6 +174,7 @@ function* visibleEvents(
   recordRendered: (units: number) => void,
 ): SlicedWork<readonly StreamEvent[]> {
   const result = isSliced(found) ? yield* found : found;
+
   const events: StreamEvent[] = [];
   let count = 0;
   let units = 0;
@@ -185,11 +186,13 @@ function* visibleEvents(
     if (event !== undefined) events.push(event);
     units += event?.Data.length ?? 0;
     isWhole &&= one.isSnapshotEvent(event);
+
     count += 1;
     if (count % stepsPerYield !== 0 && units - yieldedUnits < bytesPerYield) continue;
     yieldedUnits = units;
     yield;
   }
+
   recordRendered(units);
   if (!isWhole) return events;
   result.snapshotEvents ??= events;

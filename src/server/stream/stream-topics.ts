@@ -93,6 +93,7 @@ export function authorizeTopics(
 function parseTopic(text: ByteString): Topic {
   const kind = words.find((word) => word === text);
   if (kind !== undefined) return { kind };
+
   const rest = text.slice(text.indexOf(":") + 1);
   if (text.startsWith("kv:")) return { kind: "kv", prefix: rest };
   if (text.startsWith("folder:")) return { kind: "folder", prefix: rest };
@@ -101,6 +102,7 @@ function parseTopic(text: ByteString): Topic {
   if (text.startsWith("health:") && rest !== "") {
     return { kind: "health", service: displayText(rest as ByteString) };
   }
+
   const [, scope, name = ""] = /^transitions(?::(service|node)\/(.+))?$/su.exec(text) ?? [];
   if (text === "transitions" || scope !== undefined) {
     return {
@@ -110,6 +112,7 @@ function parseTopic(text: ByteString): Topic {
       ...(scope && { [scope]: displayText(name as ByteString) }),
     };
   }
+
   throw new RpcError(
     `${codes.unknownTopic.text} ${quoteJson(displayText(text))}: want kv:PREFIX, folder:PREFIX, key:NAME, health:SERVICE, ` +
       `checks:${checkStates.join("|")}, transitions[:service/NAME|:node/NAME], ${words.join(", ")} or events`,

@@ -60,22 +60,26 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     await server.consensus.verifyLeader();
     await caller.refresh?.();
   }
+
   const restores = scope.changes.epoch;
   let deadlineMs = clock.monotonicMs() + waitMs(server, request);
   // The caller has seen everything up to this index.
   let from = request.MinQueryIndex;
   let knownEpoch = request.Epoch;
+
   for (;;) {
     const { authorizer } = caller;
     const subscription = { topics: authorizeTopics(authorizer, topics), authorizer, cache: streams.events };
     const Epoch = epochOf(context, authorizer);
     knownEpoch ||= Epoch;
     if (!request.Resume || Epoch !== knownEpoch) return snapshot(context, request, subscription);
+
     // Checked first, because the cache keeps shared work until someone finishes it.
     const mayResume = scope.changes.epoch === restores && !isSkippedIndex(scope, from);
     const resumption = { ...subscription, from, isConnected: request.IsConnected };
     const changes = mayResume ? changeEvents(scope, resumption) : undefined;
     if (changes === undefined) return { ...(await snapshot(context, request, subscription)), IsLate: true };
+
     const { lastIndex } = scope.changes;
     const Events = isSliced(changes) ? await caller.job.run(changes) : changes;
     const leftMs = deadlineMs - clock.monotonicMs();
@@ -84,12 +88,14 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
       const meta = readMeta(server, request, Math.max(1, lastIndex));
       return { Events, Snapshot: false, IsLate: false, Epoch, ...meta };
     }
+
     from = Math.max(from, lastIndex);
     if (isSliced(changes)) {
       // No watch has covered the pause, in which rows and permissions may have changed.
       await caller.refresh?.();
       continue;
     }
+
     const watch = new WatchSet();
     for (const { topic } of subscription.topics) watchTopic(caller.scope.recording(watch), topic);
     const interrupt = (release: () => void): Disposable => onOutdated(context, request, release);
@@ -194,6 +200,7 @@ export function streamEndpoints(): readonly AnyEndpoint[] {
     streams,
     job,
   });
+
   return [
     endpoint({
       method: streamRead,

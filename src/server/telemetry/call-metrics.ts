@@ -33,6 +33,7 @@ export function measureCall(meter: CallMeter, { method, seen, startMs, failure }
   const isLocal = given === undefined || given === "" || given === datacenter;
   const target = isLocal ? datacenter : remoteLabel(given, failure);
   if (!isLocal && target !== "") metrics.count("rpc.cross-dc", 1, [{ name: "datacenter", value: target }]);
+
   if (metrics.wantsTimer?.("rpc.server.call") !== true) return;
   const labels = {
     method: method.name,
@@ -46,6 +47,7 @@ export function measureCall(meter: CallMeter, { method, seen, startMs, failure }
     }),
     ...(given !== undefined && { target_datacenter: target, locality: isLocal ? "local" : "forwarded" }),
   };
+
   metrics.timer(
     "rpc.server.call",
     startMs === undefined ? 0 : clock.monotonicMs() - startMs,

@@ -55,6 +55,7 @@ export function instrumentFsm(machine: StateMachine, { clock, metrics }: Meter):
     }
     return labels;
   };
+
   return {
     apply: (index, command, decoded) => {
       const startMs = clock.monotonicMs();

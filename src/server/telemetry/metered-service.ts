@@ -97,10 +97,12 @@ export class MeteredService implements RpcService {
     const seen = request as SeenRequest;
     const isWrite = method.kind === "write";
     const isBlocking = (seen.MinQueryIndex ?? 0) > 0;
+
     // The counter covers each request with query options, whatever its kind.
     if (seen.MinQueryIndex !== undefined) metrics.count("rpc.query");
     if (isWrite) this.#writeCount += 1;
     if (isBlocking) this.#blocking(1);
+
     const startMs = clock.monotonicMs();
     let failure: unknown;
     try {

@@ -45,6 +45,7 @@ function report({ metrics, settings, store, pool, consensus, clock }: RootContex
     labels,
   );
   metrics.gauge("state.peerings", peerings.scan(store).size, labels);
+
   for (const [kind, count] of Object.entries(usage.ConnectServiceInstances ?? {})) {
     metrics.gauge("state.connect_instances", count, [...labels, { name: "kind", value: kind }]);
   }
@@ -53,17 +54,20 @@ function report({ metrics, settings, store, pool, consensus, clock }: RootContex
       configEntries.scan(store).countWithPrefix(`${kind}/`) + configEntries.groupSize(store, "byKind", kind);
     metrics.gauge("state.config_entries", count, [...labels, { name: "kind", value: kind }]);
   }
+
   const backup = newestBackup(store);
   if (backup !== undefined) {
     metrics.gauge("backup.age", Math.max(0, clock.wallMs() - backup.atMs) / 1_000, labels);
     metrics.gauge("backup.max_age", backup.maxAgeMs / 1_000, labels);
   }
+
   const all = pool.members();
   const alive = all.filter(({ status }) => status === "alive").length;
   const servers = serverMembers(pool).filter(({ member }) => member.status === "alive").length;
   metrics.gauge("members.servers", servers, labels);
   metrics.gauge("members.clients", alive - servers, labels);
   metrics.gauge("members.failed", all.filter(({ status }) => status === "failed").length, labels);
+
   const status = consensus.status();
   metrics.gauge("raft.applied_index", status.appliedIndex);
   metrics.gauge("raft.last_index", status.lastIndex);

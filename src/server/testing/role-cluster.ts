@@ -86,6 +86,7 @@ export class Cluster {
     const store = new StateStore();
     const consensus = new RoleConsensus(stateMachine(store));
     consensus.role = role;
+
     const { originHeader } = this;
     const pool = new RpcPool({ net: this.network.host(host), clock, originHeader }, serverPoolOptions);
     const context = { ...testContext(store, consensus), clock, random };
@@ -94,6 +95,7 @@ export class Cluster {
       [...kvEndpoints, ...statusEndpoints, ...catalogWriteEndpoints, ...healthEndpoints, readIndexEndpoint],
       new LeaderForwarder({ pool, timeouts, clock, random, status: () => consensus.status() }),
     );
+
     const snapshots = {
       save: () => Promise.reject(new RpcError("no")),
       authorize: () => Promise.resolve(),

@@ -96,6 +96,7 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
   const { caller, catalogAuthorizer } = checking;
   if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;
   refuseImported(op.Node?.Node ?? op.Service?.Service ?? op.Check?.Check ?? null);
+
   if (op.Node !== null) {
     const { Verb, Node } = op.Node;
     checkNode(Node);
@@ -103,12 +104,14 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
     else catalogAuthorizer.setNode(Node);
     return op;
   }
+
   if (op.Service !== null) {
     const Service = completeService(op.Service.Service);
     catalogAuthorizer.writeService(op.Service.Node, Service);
     checkServiceSize(caller.scope, op.Service.Node, Service);
     return { ...op, Service: { ...op.Service, Service } };
   }
+
   if (op.Check !== null) {
     const Check = checkedCheck(checking, op.Check.Check);
     if (op.Check.Verb === "set" || op.Check.Verb === "cas") {
@@ -117,6 +120,7 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
     }
     return { ...op, Check: { ...op.Check, Check } };
   }
+
   if (op.Session !== null) {
     const { Node } = sessionGet(caller.scope, op.Session.Session.ID) ?? op.Session.Session;
     requirePermission(caller.authorizer, "session:write", Node);

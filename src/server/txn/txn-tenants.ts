@@ -29,6 +29,7 @@ export function bindTxn<Request extends TxnOperations>(given: Tenant, request: R
     }
     return bindToOne(given, request);
   }
+
   const Ops = (request.Ops ?? []).map((op) => ({
     ...op,
     Namespace: namespaceText(foldNamespace(op.Namespace ?? scope.namespace)),
@@ -39,10 +40,12 @@ export function bindTxn<Request extends TxnOperations>(given: Tenant, request: R
       `${codes.invalidNamespace.text}: a transaction may use at most ${namespacesMax} namespaces`,
     );
   }
+
   const first = Ops.find(isTxnWrite) ?? Ops[0];
   if (first === undefined || names.length === 1) {
     return bindToOne(enter(foldNamespace(names[0] ?? scope.namespace)), withoutNamespaces(request));
   }
+
   const byName = new Map(names.map((name) => [name, enter(foldNamespace(name))]));
   const tenantOf = ({ Namespace = "" }: Named): Tenant => {
     const tenant = byName.get(Namespace);

@@ -75,6 +75,7 @@ async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> 
     if (errors.length > 0) {
       return { index: 1, value: { result: TxnResponse.make({ Errors: errors }), refused: true } };
     }
+
     const masked = {
       ...request,
       Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),
@@ -86,6 +87,7 @@ async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> 
     }));
   });
   server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
+
   // Consul fills in the metadata only if the read has run.
   const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;
   const aclFilter = new AclFilter(caller);

@@ -111,6 +111,7 @@ export class AclReplicator {
     const tenants = namespaceScopes(context.store).filter(
       ({ namespace }) => namespace !== "" && getNamespace(context.store, namespace)?.SourceIndex !== 0,
     );
+
     const all =
       tenants.length === 0
         ? undefined
@@ -120,6 +121,7 @@ export class AclReplicator {
       seenIndex: all === undefined ? seenIndex : 0,
       signal: listing,
     });
+
     const byNamespace = new Map<string, RowDigest[]>(tenants.map(({ namespace }) => [namespace, []]));
     for (const digest of all?.digests ?? []) byNamespace.get(digest.namespace ?? "")?.push(digest);
     const held = await reviewRound(context.replicationGuard, {
@@ -132,8 +134,10 @@ export class AclReplicator {
         ),
     });
     if (held === undefined) return this.#round(kind, { ...round, seenIndex: 0 });
+
     await this.#copy(kind, { store: context.store, request, there, held }, signal);
     if (all === undefined) return there.index;
+
     const failures: Error[] = [];
     for (const store of tenants) {
       const rows = { index: all.index, digests: byNamespace.get(store.namespace) ?? [] };
@@ -155,6 +159,7 @@ export class AclReplicator {
     const { clock } = context;
     const primary = namespacedRpc(this.#deps.primary, store.namespace);
     const consensus = consensusIn(context, store.namespace);
+
     const hasOlderServer = !context.consensus.gate.has(features.addedValues);
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
       digests
@@ -162,6 +167,7 @@ export class AclReplicator {
         .map((digest) => (hasOlderServer ? { ...digest, added: "" } : digest));
     const { deletions, updates } = differences(storable(kind.local(store)), storable(there.digests));
     const writes = updates.length === 0 ? [] : await kind.fetch(primary, request, updates);
+
     for (let at = 0; at < deletions.length && !signal.aborted; at += deletionsMax) {
       unlessRefused(await kind.remove(consensus, deletions.slice(at, at + deletionsMax)));
     }
@@ -170,6 +176,7 @@ export class AclReplicator {
       unlessRefused(await write({ consensus, store, hasOlderServer }));
       if (writes.length > 1) await pause(clock, writeMs, signal);
     }
+
     const amounts = { deletions: deletions.length, updates: updates.length, index: there.index };
     if (store.namespace === "") log.debug("ACL replication completed", { kind: kind.kind, ...amounts });
   }

@@ -48,6 +48,7 @@ export async function awsLogin(text: Param, { deps, stopped }: LoginContext): Pr
         ? machine.run(program)
         : Promise.reject(new CaError("credential_process is not run for a 'filename' value")),
   };
+
   if ((text("access_key") === "") !== (text("secret_key") === "")) {
     throw new CaError("give both 'access_key' and 'secret_key', or neither");
   }
@@ -56,6 +57,7 @@ export async function awsLogin(text: Param, { deps, stopped }: LoginContext): Pr
     (await webIdentityCredentials(host)) ??
     (await findAwsCredentials(host));
   if (credentials === undefined) throw new CaError("no AWS credentials for the login to Vault");
+
   const region = host.environment("AWS_REGION") || host.environment("AWS_DEFAULT_REGION") || "us-east-1";
   const serverId = text("header_value");
   const request = {
@@ -66,6 +68,7 @@ export async function awsLogin(text: Param, { deps, stopped }: LoginContext): Pr
     headers: { ...awsFormHeaders, ...(serverId === "" ? {} : { "X-Vault-AWS-IAM-Server-ID": serverId }) },
     body: callerIdentityBody,
   };
+
   const proof = identityProof(await signAwsRequest(request, credentials, host.wallMs()));
   return text("role") === "" ? proof : { ...proof, role: text("role") };
 }

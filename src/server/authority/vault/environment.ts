@@ -17,10 +17,12 @@ export function withVaultEnvironment(
   const configured = settings.connection;
   const skipsVerify = parseGoBool(environment("VAULT_SKIP_VERIFY") || "false");
   if (skipsVerify === undefined) throw new CaError("could not parse VAULT_SKIP_VERIFY: use true or false");
+
   const pair = { certFile: environment("VAULT_CLIENT_CERT"), keyFile: environment("VAULT_CLIENT_KEY") };
   if ((pair.certFile === "") !== (pair.keyFile === "")) {
     throw new CaError("both VAULT_CLIENT_CERT and VAULT_CLIENT_KEY must be provided");
   }
+
   const trust = {
     caFile: environment("VAULT_CACERT"),
     caPem: environment("VAULT_CACERT_BYTES"),

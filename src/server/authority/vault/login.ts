@@ -35,17 +35,20 @@ export async function loginRequest(
     return text(name);
   };
   const fromFile = async (name: string): Promise<string> => (await host.readFile(needed(name))).trim();
+
   if (byUser.includes(type)) {
     return { path: `${path}/${encodeURIComponent(needed("username"))}`, body: params };
   }
   if (type === "oci") return { path: `${path}/${encodeURIComponent(needed("role"))}`, body: params };
   if (plainMethods.includes(type)) return { path, body: params };
+
   if (type === "approle") {
     if (text("role_id") !== "" || text("secret_id") !== "") return { path, body: params };
     const secret = text("secret_id_file_path") === "" ? "" : await fromFile("secret_id_file_path");
     const role = await fromFile("role_id_file_path");
     return { path, body: { role_id: role, ...(secret === "" ? {} : { secret_id: secret }) } };
   }
+
   if (type === "jwt" || type === "kubernetes") {
     const role = needed("role");
     if (text("jwt") !== "") return { path, body: params };
@@ -53,6 +56,7 @@ export async function loginRequest(
     const token = await host.readFile(text("token_path") || kubernetesToken);
     return { path, body: { role, jwt: token.trim() } };
   }
+
   if (proofParams.get(type)?.some((name) => text(name) !== "") === true) return { path, body: params };
   if (type === "aws") return { path, body: await awsLogin(text, context) };
   if (type === "azure") return { path, body: await azureLogin({ text, needed }, context) };

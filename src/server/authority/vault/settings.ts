@@ -49,6 +49,7 @@ export function vaultSettings(given: JsonObject): VaultSettings {
   if (token !== "" && login !== undefined) {
     refuse("only one of Vault token or Vault auth method can be provided, but not both");
   }
+
   const namespace = values.text("Namespace");
   const mount = (path: string, mountNamespace: string): VaultMount => ({
     path: `${canonicalPath(path)}/`,
@@ -58,6 +59,7 @@ export function vaultSettings(given: JsonObject): VaultSettings {
   const intermediatePath = values.text("IntermediatePKIPath");
   if (rootPath === "") refuse("must provide a valid path to a root PKI backend");
   if (intermediatePath === "") refuse("must provide a valid path for the intermediate PKI backend");
+
   const address = (values.text("Address") || "https://127.0.0.1:8200").replace(/\/+$/u, "");
   const socketPath = /^unix:\/\/(.+)/su.exec(address)?.[1] ?? "";
   return {

@@ -44,6 +44,7 @@ export function vaultTransport(
 ): SendToVault {
   const sleeper = { clock, rng, signal: stopped };
   const base = connection.socketPath === "" ? address : "http://localhost";
+
   return ({ method, path, namespace, body }, token) => {
     const request = {
       method,
@@ -56,6 +57,7 @@ export function vaultTransport(
       },
       body: body === undefined ? "" : JSON.stringify(body),
     };
+
     // A standby redirects to the active node. A second redirect is not followed.
     const send = async (): Promise<HttpReply> => {
       const reply = await host.http(request, connection);

@@ -95,6 +95,7 @@ export class ReplicationGuard {
         await writeProvenance(consensus, kind, { ...identity, datacenter, foreign });
         return undefined;
       }
+
       const objects = (record.foreign.size === 0 ? [] : round.compare())
         .map((one) => ({ ...one, fingerprint: fingerprintOf(one.id) }))
         .filter(({ fingerprint, outcome }) => outcome !== "shared" && record.foreign.has(fingerprint));
@@ -107,6 +108,7 @@ export class ReplicationGuard {
       ) {
         await writeProvenance(consensus, kind, next);
       }
+
       const held = objects.filter(({ outcome }) => outcome === "lost");
       this.#report(kind, new Map(held.map(({ fingerprint, label }) => [fingerprint, label])));
       return new Set(held.map(({ id }) => id));

@@ -95,6 +95,7 @@ export function joinPlan(
   { alive = new Map(), ...settings }: JoinFacts = {},
 ): JoinPlan {
   if (configuration.some((one) => one.id === id && one.address === address)) return { kind: "none" };
+
   const moves = new Map<string, ServerAddress>();
   for (const one of configuration) {
     const current = alive.get(one.id) ?? one.address;
@@ -102,6 +103,7 @@ export function joinPlan(
   }
   const first = firstMove(moves, address);
   if (first !== undefined) return { kind: "moveFirst", server: first };
+
   const isVoter = configuration.some((one) => one.id === id && one.voter);
   const sameAddress = configuration.filter((one) => one.id !== id && one.address === address);
   const voterCount = configuration.filter(({ voter }) => voter).length;
@@ -118,6 +120,7 @@ export function joinPlan(
       why: "Preventing server addition that would require removal of too many servers and cause cluster instability",
     };
   }
+
   const rest = sameAddress.filter(({ voter }) => !voter);
   return {
     kind: "change",

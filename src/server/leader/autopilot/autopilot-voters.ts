@@ -76,6 +76,7 @@ function classify(view: ClusterView): Candidate[] {
   const servers = [...view.servers.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   const versions = servers.map((server) => metaValue(server, upgradeVersionTag));
   const isYoung = nowMs - view.firstStateMs <= stableMs;
+
   return servers.map((server) => {
     const upgradeVersion = metaValue(server, upgradeVersionTag);
     const isVoter = server.state !== "non-voter";
@@ -88,6 +89,7 @@ function classify(view: ClusterView): Candidate[] {
     const isStable = server.healthy && (isSettled || (isYoung && !awaitsMeta));
     // Followers are briefly unhealthy after each election.
     const isLost = server.nodeStatus !== "alive" || (!server.healthy && isSettled);
+
     return {
       ...server,
       zone: zoneOf(server, settings),

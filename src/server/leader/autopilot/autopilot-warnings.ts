@@ -11,12 +11,14 @@ export function roleWarnings({ candidates }: VoterSelection, settings: Autopilot
     ...(zoneTag === "" ? [] : ["redundancy zones"]),
     ...(migrates ? ["upgrade migration"] : []),
   ];
+
   const about = (applies: (server: Candidate) => boolean, text: string): string[] => {
     const names = candidates
       .filter((one) => one.nodeStatus === "alive" && applies(one))
       .map(({ name }) => name);
     return names.length === 0 ? [] : [`${text}: ${names.sort().join(", ")}`];
   };
+
   return [
     ...about(
       ({ keepsRoles, isReadReplica, isVoter }) =>

@@ -197,6 +197,7 @@ export class Autopilot implements Disposable {
     ) {
       return;
     }
+
     const { info, member } = server;
     if (featureLevelOf(member) >= features.clusterId.level) {
       const stats = await this.#deps.raftStats(info);
@@ -212,6 +213,7 @@ export class Autopilot implements Disposable {
         );
       }
     }
+
     const { leader, peers } = await this.#deps.membershipOf(info).catch(() => unknownMembership);
     const isOurs = (other: string): boolean => servers.some((one) => one.address === other);
     // A server alone in its configuration is, or soon will be, its own leader.
@@ -283,6 +285,7 @@ export class Autopilot implements Disposable {
     const known = this.#known();
     const stats = await this.#stats(status);
     if (!serversFormQuorum(status)) this.#checkIsolation(stats);
+
     const leaderId = this.#leaderId();
     const view = nextView(this.#view, {
       nowMs: clock.monotonicMs(),
@@ -296,10 +299,12 @@ export class Autopilot implements Disposable {
       // Taken before polling, so that followers do not appear to lag.
       ownLog: status.role === "leader" ? status : undefined,
     });
+
     this.#view = view;
     metrics.gauge("autopilot.failure_tolerance", view.failureTolerance);
     metrics.gauge("autopilot.healthy", view.healthy ? 1 : 0);
     for (const listener of this.#viewers) listener();
+
     const selection = selectVoters(view);
     this.#warn(roleWarnings(selection, view.settings));
     const change = nextRoleChange(selection);
@@ -388,6 +393,7 @@ export class Autopilot implements Disposable {
   async #changeRoles(view: ClusterView, change: RoleChange): Promise<void> {
     const { consensus, log } = this.#deps;
     if (view !== this.#view || !this.#isCurrent(view)) return;
+
     switch (change.kind) {
       case "none":
         return;

@@ -17,10 +17,12 @@ export async function writeBootstrapEntries(
 ): Promise<void> {
   const { store, consensus, primary, authority, settings } = server;
   if (primary !== undefined) return;
+
   for (const given of entries) {
     const entry = { ...given, ModifyIndex: 0 };
     const name = qualifiedNameOf(entry);
     if (readConfigEntry(store, { kind: entry.Kind, name }) !== undefined) continue;
+
     const request = { Datacenter: settings.datacenter, Entry: entry, Op: "upsert-cas", Token: "" };
     try {
       if (entry.Kind === "service-intentions" && authority === undefined) {

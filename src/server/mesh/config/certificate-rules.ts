@@ -29,6 +29,7 @@ export function* certificateProblems({ Certificate, PrivateKey }: InlineCertific
   if ((key.asymmetricKeyDetails?.modulusLength ?? rsaBitsMin) < rsaBitsMin) {
     yield "key length must be at least 2048 bits";
   }
+
   if (!hasPem(Certificate)) {
     yield "failed to parse certificate PEM";
     return;
@@ -41,6 +42,7 @@ export function* certificateProblems({ Certificate, PrivateKey }: InlineCertific
     return;
   }
   if (!certificate.checkPrivateKey(key)) yield "tls: private key does not match public key";
+
   const names = (certificate.subjectAltName ?? "").split(", ").filter((name) => name.startsWith("DNS:"));
   for (const host of names.map((name) => name.slice("DNS:".length).replace(/^\*\./u, ""))) {
     if (!isHostName(host)) yield `host ${quoteGo(host)} must be a valid DNS hostname`;

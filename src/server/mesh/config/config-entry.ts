@@ -92,6 +92,7 @@ const apply = endpoint({
       refuseExports(request);
       return callPrimary({ server, caller }, methods.configEntryApply, request);
     }
+
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry, caller);
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
@@ -103,12 +104,14 @@ const apply = endpoint({
     }
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
+
     const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
     demandReplace(caller.authorizer, before);
     if (before !== undefined && isSameEntry(before, Entry)) return true;
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
     requireDiskSpace(server.consensus, () => true);
+
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
     const Stamp = changeStamp(server, { caller });
     const done = await proposeConfigEntry((server.unbound ?? server).consensus, {

@@ -125,6 +125,7 @@ async function simulate(
     gate: VersionGate.ofNoServers(),
     propose: async (command: Uint8Array): Promise<unknown> => completeCommand(fsm.apply(0, command)),
   };
+
   const taken: Step[] = [];
   let tries = 0;
   const take: TakeStep = async ({ Entry, Op }) => {
@@ -134,6 +135,7 @@ async function simulate(
     await proposeConfigEntry(log, { Datacenter: "", Token: "", Entry, Op }, "copy");
     taken.push({ Entry, Op });
   };
+
   await takeAll(detours, take);
   const held = new Set(detours.filter(({ isHeld }) => isHeld).map(({ Entry }) => entryKey(Entry)));
   const steps = directSteps(byKey(readConfigEntries(scratch, "")), wanted);

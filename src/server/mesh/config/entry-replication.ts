@@ -54,6 +54,7 @@ const copiedKinds: readonly string[] = configKinds.filter((kind) => rowOfKind(ki
 export function configEntryReplication(deps: EntryReplicationDeps): LeaderRoutine {
   const { context, log, token } = deps;
   const gauges = new RoundGauges(context.metrics, "config-entries");
+
   return new LeaderRoutine((signal) =>
     runReplicationLoop(
       {
@@ -94,6 +95,7 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
       remedy: "grant it operator:read, and service:read on all services of all namespaces",
     });
   }
+
   // A namespace's arrival requests another round.
   const listed = byKey(
     there.Entries.filter(
@@ -101,6 +103,7 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
         one.Namespace === anyNamespace || namespaceProblem(context.store, namespaceOf(one)) === undefined,
     ),
   );
+
   const { signal } = round;
   const held = await reviewRound(context.replicationGuard, {
     kind: "entries",
@@ -109,6 +112,7 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
     compare: () => outcomesOf(readConfigEntries(context.store, ""), listed, isPart),
   });
   if (held === undefined) return replicateEntries(deps, { ...round, seenIndex: 0 });
+
   await converge(
     deps,
     { signal, held },
@@ -150,6 +154,7 @@ async function converge(
     };
     await proposeConfigEntry(consensus, request, "copy");
   };
+
   for (let refusedBefore = Infinity; ;) {
     const local = byKey(readConfigEntries(store, ""));
     const all = await takeAll(directSteps(local, wantedBeside(local)), take);
@@ -157,9 +162,11 @@ async function converge(
     if (refused === undefined) return;
     if (all.length >= refusedBefore) throw refused.error;
     refusedBefore = all.length;
+
     const wanted = wantedBeside(byKey(readConfigEntries(store, "")));
     const planned = await planDetours({ store, wanted, yieldTurn: () => clock.slicer.checkpoint() });
     if (planned === undefined || planned.some(({ Entry }) => held.has(entryKey(Entry)))) throw refused.error;
+
     // The leader's controllers may have written the datacenter's own kinds meanwhile.
     const plan = planned.filter(({ Entry }) => rowOfKind(Entry.Kind).isReplicated);
     const steps = plan.map(({ Op, Entry }) => `${Op} ${Entry.Kind}/${nameOfEntry(Entry)}`).join(", ");

@@ -205,6 +205,7 @@ async function write(
     const { entry } = changed;
     if (entry === before) return;
     requireDiskSpace(server.consensus, () => op !== "delete");
+
     const isGone = entry === undefined;
     if (isGone && findConsulBefore(server, deleteCasMinor) !== undefined) {
       // The mutation is atomic too, and that server applies it.
@@ -212,10 +213,12 @@ async function write(
       if (outcome instanceof Refusal) throw new RpcError(outcome.text);
       return;
     }
+
     const Entry = { ...((entry ?? before) as ServiceIntentions), ModifyIndex: before?.ModifyIndex ?? 0 };
     if (!isGone) checkEntryLimits(scope, Entry);
     if (!isGone) checkGrowth(Entry, before);
     if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
+
     const Op = isGone ? "delete-cas" : "upsert-cas";
     const Stamp = changeStamp(server, { caller: { authorizer } });
     if (
@@ -224,6 +227,7 @@ async function write(
       return;
     }
   }
+
   throw new RpcError(`the intentions of ${name} are being modified concurrently: try again`);
 }
 

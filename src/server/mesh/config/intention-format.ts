@@ -80,6 +80,7 @@ export function legacyIntentionReplication(
     if (primary === undefined || context.authority === undefined) return true;
     // An anonymous listing would be nearly empty.
     if (context.access !== undefined && token() === "") return false;
+
     const request = IntentionListRequest.make({ Datacenter: settings.primaryDatacenter, Token: token() });
     const reply = await primary.call(intentionList, request, signal);
     const listed = reply.Intentions ?? [];
@@ -88,12 +89,14 @@ export function legacyIntentionReplication(
       await copyLegacy(context, listed, isPart);
       return false;
     }
+
     if (!hasLegacyIntentions(store)) return true;
     if (isPart) {
       // The entries that the token cannot read never arrive.
       await convertLegacy(context);
       return true;
     }
+
     const isReplicated = ({ DestinationName: name, ID }: Intention): boolean =>
       ID === "" || readConfigEntry(store, { kind: "service-intentions", name }) !== undefined;
     if (!listed.every(isReplicated)) return false;

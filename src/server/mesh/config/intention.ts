@@ -132,6 +132,7 @@ const get = endpoint({
   method: methods.intentionGet,
   handle: async (server, request, caller) => {
     requireMesh(server);
+
     function* read(scope: Scope): SlicedWork<ReadResult<Intention>> {
       const index = configEntriesIndex(scope);
       const named = request.Exact && Intention.make(withNamespaces(request.Exact, scope));
@@ -143,6 +144,7 @@ const get = endpoint({
       ) {
         throw new PermissionDeniedError();
       }
+
       const found = yield* asSliced(find(request, scope));
       if (
         found === undefined ||
@@ -153,6 +155,7 @@ const get = endpoint({
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
       return { index, value: found };
     }
+
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Intentions: [value], DataOrigin: "", ...meta };
   },
@@ -203,6 +206,7 @@ const match = endpoint({
     if (side !== "source" && side !== "destination") {
       throw new RpcError(`invalid intention match type: ${side}`);
     }
+
     const names = (Entries ?? []).map(({ Name, Namespace }) =>
       qualify(Namespace || caller.scope.namespace, Name),
     );
@@ -212,6 +216,7 @@ const match = endpoint({
       );
     }
     for (const name of names) if (name !== "") enforce(caller.authorizer, intentionRead, name);
+
     const read = function* (scope: Scope): SlicedWork<ReadResult<Matches>> {
       const { authorizer } = caller;
       const index = matchIndex(scope.unwatched("only changed content wakes the reader"), side);
@@ -226,8 +231,10 @@ const match = endpoint({
       }
       return { index, value };
     };
+
     const stable = withStableIndex(read, { statesOf: statesOfMatches });
     const { value, meta } = await blockingRead({ server, caller }, request, stable);
+
     // Destinations are found in any letter case.
     for (const one of side === "destination" ? value.flat() : []) {
       if (one.DestinationName !== anyService) enforce(caller.authorizer, intentionRead, destinationOf(one));
@@ -249,6 +256,7 @@ const aboutGateway = endpoint({
       const linking = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
       const tenantIndex = tenantGatewayIndex(scope, gateway.Name);
       const entriesIndex = configEntriesIndex(scope);
+
       const collecting = freezingRead(scope, [configEntries.topic, legacyIntentions.topic], function* (view) {
         const { value: services, index } = yield* asSliced(linking);
         // Deduplicates wildcard intentions, which match every service.
@@ -269,6 +277,7 @@ const aboutGateway = endpoint({
       });
       return yield* asSliced(collecting);
     }
+
     return { ...(await readVisible({ server, caller }, request, { read })), DataOrigin: "" };
   },
 });

@@ -27,10 +27,12 @@ export function refuseUnenforceable(
   ) {
     requireNamespacedMesh({ server, scope }, `A reference to another namespace in ${entry.Kind}`);
   }
+
   const restriction = restrictionOf(entry);
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;
   // `propose` refuses the entry then, and names the server.
   if (!server.consensus.gate.has(features.addedValues)) return;
+
   const agent = server.consensus.gate.findOlder(features.meshRestrictions, [
     ...server.pool.members(),
     ...(server.wideAreaMembers?.() ?? []),

@@ -38,11 +38,13 @@ export function gatewayProxies(
   const service = localName(wanted.service);
   const name = service + sidecarSuffix;
   const Connect = { ...NodeService.zero.Connect, PeerMeta: peerMeta(wanted) };
+
   const seen = new Map<string, number>();
   return gateways.flatMap(({ Node, Service: gateway, Checks }) => {
     if (Node === null || gateway === null) return [];
     const position = seen.get(Node.Node) ?? 0;
     seen.set(Node.Node, position + 1);
+
     const { Address, TaggedAddresses, Port, SocketPath, Weights } = gateway;
     const Service = NodeService.make({
       Kind: "connect-proxy",

@@ -111,6 +111,7 @@ function sourcesOf({ server, peering }: Export, url: string, scope: Scope): Mayb
   const one = (id: string, read: (scope: Scope) => Uint8Array): Sources =>
     new Map([[id, { read: (scope) => unlessThrown(RpcError, () => read(scope)) }]]);
   const wanted = { peer: peering.Name, datacenter: settings.datacenter };
+
   switch (url) {
     case resourceUrl.serviceList:
       return afterWork(exportedServices(scope, wanted), ({ value }) => {
@@ -141,6 +142,7 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
     resourceName(name),
     { read: (scope) => encodePlain(scope, name) },
   ]);
+
   const proxies = services.map(({ name, chain }): [string, Source] => [
     resourceName(name) + sidecarSuffix,
     {
@@ -159,6 +161,7 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
       },
     },
   ]);
+
   return new Map([...plain, ...proxies]);
 }
 

@@ -47,6 +47,7 @@ export function* readInstances(
     (one) => readInstance(prefix === "" ? one : renameInstance(one, strip), from),
     instancesPerYield,
   );
+
   const nodes = new Map<string, Node>();
   const ids = new Map<string, string>();
   const keys = new Set<string>();
@@ -58,11 +59,13 @@ export function* readInstances(
     }
     keys.add(key);
     nodes.set(name, node);
+
     if (node.ID === "") return;
     const known = ids.get(node.ID.toLowerCase()) ?? name;
     if (known !== name) throw refused(`nodes ${quoteGo(known)} and ${quoteGo(name)} have the same ID`);
     ids.set(node.ID.toLowerCase(), name);
   });
+
   return found;
 }
 
@@ -84,6 +87,7 @@ function readInstance(
   if ([Node, ID, Service.ID].some((one) => one.includes(reserved))) {
     throw refused("a name has a NUL character");
   }
+
   const peerFields = { PeerName, CreateIndex: 0, ModifyIndex: 0 };
   const service = {
     ...storedService(Service, 0, 0),

@@ -89,6 +89,7 @@ export function openPeerImports(server: Importer): PeerImports {
     importStates.set(peering.ID, state);
     return state;
   };
+
   return {
     begin: (peering) => {
       const state = stateOf(peering);
@@ -96,6 +97,7 @@ export function openPeerImports(server: Importer): PeerImports {
       state.proxies.clear();
       state.tenants.clear();
     },
+
     put: async (peering, resource) => {
       const present = currentPeering(server, peering);
       switch (resource.url) {
@@ -162,11 +164,13 @@ function* putServices(
   const { url, id, message } = resource;
   const { changes, proxies, tenants } = state;
   const { Name: peer } = peering;
+
   if (url === resourceUrl.service) {
     if (id === "") throw new RpcError("a service of the peer has no name");
     const service = parseResourceName(id);
     const instances = yield* readInstances(message, { peer, service });
     if (stream !== state.streamCount) return superseded;
+
     const name = foldName(service);
     if (instances.length === 0) tenants.delete(name);
     else if (namespacePart(name) !== "") {
@@ -179,11 +183,13 @@ function* putServices(
       written: changes.add({ name, size: instances.length, wanted: () => new Map([[service, instances]]) }),
     };
   }
+
   if (stream !== state.streamCount) return superseded;
   const names = (listMessage.decode(message).Services ?? []).map(parseResourceName);
   const listed = new Set(names.flatMap((name) => [name, name + sidecarSuffix]).map(foldName));
   const isGone = (name: string): boolean => !listed.has(foldName(name)) && !proxies.has(foldName(name));
   for (const name of tenants.keys()) if (isGone(name)) tenants.delete(name);
+
   function* wanted(): SlicedWork<Wanted> {
     const present = yield* collectNamesIn(namespaceScopes(server.store.peer(peer)), (one) =>
       asSliced(afterWork(collectServices(one, null), Object.keys)),

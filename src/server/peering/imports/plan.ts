@@ -47,12 +47,14 @@ export function* planImport(rows: Scope, wanted: Wanted, nowMs: number): SlicedW
     services.set(keyOf(one.node.Node, one.service.ID), one);
     for (const check of one.checks) checks.set(keyOf(check.Node, check.CheckID), check);
   });
+
   // A node whose ID moves to another name is deleted with all its rows.
   const renamed = new Set<string>();
   yield* forEachSliced(nodes, ([name, { ID }]) => {
     const holder = ID === "" ? undefined : getNodeById(rows, ID);
     if (holder !== undefined && foldName(holder.Node) !== name) renamed.add(foldName(holder.Node));
   });
+
   const isThere = <T extends object>(node: string, row: T | undefined, made: T): boolean =>
     row !== undefined && !renamed.has(foldName(node)) && isSameRow(row, made);
   return yield* concatSliced([
@@ -149,6 +151,7 @@ function* goneInstances(
   yield* forEachSliced(present, ({ node, row }) => {
     if (!retained.services.has(keyOf(node, row.ID))) getOrCreate(gone, node, () => []).push(row);
   });
+
   return yield* flatMapSliced(gone, ([name, services]) => {
     const node = getNode(rows, name);
     const isEmpty =

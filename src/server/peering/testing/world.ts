@@ -56,6 +56,7 @@ class MemoryLines implements GrpcStreamDialer {
     this.dialed.push(to);
     const peerWork = this.listeners.get(to);
     if (peerWork === undefined) throw new RpcConnectionError("nobody is there", { mayHaveArrived: false });
+
     const [there, back] = [new Pipe(), new Pipe()];
     const line: GrpcClientStream = {
       messages: () => back.read(),
@@ -69,6 +70,7 @@ class MemoryLines implements GrpcStreamDialer {
       },
     };
     this.#open.add(line);
+
     peerWork
       .accept({
         messages: () => there.read(),
