@@ -95,6 +95,12 @@ export function parseSpiffeId(text: string): SpiffeId {
   const [, scheme = "", host = "", path = ""] = /^([^:/]*):\/\/([^/?#]*)([^?#]*)/u.exec(text) ?? [];
   if (scheme.toLowerCase() !== "spiffe") throw new SpiffeError("SPIFFE ID must have 'spiffe' scheme");
 
+  const id = parsePath(host, path);
+  if (id === undefined) throw new SpiffeError(`SPIFFE ID is not in the expected format: ${text}`);
+  return id;
+}
+
+function parsePath(host: string, path: string): SpiffeId | undefined {
   const service = servicePath.exec(path);
   if (service !== null) {
     return {
@@ -131,8 +137,7 @@ export function parseSpiffeId(text: string): SpiffeId {
   const server = serverPath.exec(path);
   if (server !== null) return { kind: "server", host, datacenter: unescape(server[1] ?? "", "datacenter") };
 
-  if (path === "" && host.indexOf(".") > 0) return { kind: "signing", host };
-  throw new SpiffeError(`SPIFFE ID is not in the expected format: ${text}`);
+  return path === "" && host.indexOf(".") > 0 ? { kind: "signing", host } : undefined;
 }
 
 function unescape(text: string, what: string): string {

@@ -106,10 +106,7 @@ function respond(
 
   const codec = response as Codec<unknown>;
   const { form } = codec;
-  // ACL rows are decoded for each request, so a slow reader keeps them alive.
-  if (Array.isArray(value) && rpc.method.name.startsWith("ACL.")) {
-    request.job.source ??= { bytes: estimateBytes(value) };
-  }
+  recordAclRows(request, rpc, value);
 
   if (
     rpc.list === undefined &&
@@ -133,6 +130,13 @@ function respond(
     headers,
     ...rowRendering(request, codec, rpc.list),
   });
+}
+
+/** ACL rows are decoded for each request, so a slow reader keeps them alive. */
+function recordAclRows(request: RoutedRequest, rpc: Call["rpc"], value: unknown): void {
+  if (Array.isArray(value) && rpc.method.name.startsWith("ACL.")) {
+    request.job.source ??= { bytes: estimateBytes(value) };
+  }
 }
 
 function rowRendering(

@@ -232,19 +232,12 @@ class Session implements Disposable {
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
 
-    const { config, tokens, warnings } = this.#loaded;
+    const { config, tokens } = this.#loaded;
     const previousId = config.dataDir === undefined ? undefined : previousNodeId(config.dataDir);
     const nodeId = nodeIdOf(config);
     const takeOverPidFile = this.#writePidFile(config);
 
-    this.#stdoutLines?.flush();
-    // No banner with JSON logs: the output must stay parseable.
-    if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
-    const unusable = [...ignoredKeyWarnings(config), ...proxyWarnings(this.#host.env)];
-    const degraded = [...cLibraryWarnings(), ...serviceNotifyWarnings(), ...noSyslog];
-    for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...degraded]) {
-      this.#log.warn(warning);
-    }
+    this.#announceStart(nodeId, noSyslog);
     if (previousId !== undefined && previousId !== nodeId) {
       this.#log.warn(changedIdWarning, { previous: previousId });
     }
@@ -293,6 +286,20 @@ class Session implements Disposable {
     await notifyService("stopping");
     await this.#process.stop();
     return code;
+  }
+
+  /** Prints the banner, and logs the warnings about the configuration and the host. */
+  #announceStart(nodeId: string, noSyslog: readonly string[]): void {
+    const { config, warnings } = this.#loaded;
+    this.#stdoutLines?.flush();
+    // No banner with JSON logs: the output must stay parseable.
+    if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
+
+    const unusable = [...ignoredKeyWarnings(config), ...proxyWarnings(this.#host.env)];
+    const degraded = [...cLibraryWarnings(), ...serviceNotifyWarnings(), ...noSyslog];
+    for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...degraded]) {
+      this.#log.warn(warning);
+    }
   }
 
   /** Returns the write for later if the file is in use: a start that fails on its ports must spare it. */

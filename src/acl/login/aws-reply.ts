@@ -63,7 +63,8 @@ function readArn(arn: string): Pick<Caller, "arn" | "name"> {
   };
   const [word, partition = "", service = "", , account = "", resource = "", more] = arn.split(":");
   if (word !== "arn" || more !== undefined || partition === "" || account === "") fail("is not an AWS ARN");
-  if (service !== "iam" && service !== "sts") fail("is for a service other than iam or sts");
+  if (!["iam", "sts"].includes(service)) fail("is for a service other than iam or sts");
+
   const [type = "", ...path] = resource.split("/");
   const isAssumed = type === "assumed-role";
   if (!isAssumed && type !== "user" && type !== "role") fail("is neither a user nor a role");

@@ -147,18 +147,14 @@ function planKey(
     Flags: flags !== pair?.Flags,
     // A restored key expires at about the same time, not at the same millisecond.
     ExpiresAt: (expiresAt === undefined) !== (pair?.ExpiresAt === undefined),
-    IsCounter: entry.IsCounter === true && pair?.IsCounter === false && sameBytes(value, pair.Value),
+    IsCounter: lacksCounterMark(entry, value, pair),
     Item: asReady !== true && itemDiffers(item, pair, wallMs()),
   }).flatMap(([name, differs]) => (differs ? [name] : []));
   if (differing.length === 0) return undefined;
 
   if (!isUtf8Key(entry.Key)) return skip(notUtf8);
-  if (!includeLocked && pair !== undefined && pair.Session !== "") {
-    return skip(`session ${pair.Session} holds it`);
-  }
-  // A claimed queue item is a job that has not finished.
-  const isLock = entry.Session !== "" && parentOfSequenceKey(key) === undefined;
-  if (!includeLocked && isLock) return skip("a session held it in the snapshot");
+  const lock = includeLocked ? undefined : describeLock(key, entry, pair);
+  if (lock !== undefined) return skip(lock);
   const ttlMs = expiresAt === undefined ? undefined : expiresAt - wallMs();
   if (ttlMs !== undefined && ttlMs < 1_000) return skip("its TTL has passed");
 
@@ -175,6 +171,18 @@ function planKey(
   return pair === undefined
     ? { action: "create", note: asReady === true ? "" : itemNote(item), change }
     : { action: "update", note: differing.join(", "), change };
+}
+
+function lacksCounterMark(entry: DirEntry, value: Uint8Array, pair: KvPair | undefined): boolean {
+  return entry.IsCounter === true && pair?.IsCounter === false && sameBytes(value, pair.Value);
+}
+
+/** Returns `undefined` if the key is a lock neither now nor in the snapshot. */
+function describeLock(key: string, entry: DirEntry, pair: KvPair | undefined): string | undefined {
+  if (pair !== undefined && pair.Session !== "") return `session ${pair.Session} holds it`;
+  // A claimed queue item is a job that has not finished.
+  const isLock = entry.Session !== "" && parentOfSequenceKey(key) === undefined;
+  return isLock ? "a session held it in the snapshot" : undefined;
 }
 
 function itemNote(item: WithheldItem | undefined): string {

@@ -154,6 +154,10 @@ function tokenProblem(
     return "Token has no privileges";
   }
 
+  return changedIdProblem(scope, accessor, secret);
+}
+
+function changedIdProblem(scope: Scope, accessor: string, secret: string): string | undefined {
   const stored = aclTokens.table.get(scope, accessor.toLowerCase());
   if (stored === undefined) return undefined;
   if (!isSameId(scope, stored.get("AccessorID"), accessor)) {

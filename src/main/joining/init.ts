@@ -2,6 +2,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { InitOptions, SetupContext, SetupResult } from "../../cli/host.ts";
+import type { Config } from "../../config/config.ts";
 import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/remedies.ts";
 import { assert, unreachable } from "../../lib/assert.ts";
 import { hostPort } from "../../lib/net.ts";
@@ -110,23 +111,24 @@ async function createCluster(
   options: InitOptions,
   { log, isRebuild }: { readonly log: LocalLog; readonly isRebuild: boolean },
 ): Promise<boolean> {
-  const { host, out, configDir, dataDir, securityText, previous } = machine;
+  const { host, configDir, dataDir, securityText, previous } = machine;
   const { datacenter, restore, isEmpty } = options;
   const read = (name: string): Promise<string | undefined> => readOptional(machine, join(configDir, name));
   const backup = restore === undefined ? undefined : await loadBackup(machine, restore);
   const awaitsRestore = isRebuild && backup === undefined && !isEmpty;
+
   const plan = { isServer: true, detectedAddress: detectAddress(host.network), retryJoin: [] };
   requireNoConflicts(machine, nodeSettings(machine, plan));
-  const renewSecret = (text: string, secret: string): string => text.replaceAll(secret, randomUUID());
   const secrets: Record<string, string> =
     securityText === undefined
       ? await createSecrets(machine, datacenter, backup)
-      : { [fileNames.security]: (backup?.unknownSecrets ?? []).reduce(renewSecret, securityText) };
+      : { [fileNames.security]: renewUnknownSecrets(securityText, backup) };
   const nodeFile = { [fileNames.node]: await renderNodeFile(machine, plan) };
   const { config } = previewConfig(machine, {
     ...nodeFile,
     [fileNames.security]: secrets[fileNames.security] ?? "",
   });
+
   const remembered = await rememberedServers(machine);
   await requireNoSurvivor(machine, config, {
     retry_join: [...previous.strings("retry_join"), ...config.join.retryLan],
@@ -138,14 +140,10 @@ async function createCluster(
   if ((await inspectLog(machine)).kind !== log.kind) return converge(machine, options);
   assert(!isRebuild || log.kind !== "usable", "a rebuild replaces no usable log");
   await requireFreePorts(config);
-  if (backup !== undefined && backup.datacenter !== config.datacenter) {
-    out(
-      `Warning: restoring a snapshot of ${backup.datacenter || "an unknown datacenter"} as ${config.datacenter}. Node identities are valid only in the datacenter that they name.`,
-    );
-  }
+  warnOfOtherDatacenter(machine, config, backup);
 
   // The record precedes the configuration, which alone would look like that of a lost cluster.
-  const [caHash = ""] = authoritiesByHash(secrets[fileNames.ca] ?? (await read(fileNames.ca)) ?? "").keys();
+  const caHash = firstCaHash(secrets[fileNames.ca] ?? (await read(fileNames.ca)));
   const started = newProgress(caHash, isRebuild ? "rebuild" : "init");
   await saveProgress(machine, started);
   await saveNodeId(machine, config, await read(fileNames.nodeId));
@@ -156,22 +154,51 @@ async function createCluster(
     [fileNames.managementToken]: `${managementToken}\n`,
     ...secrets,
   });
+
   const formerServers = [...new Set([...remembered, ...previous.strings("retry_join")])];
   await bootstrap(machine, { managementToken, backup, formerServers: isRebuild ? formerServers : undefined });
   if (isRebuild && !awaitsRestore) await removeRestoreMarker(dataDir);
   await saveProgress(machine, { ...started, completedBy: "init" });
-  if (awaitsRestore) return true;
+
+  if (!awaitsRestore) reportCreation(machine, config, { backup, isRebuild });
+  return true;
+}
+
+function renewUnknownSecrets(securityText: string, backup: Backup | undefined): string {
+  const renewSecret = (text: string, secret: string): string => text.replaceAll(secret, randomUUID());
+  return (backup?.unknownSecrets ?? []).reduce(renewSecret, securityText);
+}
+
+function firstCaHash(pem = ""): string {
+  const [hash = ""] = authoritiesByHash(pem).keys();
+  return hash;
+}
+
+function warnOfOtherDatacenter({ out }: Machine, config: Config, backup: Backup | undefined): void {
+  if (backup !== undefined && backup.datacenter !== config.datacenter) {
+    out(
+      `Warning: restoring a snapshot of ${backup.datacenter || "an unknown datacenter"} as ${config.datacenter}. Node identities are valid only in the datacenter that they name.`,
+    );
+  }
+}
+
+function reportCreation(
+  machine: Machine,
+  config: Config,
+  { backup, isRebuild }: { readonly backup: Backup | undefined; readonly isRebuild: boolean },
+): void {
+  const { out, configDir } = machine;
   out(
     `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
   if (isRebuild) out("Keep any other old server stopped until you have moved its data aside.");
+
   const address = hostPort({ host: config.addresses.advertiseLan, port: config.ports.server });
   if (isRebuild && backup?.servers.includes(address) === false) {
     out(
       `The clients do not know this address. Once the agent runs, join one running client:\n  ${programOf(machine)} join -token-file=${shellWord(join(configDir, fileNames.managementToken))}${httpFlag(machine)} CLIENT_ADDRESS`,
     );
   }
-  return true;
 }
 
 /** `membership` is absent for a server that awaits its restore. */

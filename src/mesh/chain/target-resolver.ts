@@ -2,6 +2,7 @@
 import { type QualifiedName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import type { ProxyDefaults, ServiceDefaults } from "../../wire/structs/config/defaults.ts";
 import type { ServiceResolver, ServiceResolverFailover } from "../../wire/structs/config/chain.ts";
 import { DiscoveryTarget, type DiscoveryResolver } from "../../wire/structs/discovery-chain.ts";
 import { protocolOf, type FindEntry } from "./entries.ts";
@@ -132,25 +133,28 @@ export class TargetResolver {
       ...(externalName === "" ? { SNI: Name } : { SNI: externalName, External: true }),
       Name,
       // External services do not use mesh gateways.
-      ...(externalName === ""
-        ? {
-            MeshGateway: {
-              Mode: this.#gatewayMode(
-                serviceDefaults?.MeshGateway.Mode || proxyDefaults?.MeshGateway.Mode || "",
-              ),
-            },
-            TransparentProxy: {
-              OutboundListenerPort: 0,
-              DialedDirectly:
-                serviceDefaults?.TransparentProxy.DialedDirectly === true ||
-                proxyDefaults?.TransparentProxy.DialedDirectly === true,
-            },
-          }
-        : {}),
+      ...(externalName === "" ? this.#meshSettings(serviceDefaults, proxyDefaults) : {}),
     });
 
     this.#targets.set(target.ID, target);
     return target;
+  }
+
+  #meshSettings(
+    serviceDefaults: ServiceDefaults | undefined,
+    proxyDefaults: ProxyDefaults | undefined,
+  ): Pick<DiscoveryTarget, "MeshGateway" | "TransparentProxy"> {
+    return {
+      MeshGateway: {
+        Mode: this.#gatewayMode(serviceDefaults?.MeshGateway.Mode || proxyDefaults?.MeshGateway.Mode || ""),
+      },
+      TransparentProxy: {
+        OutboundListenerPort: 0,
+        DialedDirectly:
+          serviceDefaults?.TransparentProxy.DialedDirectly === true ||
+          proxyDefaults?.TransparentProxy.DialedDirectly === true,
+      },
+    };
   }
 
   #connectTimeout(entry: ServiceResolver | undefined): number {

@@ -30,14 +30,7 @@ export function unusableProviderReason(provider: JWTProvider): string | undefine
 /** An empty key set is no mistake: it revokes all tokens. */
 export function* jwtProviderProblems(provider: JWTProvider): Problems {
   const { Local: local = null, Remote: remote = null } = provider.JSONWebKeySet ?? {};
-  if (local !== null && local.JWKS !== "") {
-    const keys = keysIn(local.JWKS);
-    if (keys === undefined) {
-      yield 'JWKS must be a JSON object with the list "keys", in Base64; a PEM key is not';
-    } else if (keys.length > 0 && !keys.some(isSigningKey)) {
-      yield "JWKS has no complete signing key of the type RSA, EC, OKP or oct";
-    }
-  }
+  if (local !== null && local.JWKS !== "") yield* keySetProblems(local.JWKS);
   if (remote !== null) yield* remoteProblems(remote);
 
   const headers = (provider.Locations ?? []).flatMap(({ Header }) => Header ?? []);
@@ -46,6 +39,19 @@ export function* jwtProviderProblems(provider: JWTProvider): Problems {
     yield "a header of Locations or Forwarding has a control character";
   }
 
+  yield* countProblems(provider, remote);
+}
+
+function* keySetProblems(encoded: string): Problems {
+  const keys = keysIn(encoded);
+  if (keys === undefined) {
+    yield 'JWKS must be a JSON object with the list "keys", in Base64; a PEM key is not';
+  } else if (keys.length > 0 && !keys.some(isSigningKey)) {
+    yield "JWKS has no complete signing key of the type RSA, EC, OKP or oct";
+  }
+}
+
+function* countProblems(provider: JWTProvider, remote: RemoteJWKS | null): Problems {
   const counts = {
     ClockSkewSeconds: Math.max(0, provider.ClockSkewSeconds),
     "CacheConfig.Size": provider.CacheConfig?.Size ?? 0,

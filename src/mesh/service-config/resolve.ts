@@ -45,37 +45,64 @@ function sharedSettings(
   proxyDefaults: ProxyDefaults | undefined,
   serviceDefaults: ServiceDefaults | undefined,
 ): ServiceConfigResponse {
-  const extensions = [...(proxyDefaults?.EnvoyExtensions ?? []), ...(serviceDefaults?.EnvoyExtensions ?? [])];
-  const config = {
-    ...proxyDefaults?.Config,
-    ...(serviceDefaults === undefined ? {} : ownSettings(serviceDefaults)),
-  };
-  const paths = serviceDefaults?.Expose.Paths ?? [];
-
   return {
     ...noServiceConfig,
-    ProxyConfig: Object.keys(config).length === 0 ? (proxyDefaults?.Config ?? null) : config,
+    ProxyConfig: mergeConfig(proxyDefaults, serviceDefaults),
     MeshGateway: { Mode: serviceDefaults?.MeshGateway.Mode || proxyDefaults?.MeshGateway.Mode || "" },
-    Expose: {
-      Checks: serviceDefaults?.Expose.Checks === true || proxyDefaults?.Expose.Checks === true,
-      Paths: paths.length > 0 ? paths : (proxyDefaults?.Expose.Paths ?? null),
-    },
-    TransparentProxy: {
-      OutboundListenerPort:
-        serviceDefaults?.TransparentProxy.OutboundListenerPort ||
-        proxyDefaults?.TransparentProxy.OutboundListenerPort ||
-        0,
-      DialedDirectly:
-        serviceDefaults?.TransparentProxy.DialedDirectly === true ||
-        proxyDefaults?.TransparentProxy.DialedDirectly === true,
-    },
+    Expose: mergeExpose(proxyDefaults, serviceDefaults),
+    TransparentProxy: mergeTransparentProxy(proxyDefaults, serviceDefaults),
     MutualTLSMode: serviceDefaults?.MutualTLSMode || proxyDefaults?.MutualTLSMode || "",
     Mode: serviceDefaults?.Mode || proxyDefaults?.Mode || "",
     Destination: serviceDefaults?.Destination ?? noServiceConfig.Destination,
     AccessLogs: proxyDefaults?.AccessLogs ?? noServiceConfig.AccessLogs,
     Meta: serviceDefaults?.Meta ?? null,
-    EnvoyExtensions: extensions.length === 0 ? null : extensions,
+    EnvoyExtensions: mergeExtensions(proxyDefaults, serviceDefaults),
   };
+}
+
+function mergeConfig(
+  proxyDefaults: ProxyDefaults | undefined,
+  serviceDefaults: ServiceDefaults | undefined,
+): ServiceConfigResponse["ProxyConfig"] {
+  const config = {
+    ...proxyDefaults?.Config,
+    ...(serviceDefaults === undefined ? {} : ownSettings(serviceDefaults)),
+  };
+  return Object.keys(config).length === 0 ? (proxyDefaults?.Config ?? null) : config;
+}
+
+function mergeExpose(
+  proxyDefaults: ProxyDefaults | undefined,
+  serviceDefaults: ServiceDefaults | undefined,
+): ServiceConfigResponse["Expose"] {
+  const paths = serviceDefaults?.Expose.Paths ?? [];
+  return {
+    Checks: serviceDefaults?.Expose.Checks === true || proxyDefaults?.Expose.Checks === true,
+    Paths: paths.length > 0 ? paths : (proxyDefaults?.Expose.Paths ?? null),
+  };
+}
+
+function mergeTransparentProxy(
+  proxyDefaults: ProxyDefaults | undefined,
+  serviceDefaults: ServiceDefaults | undefined,
+): ServiceConfigResponse["TransparentProxy"] {
+  return {
+    OutboundListenerPort:
+      serviceDefaults?.TransparentProxy.OutboundListenerPort ||
+      proxyDefaults?.TransparentProxy.OutboundListenerPort ||
+      0,
+    DialedDirectly:
+      serviceDefaults?.TransparentProxy.DialedDirectly === true ||
+      proxyDefaults?.TransparentProxy.DialedDirectly === true,
+  };
+}
+
+function mergeExtensions(
+  proxyDefaults: ProxyDefaults | undefined,
+  serviceDefaults: ServiceDefaults | undefined,
+): ServiceConfigResponse["EnvoyExtensions"] {
+  const extensions = [...(proxyDefaults?.EnvoyExtensions ?? []), ...(serviceDefaults?.EnvoyExtensions ?? [])];
+  return extensions.length === 0 ? null : extensions;
 }
 
 /** Converts `service-defaults` fields to opaque proxy config keys. */

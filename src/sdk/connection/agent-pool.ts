@@ -101,7 +101,7 @@ export class AgentPool {
 
   /** Tries each agent at most once. Rejects like `HttpTransport.send`, `UnsupportedError` or `recordAttempt`. */
   async send(request: TrackedRequest): Promise<HttpReply> {
-    const { signal, delivery } = request;
+    const { delivery } = request;
     const isBound = request.traits.isNodeBound;
     const first = isBound ? 0 : this.#current;
 
@@ -124,9 +124,7 @@ export class AgentPool {
         return reply;
       } catch (error) {
         if (isUnsent(error)) takeBack?.();
-        if (!(error instanceof NetworkError) || signal?.aborted === true) throw error;
-        const isSafe = !isSent || isUnsent(error) || isRepeatable(request);
-        if (isBound || !isSafe || tried === this.#agents.length) throw error;
+        if (!mayResend(request, error, isSent) || isBound || tried === this.#agents.length) throw error;
       }
     }
   }
@@ -294,4 +292,9 @@ export class AgentPool {
 function probeOf(request: HttpRequest, path: string, query: QueryParameters): TrackedRequest {
   const target = renderTarget(path, query);
   return classify({ ...request, method: "GET", target, route: { path, query }, body: undefined });
+}
+
+function mayResend(request: TrackedRequest, error: unknown, isSent: boolean): boolean {
+  if (!(error instanceof NetworkError) || request.signal?.aborted === true) return false;
+  return !isSent || isUnsent(error) || isRepeatable(request);
 }

@@ -46,14 +46,11 @@ function isListOf(list: unknown, type: "string" | "number"): boolean {
 export async function fetchWithFailover(
   { name, balancer, connections, signals, first }: Upstream,
   { path, init }: { readonly path: string; readonly init: RequestInit },
-  { tryTimeoutMs, maxTries, retryMethods = [], retryStatuses = [] }: FailoverOptions,
+  { tryTimeoutMs, maxTries, retryMethods, retryStatuses = [] }: FailoverOptions,
 ): Promise<Response> {
-  const method = (init.method ?? "GET").toUpperCase();
-  const isStreamed = hasStreamedBody(init);
-  const isRepeatable =
-    !isStreamed && [...safeMethods, ...retryMethods].some((one) => one.toUpperCase() === method);
+  const isRepeatable = mayRepeat(init, retryMethods);
   // Even a failure to connect may have consumed a part of a stream.
-  const triesMax = isStreamed ? 1 : (maxTries ?? balancer.instances.length);
+  const triesMax = hasStreamedBody(init) ? 1 : (maxTries ?? balancer.instances.length);
 
   const tried = new Set<string>();
   let deliveryCount = 0;
@@ -79,6 +76,12 @@ export async function fetchWithFailover(
     if (outcome.kind === "response") discard(outcome.response);
     ({ url } = next);
   }
+}
+
+function mayRepeat(init: RequestInit, retryMethods: readonly string[] = []): boolean {
+  const method = (init.method ?? "GET").toUpperCase();
+  if (hasStreamedBody(init)) return false;
+  return [...safeMethods, ...retryMethods].some((one) => one.toUpperCase() === method);
 }
 
 function settle(

@@ -46,17 +46,26 @@ export async function tryInstance(url: string, given: RequestInit, policy: TryPo
     response = followsHere ? await followRedirect(first, url, init) : first;
     return { kind: "response", response };
   } catch (cause) {
-    const reason: unknown = given.signal?.reason;
-    if (isError(reason) && reason.name === "TimeoutError") return { kind: "timeout", cause, hasResponded };
-    given.signal?.throwIfAborted();
-    if (timeout.signal.aborted) return { kind: "timeout", cause, hasResponded };
-
+    if (hasTimedOut(given, timeout)) return { kind: "timeout", cause, hasResponded };
     if (body.hasFailed || isRequestFault(cause, init)) throw cause;
-    // The error's code proves nothing: an invalid redirect has the same.
-    if (!URL.canParse(url)) return { kind: "unsent", cause, hasResponded };
+
     const mayBeRedirected = followsHere ? hasResponded : mayRedirectWrite;
-    return { kind: !mayBeRedirected && isUnsent(cause) ? "unsent" : "broken", cause, hasResponded };
+    return { kind: failureKind(url, cause, mayBeRedirected), cause, hasResponded };
   } finally {
     link?.release(response);
   }
+}
+
+/** Throws if the caller has aborted for another reason than a timeout. */
+function hasTimedOut(given: RequestInit, timeout: AbortController): boolean {
+  const reason: unknown = given.signal?.reason;
+  if (isError(reason) && reason.name === "TimeoutError") return true;
+  given.signal?.throwIfAborted();
+  return timeout.signal.aborted;
+}
+
+function failureKind(url: string, cause: unknown, mayBeRedirected: boolean): "unsent" | "broken" {
+  // The error's code proves nothing: an invalid redirect has the same.
+  if (!URL.canParse(url)) return "unsent";
+  return !mayBeRedirected && isUnsent(cause) ? "unsent" : "broken";
 }

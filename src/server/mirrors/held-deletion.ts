@@ -26,7 +26,10 @@ export class HeldDeletion {
 
   /** O(step). */
   *note({ changes, isComparison, hidesKeys, position }: Step, local: LocalKeys): SlicedWork<void> {
-    if (isComparison) [this.#missing, this.#hidesKeys] = [new Set(), hidesKeys];
+    if (isComparison) {
+      this.#missing = new Set();
+      this.#hidesKeys = hidesKeys;
+    }
     const missing = this.#missing;
     if (missing === undefined) return;
     yield* forEachSliced(changes, ([key, entry]) => {

@@ -186,8 +186,11 @@ export class MirrorRun {
       if (this.#failures.read !== undefined) {
         this.#log.info("a mirror has reached its source", { mirror: this.mirror.Name, address });
       }
-      [this.#address, this.#contactMs, this.#failures.read] = [address, clock.monotonicMs(), undefined];
-      [this.#hasHadContact, this.#needsState] = [true, false];
+      this.#address = address;
+      this.#contactMs = clock.monotonicMs();
+      this.#failures.read = undefined;
+      this.#hasHadContact = true;
+      this.#needsState = false;
       if (clock.monotonicMs() - this.#feedsCheckedMs > feedsIntervalMs) {
         await (event.position === ""
           ? this.#checkFeeds(source, signal)
@@ -209,7 +212,8 @@ export class MirrorRun {
       await this.#checkFeeds(source, signal);
     } catch (error) {
       if (error instanceof RpcError) throw error;
-      [this.#feedsError, this.#feedsCheckedMs] = [this.#textOf(error), this.#context.clock.monotonicMs()];
+      this.#feedsError = this.#textOf(error);
+      this.#feedsCheckedMs = this.#context.clock.monotonicMs();
     }
   }
 
@@ -262,7 +266,8 @@ export class MirrorRun {
         this.#log.warn("the source of a mirror was restored from a snapshot", this.#logFields());
       }
     }
-    [this.#feedsError, this.#feedsCheckedMs] = ["", clock.monotonicMs()];
+    this.#feedsError = "";
+    this.#feedsCheckedMs = clock.monotonicMs();
   }
 
   /** Applies the due steps. Never rejects. */

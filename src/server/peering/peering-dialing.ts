@@ -128,7 +128,11 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
     } catch (error) {
       if (signal.aborted) return;
       // Start afresh after a long-lived stream: any server may lead now.
-      if (clock.monotonicMs() - beganMs > heartbeatMs) [failedCount, round, left] = [0, 0, []];
+      if (clock.monotonicMs() - beganMs > heartbeatMs) {
+        failedCount = 0;
+        round = 0;
+        left = [];
+      }
       failedCount += 1;
       yieldsTo = withRefusal(yieldsTo, error);
 

@@ -89,7 +89,8 @@ function* takePage<Source, Row>(
       if (isFull && rows.length > 0) return { rows, next: last };
       const row = rowOf(source);
       rows.push(row);
-      [last, bytes] = [key, bytes + key.length + bytesOf(row)];
+      last = key;
+      bytes = bytes + key.length + bytesOf(row);
     }
   }
   return { rows, next: noKey };

@@ -49,7 +49,11 @@ export class QueueMetrics {
   report(): void {
     const { consensus, metrics } = this.#deps;
     const isLeader = consensus.status().role === "leader";
-    if (!isLeader) [this.#scan, this.#totals, this.#named] = [startScan(), undefined, []];
+    if (!isLeader) {
+      this.#scan = startScan();
+      this.#totals = undefined;
+      this.#named = [];
+    }
     const gauges = isLeader ? this.#measure() : [];
     const current = new Map(gauges.map((gauge) => [JSON.stringify([gauge[0], gauge[2]]), gauge]));
     for (const [key, [name, , labels]] of this.#reported) {
@@ -99,10 +103,12 @@ export class QueueMetrics {
       steps += 1;
       const next = this.#namespaceAfter(scan.namespace);
       if (next === undefined) {
-        [this.#totals, this.#scan] = [scan.totals, startScan()];
+        this.#totals = scan.totals;
+        this.#scan = startScan();
         break;
       }
-      [scan.namespace, scan.after] = [next, undefined];
+      scan.namespace = next;
+      scan.after = undefined;
     }
     return found;
   }

@@ -106,7 +106,10 @@ export class FrozenState {
         yield;
       }
       this.#retain(page, shared);
-      if (row === shared.length) [at, row] = [at + 1, 0];
+      if (row === shared.length) {
+        at = at + 1;
+        row = 0;
+      }
       yield;
     }
     return { events, next: undefined };

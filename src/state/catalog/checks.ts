@@ -49,17 +49,18 @@ export function* ensureCheck(
     projectDrain(scope, index, drained);
     return refusal;
   }
+
   const Status = check.Status === "" ? "critical" : check.Status;
   const row: HealthCheck = {
     ...scope.own(check),
     Status,
-    // The leader timestamps every registration; the time is used only if the status changes.
-    LastTransition: existing?.Status === Status ? existing.LastTransition : check.LastTransition,
+    LastTransition: transitionTime(existing, check, Status),
     ServiceName: service?.Service ?? check.ServiceName,
     ServiceTags: service === undefined ? check.ServiceTags : service.Tags,
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
+
   if (row.Status === "critical") yield* invalidateSessions(scope, index, row);
   if (existing !== undefined && isSameCheck(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.CheckID !== row.CheckID) {
@@ -67,6 +68,15 @@ export function* ensureCheck(
   }
   putCheck(scope, index, row);
   return undefined;
+}
+
+/** The leader timestamps every registration; the time is used only if the status changes. */
+function transitionTime(
+  existing: HealthCheck | undefined,
+  check: HealthCheck,
+  status: string,
+): HealthCheck["LastTransition"] {
+  return existing?.Status === status ? existing.LastTransition : check.LastTransition;
 }
 
 /** Refuses a check without a node or an id: Consul cannot index it, and panics on a snapshot that holds one. */

@@ -195,16 +195,11 @@ interface Write {
 
 function write(scope: Scope, index: number, change: Write): DirEntry {
   const { given, existing, session, lockIndex } = change;
-  const item = change.item ?? (existing === undefined ? pushedItem(scope, given.Key) : existing.Item);
+  const item = itemAfter(scope, change);
   const hasSameContent =
     existing !== undefined && existing.Flags === given.Flags && sameBytes(existing.Value, given.Value);
-  const changesState = (existing?.Item?.State ?? "") !== (item?.State ?? "");
-  const unchanged =
-    hasSameContent &&
-    !changesState &&
-    existing.LockIndex === lockIndex &&
-    existing.Session === session &&
-    existing.ExpiresAt === given.ExpiresAt;
+  const changesState = itemState(existing?.Item) !== itemState(item);
+  const unchanged = hasSameContent && !changesState && hasSameMetadata(existing, change);
   if (unchanged && change.isForced !== true) return existing;
 
   let entry = scope.own<DirEntry>({
@@ -228,6 +223,20 @@ function write(scope: Scope, index: number, change: Write): DirEntry {
   if (hasSameContent) recordMetadataChange(scope, index, existing);
   else recordChange(scope, index, entry, existing ?? null);
   return entry;
+}
+
+function itemAfter(scope: Scope, { item, existing, given }: Write): QueueItem | undefined {
+  return item ?? (existing === undefined ? pushedItem(scope, given.Key) : existing.Item);
+}
+
+function itemState(item: QueueItem | undefined): string {
+  return item?.State ?? "";
+}
+
+function hasSameMetadata(existing: DirEntry, { given, session, lockIndex }: Write): boolean {
+  return (
+    existing.LockIndex === lockIndex && existing.Session === session && existing.ExpiresAt === given.ExpiresAt
+  );
 }
 
 function remove(scope: Scope, index: number, entry: DirEntry): void {

@@ -117,15 +117,7 @@ export function writePeering(
     if (existing.State === peeringState.deleting) return new Refusal(deletingText);
   }
 
-  const row: Peering = {
-    ...given,
-    State: given.State === peeringState.undefined ? (existing?.State ?? peeringState.pending) : given.State,
-    Remote: isEmptyRemote(given.Remote) ? (existing?.Remote ?? given.Remote) : given.Remote,
-    StreamStatus: null,
-    CreateIndex: existing?.CreateIndex ?? index,
-    ModifyIndex: index,
-  };
-
+  const row = peeringRow(given, existing, index);
   const secrets = SecretsRequest === null ? undefined : nextSecrets(scope, row, SecretsRequest);
   if (secrets instanceof Refusal) {
     return new Refusal(
@@ -137,6 +129,17 @@ export function writePeering(
   peerings.put(scope, index, row);
   if (secrets !== undefined) peeringSecrets.put(scope, 0, secrets);
   return undefined;
+}
+
+function peeringRow(given: Peering, existing: Peering | undefined, index: number): Peering {
+  return {
+    ...given,
+    State: given.State === peeringState.undefined ? (existing?.State ?? peeringState.pending) : given.State,
+    Remote: isEmptyRemote(given.Remote) ? (existing?.Remote ?? given.Remote) : given.Remote,
+    StreamStatus: null,
+    CreateIndex: existing?.CreateIndex ?? index,
+    ModifyIndex: index,
+  };
 }
 
 /** Marks a peering as terminated after the peer deleted it. Ignores unknown ids. */
@@ -250,13 +253,12 @@ function nextSecrets(
   if (given === "") return new Refusal("invalid secret write request: missing secret ID");
   if (peering === undefined) return new Refusal(`unknown peering ${quoteGo(PeerID)} for secret`);
 
-  const row = { PeerID, Establishment: null, Stream: null };
   if (isDialer(peering)) {
     // The accepting peer generated the secret and ensures that it is unique.
     if (Establish === null) {
       return new Refusal("invalid request type when persisting stream secret for dialing peer");
     }
-    return { ...row, Stream: streamSecrets(given, "") };
+    return { PeerID, Establishment: null, Stream: streamSecrets(given, "") };
   }
 
   if (Establish !== null) return new Refusal("an accepting peer should not have called Establish RPC");
@@ -264,7 +266,15 @@ function nextSecrets(
     return new Refusal("peering secret is already in use, retry the operation");
   }
 
-  const before = getPeeringSecrets(scope, PeerID);
+  return nextAcceptorSecrets(getPeeringSecrets(scope, PeerID), request, given);
+}
+
+function nextAcceptorSecrets(
+  before: PeeringSecrets | undefined,
+  { PeerID, GenerateToken, ExchangeSecret }: SecretsWriteRequest,
+  given: string,
+): PeeringSecrets | Refusal {
+  const row = { PeerID, Establishment: null, Stream: null };
   const establishment = before?.Establishment?.SecretID ?? "";
   const pending = before?.Stream?.PendingSecretID ?? "";
   const active = before?.Stream?.ActiveSecretID ?? "";

@@ -11,7 +11,7 @@ export function isPort(port: number): boolean {
 export function portProblem(service: NodeService | ServiceDefinition): string | undefined {
   const { Port, Ports, TaggedAddresses, Proxy: proxy, Connect: connect } = service;
   const agent = service.AI?.Agent;
-  const ports: readonly (readonly [string, number])[] = [
+  const ports: readonly NamedPort[] = [
     ...(Ports ?? []).map((one, at) => [`Ports[${at}].Port`, one.Port] as const),
     ["Port", Port],
     ["AI.Agent.MCP.Port", agent?.MCP?.Port ?? 0],
@@ -20,6 +20,21 @@ export function portProblem(service: NodeService | ServiceDefinition): string | 
     ...Object.entries(TaggedAddresses ?? {}).map(
       ([name, one]) => [`TaggedAddresses.${name}.Port`, one.Port] as const,
     ),
+    ...proxyPorts(proxy),
+  ];
+
+  const wrong = ports.find(([, port]) => !isPort(port));
+  if (wrong !== undefined) return `${wrong[0]} must be between 0 and ${portMax}, got ${wrong[1]}`;
+
+  const sidecar = connect?.SidecarService ?? null;
+  const inner = sidecar === null ? undefined : portProblem(sidecar);
+  return inner === undefined ? undefined : `Connect.SidecarService.${inner}`;
+}
+
+type NamedPort = readonly [field: string, port: number];
+
+function proxyPorts(proxy: (NodeService | ServiceDefinition)["Proxy"]): readonly NamedPort[] {
+  return [
     ...(proxy?.LocalServicePorts ?? []).map(
       (one, at) => [`Proxy.LocalServicePorts[${at}].Port`, one.Port] as const,
     ),
@@ -32,13 +47,6 @@ export function portProblem(service: NodeService | ServiceDefinition): string | 
       (one, at) => [`Proxy.Expose.Paths[${at}].LocalPathPort`, one.LocalPathPort] as const,
     ),
   ];
-
-  const wrong = ports.find(([, port]) => !isPort(port));
-  if (wrong !== undefined) return `${wrong[0]} must be between 0 and ${portMax}, got ${wrong[1]}`;
-
-  const sidecar = connect?.SidecarService ?? null;
-  const inner = sidecar === null ? undefined : portProblem(sidecar);
-  return inner === undefined ? undefined : `Connect.SidecarService.${inner}`;
 }
 
 /** Names an upstream that would listen on the address of the proxy's public listener; `undefined` if there is none. */

@@ -61,23 +61,7 @@ type Limits = "none" | "depth" | "all";
  */
 export function normalized(value: JsonValue, limits: Limits, depth = 0): JsonValue {
   if (typeof value === "string") return value.toWellFormed();
-
-  // JSON prints 1e18 as digits, which read back as an integer. The catalog would see that as a change.
-  if (
-    limits === "all" &&
-    typeof value === "number" &&
-    Math.abs(value) >= 2 ** 53 &&
-    Math.abs(value) < 2 ** 64
-  ) {
-    return normalized(BigInt(String(value)), limits);
-  }
-  if (typeof value === "bigint" && value >= int64Min && value <= uint64Max) return value;
-  if (typeof value === "bigint" || typeof value === "number") {
-    if (limits === "all" && !Number.isFinite(Number(value))) {
-      throw new DecodeError("a number in a free-form value is out of the range of float64");
-    }
-    return Number(value);
-  }
+  if (typeof value === "bigint" || typeof value === "number") return normalizedNumber(value, limits);
 
   if (value === null || typeof value !== "object") return value;
   if (limits !== "none" && depth >= freeFormDepthMax) {
@@ -92,6 +76,24 @@ export function normalized(value: JsonValue, limits: Limits, depth = 0): JsonVal
     entries[key.toWellFormed()] = normalized(value[key] ?? null, limits, depth + 1);
   }
   return entries;
+}
+
+function normalizedNumber(value: number | bigint, limits: Limits): number | bigint {
+  // JSON prints 1e18 as digits, which read back as an integer. The catalog would see that as a change.
+  if (
+    limits === "all" &&
+    typeof value === "number" &&
+    Math.abs(value) >= 2 ** 53 &&
+    Math.abs(value) < 2 ** 64
+  ) {
+    return normalizedNumber(BigInt(String(value)), limits);
+  }
+
+  if (typeof value === "bigint" && value >= int64Min && value <= uint64Max) return value;
+  if (limits === "all" && !Number.isFinite(Number(value))) {
+    throw new DecodeError("a number in a free-form value is out of the range of float64");
+  }
+  return Number(value);
 }
 
 function encodeAny(writer: MsgpackWriter, root: JsonValue): void {

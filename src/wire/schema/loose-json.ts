@@ -73,11 +73,7 @@ function scalarOf(kind: ScalarKind, value: JsonValue): JsonValue {
     return typeof value === "number" || typeof value === "bigint" ? String(value) : value;
   }
   if (kind === "int" && typeof value === "number") return Math.trunc(value) + 0;
-  if (kind === "int" || kind === "float") {
-    if (typeof value === "string" && /^-?\d{16,20}$/u.test(value)) return BigInt(value);
-    const isNumber = typeof value === "string" && Number.isFinite(Number(value));
-    return isNumber || typeof value === "boolean" ? Number(value) : value;
-  }
+  if (kind === "int" || kind === "float") return numberOf(value);
   // The string is taken literally, not as base64.
   if (kind === "bytes") return typeof value === "string" ? toBase64(new TextEncoder().encode(value)) : value;
   if (kind === "any") {
@@ -86,6 +82,12 @@ function scalarOf(kind: ScalarKind, value: JsonValue): JsonValue {
       : value;
   }
   return kind === "bool" ? flagOf(value) : value;
+}
+
+function numberOf(value: JsonValue): JsonValue {
+  if (typeof value === "string" && /^-?\d{16,20}$/u.test(value)) return BigInt(value);
+  const isNumber = typeof value === "string" && Number.isFinite(Number(value));
+  return isNumber || typeof value === "boolean" ? Number(value) : value;
 }
 
 /** Without a schema, an HCL block is indistinguishable from a one-element list. Consul treats both as a block. */

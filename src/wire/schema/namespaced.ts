@@ -73,7 +73,7 @@ export class DefaultNamer {
         }
         if (named !== member) (copy ??= shallowCopy(value))[name] = named;
       }
-    } else if ((form?.kind === "list" || form?.kind === "map") && mayHaveRows(form.item)) {
+    } else if (isCollection(form) && mayHaveRows(form.item)) {
       const position = { steps, isInList: true };
       for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
         const item = fields[key];
@@ -113,4 +113,8 @@ function shallowCopy(value: object): Record<string | number, unknown> {
     ? value.slice()
     : Object.assign(Object.create(Object.getPrototypeOf(value) as object | null), value);
   return copy as Record<string | number, unknown>;
+}
+
+function isCollection(form: Formed["form"]): form is Formed["form"] & { readonly kind: "list" | "map" } {
+  return form?.kind === "list" || form?.kind === "map";
 }

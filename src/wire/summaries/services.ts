@@ -173,10 +173,7 @@ export function* summarizeServices(
 
   const liveLinks = links.filter(({ Gateway }) => services.has(joinName(Gateway)));
   const linked = new Set(liveLinks.map(({ Service }) => joinName(Service)));
-  const linkCounts = new Map<string, number>();
-  for (const { Gateway } of liveLinks) {
-    linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
-  }
+  const linkCounts = countByGateway(liveLinks);
 
   const states: ServiceState[] = [];
   for (const serviceKey of yield* sortSliced([...services.keys()], byQualifiedName)) {
@@ -204,6 +201,14 @@ export function* summarizeServices(
   }
 
   return states;
+}
+
+function countByGateway(links: readonly GatewayService[]): ReadonlyMap<string, number> {
+  const linkCounts = new Map<string, number>();
+  for (const { Gateway } of links) {
+    linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
+  }
+  return linkCounts;
 }
 
 function* areSame(a: readonly unknown[], b: readonly unknown[]): SlicedWork<boolean> {

@@ -9,7 +9,7 @@ import { targetEndpoints } from "../upstreams.ts";
 const federationMeta = "consul-wan-federation";
 
 export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined {
-  const { read, readPart, readEndpoints, sources, service, datacenter, domains } = deps;
+  const { read, readPart, sources, service, datacenter, domains } = deps;
   const common = commonState(deps);
   const names = read(sources.serviceNames());
   const resolvers = read(sources.entries("service-resolver"));
@@ -22,17 +22,7 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
   }));
 
   const isFederated = service.Meta?.[federationMeta] === "1";
-  // Also names the datacenters whose servers have left the WAN pool.
-  const federated = read(sources.federatedGateways()) ?? {};
-  const others = new Set([...(datacenters ?? []), ...Object.keys(federated)]);
-  others.delete(datacenter);
-  const gateways = new Map(
-    // With federation through gateways, the RPC to another datacenter itself depends on this list.
-    [...others].map((name) => [
-      name,
-      (isFederated ? federated[name] : null) ?? readEndpoints(sources.meshGateways(name)),
-    ]),
-  );
+  const gateways = remoteGateways(deps, datacenters, isFederated);
 
   const isPeeringHere = common?.mesh?.Peering?.PeerThroughMeshGateways === true;
   const query = { service: "consul", datacenter, filter: "", isConnect: false };
@@ -51,6 +41,24 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
     ...peered,
     peering: isPeeringHere ? { servers, dialed } : undefined,
   };
+}
+
+function remoteGateways(
+  { read, readEndpoints, sources, datacenter }: StateDeps,
+  datacenters: readonly string[] | undefined,
+  isFederated: boolean,
+): MeshGatewayState["gateways"] {
+  // Also names the datacenters whose servers have left the WAN pool.
+  const federated = read(sources.federatedGateways()) ?? {};
+  const others = new Set([...(datacenters ?? []), ...Object.keys(federated)]);
+  others.delete(datacenter);
+  return new Map(
+    // With federation through gateways, the RPC to another datacenter itself depends on this list.
+    [...others].map((name) => [
+      name,
+      (isFederated ? federated[name] : null) ?? readEndpoints(sources.meshGateways(name)),
+    ]),
+  );
 }
 
 /** Collects the services that the gateway exports to and imports from peer clusters. */

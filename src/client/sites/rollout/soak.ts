@@ -133,13 +133,11 @@ export class Soak {
   /** Returns the site's lasting breaches. */
   #addOutcome(outcome: Poll["outcomes"][number], nowMs: number): readonly string[] {
     const { site } = outcome;
-    const misses = outcome.kind === "failed" ? (this.#misses.get(site) ?? 0) + 1 : 0;
-    this.#misses.set(site, misses);
     if (outcome.kind === "failed") {
-      if (misses >= missesMax) this.#silent.set(site, outcome);
-      if (this.#silent.has(site)) this.#undecided.delete(site);
+      this.#addMiss(outcome);
       return [];
     }
+    this.#misses.set(site, 0);
 
     const { rules, changed } = this.#plan;
     const [closedMs, lastingMs] = [this.#closedMs, nowMs - rules.GraceMs];
@@ -167,6 +165,14 @@ export class Soak {
 
     if (!isOpen) this.#undecided.delete(site);
     return reasons;
+  }
+
+  #addMiss(failure: SiteFailure): void {
+    const { site } = failure;
+    const misses = (this.#misses.get(site) ?? 0) + 1;
+    this.#misses.set(site, misses);
+    if (misses >= missesMax) this.#silent.set(site, failure);
+    if (this.#silent.has(site)) this.#undecided.delete(site);
   }
 
   #absoluteOf(site: Site, { service, instances }: GateReading): Measure | undefined {

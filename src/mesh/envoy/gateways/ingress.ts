@@ -77,8 +77,6 @@ function ingressUpstreamOf(
   const plan = planOf(upstream, context);
   const limit = (name: "MaxConnections" | "MaxPendingRequests" | "MaxConcurrentRequests"): number | null =>
     service[name] || (defaults?.[name] ?? 0) || null;
-  const serviceCheck = service.PassiveHealthCheck;
-  const check = defaults?.PassiveHealthCheck ?? serviceCheck;
   const Limits = {
     MaxConnections: limit("MaxConnections"),
     MaxPendingRequests: limit("MaxPendingRequests"),
@@ -87,29 +85,31 @@ function ingressUpstreamOf(
   };
   const isLimited = Object.values(Limits).some((one) => one !== null);
 
-  const PassiveHealthCheck =
-    check === null
-      ? null
-      : {
-          Interval: serviceCheck?.Interval || check.Interval,
-          MaxFailures: serviceCheck?.MaxFailures || check.MaxFailures,
-          // 0 means unset here.
-          EnforcingConsecutive5xx:
-            serviceCheck?.EnforcingConsecutive5xx || check.EnforcingConsecutive5xx || null,
-          MaxEjectionPercent: serviceCheck?.MaxEjectionPercent ?? check.MaxEjectionPercent,
-          BaseEjectionTime: serviceCheck?.BaseEjectionTime ?? check.BaseEjectionTime,
-          Consecutive5xx:
-            serviceCheck?.Consecutive5xx ?? (serviceCheck?.MaxFailures ? null : check.Consecutive5xx),
-          ConsecutiveGatewayFailure:
-            serviceCheck?.ConsecutiveGatewayFailure ?? check.ConsecutiveGatewayFailure,
-          EnforcingConsecutiveGatewayFailure:
-            serviceCheck?.EnforcingConsecutiveGatewayFailure ?? check.EnforcingConsecutiveGatewayFailure,
-        };
+  const serviceCheck = service.PassiveHealthCheck;
+  const check = defaults?.PassiveHealthCheck ?? serviceCheck;
+  const PassiveHealthCheck = check === null ? null : overrideCheck(check, serviceCheck);
 
   return {
     service,
     ends: upstream,
     plan: { ...plan, settings: { ...plan.settings, Limits: isLimited ? Limits : null, PassiveHealthCheck } },
+  };
+}
+
+type PassiveCheck = NonNullable<IngressService["PassiveHealthCheck"]>;
+
+function overrideCheck(check: PassiveCheck, serviceCheck: PassiveCheck | null): PassiveCheck {
+  return {
+    Interval: serviceCheck?.Interval || check.Interval,
+    MaxFailures: serviceCheck?.MaxFailures || check.MaxFailures,
+    // 0 means unset here.
+    EnforcingConsecutive5xx: serviceCheck?.EnforcingConsecutive5xx || check.EnforcingConsecutive5xx || null,
+    MaxEjectionPercent: serviceCheck?.MaxEjectionPercent ?? check.MaxEjectionPercent,
+    BaseEjectionTime: serviceCheck?.BaseEjectionTime ?? check.BaseEjectionTime,
+    Consecutive5xx: serviceCheck?.Consecutive5xx ?? (serviceCheck?.MaxFailures ? null : check.Consecutive5xx),
+    ConsecutiveGatewayFailure: serviceCheck?.ConsecutiveGatewayFailure ?? check.ConsecutiveGatewayFailure,
+    EnforcingConsecutiveGatewayFailure:
+      serviceCheck?.EnforcingConsecutiveGatewayFailure ?? check.EnforcingConsecutiveGatewayFailure,
   };
 }
 

@@ -126,20 +126,12 @@ function claimOf(
   { ID, Sites }: Pick<RolloutRecord, "ID" | "Sites">,
   earlier: RolloutRecord | undefined,
 ): RolloutRecord {
-  const { gate, soak, grace, "gate-command": line, "tolerate-percent": tolerated } = flags;
-  const toMs = (ns: bigint | undefined): number | undefined =>
-    ns === undefined ? undefined : Number(ns / 1_000_000n);
-
-  const Gates = gate.length > 0 ? [...new Set(gate)] : (earlier?.Gates ?? []);
-  const HasGateCommand = Boolean(line);
-  const hasGate = Gates.length > 0 || HasGateCommand;
-  const hadGate = earlier !== undefined && (earlier.Gates.length > 0 || earlier.HasGateCommand);
-  const SoakMs = toMs(soak) ?? (hadGate ? earlier.SoakMs : earlier?.SoakMs || (hasGate ? defaultSoakMs : 0));
-  const GraceMs = toMs(grace) ?? earlier?.GraceMs ?? 0;
-  const TolerancePercent = tolerated ?? earlier?.TolerancePercent ?? 0;
+  const { Gates, HasGateCommand, SoakMs, GraceMs, TolerancePercent } = gateRulesOf(flags, earlier);
 
   if (Gates.includes("")) throw new CommandFailure("Error! -gate needs the name of a service");
-  if (line?.trim() === "") throw new CommandFailure("Error! -gate-command needs a command");
+  if (flags["gate-command"]?.trim() === "") {
+    throw new CommandFailure("Error! -gate-command needs a command");
+  }
   if (GraceMs < 0 || SoakMs < 0) throw new CommandFailure("Error! -soak and -grace must not be negative");
   if (!(TolerancePercent >= 0 && TolerancePercent < 100)) {
     throw new CommandFailure("Error! -tolerate-percent must be at least 0, and less than 100");
@@ -170,4 +162,23 @@ function claimOf(
     AppliedIndex: 0,
     Reason: "",
   };
+}
+
+/** Takes each rule from its flag, or else from the earlier run. */
+function gateRulesOf(
+  flags: Context["flags"],
+  earlier: RolloutRecord | undefined,
+): Pick<RolloutRecord, "Gates" | "HasGateCommand" | "SoakMs" | "GraceMs" | "TolerancePercent"> {
+  const { gate, soak, grace, "gate-command": line, "tolerate-percent": tolerated } = flags;
+  const toMs = (ns: bigint | undefined): number | undefined =>
+    ns === undefined ? undefined : Number(ns / 1_000_000n);
+
+  const Gates = gate.length > 0 ? [...new Set(gate)] : (earlier?.Gates ?? []);
+  const HasGateCommand = Boolean(line);
+  const hasGate = Gates.length > 0 || HasGateCommand;
+  const hadGate = earlier !== undefined && (earlier.Gates.length > 0 || earlier.HasGateCommand);
+  const SoakMs = toMs(soak) ?? (hadGate ? earlier.SoakMs : earlier?.SoakMs || (hasGate ? defaultSoakMs : 0));
+  const GraceMs = toMs(grace) ?? earlier?.GraceMs ?? 0;
+  const TolerancePercent = tolerated ?? earlier?.TolerancePercent ?? 0;
+  return { Gates, HasGateCommand, SoakMs, GraceMs, TolerancePercent };
 }

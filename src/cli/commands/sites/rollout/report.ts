@@ -174,17 +174,12 @@ export class RolloutReport {
   /** Returns the exit code. */
   end(ended: RolloutEnd, stateOf = (site: Site): SiteState => this.#foundState(site)): number {
     const { outcome, failures } = ended;
-    const { prefix, sites, skipped } = this.#subject;
+    const { prefix, skipped } = this.#subject;
     const { flags, err } = this.#context;
     this.#finish(ended, stateOf);
 
     const isUnfinished = outcome === "stopped" || outcome === "reverting";
-    for (const state of isUnfinished ? (["changed", "unknown"] as const) : []) {
-      const some = sites.filter((site) => stateOf(site) === state);
-      if (some.length > 0) {
-        this.say(`${state === "changed" ? "Changed" : "Possibly changed"}: ${namesOf(some)}`);
-      }
-    }
+    if (isUnfinished) this.#listChanged(stateOf);
     if (skipped.length > 0) this.say(`Skipped: ${skipped.join(", ")}`);
 
     const isFailure = outcome === "reverted" && !flags.revert;
@@ -212,6 +207,15 @@ export class RolloutReport {
 
     if (failures.length > 0 || isUnfinished) return 1;
     return isFailure ? revertedExit : 0;
+  }
+
+  #listChanged(stateOf: (site: Site) => SiteState): void {
+    for (const state of ["changed", "unknown"] as const) {
+      const some = this.#subject.sites.filter((site) => stateOf(site) === state);
+      if (some.length > 0) {
+        this.say(`${state === "changed" ? "Changed" : "Possibly changed"}: ${namesOf(some)}`);
+      }
+    }
   }
 
   #finish(

@@ -78,16 +78,27 @@ export function TransferDialog({
       </p>
       <Extent found={found} error={error} />
       {present === undefined || present.size === 0 ? null : (
-        <label>
-          <input
-            type="checkbox"
-            checked={replaces}
-            onChange={(event) => setReplaces(event.currentTarget.checked)}
-          />{" "}
-          {words.replace(present.size)}
-        </label>
+        <ReplaceChoice count={present.size} checked={replaces} onChange={setReplaces} />
       )}
     </Batch>
+  );
+}
+
+function ReplaceChoice({
+  count,
+  checked,
+  onChange,
+}: {
+  readonly count: number;
+  readonly checked: boolean;
+  readonly onChange: (checked: boolean) => void;
+}): JSX.Element {
+  const words = useText(text);
+  return (
+    <label>
+      <input type="checkbox" checked={checked} onChange={(event) => onChange(event.currentTarget.checked)} />{" "}
+      {words.replace(count)}
+    </label>
   );
 }
 

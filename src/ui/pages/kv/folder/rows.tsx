@@ -1,8 +1,9 @@
 /** Rows of a folder's table. */
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import type { KvPair } from "../../../../client/kv/kv.ts";
 import type { KeyValues } from "../../../data/sources/key-values.ts";
-import { conflictOf, inlineFormOf } from "../../../model/kv/inline-edits.ts";
+import { conflictOf, inlineFormOf, type InlineEdit } from "../../../model/kv/inline-edits.ts";
 import { isFolder, labelOf } from "../../../model/kv/paths.ts";
 import { formOf, syntaxOf } from "../../../model/kv/value.ts";
 import { Icon } from "../../../parts/icon.tsx";
@@ -84,10 +85,9 @@ export function KeyRow({
   }, [pair]);
 
   const size = pair?.Value.length ?? values?.skipped.get(path);
-  const skipped = size === undefined ? "notLoaded" : "large";
-  const obstacle = typeof form === "string" ? form : values?.skipped.has(path) === true ? skipped : undefined;
+  const obstacle = typeof form === "string" ? form : skipReasonOf(values, path, size);
+  const storedText = stored ?? "";
   const edit = editing.edits.value.get(path);
-  const hasConflict = edit !== undefined && pair !== undefined && conflictOf(edit, pair) !== undefined;
   const name = isFolder(path) ? words.ownKey : labelOf(path);
   const isEditable = typeof form === "object" && disabledReason === undefined;
 
@@ -104,23 +104,19 @@ export function KeyRow({
           {isEditable || edit !== undefined ? (
             <ValueField
               label={words.valueLabel(name)}
-              value={edit?.text ?? stored ?? ""}
-              onChange={(typed) => editing.set(path, { base: edit?.base ?? stored ?? "", text: typed })}
+              value={edit?.text ?? storedText}
+              onChange={(typed) => editing.set(path, { base: edit?.base ?? storedText, text: typed })}
               onRevert={() => editing.set(path, undefined)}
               onReview={onReview}
             />
           ) : (
             <div class="fixed-value" title={obstacle === undefined ? disabledReason : words.openKey}>
               {obstacle === undefined ? null : <span class="tag">{words[obstacle]}</span>}
-              {previewOf(stored ?? "")}
+              {previewOf(storedText)}
             </div>
           )}
         </Masked>
-        {hasConflict ? (
-          <p class="row-conflict" role="alert">
-            <Icon name="alert" /> {words.conflict}
-          </p>
-        ) : null}
+        <ConflictNote edit={edit} pair={pair} />
       </td>
       <td>{stored === undefined ? "" : words[`syntax_${syntaxOf(stored, path)}`]}</td>
       <td>{size === undefined ? "" : renderSize(size, language.value)}</td>
@@ -128,6 +124,31 @@ export function KeyRow({
       {/* The actions would treat a key that ends in a slash as its whole folder. */}
       <td>{isFolder(path) ? null : <RowMenu {...row} />}</td>
     </tr>
+  );
+}
+
+function skipReasonOf(
+  values: KeyValues | undefined,
+  path: string,
+  size: number | undefined,
+): "notLoaded" | "large" | undefined {
+  if (values?.skipped.has(path) !== true) return undefined;
+  return size === undefined ? "notLoaded" : "large";
+}
+
+function ConflictNote({
+  edit,
+  pair,
+}: {
+  readonly edit: InlineEdit | undefined;
+  readonly pair: KvPair | undefined;
+}): JSX.Element | null {
+  const words = useText(text);
+  if (edit === undefined || pair === undefined || conflictOf(edit, pair) === undefined) return null;
+  return (
+    <p class="row-conflict" role="alert">
+      <Icon name="alert" /> {words.conflict}
+    </p>
   );
 }
 

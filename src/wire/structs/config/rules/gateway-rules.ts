@@ -58,17 +58,7 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
   for (const service of services) {
     const { Name: name } = service;
     const hosts = service.Hosts ?? [];
-    for (const direction of ["request", "response"] as const) {
-      const changes = direction === "request" ? service.RequestHeaders : service.ResponseHeaders;
-      const isEmpty = [changes?.Add, changes?.Set, changes?.Remove].every(
-        (one) => Object.keys(one ?? {}).length === 0,
-      );
-      const location = `(service ${quoteGo(name)} on listener on port ${Port})`;
-      if (!isEmpty && !isHttp) {
-        yield `${direction} headers only valid for http, http2 and grpc protocols ${location}`;
-      }
-    }
-
+    if (!isHttp) yield* tcpHeaderProblems(service, Port);
     if (!isHttp && name === "*") yield `Wildcard service name is only valid for protocol = 'http' ${where}`;
     if (!isHttp && hosts.length > 0) {
       yield `Associating hosts to a service is not supported for the ${Protocol} protocol ${where}`;
@@ -81,6 +71,17 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, n
     const qualified = qualify(service.Namespace || namespace, name);
     if (seen.has(qualified)) yield `Service ${name} cannot be added multiple times ${where}`;
     seen.add(qualified);
+  }
+}
+
+function* tcpHeaderProblems(service: IngressService, port: number): Problems {
+  for (const direction of ["request", "response"] as const) {
+    const changes = direction === "request" ? service.RequestHeaders : service.ResponseHeaders;
+    const isEmpty = [changes?.Add, changes?.Set, changes?.Remove].every(
+      (one) => Object.keys(one ?? {}).length === 0,
+    );
+    const location = `(service ${quoteGo(service.Name)} on listener on port ${port})`;
+    if (!isEmpty) yield `${direction} headers only valid for http, http2 and grpc protocols ${location}`;
   }
 }
 

@@ -114,11 +114,25 @@ function* failoverProblems(
     yield `${errorPrefix}: ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(Service)}`;
   }
 
+  yield* targetProblems(failover, { errorPrefix, name, isSubset });
+  if (datacenters.includes("")) yield `${errorPrefix}.Datacenters: found empty datacenter`;
+}
+
+function* targetProblems(
+  { Service, ServiceSubset, Datacenters, Targets }: ServiceResolverFailover,
+  {
+    errorPrefix,
+    name,
+    isSubset,
+  }: { readonly errorPrefix: string; readonly name: string; readonly isSubset: IsSubset },
+): Problems {
+  const targets = Targets ?? [];
   if (targets.length > 0) {
-    if (datacenters.length > 0) yield `${errorPrefix}: Targets cannot be set with Datacenters`;
+    if ((Datacenters ?? []).length > 0) yield `${errorPrefix}: Targets cannot be set with Datacenters`;
     if (ServiceSubset !== "") yield `${errorPrefix}: Targets cannot be set with ServiceSubset`;
     if (Service !== "") yield `${errorPrefix}: Targets cannot be set with Service`;
   }
+
   for (const [at, target] of targets.entries()) {
     const start = `${errorPrefix}.Targets[${at}]: `;
     yield* first(enterpriseProblems(target), start);
@@ -131,8 +145,6 @@ function* failoverProblems(
       yield `${start}ServiceSubset ${quoteGo(target.ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
     }
   }
-
-  if (datacenters.includes("")) yield `${errorPrefix}.Datacenters: found empty datacenter`;
 }
 
 const hashing: readonly string[] = ["maglev", "ring_hash"];
