@@ -15,9 +15,9 @@ const register = (host: SimHost, Port: number, headers = {}) =>
   });
 
 /** Longer than a request for the read index, and short enough that the follower stays current. */
-const applyDelayMs = 200;
+const applyDelayMs = 60;
 
-/** Delays every eighth command of a server that has not led, so that its applied index trails its commit index. */
+/** Delays each command of a server that has not led, so that its applied index trails its commit index. */
 function applyingSlowly(host: SimHost, plain: ServerHost): ServerHost {
   const { clock } = must(host.life, "the host is up");
   let delayMs = 0;
@@ -30,7 +30,7 @@ function applyingSlowly(host: SimHost, plain: ServerHost): ServerHost {
       return {
         ...watched,
         apply: (index, command, decoded) => {
-          delayMs = host.hasLed || index % 8 !== 0 ? 0 : applyDelayMs;
+          delayMs = host.hasLed ? 0 : applyDelayMs;
           return new PausedCommand(() => {
             delayMs = 0;
             return watched.apply(index, command, decoded);
