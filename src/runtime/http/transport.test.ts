@@ -198,3 +198,30 @@ test("a client key of another certificate is reported with both paths", async ()
   transport.close();
   rmSync(folder, { recursive: true });
 });
+
+test.each([
+  ["Content-Length: 4", "okay"],
+  ["Content-Length: 2\r\nTransfer-Encoding: Chunked", "4\r\nokay\r\n0\r\n\r\n"],
+])("reads a whole body after %j, and rejects a truncated one", async (head, body) => {
+  expect(await readResponse(head, body)).toBe("okay");
+  expect(await failureOf(readResponse(head, body.slice(0, -1)))).toBeInstanceOf(NetworkError);
+});
+
+test("rejects another transfer coding only beside a length", async () => {
+  const head = "Transfer-Encoding: identity";
+
+  expect(await readResponse(head, "ok")).toBe("ok");
+  expect(await failureOf(readResponse(`${head}\r\nContent-Length: 4`, "ok"))).toBeInstanceOf(NetworkError);
+});
+
+async function readResponse(head: string, body: string): Promise<string> {
+  await using server = await listen(
+    createServer(({ socket }) => void socket.end(`HTTP/1.1 200 OK\r\n${head}\r\n\r\n${body}`)),
+  );
+  const transport = nodeTransports.open(server.endpoint, noTls);
+  try {
+    return await readText((await transport.send(get)).body);
+  } finally {
+    transport.close();
+  }
+}

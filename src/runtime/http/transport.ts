@@ -99,7 +99,9 @@ class NodeHttpTransport implements HttpTransport {
 
   async send(request: HttpRequest): Promise<HttpReply> {
     try {
-      return toReply(await this.#exchange(request));
+      const incoming = await this.#exchange(request);
+      requireKnownFraming(incoming);
+      return toReply(incoming);
     } catch (error) {
       throw toNetworkError(error, this.#pairFiles);
     }
@@ -137,6 +139,15 @@ function framingOf({ body }: HttpRequest): Record<string, string> {
   return body instanceof Uint8Array
     ? { "Content-Length": String(body.length) }
     : { "Transfer-Encoding": "chunked" };
+}
+
+/** Rejects a length beside a coding other than `chunked`. The lenient parser ignores it, and misses a truncation. */
+function requireKnownFraming(incoming: http.IncomingMessage): void {
+  const { "transfer-encoding": coding = "chunked", "content-length": length } = incoming.headers;
+  if (length === undefined || coding.trim().toLowerCase() === "chunked") return;
+
+  incoming.destroy();
+  throw new Error(`unsupported transfer encoding: ${JSON.stringify(coding)}`);
 }
 
 function toReply(incoming: http.IncomingMessage): HttpReply {
