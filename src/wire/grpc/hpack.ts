@@ -83,6 +83,12 @@ export function encodedBytes({ name, value }: HeaderField): number {
   return 2 + (typeof name === "number" ? 0 : name.length) + (value?.length ?? 0);
 }
 
+/** Returns an upper bound of a field's decoded literals. The shortest Huffman code has five bits (appendix B). */
+export function decodedBytes(field: HeaderField): number {
+  const isCoded = [field.name, field.value].some((one) => typeof one === "object" && (one[0] ?? 0) >= 0x80);
+  return Math.ceil(encodedBytes(field) * (isCoded ? 8 / 5 : 1));
+}
+
 /** Encodes fields without adding to the receiver's dynamic table. */
 export function encodeHeaderBlock(fields: readonly HeaderField[]): Uint8Array {
   return joinBytes(

@@ -31,3 +31,11 @@ test("rejects a flood of one-byte fields", () => {
     "too many fields",
   );
 });
+
+test("drops a field that exceeds the runtime's limit only after Huffman decoding", () => {
+  // Status 200, and a value of 45,000 zero bytes, which encode 72,000 digits.
+  const start = frame([1, 0, 1], Buffer.from("88000161ffc9de02", "hex"));
+  const value = [0, 0, 4].map((flags) => frame([9, flags, 1], Buffer.alloc(15_000)));
+
+  expect(rewrite(start, ...value).equals(block("88"))).toBe(true);
+});

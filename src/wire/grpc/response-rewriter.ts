@@ -4,14 +4,14 @@
  * Retrying over HTTP/1.1 instead would send a request twice, and fail with a server that has only HTTP/2.
  */
 import { HeaderRewriter } from "./header-rewriter.ts";
-import { encodedBytes, nameMatcher, shortString, type HeaderField } from "./hpack.ts";
+import { decodedBytes, encodedBytes, nameMatcher, shortString, type HeaderField } from "./hpack.ts";
 
 /** Replaces the name `content-length`, so that a wrong length fails only the body, as in Go. */
 export const declaredLengthName = "proconsul-declared-length";
 
 /** Go's limit. */
 export const responseHeadBytesMax = 10 * 1024 * 1024;
-/** The runtimes' limits: 64 KiB for a field, and eight CONTINUATION frames, of which one is left for `location`. */
+/** The runtimes' limits: 64 KiB for a decoded field, and eight CONTINUATION frames, one of them for `location`. */
 const retainedBytesMax = { field: 65_535, block: 8 * 16_384 };
 
 /** Connection-specific fields (RFC 9113, section 8.2.2). */
@@ -44,7 +44,8 @@ function retainedFields(fields: readonly HeaderField[]): readonly HeaderField[] 
       ? { name: shortString(declaredLengthName), value: received.value ?? shortString("") }
       : received;
     const byteCount = encodedBytes(field);
-    const fits = byteCount <= Math.min(bytesLeft, retainedBytesMax.field) || isLocation(field);
+    const fits =
+      (byteCount <= bytesLeft && decodedBytes(field) <= retainedBytesMax.field) || isLocation(field);
     if (!fits || droppedNames.some((matches) => matches(field))) continue;
 
     retained.push(field);
