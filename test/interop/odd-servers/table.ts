@@ -109,6 +109,7 @@ const acceptedByAll: Rows = {
   "key exchange on P-521": issued({}, { curve: 25 }),
   "key exchange on P-521, TLS 1.2": issued({}, { curve: 25, version: tls12 }),
   "a handshake signed with RSA and SHA-1": issued({ keys: rsa }, { version: tls12, signature: 0x02_01 }),
+  "a handshake signed with ECDSA and SHA-1": issued({}, { version: tls12, signature: 0x02_03 }),
   "RSA key exchange with GCM": suite("RSA_WITH_AES_256_GCM_SHA384"),
   "RSA key exchange with CBC": suite("RSA_WITH_AES_128_CBC_SHA"),
   "RSA key exchange with 3DES": suite("RSA_WITH_3DES_EDE_CBC_SHA"),
@@ -222,7 +223,6 @@ const acceptedOnlyByCli: Rows = {
 };
 
 const acceptedOnlyByGo: Rows = {
-  "a handshake signed with ECDSA and SHA-1": issued({}, { version: tls12, signature: 0x02_03 }),
   "an RSA key only for encipherment, TLS 1.2": enciphering(tls12),
   "an RSA key only for encipherment, TLS 1.3": enciphering(tls13),
   "an EC key only for key agreement": extended(ext.usage(0x08)),
