@@ -1,8 +1,10 @@
 import type { Clock } from "../../lib/clock.ts";
-import { lacksLeader, mayRetry, RpcConnectionError } from "../../wire/rpc/error-text.ts";
+import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import type { RpcServer } from "../service.ts";
 import { findNewerServers } from "./newer-servers.ts";
 import type { ServerMonitor } from "./server-monitor.ts";
+import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
+import { eachServerRules } from "../../wire/rpc/retries/retry-rules.ts";
 
 /** Least time for a refusal. A server that takes longer has waited for a leader, so the next must name one. */
 const refusalTimeoutMsMin = 1_000;
@@ -37,18 +39,30 @@ export async function tryEach<T>(
     try {
       return await send(server, spentMs);
     } catch (error) {
-      const tookMs = clock.monotonicMs() - startMs;
-      const wasHeld = !(error instanceof RpcConnectionError) && tookMs > refusalTimeoutMs;
       if (signal?.aborted === true) throw error;
+
+      const tookMs = clock.monotonicMs() - startMs;
       tried.add(server.name);
       const untried = withoutNames(servers(), tried);
-      left = !wasHeld && mayRetry(error, isIdempotent) ? untried : findNewerServers(error, server, untried);
-      if (left.length === 0 && untried.length > 0 && !hasSoughtLeader && lacksLeader(error)) {
+      const newer = findNewerServers(error, server, untried);
+
+      const step = retryStep(eachServerRules, {
+        error,
+        isIdempotent,
+        isWindowOver: !(error instanceof RpcConnectionError) && tookMs > refusalTimeoutMs,
+        hasUntriedServer: untried.length > 0,
+        hasNewerServer: newer.length > 0,
+        maySeekLeader: untried.length > 0 && !hasSoughtLeader,
+      });
+      if (step === "fail" || step === "time-out") throw error;
+
+      left = step === "try-newer" ? newer : untried;
+      if (step === "seek-leader") {
         hasSoughtLeader = true;
         const found = await monitor.findWithLeader(server);
         left = untried.filter(({ name }) => name === found?.name);
+        if (left.length === 0) throw error;
       }
-      if (left.length === 0) throw error;
       spentMs += tookMs;
     }
   }
