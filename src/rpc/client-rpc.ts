@@ -15,11 +15,7 @@ import { retry } from "../lib/async/retry.ts";
 import type { TokenBucket } from "../lib/async/token-bucket.ts";
 import {
   isServerFailure,
-  isThrottled,
   isUnavailable,
-  lacksLeader,
-  mayRetry,
-  mayRetrySave,
   NoServersError,
   RateExceededError,
   RpcAbandonedError,
@@ -46,6 +42,8 @@ import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 import { noLeader } from "../domain/errors/codes.ts";
 import { hasCode } from "../domain/errors/match.ts";
+import { retryStep, type RetryFacts } from "../wire/rpc/retries/retry-step.ts";
+import { clientCallRules, saveRules } from "../wire/rpc/retries/retry-rules.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -229,7 +227,9 @@ export class ClientRpc implements Rpc {
 
     await servers.joining;
     const endMs = clock.monotonicMs() + timeouts.rpcHoldTimeoutMs;
-    const isRetryable = (error: unknown): boolean => mayRetrySave(error) && clock.monotonicMs() < endMs;
+    const isRetryable = (error: unknown): boolean =>
+      retryStep(saveRules, { error, isIdempotent: true, isWindowOver: clock.monotonicMs() >= endMs }) ===
+      "pause";
     return retry(
       { clock, signal: transfer.signal, isRetryable, retryMs: (count) => this.#backoffMs(count) },
       tryServers,
@@ -279,53 +279,83 @@ export class ClientRpc implements Rpc {
 
   /** Waits until the next attempt, and returns its server if it needs a certain one. Throws if there is no next one. */
   async #retry<Q, R>(
-    { method, request, signal }: ClientCall<Q, R>,
+    call: ClientCall<Q, R>,
     retries: Retries,
-    { server, startMs, error }: FailedAttempt,
+    failed: FailedAttempt,
   ): Promise<RpcServer | undefined> {
-    const { servers, clock, log, timeouts } = this.#deps;
+    const { servers, clock, log } = this.#deps;
+    const { method, request, signal } = call;
+    const { server, error } = failed;
     const { tried } = retries;
-    const nowMs = clock.monotonicMs();
-    const isFirst = !tried.has(server.name);
+
+    const isFirstAtServer = !tried.has(server.name);
     tried.add(server.name);
-    let next = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
-    if (next !== undefined) return next;
-    // Restart the retry window after a blocking query whose server went away, or after a slow first attempt to reach a
-    // server that is down.
-    const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);
-    if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) retries.sinceMs = nowMs;
-    if (retries.hasMoved !== true && isBlocking(request) && wasInFlight(error)) {
-      retries.hasMoved = true;
-      retries.sinceMs = nowMs;
-    }
-    const fields = { method: method.name, server: server.name, error: messageOf(error) };
-    const isAbandoned = error instanceof RpcAbandonedError;
-    // Overloaded servers stall in turn. Abandoning them must not fail a call that waiting would have completed.
-    const windowMs = Math.max(timeouts.rpcHoldTimeoutMs, isAbandoned ? callTimeoutMs(request, timeouts) : 0);
-    const mayRepeat =
-      retries.hasMoved === true && isThrottled(error)
-        ? nowMs - retries.firstMs < queryWaitMs(request as ReadRequest, timeouts)
-        : mayRetry(error, isIdempotent(method)) && nowMs - retries.sinceMs < windowMs;
-    if (!mayRepeat) {
-      if (retries.hasSoughtLeader !== true && lacksLeader(error) && isLocal(request, server)) {
-        next = await this.#monitor.findWithLeader(server);
-      }
+    const untried = withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
+    const newer = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
+    if (newer === undefined) this.#renewWindow(request, retries, { ...failed, isFirstAtServer });
+
+    const step = retryStep(clientCallRules, {
+      error,
+      isIdempotent: isIdempotent(method),
+      isBlocking: isBlocking(request),
+      ...this.#timeFacts(request, retries, error),
+      hasUntriedServer: untried !== undefined,
+      hasNewerServer: newer !== undefined,
+      maySeekLeader: retries.hasSoughtLeader !== true && isLocal(request, server),
+    });
+    if (step === "try-newer") return newer;
+
+    let next = step === "try-untried" ? untried : undefined;
+    if (step === "seek-leader") {
       retries.hasSoughtLeader = true;
-      if (next === undefined) {
-        throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
-      }
+      next = await this.#monitor.findWithLeader(server);
     }
-    if (!isAbandoned || !this.#monitor.isReplaced(server)) log.warn("Retrying RPC to server", fields);
-    // Another server has just responded.
-    if (isAbandoned) return undefined;
-    if (failsOverAtOnce(error, request)) {
-      next ??= withoutNames([servers.findVoter(tried) ?? server, ...servers.servers], tried)[0];
+
+    const fields = { method: method.name, server: server.name, error: messageOf(error) };
+    if (step === "fail" || step === "time-out" || (step === "seek-leader" && next === undefined)) {
+      throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
     }
-    if (next === undefined) {
+    const isPlannedMove = error instanceof RpcAbandonedError && this.#monitor.isReplaced(server);
+    if (!isPlannedMove) log.warn("Retrying RPC to server", fields);
+
+    if (step === "pause" || step === "pause-throttled") {
       retries.pauseCount += 1;
       await pause(clock, this.#backoffMs(retries.pauseCount - 1), signal);
     }
     return next;
+  }
+
+  /** Restarts the window after a request whose server went away, or a slow first dial of a server that is down. */
+  #renewWindow(
+    request: unknown,
+    retries: Retries,
+    { startMs, error, isFirstAtServer }: FailedAttempt & { readonly isFirstAtServer: boolean },
+  ): void {
+    const { clock, timeouts } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    const hasLostServer = wasInFlight(error) || (isFirstAtServer && error instanceof RpcConnectionError);
+    if (hasLostServer && nowMs - startMs > timeouts.rpcHoldTimeoutMs) retries.sinceMs = nowMs;
+
+    if (retries.hasMoved !== true && isBlocking(request) && wasInFlight(error)) {
+      retries.hasMoved = true;
+      retries.sinceMs = nowMs;
+    }
+  }
+
+  #timeFacts(
+    request: unknown,
+    { firstMs, sinceMs, hasMoved }: Retries,
+    error: unknown,
+  ): Pick<RetryFacts, "isWindowOver" | "movedWaitLeftMs"> {
+    const { clock, timeouts } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    // Overloaded servers stall in turn. Abandoning them must not fail a call that waiting would have completed.
+    const abandonedMs = error instanceof RpcAbandonedError ? callTimeoutMs(request, timeouts) : 0;
+    return {
+      isWindowOver: nowMs - sinceMs >= Math.max(timeouts.rpcHoldTimeoutMs, abandonedMs),
+      movedWaitLeftMs:
+        hasMoved === true ? queryWaitMs(request as ReadRequest, timeouts) - (nowMs - firstMs) : undefined,
+    };
   }
 
   #withAdvice(error: unknown): unknown {
@@ -398,11 +428,6 @@ export class ClientRpc implements Rpc {
     const policy = { firstMs: holdMs / firstPauseFraction, maxMs: holdMs };
     return backoffMs(policy, earlierCount, fullJitter(random));
   }
-}
-
-/** Matches a dead or stopping server. Blocking queries keep their jitter, or all would reach the next one at once. */
-function failsOverAtOnce(error: unknown, request: unknown): boolean {
-  return !isBlocking(request) && (error instanceof RpcConnectionError || hasCode(error, noLeader));
 }
 
 /** For another datacenter, the local server has already tried a second server there. */
