@@ -1,23 +1,19 @@
 /** The stateless parts of a server's dispatch: reads a request's options, and classifies its failures. */
 import * as codes from "../domain/errors/codes.ts";
-import { hasCode, isBareCode } from "../domain/errors/match.ts";
 import { isBlocking } from "../domain/wait-spent.ts";
-import { ProconsulError } from "../lib/errors.ts";
-import {
-  LeadershipLostError,
-  NoLeaderError,
-  NotLeaderError,
-  type ConsensusStatus,
-} from "../ports/consensus.ts";
+import { type ConsensusStatus } from "../ports/consensus.ts";
 import type { WatchSet } from "../state/store/watch.ts";
-import { mayRetry } from "../wire/rpc/error-text.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
-import { RpcError } from "../wire/rpc/method.ts";
 import type { WritePosition } from "../wire/rpc/writes/write-position.ts";
 import { contactMeta } from "./blocking.ts";
 import { TokenCaller } from "./caller.ts";
 import type { Endpoint, RootContext } from "./context.ts";
 import type { ForwardedCall, LeaderAddress } from "./forward.ts";
+import { wasInFlight } from "../wire/rpc/error-text.ts";
+import { isIdempotent } from "../wire/rpc/method.ts";
+import { isRefusedEarly } from "../wire/rpc/retries/retry-rules.ts";
+import type { RetryFacts } from "../wire/rpc/retries/retry-step.ts";
+import { QueryMovedError } from "./waiting-queries.ts";
 
 export interface RoutedCall extends ForwardedCall<unknown, unknown> {
   /** Set for an ordered write once its token is resolved. */
@@ -82,21 +78,11 @@ export function callerOf(
   });
 }
 
-/**
- * Matches this server's refusal of a request before any effect: it does not lead, hands over, or restores a snapshot.
- */
-export function isRefusedEarly(error: unknown): boolean {
-  if (error instanceof NotLeaderError || error instanceof NoLeaderError) return true;
-  return (
-    error instanceof ProconsulError &&
-    [codes.transferInProgress, codes.restoreInProgress].some((code) => isBareCode(error.message, code))
-  );
+export function failureFacts({ method }: Endpoint<unknown, unknown>, error: unknown): RetryFacts {
+  return { error, isIdempotent: isIdempotent(method), isRerouted: error instanceof QueryMovedError };
 }
 
-/** Returns true if the failed request had no effect and can be retried. */
-export function isRetryable(error: unknown, isRead: boolean): boolean {
-  if (isRefusedEarly(error)) return true;
-  // As in Consul, a follower waits out the leader's write limit, and a client agent does not.
-  if (error instanceof RpcError && hasCode(error, codes.tryLater)) return true;
-  return mayRetry(error, isRead) || (isRead && error instanceof LeadershipLostError);
+/** Tests whether a blocking query failed while it waited at a server. */
+export function hasLostItsWait(facts: RetryFacts): boolean {
+  return facts.isBlocking === true && wasInFlight(facts.error) && !isRefusedEarly(facts.error);
 }

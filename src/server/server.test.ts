@@ -22,7 +22,7 @@ import type { GatedConsensus } from "../fsm/propose.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { restoreInProgress } from "../domain/errors/codes.ts";
-import { isRetryable } from "./routing.ts";
+import { heldCallRules } from "../wire/rpc/retries/retry-rules.ts";
 
 /** Is the leader from the start, but its barrier blocks until `open`. */
 class LateConsensus extends InstantConsensus {
@@ -241,5 +241,5 @@ test("a follower serves a blocking query beyond its max_stale, which applies to 
 
 test("a write is retried after a refusal, but not once it may be in the log", () => {
   const errors = [new NotLeaderError(), new RpcError(restoreInProgress.text), new LeadershipLostError()];
-  expect(errors.map((error) => isRetryable(error, false))).toEqual([true, true, false]);
+  expect(errors.map((error) => heldCallRules.isRetryable(error, false))).toEqual([true, true, false]);
 });

@@ -8,11 +8,11 @@
  */
 import { assert } from "../lib/assert.ts";
 import * as codes from "../domain/errors/codes.ts";
-import { LeadershipLostError, NoLeaderError } from "../ports/consensus.ts";
+import { NoLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
 import { pause } from "../lib/async/pause.ts";
-import { isThrottled, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
+import { wasInFlight } from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
@@ -37,24 +37,33 @@ import {
   callerOf,
   type CommonRequest,
   datacenterOf,
-  isRefusedEarly,
-  isRetryable,
   otherLeader,
   type RoutedCall,
   withinMaxStale,
+  failureFacts,
+  hasLostItsWait,
 } from "./routing.ts";
-import { HeldRequests } from "./leader/held-requests.ts";
+import { HeldRequests, holdTimeoutError } from "./leader/held-requests.ts";
 import { ReadLease } from "./leader/read-lease.ts";
 import { restOfCall, untilRestore } from "./freshness/moved-query.ts";
 import { ReadIndex } from "./freshness/read-index.ts";
 import { ReadRelay } from "./freshness/relay.ts";
-import { QueryMovedError } from "./waiting-queries.ts";
 import { toRemoteCall } from "./federation/local-tokens.ts";
+import { retryStep, type RetryFacts, type RetryStep } from "../wire/rpc/retries/retry-step.ts";
+import { heldCallRules, ownEndpointRules } from "../wire/rpc/retries/retry-rules.ts";
 
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
 /** A blocking query that has moved waits out rate limits, with retries at random intervals up to this. */
 const throttledRetryMsMax = 4000;
+
+/** A held call, and this server's view of the leader when its attempt began. */
+interface AttemptStart {
+  readonly call: RoutedCall;
+  readonly startMs: number;
+  readonly wasReady: boolean;
+  readonly leader: string | undefined;
+}
 
 export class Server implements RpcService {
   readonly #context: RootContext;
@@ -292,9 +301,7 @@ export class Server implements RpcService {
         try {
           return await this.#handle(endpoint, call, caller);
         } catch (error) {
-          // A request that had no effect, or is idempotent, can be retried at the next leader.
-          const isRepeatable = error instanceof LeadershipLostError && isIdempotent(endpoint.method);
-          if (!isRefusedEarly(error) && !isRepeatable && !(error instanceof QueryMovedError)) throw error;
+          if (retryStep(ownEndpointRules, failureFacts(endpoint, error)) === "fail") throw error;
           this.#isReady &&= this.#context.consensus.status().role === "leader";
           position?.requeue();
         } finally {
@@ -415,6 +422,7 @@ export class Server implements RpcService {
     let hasMoved = call.sinceMs !== undefined;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
     hold.renew(call.position?.heldSinceMs);
+
     for (let firstMs = call.sinceMs; ;) {
       if (this.#held.isClosed) throw new NoLeaderError();
       const startMs = clock.monotonicMs();
@@ -423,47 +431,73 @@ export class Server implements RpcService {
       firstMs ??= startMs;
       const wasReady = this.#isReady;
       const leader = this.#otherLeader()?.id;
-      let failure: unknown;
+
+      let facts: RetryFacts;
       try {
         return await this.#attempt(endpoint, rest, caller);
       } catch (error) {
         const leftMs = hasMoved
           ? firstMs + queryWaitMs(call.request as CommonRequest, settings) - startMs
           : 0;
-        if (leftMs > 0 && isThrottled(error) && caller.signal?.aborted !== true) {
+        facts = {
+          ...failureFacts(endpoint, error),
+          isBlocking: isWait,
+          isCancelled: caller.signal?.aborted === true,
+          movedWaitLeftMs: hasMoved ? leftMs : undefined,
+        };
+
+        const step = retryStep(heldCallRules, facts);
+        if (step === "fail") throw error;
+        if (step === "pause-throttled") {
           await pause(clock, Math.min(leftMs, 1 + random(throttledRetryMsMax)), caller.signal);
           hold.renew();
           continue;
         }
-        const mayRepeat =
-          isRetryable(error, isIdempotent(endpoint.method)) && caller.signal?.aborted !== true;
-        if (!mayRepeat && !(error instanceof QueryMovedError)) throw error;
-        failure = error;
+
         call.position?.requeue();
         setForwarded(caller.job, false);
       } finally {
         endEndpoint(caller);
       }
+
       // The time that a blocking query has spent at a working leader is no wait for a leader.
-      if (isWait && !hasMoved && wasInFlight(failure) && !isRefusedEarly(failure)) {
+      if (!hasMoved && hasLostItsWait(facts)) {
         hasMoved = true;
         hold.renew();
       }
-      // Another server is known to work.
-      if (failure instanceof RpcAbandonedError || failure instanceof QueryMovedError) {
-        hold.renew();
-        continue;
-      }
-      // Restart the hold timeout for a long blocking query whose leader went away.
-      const tookMs = clock.monotonicMs() - startMs;
-      if (wasInFlight(failure) && tookMs > settings.rpcHoldTimeoutMs) hold.renew(call.position?.heldSinceMs);
-      this.#held.throwIfOver(hold, failure);
-      // Blocking queries keep their jitter, or all would reach a new leader at once.
-      const isUrgent = !isWait;
-      // Skip the pause if its wake-up was missed during the attempt.
-      const hasNewLeader = isUrgent && (this.#otherLeader()?.id ?? leader) !== leader;
-      if (!hasNewLeader && (wasReady || !this.#isReady)) await this.#held.pause(caller, isUrgent);
+
+      const step = this.#continueHold(hold, facts, { call, startMs, wasReady, leader });
+      if (step === "pause") await this.#held.pause(caller, !isWait);
     }
+  }
+
+  /**
+   * Decides again with the hold timeout, which a write knows only once it is back in its order. Throws if that has
+   * passed.
+   */
+  #continueHold(
+    hold: HoldTime,
+    facts: RetryFacts,
+    { call, startMs, wasReady, leader }: AttemptStart,
+  ): RetryStep {
+    const { clock, settings } = this.#context;
+    // Restart the hold timeout for a long blocking query whose leader went away.
+    const tookMs = clock.monotonicMs() - startMs;
+    if (wasInFlight(facts.error) && tookMs > settings.rpcHoldTimeoutMs)
+      hold.renew(call.position?.heldSinceMs);
+
+    const step = retryStep(heldCallRules, {
+      ...facts,
+      isWindowOver: this.#held.isOver(hold),
+      // A pause would have missed these wake-ups.
+      hasNewLeader: (this.#otherLeader()?.id ?? leader) !== leader,
+      hasBecomeLeader: !wasReady && this.#isReady,
+    });
+    assert(step !== "fail", "only its hold timeout ends a request that may be retried");
+
+    if (step === "time-out") throw holdTimeoutError(facts.error);
+    if (step === "restart") hold.renew();
+    return step;
   }
 
   #attempt(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {

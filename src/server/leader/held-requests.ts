@@ -1,8 +1,10 @@
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { NoLeaderError, NotLeaderError } from "../../ports/consensus.ts";
-import { mayRetrySave, wasInFlight } from "../../wire/rpc/error-text.ts";
+import { wasInFlight } from "../../wire/rpc/error-text.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { HoldTime } from "../forward.ts";
+import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
+import { saveRules } from "../../wire/rpc/retries/retry-rules.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -37,11 +39,8 @@ export class HeldRequests {
     this.#isSuspended = false;
   }
 
-  /** Throws the request's last failure if its hold timeout has passed. */
-  throwIfOver(hold: HoldTime, failure: unknown): void {
-    if (hold.isOver && !this.#isSuspended) {
-      throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
-    }
+  isOver(hold: HoldTime): boolean {
+    return hold.isOver && !this.#isSuspended;
   }
 
   /** Repeats a snapshot save until a leader serves it, the caller cancels it, or the hold timeout has passed. */
@@ -53,11 +52,13 @@ export class HeldRequests {
       try {
         return await save();
       } catch (error) {
-        if (!mayRetrySave(error)) throw error;
-        if (this.#isClosed) throw new NoLeaderError();
         // Only once, since a large save may be what makes each leader fail.
         if (isFirst && wasInFlight(error)) hold.renew();
-        this.throwIfOver(hold, error);
+
+        const step = retryStep(saveRules, { error, isIdempotent: true, isWindowOver: this.isOver(hold) });
+        if (step === "fail") throw error;
+        if (this.#isClosed) throw new NoLeaderError();
+        if (step === "time-out") throw holdTimeoutError(error);
       }
 
       await this.pause({ ...(signal && { signal }) }, true);
@@ -91,4 +92,9 @@ export class HeldRequests {
   wakeAll(): void {
     for (const wake of this.#waiting) wake();
   }
+}
+
+/** Returns the error for a request whose hold timeout has passed. */
+export function holdTimeoutError(lastFailure: unknown): unknown {
+  return lastFailure instanceof NotLeaderError ? new NoLeaderError() : lastFailure;
 }

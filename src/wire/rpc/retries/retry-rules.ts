@@ -1,4 +1,9 @@
 /** The retry rules of each caller of `retryStep`. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode, isBareCode } from "../../../domain/errors/match.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
+import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../../../ports/consensus.ts";
+import { RpcError } from "../method.ts";
 import { mayRetry, mayRetrySave } from "../error-text.ts";
 import type { RetryRules } from "./retry-step.ts";
 
@@ -14,3 +19,30 @@ export const clientCallRules: RetryRules = {
 
 /** A snapshot save that waits for a leader. */
 export const saveRules: RetryRules = { isRetryable: mayRetrySave, pace: "paused" };
+
+/** A server's first attempt at its own endpoint. A retry continues under `heldCallRules`. */
+export const ownEndpointRules: RetryRules = { isRetryable: mayGoToNextLeader, pace: "at-once" };
+
+/** A call that a server forwards, or holds until there is a leader. */
+export const heldCallRules: RetryRules = { isRetryable: mayHold, pace: "paused", afterAbandon: "restart" };
+
+/**
+ * Matches this server's refusal of a request before any effect: it does not lead, hands over, or restores a snapshot.
+ */
+export function isRefusedEarly(error: unknown): boolean {
+  if (error instanceof NotLeaderError || error instanceof NoLeaderError) return true;
+  return (
+    error instanceof ProconsulError &&
+    [codes.transferInProgress, codes.restoreInProgress].some((code) => isBareCode(error.message, code))
+  );
+}
+
+function mayGoToNextLeader(error: unknown, isIdempotent: boolean): boolean {
+  return isRefusedEarly(error) || (isIdempotent && error instanceof LeadershipLostError);
+}
+
+function mayHold(error: unknown, isIdempotent: boolean): boolean {
+  // As in Consul, a follower waits out the leader's write limit, and a client agent does not.
+  if (error instanceof RpcError && hasCode(error, codes.tryLater)) return true;
+  return mayGoToNextLeader(error, isIdempotent) || mayRetry(error, isIdempotent);
+}
