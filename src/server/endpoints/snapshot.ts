@@ -16,7 +16,6 @@ import {
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../rpc/service.ts";
-import { RpcAbandonedError } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { FreshnessTracker, knowsLeader } from "../freshness/tracker.ts";
 import type { LeaderAddress } from "../forward.ts";
@@ -34,6 +33,8 @@ import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
 import { withLaterMachines, withoutInvitations, type Machines } from "../joining/restore.ts";
 import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 import { findEndedInvitations, withClosedBootstrap } from "../joining/restored-access.ts";
+import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
+import { forwardedSaveRules } from "../../wire/rpc/retries/retry-rules.ts";
 
 /** Bounds an HTTP header. */
 const namesShownMax = 50;
@@ -101,8 +102,9 @@ export class Snapshots {
     const leader = this.#leaderFor(target);
     if (leader !== undefined) {
       return leader.save(target).catch((error: unknown) => {
-        const hasSuccessor = error instanceof RpcAbandonedError && target.datacenter === datacenter;
-        if (!hasSuccessor) throw error;
+        // The route to another datacenter has already tried each of its servers.
+        if (target.datacenter !== datacenter) throw error;
+        if (retryStep(forwardedSaveRules, { error, isIdempotent: true }) !== "retry-now") throw error;
         return this.#save(target);
       });
     }

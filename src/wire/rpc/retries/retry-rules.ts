@@ -4,7 +4,7 @@ import { hasCode, isBareCode } from "../../../domain/errors/match.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../../../ports/consensus.ts";
 import { RpcError } from "../method.ts";
-import { mayRetry, mayRetrySave } from "../error-text.ts";
+import { mayRetry, mayRetrySave, RpcAbandonedError } from "../error-text.ts";
 import type { RetryRules } from "./retry-step.ts";
 
 /** One round through a datacenter's servers, each of which waits for a leader itself. */
@@ -25,6 +25,12 @@ export const ownEndpointRules: RetryRules = { isRetryable: mayGoToNextLeader, pa
 
 /** A call that a server forwards, or holds until there is a leader. */
 export const heldCallRules: RetryRules = { isRetryable: mayHold, pace: "paused", afterAbandon: "restart" };
+
+/** A save that a follower has forwarded. It abandons its leader only for a successor. */
+export const forwardedSaveRules: RetryRules = {
+  isRetryable: (error) => error instanceof RpcAbandonedError,
+  pace: "at-once",
+};
 
 /**
  * Matches this server's refusal of a request before any effect: it does not lead, hands over, or restores a snapshot.
