@@ -236,7 +236,7 @@ export class ClientRpc implements Rpc {
     );
   }
 
-  /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
+  /** With `voters`, asks a read replica only after all voters have failed. */
   async #send<Q, R>(call: ClientCall<Q, R>, to: "any" | "voters"): Promise<R> {
     const { method, request, signal } = call;
     const { servers, clock, timeouts } = this.#deps;
@@ -249,11 +249,11 @@ export class ClientRpc implements Rpc {
     for (let attempt = 1; ; attempt += 1) {
       const server =
         next ??
-        (to === "voters" ? this.#voterFor(list, retries?.tried) : undefined) ??
+        (to === "voters" ? this.#voterFor(list, retries) : undefined) ??
         this.#serverFor(method, request, list);
       if (server === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
-      if (next === undefined && (to === "any" || attempt > 1)) admit(this.#deps, startMs);
+      if (next === undefined && needsAdmission(to, attempt)) admit(this.#deps, startMs);
       try {
         const onDependency =
           call.onDependency && ((issued: Dependency) => call.onDependency?.(issued, server));
@@ -267,10 +267,7 @@ export class ClientRpc implements Rpc {
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;
-        if (isServerFailure(error)) {
-          this.#indexes.connectionLost();
-          this.#avoid(server, list);
-        }
+        this.#recordFailure(server, error, list);
         retries ??= { tried: new Set(), firstMs, sinceMs: firstMs, pauseCount: 0 };
         next = await this.#retry(call, retries, { server, startMs, error });
       }
@@ -391,6 +388,12 @@ export class ClientRpc implements Rpc {
     this.#replace(server, replacement);
   }
 
+  #recordFailure(server: RpcServer, error: unknown, list: ListRoute | undefined): void {
+    if (!isServerFailure(error)) return;
+    this.#indexes.connectionLost();
+    this.#avoid(server, list);
+  }
+
   #avoid(server: RpcServer, list?: ListRoute): void {
     list?.leave(server);
     this.#deps.servers.notifyFailedServer(server);
@@ -413,12 +416,12 @@ export class ClientRpc implements Rpc {
     );
   }
 
-  #voterFor(list: ListRoute | undefined, tried: ReadonlySet<string> | undefined): RpcServer | undefined {
+  #voterFor(list: ListRoute | undefined, retries: Retries | undefined): RpcServer | undefined {
     const { servers } = this.#deps;
     return (
       list?.choose(() =>
         this.#monitor.healthy(servers.servers.filter(({ nonVoter }) => nonVoter !== true)),
-      ) ?? servers.findVoter(tried)
+      ) ?? servers.findVoter(retries?.tried)
     );
   }
 
@@ -434,6 +437,11 @@ export class ClientRpc implements Rpc {
 function isLocal(request: unknown, { datacenter }: RpcServer): boolean {
   const { Datacenter = "" } = (request ?? {}) as ReadRequest;
   return Datacenter === "" || Datacenter === (datacenter ?? Datacenter);
+}
+
+/** A read that falls back from a replica to the voters has already taken the token for its first attempt. */
+function needsAdmission(to: "any" | "voters", attempt: number): boolean {
+  return to === "any" || attempt > 1;
 }
 
 /** Takes a rate limit token, or throws `RateExceededError`. */

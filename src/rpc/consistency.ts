@@ -11,8 +11,10 @@ interface ReadRequest {
 /** Sets an empty `ConsistencyLevel` in the response to the requested mode. */
 export function withConsistency<R>(reply: R, request: unknown): R {
   if (typeof reply !== "object" || (reply as Reply | null)?.ConsistencyLevel !== "") return reply;
-  const { RequireConsistent, AllowStale } = request as ReadRequest;
-  const ConsistencyLevel =
-    RequireConsistent === true ? "consistent" : AllowStale === true ? "stale" : "leader";
-  return { ...reply, ConsistencyLevel };
+  return { ...reply, ConsistencyLevel: levelOf(request as ReadRequest) };
+}
+
+function levelOf({ RequireConsistent, AllowStale }: ReadRequest): string {
+  if (RequireConsistent === true) return "consistent";
+  return AllowStale === true ? "stale" : "leader";
 }

@@ -51,7 +51,8 @@ export class IndexVerifier {
     } = request as ReadRequest;
     const indexOf = (reply: R | undefined): number =>
       (reply as { readonly Index?: number } | undefined)?.Index ?? MinQueryIndex;
-    const [startMs, verified] = [this.#clock.monotonicMs(), this.#verified];
+    const startMs = this.#clock.monotonicMs();
+    const verified = this.#verified;
     const isShort = MaxQueryTime > 0 && MaxQueryTime <= firstWaitNs;
     const reply = await send(isShort ? request : { ...request, MaxQueryTime: firstWaitNs });
     this.#untilMs = Math.min(this.#untilMs, startMs + windowMs);

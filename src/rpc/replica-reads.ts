@@ -112,8 +112,8 @@ async function sendToReplica<Q, R>(
     const call = { method, request, signal: aborting.signal, timeoutMs };
     const reply = await deps.monitor.call(server, call, "keep");
     list?.record(server, reply);
-    const { LastContact = 0 } = (reply ?? {}) as ReadReply;
-    return replicas.admitReply(server, LastContact) ? { reply: withConsistency(reply, request) } : undefined;
+    if (!replicas.admitReply(server, lastContactOf(reply))) return undefined;
+    return { reply: withConsistency(reply, request) };
   } catch (error) {
     if (signal?.aborted === true || !isServerFailure(error)) throw error;
     if (!aborting.signal.aborted) replicas.withdraw(server, messageOf(error));
@@ -122,4 +122,9 @@ async function sendToReplica<Q, R>(
   } finally {
     signal?.removeEventListener("abort", abort);
   }
+}
+
+function lastContactOf(reply: unknown): number {
+  const { LastContact = 0 } = (reply ?? {}) as ReadReply;
+  return LastContact;
 }

@@ -194,10 +194,11 @@ export class RequestStream {
     metrics.count("rpc.request");
     const method = methodOf(this.#deps, header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
-    const job = (this.#job = this.#deps.clock.slicer.startJob(
-      originOf(header.Origin, this.#deps.senderHost),
-    ));
-    const trace = (job.trace = this.#trace ??= beginTrace(job, method.name, header));
+    const job = this.#deps.clock.slicer.startJob(originOf(header.Origin, this.#deps.senderHost));
+    this.#job = job;
+    this.#trace ??= beginTrace(job, method.name, header);
+    const trace = this.#trace;
+    job.trace = trace;
     if (trace !== undefined) trace.bytes += pair.length;
     if (method.isPrioritized === true) job.prioritize();
     if (isRead(method)) job.startRead(this.#gone);
@@ -212,7 +213,8 @@ export class RequestStream {
   async #serveLarge(received: Received): Promise<void> {
     const { budget } = this.#deps;
     const { header, method, reader } = received;
-    if (!budget.begin((this.#waitBytes = 0))) return this.#fail(header, codes.tryOtherServer.text);
+    this.#waitBytes = 0;
+    if (!budget.begin(this.#waitBytes)) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
     let request: unknown;
     try {
@@ -248,7 +250,8 @@ export class RequestStream {
     if (!budget.begin(this.#waitBytes)) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
-    const read = (this.#listRead = lists?.begin(header, method, request));
+    const read = lists?.begin(header, method, request);
+    this.#listRead = read;
     const send = (reply: unknown, dependency?: Dependency): void => {
       job.trace?.beginStep();
       const full = { reply: filter === undefined ? reply : filter(reply), dependency };
@@ -419,13 +422,18 @@ export class RequestStream {
     this.#send(writer.take());
   }
 
+  /** Counts a reply against the connection's budget, unless it is already admitted. Returns false without room. */
+  #holdUnsent(bytes: Uint8Array, long: LongReply | undefined): boolean {
+    const isAdmitted = long !== undefined && (this.#repeatable ?? this.#frameRead) !== undefined;
+    if (isAdmitted) return true;
+
+    const sourceBytes = long === undefined ? 0 : (this.#job?.source?.bytes ?? 0);
+    return this.#deps.budget.unsent.hold(this, bytes.length + sourceBytes, "required");
+  }
+
   #send(bytes: Uint8Array, long?: LongReply): void {
     const { budget, log, clock } = this.#deps;
-    const isAdmitted = long !== undefined && (this.#repeatable ?? this.#frameRead) !== undefined;
-    if (
-      !isAdmitted &&
-      !budget.unsent.hold(this, bytes.length + (long ? (this.#job?.source?.bytes ?? 0) : 0), "required")
-    ) {
+    if (!this.#holdUnsent(bytes, long)) {
       log.warn("too many unread replies are buffered for the connection");
       return this.#close();
     }

@@ -192,7 +192,8 @@ export class RpcPool {
     const { request, onDependency, handle } = call;
     const { job } = call.method;
     const origin = this.#deps.originHeader?.(server, job?.address ?? "");
-    const seq = (this.#seq += 1);
+    this.#seq += 1;
+    const seq = this.#seq;
     if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
     return stream.call({
       method: call.method,

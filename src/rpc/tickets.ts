@@ -92,11 +92,15 @@ export class HeldTickets {
 
   #confirm(ticket: number): Promise<Confirmation> {
     if (this.#batch === undefined || this.#batch.size >= batchLengthMax) {
-      const batch: Batch = (this.#batch = new Map());
+      const batch: Batch = new Map();
+      this.#batch = batch;
       this.#deps.defer(() => void this.#send(batch));
     }
     let waiting = this.#batch.get(ticket);
-    if (waiting === undefined) this.#batch.set(ticket, (waiting = Promise.withResolvers()));
+    if (waiting === undefined) {
+      waiting = Promise.withResolvers();
+      this.#batch.set(ticket, waiting);
+    }
     return waiting.promise;
   }
 

@@ -236,7 +236,9 @@ export class Server implements RpcService {
     const resolution = caller.resolve();
     const leader = this.#otherLeader()?.id;
     let forwarded: Dependency | undefined;
-    const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
+    const onDependency = (dependency: Dependency): void => {
+      forwarded = dependency;
+    };
     const reply = (await this.#serve(endpoint, { method, request, onDependency } as RoutedCall, caller)) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
     if (reading.isOvertaken()) return { reply, dependency: undefined };
@@ -292,7 +294,8 @@ export class Server implements RpcService {
     caller: TokenCaller,
   ): Promise<unknown> {
     identify(caller, call);
-    const position = (call.position = this.#writes.issuePosition(call, caller.job));
+    const position = this.#writes.issuePosition(call, caller.job);
+    call.position = position;
     const { epoch } = this.#context.store.changes;
     let sinceMs: number | undefined;
     try {

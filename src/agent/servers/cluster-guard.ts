@@ -25,6 +25,7 @@ import {
   type ClusterChoice,
   type Sighting,
 } from "./cluster-choice.ts";
+import { Lockout } from "./lockout.ts";
 
 /** Longer than an election with the default `raft_multiplier`. */
 export const electionMs = 15_000;
@@ -70,11 +71,15 @@ interface Tracked {
   admitting?: Promise<void> | undefined;
 }
 
+/** An operator's join, with the name of the joined server if it is known. */
+interface Reset {
+  readonly joined: string | undefined;
+}
+
 export class ClusterGuard implements Disposable {
   readonly #deps: ClusterGuardDeps;
   readonly #tracked = new Map<string, Tracked>();
-  /** Servers that refused the agent beside its own leader. They hide their ID, and may be another cluster. */
-  readonly #suspects = new Set<string>();
+  readonly #lockout = new Lockout();
   readonly #moveListeners = new Set<() => void>();
   #watching: Disposable | undefined;
   #choice: ClusterChoice;
@@ -130,21 +135,27 @@ export class ClusterGuard implements Disposable {
 
   /** Returns `undefined` if a request may go to the server now. Rejects with `RpcConnectionError` if none may. */
   admit(server: Server): Promise<void> | undefined {
-    const { clock, connectionOf } = this.#deps;
     const tracked = this.#tracked.get(server.name);
     if (tracked === undefined) return undefined;
     if (this.#choice.id === "") {
-      this.#firstSurvey ??= this.#survey().then(() => (this.#firstSurvey = "done"));
+      this.#firstSurvey ??= this.#survey().then(() => {
+        this.#firstSurvey = "done";
+      });
       return this.#firstSurvey === "done" ? undefined : this.#firstSurvey.then(() => this.admit(server));
     }
-    const isAdmitted =
-      tracked.connection !== undefined &&
-      tracked.connection === connectionOf(server) &&
-      (tracked.id === ""
-        ? clock.monotonicMs() - tracked.answeredMs < surveyMs
-        : tracked.id === this.#choice.id);
-    if (isAdmitted) return tracked.admitting;
-    return (tracked.admitting ??= this.#identify(tracked).finally(() => (tracked.admitting = undefined)));
+
+    if (!this.#isAdmitted(tracked, server)) {
+      tracked.admitting ??= this.#identify(tracked).finally(() => {
+        tracked.admitting = undefined;
+      });
+    }
+    return tracked.admitting;
+  }
+
+  #isAdmitted({ connection, id, answeredMs }: Tracked, server: Server): boolean {
+    const { clock, connectionOf } = this.#deps;
+    if (connection === undefined || connection !== connectionOf(server)) return false;
+    return id === "" ? clock.monotonicMs() - answeredMs < surveyMs : id === this.#choice.id;
   }
 
   /** Takes the cluster of the named server, or else ends all refusals. */
@@ -152,14 +163,11 @@ export class ClusterGuard implements Disposable {
     return this.#survey({ joined });
   }
 
-  /** Returns whether all usable servers refuse the agent, and it may take a new certificate from any of them. */
+  /** Polls the servers, and resolves with the verdict of `Lockout`. */
   async isLockedOut(): Promise<boolean> {
     await this.#survey();
     const usable = [...this.#tracked.values()].filter(({ isExcluded }) => !isExcluded);
-    const hasOwnServers = this.#choice.servers.some((name) => !this.#suspects.has(name));
-    if (hasOwnServers && usable.some(({ server }) => this.#suspects.has(server.name))) return false;
-    // Without an ID, the agent cannot tell a rebuild from a second cluster.
-    return this.#choice.id !== "" && usable.length > 0 && usable.every((one) => one.isRefusing === true);
+    return this.#lockout.isLockedOut(this.#choice, usable);
   }
 
   async #identify(tracked: Tracked): Promise<void> {
@@ -185,7 +193,7 @@ export class ClusterGuard implements Disposable {
       throw error;
     });
     tracked.isRefusing = false;
-    this.#suspects.delete(server.name);
+    this.#lockout.recordAnswer(server.name);
     tracked.id = stats.ClusterID;
     tracked.hasLeader = freshnessOf(stats) !== "isolated";
     tracked.connection = connectionOf(server);
@@ -213,7 +221,8 @@ export class ClusterGuard implements Disposable {
       if (known?.isExcluded === true) this.#deps.setExcluded(server, false);
     }
     // A server that leaves while it is alive may only be restarting.
-    if (kind === "leave" ? known === undefined : kind === "reap" && member.status === "left") {
+    const isForcedOut = kind === "leave" && known === undefined;
+    if (isForcedOut || (kind === "reap" && member.status === "left")) {
       this.#store({ ...this.#choice, servers: this.#choice.servers.filter((one) => one !== name) });
     }
     this.#repeatCount = 0;
@@ -228,29 +237,41 @@ export class ClusterGuard implements Disposable {
   }
 
   /** Runs after the survey in progress. Never rejects. */
-  #survey(reset?: { readonly joined: string | undefined }): Promise<void> {
-    return (this.#surveying = this.#surveying.then(async () => {
-      const all = [...this.#tracked.values()];
-      const refusing = (): Tracked[] => all.filter(({ isRefusing }) => isRefusing === true);
-      const isOpen = (): boolean =>
-        reset !== undefined || this.#choice.id === "" || this.#others().length > 0 || refusing().length > 0;
-      let sightings = isOpen() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
-      if (isOpen()) sightings = await this.#collect(all);
-      if (this.#watching === undefined) return;
-      if (reset !== undefined) this.#suspects.clear();
-      if (sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id)) {
-        for (const { server } of refusing()) this.#suspects.add(server.name);
-      }
-      const joined = sightings.find(({ name }) => name === reset?.joined);
-      if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
-      this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));
-      this.#updateExclusions();
-      if (this.#leaderlessSinceMs !== undefined || reset !== undefined) this.#repeatCount = 0;
-      const maxMs = this.#others().length > 0 ? besideOthersMsMax : surveyMsMax;
-      if (isOpen() || [...this.#tracked.values()].some(({ isDue }) => isDue)) {
-        this.#schedule(backoffMs({ firstMs: surveyMs, maxMs }, this.#repeatCount++));
-      }
-    }));
+  #survey(reset?: Reset): Promise<void> {
+    this.#surveying = this.#surveying.then(() => this.#runSurvey(reset));
+    return this.#surveying;
+  }
+
+  async #runSurvey(reset: Reset | undefined): Promise<void> {
+    const all = [...this.#tracked.values()];
+    const refusing = (): Tracked[] => all.filter(({ isRefusing }) => isRefusing === true);
+    const isInDoubt = (): boolean =>
+      reset !== undefined || this.#choice.id === "" || this.#others().length > 0 || refusing().length > 0;
+
+    // The answers of the due servers may themselves raise a doubt.
+    let sightings = isInDoubt() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
+    if (isInDoubt()) sightings = await this.#collect(all);
+    if (this.#watching === undefined) return;
+
+    if (reset !== undefined) this.#lockout.reset();
+    if (sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id)) {
+      for (const { server } of refusing()) this.#lockout.recordRefusalBesideLeader(server.name);
+    }
+
+    const joined = sightings.find(({ name }) => name === reset?.joined);
+    if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
+    this.#trackLeaderlessTime(sightings);
+    this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));
+    this.#updateExclusions();
+
+    if (this.#leaderlessSinceMs !== undefined || reset !== undefined) this.#repeatCount = 0;
+    if (isInDoubt() || [...this.#tracked.values()].some(({ isDue }) => isDue)) this.#scheduleRepeat();
+  }
+
+  #scheduleRepeat(): void {
+    const maxMs = this.#others().length > 0 ? besideOthersMsMax : surveyMsMax;
+    this.#schedule(backoffMs({ firstMs: surveyMs, maxMs }, this.#repeatCount));
+    this.#repeatCount += 1;
   }
 
   async #collect(servers: readonly Tracked[]): Promise<readonly Sighting[]> {
@@ -277,13 +298,17 @@ export class ClusterGuard implements Disposable {
     };
   }
 
+  #trackLeaderlessTime(sightings: readonly Sighting[]): void {
+    const hasOwnLeader = sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id);
+    if (hasOwnLeader || this.#others().length === 0) this.#leaderlessSinceMs = undefined;
+    else this.#leaderlessSinceMs ??= this.#deps.clock.monotonicMs();
+  }
+
   /** Gives the agent's cluster time for an election, while gossip shows a server that may belong to it. */
   #mayBeElecting(sightings: readonly Sighting[]): boolean {
     const nowMs = this.#deps.clock.monotonicMs();
-    const members = sightings.filter(({ id }) => id === this.#choice.id);
-    const isLeaderless = this.#others().length > 0 && !members.some(({ hasLeader }) => hasLeader);
-    this.#leaderlessSinceMs = isLeaderless ? (this.#leaderlessSinceMs ?? nowMs) : undefined;
-    const mayRun = members.length > 0 || sightings.length < this.#tracked.size;
+    const mayRun =
+      sightings.some(({ id }) => id === this.#choice.id) || sightings.length < this.#tracked.size;
     return mayRun && nowMs - (this.#leaderlessSinceMs ?? nowMs) < electionMs;
   }
 

@@ -43,7 +43,8 @@ export class LeaderRoute {
     if (datacenter !== "" && datacenter !== this.#deps.datacenter) return undefined;
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs >= this.#second.endMs) this.#second = { endMs: nowMs + 1_000, requestCount: 0 };
-    if ((this.#second.requestCount += 1) >= busyRequestsMin) this.#busyUntilMs = nowMs + busyMs;
+    this.#second.requestCount += 1;
+    if (this.#second.requestCount >= busyRequestsMin) this.#busyUntilMs = nowMs + busyMs;
     if (nowMs < this.#busyUntilMs && nowMs >= this.#renewAtMs && !this.#isRenewing) void this.#renew(nowMs);
     return this.#route !== undefined && nowMs < this.#route.untilMs ? this.#route.leader : undefined;
   }
@@ -59,7 +60,8 @@ export class LeaderRoute {
   }
 
   async #renew(startMs: number): Promise<void> {
-    const renewAtMs = (this.#renewAtMs = startMs + renewMs);
+    const renewAtMs = startMs + renewMs;
+    this.#renewAtMs = renewAtMs;
     this.#isRenewing = true;
     try {
       const leader = await this.#findLeader();

@@ -64,9 +64,9 @@ export class Router implements Disposable {
   expectServers(): void {
     if (this.#servers.length > 0) return;
     const limit = { clock: this.#deps.clock, delayMs: firstJoinMs, signal: undefined };
-    this.#joining = pauseOrChange((wake) => this.onServer(wake), limit).then(
-      () => (this.#joining = undefined),
-    );
+    this.#joining = pauseOrChange((wake) => this.onServer(wake), limit).then(() => {
+      this.#joining = undefined;
+    });
   }
 
   /** Returns the preferred server, if any is known. */

@@ -30,11 +30,16 @@ export function statusOf(state: RaftState, role: Role, leading: LeaderState | un
     committedConfiguration: membership.committed.configuration,
     committedConfigurationIndex: membership.committed.index,
     lastContactMs: followers === undefined ? state.lastContactMs : undefined,
-    diskProblem: state.isDiskFull ? "full" : state.isDiskHung ? "stalled" : undefined,
+    diskProblem: diskProblemOf(state),
     repair: state.repair?.lostEnd,
     followers: followers ?? [],
     quorumContactMs: leading?.quorumContactMs(),
     cutOffAtMs: leading?.cutOffAtMs() ?? Infinity,
     leadsUntilMs: leading?.leadsUntilMs() ?? -Infinity,
   };
+}
+
+function diskProblemOf(state: RaftState): RaftStatus["diskProblem"] {
+  if (state.isDiskFull) return "full";
+  return state.isDiskHung ? "stalled" : undefined;
 }

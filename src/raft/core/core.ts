@@ -108,7 +108,8 @@ export class RaftCore {
 
   /** Returns the current status. It is built at most once per step, since every read asks for it. */
   status(): RaftStatus {
-    return (this.#status ??= statusOf(this.#state, this.#role(), this.#leading));
+    this.#status ??= statusOf(this.#state, this.#role(), this.#leading);
+    return this.#status;
   }
 
   /** Returns the metadata for a snapshot at the applied index, or undefined. See `nextSnapshotMetadata`. */
@@ -431,7 +432,8 @@ export class RaftCore {
   #takeWrite(): LogWrite | undefined {
     const hardState = this.#state.takeHardState();
     if (hardState === undefined && !this.#state.log.isDirty) return undefined;
-    const token = (this.#writeToken += 1);
+    this.#writeToken += 1;
+    const token = this.#writeToken;
     if (hardState !== undefined) this.#voteToken ||= token;
     const { restartAfter, truncateFrom, entries } = this.#state.log.takeDelta(token);
     return { token, hardState, restartAfter, truncateFrom, entries };

@@ -44,7 +44,8 @@ const none: readonly never[] = [];
 
 /** Empties the list. Most have at most one element, which needs no call into the runtime. */
 function take<T>(list: T[]): readonly T[] {
-  return list.length === 0 ? none : list.length === 1 ? [list.pop() as T] : list.splice(0);
+  if (list.length === 0) return none;
+  return list.length === 1 ? [list.pop() as T] : list.splice(0);
 }
 
 /** One per core. Request IDs start at 1 and are never reused, so a late response cannot match a newer request. */

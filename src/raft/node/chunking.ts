@@ -81,7 +81,9 @@ export function decodeChunkInfo(bytes: Uint8Array): ChunkInfo {
     }
     throw new DecodeError("raft: chunk info ends within a number");
   };
-  let [opNum, sequence, count] = [0n, 0n, 0n];
+  let opNum = 0n;
+  let sequence = 0n;
+  let count = 0n;
   let next: Uint8Array = none;
   while (at < bytes.length) {
     const tag = varint();

@@ -267,11 +267,10 @@ export class Driver {
    */
   verifyLeader(): Promise<void> {
     if (this.#isStopped) return Promise.reject(new RaftShutdownError());
-    return (this.#verified ??= new Promise<Settled>((resolve, reject) => {
+    this.#verified ??= new Promise<Settled>((resolve, reject) => {
       this.input({ kind: "verifyLeader", proposalId: this.pending.request({ resolve, reject }) });
-    }).then((settled) =>
-      settled.kind === "verified" ? this.applier.applied(settled.readIndex) : undefined,
-    ));
+    }).then((settled) => (settled.kind === "verified" ? this.applier.applied(settled.readIndex) : undefined));
+    return this.#verified;
   }
 
   /**

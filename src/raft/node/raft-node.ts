@@ -140,6 +140,8 @@ export class RaftNode implements Consensus {
     const status = this.#finalStatus ?? this.#core.status();
     const { lastContactMs, quorumContactMs } = status;
     const nowMs = this.#deps.clock.monotonicMs();
+    const sinceContactMs = lastContactMs === undefined ? undefined : nowMs - lastContactMs;
+
     return {
       role: this.#driver.isStopped ? "shutdown" : status.role,
       clusterId: status.clusterId,
@@ -160,8 +162,7 @@ export class RaftNode implements Consensus {
       isDiskShort: this.#deps.space?.isShort,
       repairFromIndex: status.repair?.index,
       damage: this.#driver.scrubber.damage ?? this.#startDamage(status),
-      lastContactMs:
-        status.role === "leader" ? 0 : lastContactMs === undefined ? undefined : nowMs - lastContactMs,
+      lastContactMs: status.role === "leader" ? 0 : sinceContactMs,
       leaderCommitIndex: status.leaderCommitIndex,
       quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
       isDiverged: status.isDiverged,

@@ -68,7 +68,9 @@ class Exchange {
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.result = new Promise((resolve) => (this.#resolve = resolve));
+    this.result = new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
     this.#scanner.start(0, valuesPerResponse);
     connection.handle({
       data: (bytes) => this.#take(bytes),
@@ -85,7 +87,9 @@ class Exchange {
   /** Resolves when more may be written. */
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#isSettled || this.#connection.write(bytes)) return;
-    await new Promise<void>((resolve) => (this.#drained = resolve));
+    await new Promise<void>((resolve) => {
+      this.#drained = resolve;
+    });
   }
 
   settle(result: TransportResult): void {

@@ -79,11 +79,18 @@ export class CurrentServers {
   async #run(server: RpcServer, review: Review): Promise<void> {
     const { candidates, statsOf, onReplaced } = this.#deps;
     review.replacement = undefined;
-    if (candidates(server).length === 0) return void (review.isAvoided = false);
+    if (candidates(server).length === 0) {
+      review.isAvoided = false;
+      return;
+    }
+
     // `ServerMonitor` handles a silent server.
     const stats = await statsOf(server);
     const freshness = stats && freshnessOf(stats);
-    if (freshness === "current") review.isAvoided = review.isOutage = false;
+    if (freshness === "current") {
+      review.isAvoided = false;
+      review.isOutage = false;
+    }
     if (freshness === undefined || freshness === "current") return;
     // A lagging server passes reads on within a bound, which protects the leader if all followers lag.
     const found = await this.#findCurrent(server, { allowsLeader: freshness === "isolated" });

@@ -101,7 +101,8 @@ export class HeldLists {
       place: { key: "" },
     };
     if (!usesBase || this.#lists.size === 0) return call;
-    const query = (call.query = queryOf(method, request));
+    const query = queryOf(method, request);
+    call.query = query;
     const ownKey = keyOf(query, request.Token ?? "");
     const key = this.#lists.get(ownKey) === undefined ? query : ownKey;
     const held = this.#lists.get(key) ?? this.#similar.latest(query);
@@ -144,9 +145,11 @@ export class HeldLists {
     { header, list, reply }: { readonly header: ListHeader; readonly list: ReplyList; readonly reply: R },
   ): SlicedWork<R | undefined> {
     const { method, request, named } = call;
-    const query = (call.query ??= queryOf(method, request));
+    call.query ??= queryOf(method, request);
+    const { query } = call;
     const audience = audienceOf(request, reply);
-    const key = (call.place.key = keyOf(query, audience));
+    const key = keyOf(query, audience);
+    call.place.key = key;
     const collection = list.get(reply);
     let sent = yield* asSliced(rowsOf(this.#retention, collection));
     if (header.Base !== null && list.detach !== undefined) {

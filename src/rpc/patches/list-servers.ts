@@ -71,7 +71,10 @@ export class ListServers {
     const pins = this.#pins;
     const isBlocking = ((request as ListRequest).MinQueryIndex ?? 0) > 0;
     let known: string | undefined;
-    const key = (): string => (known ??= `${scope} ${queryOf(method, request as ListRequest)}`);
+    const key = (): string => {
+      known ??= `${scope} ${queryOf(method, request as ListRequest)}`;
+      return known;
+    };
     const find = (): Pin | undefined => (pins.size === 0 ? undefined : pins.get(key()));
     const watched = isBlocking ? find() : undefined;
     if (watched !== undefined) watched.isWatched = true;
@@ -90,7 +93,8 @@ export class ListServers {
       },
       record: (server, reply) => {
         if (isBehind(request as ListRequest, reply)) return leave(server);
-        const [pin, repliedAtMs] = [find(), clock.monotonicMs()];
+        const pin = find();
+        const repliedAtMs = clock.monotonicMs();
         if (pin?.server === server.name) pin.repliedAtMs = repliedAtMs;
         else if (pin === undefined && isLong(list.get(reply))) {
           const reviewAtMs = this.#nextReviewMs();
@@ -118,7 +122,8 @@ export class ListServers {
   }
 
   #review(pin: Pin, healthy: readonly RpcServer[]): void {
-    const ranks = (this.#ranks ??= seededRng(this.#deps.random(rankLimit)));
+    this.#ranks ??= seededRng(this.#deps.random(rankLimit));
+    const ranks = this.#ranks;
     const costOf = ({ name }: RpcServer): number =>
       (this.#loads.get(name) ?? 0) * rankLimit + ranks.fork(name).below(rankLimit);
     this.#addLoad(pin, -1);

@@ -51,14 +51,18 @@ export function rowsOf(retention: Retention, collection: Collection): MaybeSlice
 export function* bytesOf(list: ReplyList, rows: Rows): SlicedWork<number> {
   if (list.detach === undefined) return estimateOwnBytes(rows);
   let bytes = 0;
-  yield* forEachSliced(rows, (row) => (bytes += estimateOwnBytes(row)));
+  yield* forEachSliced(rows, (row) => {
+    bytes += estimateOwnBytes(row);
+  });
   return bytes;
 }
 
 /** Adds up the hashes of the rows' keys. Equal lists have equal sums, and a patch updates a sum from its own rows. */
 export function* sumOfKeys(list: ReplyList, rows: Rows): SlicedWork<number> {
   let sum = 0;
-  yield* forEachSliced(rows, (row) => (sum += hashText(list.keyOf(row))));
+  yield* forEachSliced(rows, (row) => {
+    sum += hashText(list.keyOf(row));
+  });
   return sum;
 }
 
@@ -67,7 +71,8 @@ export function* isSameRows(one: Rows, other: Rows): SlicedWork<boolean> {
   for (let at = 0, steps = 0; at < one.length; at += 1) {
     if (one[at] === other[at]) continue;
     if (!isSameValue(one[at], other[at])) return false;
-    if ((steps += 1) % stepsPerYield === 0) yield;
+    steps += 1;
+    if (steps % stepsPerYield === 0) yield;
   }
   return true;
 }
@@ -79,7 +84,9 @@ export function collectionOf(retention: Retention, rows: Rows, like: Collection)
 
 function* mapOf(entries: readonly MapEntry[]): SlicedWork<Collection> {
   const map = emptyRecord<unknown>();
-  yield* forEachSliced(entries, ([key, value]) => (map[key] = value));
+  yield* forEachSliced(entries, ([key, value]) => {
+    map[key] = value;
+  });
   return map;
 }
 

@@ -156,11 +156,16 @@ export class SentLists {
     if (base === undefined) return null;
     let series = baseId === null ? undefined : this.#series.get(baseId.Series);
     if (series?.method !== method.name || series.audience !== audience) {
-      series = { id: (this.#lastId += 1), method: method.name, audience, versions: new Map(), latest: 0 };
+      this.#lastId += 1;
+      series = { id: this.#lastId, method: method.name, audience, versions: new Map(), latest: 0 };
       this.#series.set(series.id, series, audience?.length);
     }
-    if (series.versions.get(series.latest) === base) this.#bases.release(base);
-    else series.versions.set((series.latest += 1), base);
+    if (series.versions.get(series.latest) === base) {
+      this.#bases.release(base);
+    } else {
+      series.latest += 1;
+      series.versions.set(series.latest, base);
+    }
     this.#releaseBefore(series, series.latest - versionsMax + 1);
     assert(series.versions.size <= versionsMax, "a series releases its versions in order");
     return { Series: series.id, Version: series.latest };

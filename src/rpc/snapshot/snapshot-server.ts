@@ -83,7 +83,11 @@ class SnapshotConnection {
     const { connection, snapshots } = this.#serving;
     connection.pause();
     this.#authorized = snapshots.authorize(targetOf(request));
-    void this.#authorized.catch(() => (this.#archive = undefined)).then(() => connection.resume());
+    void this.#authorized
+      .catch(() => {
+        this.#archive = undefined;
+      })
+      .then(() => connection.resume());
   }
 
   ended(): void {
@@ -116,7 +120,9 @@ class SnapshotConnection {
     if (outcome.saved !== undefined) {
       await sendArchive(connection, outcome.saved.archive, {
         isClosed: () => this.#isClosed,
-        onWake: (wake) => (this.#wake = wake),
+        onWake: (wake) => {
+          this.#wake = wake;
+        },
       });
     }
     connection.end();
@@ -133,7 +139,9 @@ class SnapshotConnection {
         await this.#authorized;
         let report = { absent: "", warning: "" };
         const archive = (await this.#archive?.take(clock)) ?? new Uint8Array();
-        const raise = await snapshots.restore(archive, target, (given) => void (report = given));
+        const raise = await snapshots.restore(archive, target, (given) => {
+          report = given;
+        });
         return { raise, ...report };
       }
       default:

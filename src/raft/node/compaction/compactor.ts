@@ -178,7 +178,9 @@ export class Compactor {
     this.#pruning = snapshots
       .removeBefore({ index, term })
       .catch((error: unknown) => log.error("failed to remove the older snapshot", { error: String(error) }))
-      .finally(() => (this.#pruning = undefined));
+      .finally(() => {
+        this.#pruning = undefined;
+      });
   }
 
   async #take(isWanted?: () => Promise<boolean>): Promise<void> {

@@ -12,11 +12,13 @@ export class BusyTime {
   }
 
   begin(): void {
-    if ((this.#runningCount += 1) === 1) this.#sinceMs = this.#clock.monotonicMs();
+    this.#runningCount += 1;
+    if (this.#runningCount === 1) this.#sinceMs = this.#clock.monotonicMs();
   }
 
   end(): void {
-    if ((this.#runningCount -= 1) === 0) this.#busyMs += this.#clock.monotonicMs() - this.#sinceMs;
+    this.#runningCount -= 1;
+    if (this.#runningCount === 0) this.#busyMs += this.#clock.monotonicMs() - this.#sinceMs;
   }
 
   /** Returns the time since the last call, including that of unfinished work. */

@@ -81,7 +81,11 @@ export class ChunkPipe {
           yield piece;
         } else if (this.#error !== undefined) throw this.#error;
         else if (this.#missing === 0 || this.#isDropping) return;
-        else await new Promise<void>((resolve) => (this.#wake = resolve));
+        else {
+          await new Promise<void>((resolve) => {
+            this.#wake = resolve;
+          });
+        }
       }
     } finally {
       this.drop();

@@ -194,7 +194,8 @@ export class NetTransport implements Transport {
 
   #inboundClosed(inbound: InboundConnection): void {
     this.#inbound.delete(inbound);
-    const [id, watch] = [inbound.leaderId, this.#watch];
+    const id = inbound.leaderId;
+    const watch = this.#watch;
     if (id === undefined || watch?.status().leader?.id !== id) return;
     this.#probing?.abort();
     this.#probing = new AbortController();

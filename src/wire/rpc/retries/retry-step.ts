@@ -83,7 +83,8 @@ function paceStep({ pace }: RetryRules, facts: RetryFacts): RetryStep {
   // Blocking queries keep their jitter, or all would reach the next server at once.
   if (facts.isBlocking === true) return "pause";
   if (facts.hasNewLeader === true) return "retry-now";
+  if (facts.hasUntriedServer !== true) return "pause";
 
   const isDeadOrStopping = facts.error instanceof RpcConnectionError || hasCode(facts.error, noLeader);
-  return isDeadOrStopping && facts.hasUntriedServer === true ? "try-untried" : "pause";
+  return isDeadOrStopping ? "try-untried" : "pause";
 }
