@@ -34,7 +34,7 @@ import { ListServers, type ListRoute } from "./patches/list-servers.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
 import { findNewerServers } from "./failover/newer-servers.ts";
-import { OutageProbe } from "./failover/outage-probe.ts";
+import { OutagePoller } from "./failover/outage-poller.ts";
 import { ServerMonitor, type ServerMonitorDeps, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
@@ -111,7 +111,7 @@ interface FailedAttempt {
 }
 
 export class ClientRpc implements Rpc {
-  readonly outages: OutageProbe;
+  readonly outages: OutagePoller;
   readonly #deps: ClientRpcDeps;
   readonly #indexes: IndexVerifier;
   readonly #lists: ListServers;
@@ -131,7 +131,7 @@ export class ClientRpc implements Rpc {
       onReplaced: (server, replacement) => this.#leave(server, replacement),
       callerCount: () => deps.nodeCount?.() ?? 0,
     });
-    this.outages = new OutageProbe({
+    this.outages = new OutagePoller({
       pool: deps.pool,
       clock: deps.clock,
       servers: () => deps.servers.servers,
@@ -139,7 +139,7 @@ export class ClientRpc implements Rpc {
     });
   }
 
-  /** Checks the preferred server until disposed, also while the agent is idle. */
+  /** Polls the preferred server until disposed, also while the agent is idle. */
   startPolling(): Disposable {
     const { clock, servers, nodeCount } = this.#deps;
     let dueMs = 0;
@@ -215,7 +215,7 @@ export class ClientRpc implements Rpc {
     };
     const send = (server: RpcServer): Promise<T> =>
       this.#monitor.transfer(server, transfer).catch((error: unknown) => {
-        if (isServerFailure(error)) this.#avoid(server);
+        if (isServerFailure(error)) this.#notifyFailed(server);
         throw error;
       });
     const tryServers = (): Promise<T> =>
@@ -312,8 +312,10 @@ export class ClientRpc implements Rpc {
     if (step === "fail" || step === "time-out" || (step === "seek-leader" && next === undefined)) {
       throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
     }
-    const isPlannedMove = error instanceof RpcAbandonedError && this.#monitor.isReplaced(server);
-    if (!isPlannedMove) log.warn("Retrying RPC to server", fields);
+
+    const isAbandoned = error instanceof RpcAbandonedError;
+    if (isAbandoned) this.#monitor.pollIfReplaced(server);
+    if (!isAbandoned || !this.#monitor.isReplaced(server)) log.warn("Retrying RPC to server", fields);
 
     if (step === "pause" || step === "pause-throttled") {
       retries.pauseCount += 1;
@@ -375,7 +377,7 @@ export class ClientRpc implements Rpc {
     const end =
       servers[0]?.name === silent.name ? servers.findIndex(({ name }) => name === responder.name) : 0;
     const skipped = servers.slice(1, Math.max(1, end));
-    this.#avoid(silent);
+    this.#notifyFailed(silent);
     for (const server of skipped) this.#deps.servers.notifyFailedServer(server);
   }
 
@@ -391,10 +393,10 @@ export class ClientRpc implements Rpc {
   #recordFailure(server: RpcServer, error: unknown, list: ListRoute | undefined): void {
     if (!isServerFailure(error)) return;
     this.#indexes.connectionLost();
-    this.#avoid(server, list);
+    this.#notifyFailed(server, list);
   }
 
-  #avoid(server: RpcServer, list?: ListRoute): void {
+  #notifyFailed(server: RpcServer, list?: ListRoute): void {
     list?.leave(server);
     this.#deps.servers.notifyFailedServer(server);
     this.#deps.leader?.notifyFailedServer(server);

@@ -215,12 +215,12 @@ export class RpcPool {
   }
 
   /** Reports whether the server responds, and has been current for a while. Never rejects. */
-  ping(server: RpcServer): Promise<boolean> {
+  poll(server: RpcServer): Promise<boolean> {
     return this.call(server, { method: statusRaftStats, request: {} }).then(isSteady, () => false);
   }
 
   /** Sends a yamux ping. The response advances `lastReceivedMs`, and a failed dial does not. */
-  probe(server: RpcServer): void {
+  ping(server: RpcServer): void {
     this.#connection(server).then(
       (connection) => connection.ping(),
       () => undefined,

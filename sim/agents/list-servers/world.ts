@@ -99,7 +99,7 @@ export class World {
           return nothing;
         },
       },
-      ping: (server) => pool.ping(server),
+      poll: (server) => pool.poll(server),
     }));
     const raftStats = async () => ({ ...statusRaftStats.reply.zero, LastContact: "0s" });
     this.client = new ClientRpc({

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { nextChoice, noChoice, parseChoice, renderChoice, withCluster } from "./cluster-choice.ts";
 
 /** Each word is a server's name and its ID, with `+` if it has a leader. */
-const sightingsOf = (text: string) =>
+const statusesOf = (text: string) =>
   text.split(" ").map((word) => ({
     name: word.charAt(0),
     lastIndex: -word.charCodeAt(0),
@@ -11,7 +11,7 @@ const sightingsOf = (text: string) =>
   }));
 
 const factsOf = (text: string) => ({
-  sightings: sightingsOf(text),
+  statuses: statusesOf(text),
   mayBeElecting: false,
   hasOlderServers: false,
   present: ["a", "b", "c"],
@@ -35,9 +35,9 @@ test.each([
   [["aA+ cA+ bB+", "aB+ bB+"], "A"],
   [["aA+", "aA+ bB+", "bB+ cC+"], "C"],
   [["aA+", "bB+", "aA+ bB+", "aA+"], "B"],
-])("after the surveys %j, an agent uses %p", (surveys, id) => {
+])("after the polls %j, an agent uses %p", (polls, id) => {
   let choice = noChoice;
-  for (const text of surveys) choice = nextChoice(choice, factsOf(text));
+  for (const text of polls) choice = nextChoice(choice, factsOf(text));
   expect(choice.id).toBe(id);
 });
 

@@ -12,7 +12,7 @@ export interface ClusterChoice {
 }
 
 /** A server's answer. */
-export interface Sighting {
+export interface ServerStatus {
   readonly name: string;
   readonly id: string;
   readonly hasLeader: boolean;
@@ -20,7 +20,7 @@ export interface Sighting {
 }
 
 export interface ChoiceFacts {
-  readonly sightings: readonly Sighting[];
+  readonly statuses: readonly ServerStatus[];
   /** True while the agent's cluster may merely be in an election. */
   readonly mayBeElecting: boolean;
   /** True while gossip shows a live server of a release without cluster IDs. */
@@ -34,19 +34,19 @@ export const noChoice: ClusterChoice = { id: "", refused: [], servers: [] };
 const listedMax = 64;
 
 export function nextChoice(choice: ClusterChoice, facts: ChoiceFacts): ClusterChoice {
-  const kept = withSightings(choice, facts.sightings);
-  const led = facts.sightings.filter(({ hasLeader }) => hasLeader);
+  const kept = withStatuses(choice, facts.statuses);
+  const led = facts.statuses.filter(({ hasLeader }) => hasLeader);
   // A leader without an ID may be the agent's own.
   if (facts.hasOlderServers || led.some(({ id }) => id === "")) return kept;
   if (led.some(({ id }) => id === kept.id)) {
     return { ...kept, servers: kept.servers.filter((name) => facts.present.includes(name)) };
   }
   if (kept.id !== "" && facts.mayBeElecting) return kept;
-  const sizeOf = ({ id }: Sighting): number => led.filter((one) => one.id === id).length;
+  const sizeOf = ({ id }: ServerStatus): number => led.filter((one) => one.id === id).length;
   const [next] = led
     .filter(({ id }) => kept.servers.length === 0 || !kept.refused.includes(id))
     .toSorted((a, b) => sizeOf(b) - sizeOf(a) || b.lastIndex - a.lastIndex);
-  return next === undefined ? kept : withSightings(withCluster(kept, next.id), facts.sightings);
+  return next === undefined ? kept : withStatuses(withCluster(kept, next.id), facts.statuses);
 }
 
 /** Applies an operator's join. `id` is that of the joined server; without one, only the refusals end. */
@@ -55,10 +55,10 @@ export function withCluster(choice: ClusterChoice, id: string): ClusterChoice {
   return id === choice.id ? choice : { id, refused: choice.refused.filter((one) => one !== id), servers: [] };
 }
 
-function withSightings(choice: ClusterChoice, sightings: readonly Sighting[]): ClusterChoice {
+function withStatuses(choice: ClusterChoice, statuses: readonly ServerStatus[]): ClusterChoice {
   if (choice.id === "") return choice;
-  const members = sightings.filter(({ id }) => id === choice.id);
-  const others = sightings.filter(({ id }) => areOtherClusters(id, choice.id));
+  const members = statuses.filter(({ id }) => id === choice.id);
+  const others = statuses.filter(({ id }) => areOtherClusters(id, choice.id));
   const beside = members.some(({ hasLeader }) => hasLeader) ? others.map(({ id }) => id) : [];
   const remaining = choice.servers.filter((name) => !others.some((one) => one.name === name));
   const refused = [...new Set([...choice.refused, ...beside])].slice(-listedMax);

@@ -82,9 +82,9 @@ test("only the first requests wait if no choice is possible", async () => {
   expect(guard.admit({ name: "b1", rpc })).toBeUndefined();
 });
 
-test("surveys back off beside another cluster while the agent's own has a leader", async () => {
+test("polls back off beside another cluster while the agent's own has a leader", async () => {
   const { clock, state } = open();
-  const countSurveys = async (): Promise<number> => {
+  const countPolls = async (): Promise<number> => {
     state.queryCount = 0;
     for (let second = 0; second < 60; second += 1) {
       clock.advance(1_000);
@@ -92,10 +92,10 @@ test("surveys back off beside another cluster while the agent's own has a leader
     }
     return state.queryCount / members.length;
   };
-  await countSurveys();
-  expect(await countSurveys()).toBe(4);
+  await countPolls();
+  expect(await countPolls()).toBe(4);
   state.LastContact = "never";
-  expect(await countSurveys()).toBeGreaterThan(40);
+  expect(await countPolls()).toBeGreaterThan(40);
 });
 
 const [refusal, down] = ["rpc error making call: EOF", "dial tcp: connect: connection refused"];
@@ -130,12 +130,12 @@ test("an agent without a cluster ID is never locked out", async () => {
 test("a join is advised while only a refused cluster has a leader", async () => {
   const errors: Record<string, string> = {};
   const { guard, state } = open(errors);
-  const adviceAfterSurvey = () => guard.isLockedOut().then(() => guard.joinAdvice());
-  expect(await adviceAfterSurvey()).toBeUndefined();
+  const adviceAfterPoll = () => guard.isLockedOut().then(() => guard.joinAdvice());
+  expect(await adviceAfterPoll()).toBeUndefined();
 
   Object.assign(errors, { a1: down, a2: down });
-  expect(await adviceAfterSurvey()).toContain('b1 has your data, run "proconsul join 127.0.0.1:8301"');
+  expect(await adviceAfterPoll()).toContain('b1 has your data, run "proconsul join 127.0.0.1:8301"');
 
   state.LastContact = "never";
-  expect(await adviceAfterSurvey()).toBeUndefined();
+  expect(await adviceAfterPoll()).toBeUndefined();
 });

@@ -23,20 +23,20 @@ import {
   withCluster,
   type ChoiceFacts,
   type ClusterChoice,
-  type Sighting,
+  type ServerStatus,
 } from "./cluster-choice.ts";
 import { Lockout } from "./lockout.ts";
 
 /** Longer than an election with the default `raft_multiplier`. */
 export const electionMs = 15_000;
-const surveyMs = 1_000;
+const pollMs = 1_000;
 /** Interval for a server that still has no ID, or does not respond. */
-const surveyMsMax = 240_000;
+const pollMsMax = 240_000;
 /** Interval beside another cluster, whose servers may return to the agent's without a gossip event. */
 const besideOthersMsMax = 15_000;
-/** Spreads the surveys of a large cluster over time. */
+/** Spreads the polls of a large cluster over time. */
 const jitterMsPerNode = 10;
-const surveyTimeoutMs = 2_000;
+const pollTimeoutMs = 2_000;
 
 type Server = Pick<ServerInfo, "name" | "rpc">;
 
@@ -64,7 +64,7 @@ interface Tracked {
   hasLeader?: boolean;
   connection?: object | undefined;
   answeredMs: number;
-  /** Set until a survey has recorded its ID, and again after each gossip event. */
+  /** Set until a poll has recorded its ID, and again after each gossip event. */
   isDue: boolean;
   isExcluded: boolean;
   isRefusing?: boolean;
@@ -84,9 +84,9 @@ export class ClusterGuard implements Disposable {
   #watching: Disposable | undefined;
   #choice: ClusterChoice;
   #timer: Disposable | undefined;
-  #surveying: Promise<void> = Promise.resolve();
+  #polling: Promise<void> = Promise.resolve();
   /** Holds the first requests of an agent without a choice. */
-  #firstSurvey: Promise<unknown> | "done" | undefined;
+  #firstPoll: Promise<unknown> | "done" | undefined;
   #repeatCount = 0;
   #leaderlessSinceMs: number | undefined;
 
@@ -138,10 +138,10 @@ export class ClusterGuard implements Disposable {
     const tracked = this.#tracked.get(server.name);
     if (tracked === undefined) return undefined;
     if (this.#choice.id === "") {
-      this.#firstSurvey ??= this.#survey().then(() => {
-        this.#firstSurvey = "done";
+      this.#firstPoll ??= this.#poll().then(() => {
+        this.#firstPoll = "done";
       });
-      return this.#firstSurvey === "done" ? undefined : this.#firstSurvey.then(() => this.admit(server));
+      return this.#firstPoll === "done" ? undefined : this.#firstPoll.then(() => this.admit(server));
     }
 
     if (!this.#isAdmitted(tracked, server)) {
@@ -155,17 +155,17 @@ export class ClusterGuard implements Disposable {
   #isAdmitted({ connection, id, answeredMs }: Tracked, server: Server): boolean {
     const { clock, connectionOf } = this.#deps;
     if (connection === undefined || connection !== connectionOf(server)) return false;
-    return id === "" ? clock.monotonicMs() - answeredMs < surveyMs : id === this.#choice.id;
+    return id === "" ? clock.monotonicMs() - answeredMs < pollMs : id === this.#choice.id;
   }
 
   /** Takes the cluster of the named server, or else ends all refusals. */
   reset(joined: string | undefined): Promise<void> {
-    return this.#survey({ joined });
+    return this.#poll({ joined });
   }
 
   /** Polls the servers, and resolves with the verdict of `Lockout`. */
   async isLockedOut(): Promise<boolean> {
-    await this.#survey();
+    await this.#poll();
     const usable = [...this.#tracked.values()].filter(({ isExcluded }) => !isExcluded);
     return this.#lockout.isLockedOut(this.#choice, usable);
   }
@@ -177,13 +177,13 @@ export class ClusterGuard implements Disposable {
       throw new RpcConnectionError(messageOf(cause), { mayHaveArrived: false, cause });
     });
     if (!areOtherClusters(tracked.id, this.#choice.id)) return;
-    await this.#survey();
+    await this.#poll();
     if (!areOtherClusters(tracked.id, this.#choice.id)) return;
     const text = `${gettingClientPrefix}${tracked.server.name} belongs to another cluster`;
     throw new RpcConnectionError(text, { mayHaveArrived: false });
   }
 
-  async #query(tracked: Tracked): Promise<Sighting> {
+  async #query(tracked: Tracked): Promise<ServerStatus> {
     const { clock, connectionOf, raftStats } = this.#deps;
     const { server } = tracked;
     const stats = await raftStats(server).catch((error: unknown) => {
@@ -233,35 +233,35 @@ export class ClusterGuard implements Disposable {
     const { clock, members, random } = this.#deps;
     this.#timer?.[Symbol.dispose]();
     const jitterMs = random(1 + members.members().length * jitterMsPerNode);
-    this.#timer = clock.after(delayMs + jitterMs, () => void this.#survey());
+    this.#timer = clock.after(delayMs + jitterMs, () => void this.#poll());
   }
 
-  /** Runs after the survey in progress. Never rejects. */
-  #survey(reset?: Reset): Promise<void> {
-    this.#surveying = this.#surveying.then(() => this.#runSurvey(reset));
-    return this.#surveying;
+  /** Runs after the poll in progress. Never rejects. */
+  #poll(reset?: Reset): Promise<void> {
+    this.#polling = this.#polling.then(() => this.#runPoll(reset));
+    return this.#polling;
   }
 
-  async #runSurvey(reset: Reset | undefined): Promise<void> {
+  async #runPoll(reset: Reset | undefined): Promise<void> {
     const all = [...this.#tracked.values()];
     const refusing = (): Tracked[] => all.filter(({ isRefusing }) => isRefusing === true);
     const isInDoubt = (): boolean =>
       reset !== undefined || this.#choice.id === "" || this.#others().length > 0 || refusing().length > 0;
 
     // The answers of the due servers may themselves raise a doubt.
-    let sightings = isInDoubt() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
-    if (isInDoubt()) sightings = await this.#collect(all);
+    let statuses = isInDoubt() ? [] : await this.#collect(all.filter(({ isDue }) => isDue));
+    if (isInDoubt()) statuses = await this.#collect(all);
     if (this.#watching === undefined) return;
 
     if (reset !== undefined) this.#lockout.reset();
-    if (sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id)) {
+    if (statuses.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id)) {
       for (const { server } of refusing()) this.#lockout.recordRefusalBesideLeader(server.name);
     }
 
-    const joined = sightings.find(({ name }) => name === reset?.joined);
+    const joined = statuses.find(({ name }) => name === reset?.joined);
     if (reset !== undefined) this.#store(withCluster(this.#choice, joined?.id ?? ""));
-    this.#trackLeaderlessTime(sightings);
-    this.#store(nextChoice(this.#choice, this.#factsOf(sightings)));
+    this.#trackLeaderlessTime(statuses);
+    this.#store(nextChoice(this.#choice, this.#factsOf(statuses)));
     this.#updateExclusions();
 
     if (this.#leaderlessSinceMs !== undefined || reset !== undefined) this.#repeatCount = 0;
@@ -269,46 +269,45 @@ export class ClusterGuard implements Disposable {
   }
 
   #scheduleRepeat(): void {
-    const maxMs = this.#others().length > 0 ? besideOthersMsMax : surveyMsMax;
-    this.#schedule(backoffMs({ firstMs: surveyMs, maxMs }, this.#repeatCount));
+    const maxMs = this.#others().length > 0 ? besideOthersMsMax : pollMsMax;
+    this.#schedule(backoffMs({ firstMs: pollMs, maxMs }, this.#repeatCount));
     this.#repeatCount += 1;
   }
 
-  async #collect(servers: readonly Tracked[]): Promise<readonly Sighting[]> {
+  async #collect(servers: readonly Tracked[]): Promise<readonly ServerStatus[]> {
     const late = Promise.withResolvers<undefined>();
-    using _ = this.#deps.clock.after(surveyTimeoutMs, () => late.resolve(undefined));
+    using _ = this.#deps.clock.after(pollTimeoutMs, () => late.resolve(undefined));
     const answers = servers.map(async (tracked) => {
-      const sighting = await Promise.race([this.#query(tracked).catch(() => undefined), late.promise]);
-      tracked.isDue = sighting === undefined || sighting.id === "";
-      return sighting ?? [];
+      const status = await Promise.race([this.#query(tracked).catch(() => undefined), late.promise]);
+      tracked.isDue = status === undefined || status.id === "";
+      return status ?? [];
     });
     return (await Promise.all(answers)).flat();
   }
 
-  #factsOf(sightings: readonly Sighting[]): ChoiceFacts {
+  #factsOf(statuses: readonly ServerStatus[]): ChoiceFacts {
     const { members, datacenter } = this.#deps;
     const servers = (members.servers?.() ?? members.members()).filter(
       (one) => parseServer(one)?.datacenter === datacenter,
     );
     return {
-      sightings,
-      mayBeElecting: this.#mayBeElecting(sightings),
+      statuses,
+      mayBeElecting: this.#mayBeElecting(statuses),
       hasOlderServers: servers.some(({ name, status }) => status === "alive" && !this.#tracked.has(name)),
       present: servers.flatMap(({ name, status }) => (status === "left" ? [] : name)),
     };
   }
 
-  #trackLeaderlessTime(sightings: readonly Sighting[]): void {
-    const hasOwnLeader = sightings.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id);
+  #trackLeaderlessTime(statuses: readonly ServerStatus[]): void {
+    const hasOwnLeader = statuses.some(({ id, hasLeader }) => hasLeader && id === this.#choice.id);
     if (hasOwnLeader || this.#others().length === 0) this.#leaderlessSinceMs = undefined;
     else this.#leaderlessSinceMs ??= this.#deps.clock.monotonicMs();
   }
 
   /** Gives the agent's cluster time for an election, while gossip shows a server that may belong to it. */
-  #mayBeElecting(sightings: readonly Sighting[]): boolean {
+  #mayBeElecting(statuses: readonly ServerStatus[]): boolean {
     const nowMs = this.#deps.clock.monotonicMs();
-    const mayRun =
-      sightings.some(({ id }) => id === this.#choice.id) || sightings.length < this.#tracked.size;
+    const mayRun = statuses.some(({ id }) => id === this.#choice.id) || statuses.length < this.#tracked.size;
     return mayRun && nowMs - (this.#leaderlessSinceMs ?? nowMs) < electionMs;
   }
 

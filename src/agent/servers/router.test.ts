@@ -53,7 +53,7 @@ function routerOf(
   const router = new Router({
     members: pool,
     datacenter: "dc1",
-    ping: (server) => {
+    poll: (server) => {
       requests.push(server.name);
       return Promise.resolve(!deaf.includes(server.name));
     },

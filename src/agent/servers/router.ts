@@ -25,7 +25,7 @@ export interface RouterDeps {
   /** Servers of other datacenters are ignored. */
   readonly datacenter: string;
   /** Resolves to true if the server responds, and has been current for a while. Never rejects. */
-  ping(server: ServerInfo): Promise<boolean>;
+  poll(server: ServerInfo): Promise<boolean>;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
   readonly clock: Clock;
@@ -105,12 +105,12 @@ export class Router implements Disposable {
     return { [Symbol.dispose]: () => this.#waiting.delete(wake) };
   }
 
-  /** Shuffles the list and puts a server first that passes `ping`. Changes nothing if none does. */
+  /** Shuffles the list and puts a server first that passes `poll`. Changes nothing if none does. */
   async rebalance(): Promise<void> {
-    const { log, ping } = this.#deps;
+    const { log, poll } = this.#deps;
     const order = this.#shuffled();
     for (const candidate of order) {
-      if (!(await ping(candidate))) {
+      if (!(await poll(candidate))) {
         log.debug("pinging server failed", { server: shown(candidate) });
         continue;
       }
@@ -180,7 +180,7 @@ export class Router implements Disposable {
 
   /** A new server refuses the agents' certificates until it has received the log, which would fail a write. */
   async #preferIfResponsive(server: ServerInfo): Promise<void> {
-    if (!(await this.#deps.ping(server))) return;
+    if (!(await this.#deps.poll(server))) return;
     const rankOf = ({ name }: ServerInfo): number => (name === server.name ? 0 : 1);
     this.#servers = this.#servers.toSorted((one, other) => rankOf(one) - rankOf(other));
   }

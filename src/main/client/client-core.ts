@@ -62,7 +62,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const following = trackServerFailures({ pool, grpc }, lan);
 
   const routing = { members: lan, datacenter: config.datacenter, random, clock, log: log.named("manager") };
-  const router = new Router({ ...routing, ping: (server) => pool.ping(server) });
+  const router = new Router({ ...routing, poll: (server) => pool.poll(server) });
   const guard = await openClusterGuard({ ...routing, pool, router, file: deps.clusterIdFile });
   const replicas = trackReplicas(deps, { router, pool, lan });
 

@@ -122,7 +122,7 @@ async function agentOf(...names: readonly string[]) {
   const router = new Router({
     ...shared,
     members: { members: () => members, localMember: () => member("c", "10.0.0.99"), onMember },
-    ping: (server) => pool.ping(server),
+    poll: (server) => pool.poll(server),
   });
   const replicas = new Replicas({
     ...shared,

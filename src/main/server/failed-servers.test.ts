@@ -95,7 +95,7 @@ async function cluster(route: "client" | "remote") {
   const rng: Rng = { ...seededRng(1), below: () => 0, fork: () => rng };
   const datacenters = remoteDatacenters({ clock, rng }, { pool }, gossip);
   const shared = { clock, log, random: (limit: number) => limit - 1 };
-  const servers = new Router({ ...shared, members: gossip, datacenter: "dc1", ping: (to) => pool.ping(to) });
+  const servers = new Router({ ...shared, members: gossip, datacenter: "dc1", poll: (to) => pool.poll(to) });
   const limit = new TokenBucket({ rate: undefined, burst: 0 });
   const client = new ClientRpc({ ...shared, pool, servers, replicas, metrics, timeouts, limit });
   const rpc = route === "remote" ? datacenters.rpc("dc1") : client;

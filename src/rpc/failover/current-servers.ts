@@ -9,12 +9,12 @@ import { freshnessOf, isLeaderStats } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { RpcServer } from "../service.ts";
 
-/** Least time between two reviews of one server. */
-const reviewIntervalMs = 1_000;
+/** Least time between two polls of one server. */
+const pollIntervalMs = 1_000;
 /** For this long after a search without a result, no read waits for the next one. */
 const outageMs = 5_000;
-/** The oldest review is forgotten beyond this. */
-const reviewsMax = 1_024;
+/** The oldest poll is forgotten beyond this. */
+const pollsMax = 1_024;
 
 export interface CurrentServersDeps {
   readonly clock: Clock;
@@ -25,62 +25,61 @@ export interface CurrentServersDeps {
   onReplaced(server: RpcServer, replacement: RpcServer): void;
 }
 
-interface Review {
+interface Poll {
   running?: Promise<void> | undefined;
   endedMs: number;
-  /** The current server that the last review has found in place of this one. */
+  /** The current server that the last poll has found in place of this one. */
   replacement?: RpcServer | undefined;
-  /** Set if the last review has found no current server. */
+  /** Set if the last poll has found no current server. */
   isOutage?: boolean;
   /** Set from a replacement until the server is current again. */
-  isAvoided?: boolean;
+  isReplaced?: boolean;
 }
 
 export class CurrentServers {
   readonly #deps: CurrentServersDeps;
-  readonly #reviews = new Map<string, Review>();
+  readonly #polls = new Map<string, Poll>();
 
   constructor(deps: CurrentServersDeps) {
     this.#deps = deps;
   }
 
-  /** Tests whether the server has been replaced. Checks in the background whether it is current again. */
-  isAvoided(server: RpcServer): boolean {
-    return this.#reviews.get(server.name)?.isAvoided === true && this.#start(server).isAvoided === true;
+  isReplaced(server: RpcServer): boolean {
+    return this.#polls.get(server.name)?.isReplaced === true;
   }
 
-  /** Starts a review, unless one has ended within `intervalMs`. */
-  review(server: RpcServer, intervalMs?: number): void {
+  /** Starts a poll, unless one has ended within `intervalMs`. */
+  poll(server: RpcServer, intervalMs?: number): void {
     this.#start(server, intervalMs);
   }
 
   /** Returns a current server in place of one whose reply was old. Does not wait during a known outage. */
   async replace(server: RpcServer): Promise<RpcServer | undefined> {
-    const review = this.#start(server);
-    const isRecent = this.#deps.clock.monotonicMs() - review.endedMs < outageMs;
-    if (review.isOutage !== true || !isRecent) await review.running;
-    return review.replacement;
+    const poll = this.#start(server);
+    const isRecent = this.#deps.clock.monotonicMs() - poll.endedMs < outageMs;
+    if (poll.isOutage !== true || !isRecent) await poll.running;
+    return poll.replacement;
   }
 
-  #start(server: RpcServer, intervalMs = reviewIntervalMs): Review {
+  #start(server: RpcServer, intervalMs = pollIntervalMs): Poll {
     const { clock } = this.#deps;
-    const review = this.#reviews.get(server.name) ?? { endedMs: -Infinity };
-    if (review.running !== undefined || clock.monotonicMs() - review.endedMs < intervalMs) return review;
-    this.#reviews.set(server.name, review);
-    const [oldest = ""] = this.#reviews.keys();
-    if (this.#reviews.size > reviewsMax) this.#reviews.delete(oldest);
-    review.running = this.#run(server, review).finally(() => {
-      review.running = undefined;
-      review.endedMs = clock.monotonicMs();
+    const poll = this.#polls.get(server.name) ?? { endedMs: -Infinity };
+    if (poll.running !== undefined || clock.monotonicMs() - poll.endedMs < intervalMs) return poll;
+    this.#polls.set(server.name, poll);
+    const [oldest = ""] = this.#polls.keys();
+    if (this.#polls.size > pollsMax) this.#polls.delete(oldest);
+    poll.running = this.#run(server, poll).finally(() => {
+      poll.running = undefined;
+      poll.endedMs = clock.monotonicMs();
     });
-    return review;
+    return poll;
   }
 
-  async #run(server: RpcServer, review: Review): Promise<void> {
+  async #run(server: RpcServer, poll: Poll): Promise<void> {
     const { candidates, statsOf, onReplaced } = this.#deps;
-    review.replacement = undefined;
+    poll.replacement = undefined;
     if (candidates(server).length === 0) {
-      review.isAvoided = false;
+      poll.isReplaced = false;
       return;
     }
 
@@ -88,19 +87,19 @@ export class CurrentServers {
     const stats = await statsOf(server);
     const freshness = stats && freshnessOf(stats);
     if (freshness === "current") {
-      review.isAvoided = false;
-      review.isOutage = false;
+      poll.isReplaced = false;
+      poll.isOutage = false;
     }
     if (freshness === undefined || freshness === "current") return;
     // A lagging server passes reads on within a bound, which protects the leader if all followers lag.
     const found = await this.#findCurrent(server, { allowsLeader: freshness === "isolated" });
-    review.isOutage = found === undefined;
+    poll.isOutage = found === undefined;
     if (found === undefined) return;
     // An election that has ended during the search must move nothing.
     const again = await statsOf(server);
     if (again !== undefined && freshnessOf(again) === "current") return;
-    review.replacement = found;
-    review.isAvoided = true;
+    poll.replacement = found;
+    poll.isReplaced = true;
     onReplaced(server, found);
   }
 

@@ -42,11 +42,11 @@ const abandonAfterMsMin = {
   },
 } as const satisfies Record<string, Record<CallKind, number>>;
 /** Least interval at which a server with waiting calls is asked whether it is current. */
-const reviewMsMin = 2_000;
+const pollMsMin = 2_000;
 /** Limits those requests to 200 per second in a large cluster. */
-const reviewMsPerCaller = 5;
-const checkIntervalMs = 1_000;
-const checkTimeoutMsMin = 2_000;
+const pollMsPerCaller = 5;
+const failedPollIntervalMs = 1_000;
+const leaderPollTimeoutMsMin = 2_000;
 /** Round trips until the first response on a new connection: TCP, up to two for TLS, and the request. */
 const firstContactRoundTrips = 4;
 /** The oldest failure is forgotten beyond this. */
@@ -85,7 +85,7 @@ export interface Transfer<T> {
 export class ServerMonitor {
   readonly #deps: ServerMonitorDeps;
   readonly #watches = new Map<string, ServerWatch>();
-  /** Time of the next check, by the name of a failed server. */
+  /** Time of the next poll, by the name of a failed server. */
   readonly #failures = new Map<string, number>();
   readonly #current: CurrentServers;
 
@@ -149,12 +149,12 @@ export class ServerMonitor {
     });
   }
 
-  /** Checks a server at which no call may be waiting, so that the next call does not find it silent or outdated. */
+  /** Polls a server at which no call may be waiting, so that the next call does not find it silent or outdated. */
   async poll(server: RpcServer): Promise<void> {
     if (this.#othersThan(server).length === 0) return;
     try {
       const stats = await this.call(server, { method: statusRaftStats, request: {} }, "keep");
-      if (freshnessOf(stats) !== "current") this.#current.review(server);
+      if (freshnessOf(stats) !== "current") this.#current.poll(server);
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
     }
@@ -213,17 +213,26 @@ export class ServerMonitor {
 
   /** Tests whether calls have left the server for a current one, and it has not been current since. */
   isReplaced(server: RpcServer): boolean {
-    return this.#current.isAvoided(server);
+    return this.#current.isReplaced(server);
   }
 
-  /** Returns the servers that have neither failed nor been replaced. Checks the others in the background. */
+  /** Asks a replaced server in the background whether it is current again. */
+  pollIfReplaced(server: RpcServer): void {
+    if (this.isReplaced(server)) this.#current.poll(server);
+  }
+
+  /** Returns the servers that have neither failed nor been replaced. Polls the others in the background. */
   healthy<Server extends RpcServer>(servers: readonly Server[]): readonly Server[] {
     return servers.filter((server) => {
-      const checkAtMs = this.#failures.get(server.name);
-      if (checkAtMs === undefined) return !this.isReplaced(server);
-      if (this.#deps.clock.monotonicMs() >= checkAtMs) {
+      const pollAtMs = this.#failures.get(server.name);
+      if (pollAtMs === undefined) {
+        this.pollIfReplaced(server);
+        return !this.isReplaced(server);
+      }
+
+      if (this.#deps.clock.monotonicMs() >= pollAtMs) {
         this.#recordFailure(server);
-        void this.#check(server);
+        void this.#pollLeader(server);
       }
       return false;
     });
@@ -231,7 +240,7 @@ export class ServerMonitor {
 
   /** Asks a server for its leader in the background. A response counts for `isResponding` and `healthy`. */
   ping(server: RpcServer): void {
-    void this.#check(server);
+    void this.#pollLeader(server);
   }
 
   /** Tests whether a server that is pinged every `intervalMs` responds in time, on a connection that is still open. */
@@ -239,11 +248,13 @@ export class ServerMonitor {
     if (this.#watches.get(server.name)?.isSilent === true) return false;
 
     const { clock, pool } = this.#deps;
-    return clock.monotonicMs() - pool.lastReceivedMs(server) <= intervalMs + this.#checkTimeoutMs(server);
+    return (
+      clock.monotonicMs() - pool.lastReceivedMs(server) <= intervalMs + this.#leaderPollTimeoutMs(server)
+    );
   }
 
-  #checkTimeoutMs(server: RpcServer): number {
-    return Math.max(checkTimeoutMsMin, this.responseTimeoutMs(server));
+  #leaderPollTimeoutMs(server: RpcServer): number {
+    return Math.max(leaderPollTimeoutMsMin, this.responseTimeoutMs(server));
   }
 
   /** Returns the time in which a running server responds to a request that it need not wait for, including the dial. */
@@ -255,14 +266,14 @@ export class ServerMonitor {
   }
 
   #recordFailure({ name }: RpcServer): void {
-    this.#failures.set(name, this.#deps.clock.monotonicMs() + checkIntervalMs);
+    this.#failures.set(name, this.#deps.clock.monotonicMs() + failedPollIntervalMs);
     const [oldest = ""] = this.#failures.keys();
     if (this.#failures.size > failuresMax) this.#failures.delete(oldest);
   }
 
   /** Returns the leader's host:port according to the server, "" for none, or `undefined` if the call fails. */
-  async #check(server: RpcServer): Promise<string | undefined> {
-    const timeoutMs = this.#checkTimeoutMs(server);
+  async #pollLeader(server: RpcServer): Promise<string | undefined> {
+    const timeoutMs = this.#leaderPollTimeoutMs(server);
     const call = { method: statusLeader, request: statusLeader.request.zero, timeoutMs };
     try {
       const leader = await this.#deps.pool.call(server, call);
@@ -287,7 +298,7 @@ export class ServerMonitor {
       timeoutMs: () => this.responseTimeoutMs(server),
       onSilence: (isRepeatDue) => this.#handleSilence(watch, isRepeatDue),
       onWaiting: () =>
-        this.#current.review(server, Math.max(reviewMsMin, (callerCount?.() ?? 0) * reviewMsPerCaller)),
+        this.#current.poll(server, Math.max(pollMsMin, (callerCount?.() ?? 0) * pollMsPerCaller)),
       onEnd: () => {
         if (this.#watches.get(name) === watch) this.#watches.delete(name);
       },
@@ -309,7 +320,7 @@ export class ServerMonitor {
   }
 
   async #abandonIfResponds(watch: ServerWatch, other: RpcServer): Promise<void> {
-    const leader = await this.#check(other);
+    const leader = await this.#pollLeader(other);
     if (leader === undefined || !watch.isSilent) return;
     this.#deps.onSilent?.(watch.server, other);
     const otherLeads = leader !== "" && leader !== hostPort(watch.server.rpc);

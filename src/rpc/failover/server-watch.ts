@@ -107,14 +107,14 @@ export class ServerWatch {
     if (this.#ping === undefined) {
       if (!this.#hasReceivedSince(nowMs - elapsedMs)) {
         this.#ping = { sentMs: nowMs, timeoutMs: Math.ceil(timeoutMs() / tickMs) * tickMs, waitedMs: 0 };
-        pool.probe(this.server);
+        pool.ping(this.server);
       }
     } else if (this.#hasReceivedSince(this.#ping.sentMs)) {
       this.#ping = undefined;
     } else {
       this.#ping.waitedMs += tickMs;
       // The connection may have been replaced since the last ping.
-      if (this.#ping.waitedMs % slowPingMs === 0) pool.probe(this.server);
+      if (this.#ping.waitedMs % slowPingMs === 0) pool.ping(this.server);
       if (this.isSilent) onSilence(this.#ping.waitedMs % this.#ping.timeoutMs === 0);
     }
     const isUrgent = this.#ping !== undefined || this.#calls.length > this.#blockingCount;

@@ -3,15 +3,15 @@ import type { Outage } from "../../ports/server-outage.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import type { RpcServer } from "../service.ts";
 import { startTestRpcServer, testMethod } from "../testing/kit.ts";
-import { OutageProbe } from "./outage-probe.ts";
+import { OutagePoller } from "./outage-poller.ts";
 
 type Kind = "dead" | "frozen" | "leaderless" | "healthy";
 
 /** Starts 100 watches of such servers. */
 async function watching(kinds: readonly Kind[]) {
-  const seen = { probeCount: 0, outages: [] as Outage[] };
+  const seen = { pollCount: 0, outages: [] as Outage[] };
   const respond = (): Promise<string> => {
-    seen.probeCount += 1;
+    seen.pollCount += 1;
     return Promise.resolve(kinds.includes("leaderless") ? "" : "10.0.0.1:8300");
   };
   const { network, clock, pool, server } = await startTestRpcServer({
@@ -22,8 +22,8 @@ async function watching(kinds: readonly Kind[]) {
   const dead = { name: "dead", rpc: { host: "10.0.0.9", port: 8300 } };
   const byKind: Record<Kind, RpcServer> = { dead, frozen, leaderless: server, healthy: server };
   const servers = (): RpcServer[] => kinds.map((kind) => byKind[kind]);
-  const probe = new OutageProbe({ pool, clock, servers, responseTimeoutMs: () => 400 });
-  const watches = Array.from({ length: 100 }, () => probe.watch((outage) => seen.outages.push(outage)));
+  const poller = new OutagePoller({ pool, clock, servers, responseTimeoutMs: () => 400 });
+  const watches = Array.from({ length: 100 }, () => poller.watch((outage) => seen.outages.push(outage)));
   return { clock, seen, watches };
 }
 
@@ -48,6 +48,6 @@ test.each(["dead", "frozen", "healthy"] as const)(
     for (const watch of watches) watch[Symbol.dispose]();
     await clock.pass(3_000);
     expect(seen.outages).toEqual([]);
-    expect(seen.probeCount).toBeWithin(1, 7);
+    expect(seen.pollCount).toBeWithin(1, 7);
   },
 );
