@@ -5,18 +5,13 @@
 import { Visitor, type Node, type ParseResult, type Span } from "oxc-parser";
 import { isTestFile } from "./source-files.ts";
 
-/** `.oxlintrc.json` has the same lists. */
-const coreFolders = ["src/server/"];
-const exemptFiles = [
-  "src/server/server.ts",
-  "src/server/leader/held-requests.ts",
-  "src/server/endpoints/snapshot.ts",
-];
+/** `.oxlintrc.json` has the same folders. */
+const coreFolders = ["src/server/", "src/rpc/", "src/raft/", "src/agent/servers/"];
 /** Its `authorizer` must record each use, and implements a property that is a plain field in other callers. */
 const cachingGetterFile = "src/server/caller.ts";
 
 function isCoreSource(path: string): boolean {
-  if (isTestFile(path) || exemptFiles.includes(path)) return false;
+  if (isTestFile(path)) return false;
   return coreFolders.some((folder) => path.startsWith(folder));
 }
 
