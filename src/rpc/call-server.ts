@@ -20,10 +20,12 @@ export function callServer<Q, R>(
   const { method, handle, signal } = call;
   if (grpc === undefined || !isGrpcMethod(method)) return pool.call(server, call);
   if (handle === undefined) return callGrpcMethod(grpc, server, { ...call, method });
+
   const aborting = new AbortController();
   const abort = (): void => aborting.abort();
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
+
   return new Promise<R>((resolve, reject) => {
     handle.abandon = () => {
       reject(new RpcAbandonedError({ mayHaveArrived: true }));

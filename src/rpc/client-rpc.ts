@@ -124,6 +124,7 @@ export class ClientRpc implements Rpc {
     this.#writes = new WriteQueue({ place: "client", clock: deps.clock, timeouts: deps.timeouts });
     this.#indexes = new IndexVerifier(deps.clock, deps.timeouts);
     this.#lists = new ListServers({ ...deps, retention: deps.pool.retention });
+
     this.#monitor = new ServerMonitor({
       ...deps,
       alternatives: () => deps.servers.servers,
@@ -155,6 +156,7 @@ export class ClientRpc implements Rpc {
   call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     const { metrics, replicas } = this.#deps;
     metrics.count("client.rpc");
+
     const call = { method, request, signal };
     const { job } = method;
     if (job !== undefined && this.#writes.mayHold(method, request)) {
@@ -164,6 +166,7 @@ export class ClientRpc implements Rpc {
         send: () => traceRemote(job.trace, call, this.#send(call, "any")),
       });
     }
+
     const reply = suitsReplicas(replicas, method, request)
       ? this.#readFromReplica(call)
       : this.#send(call, "any");
@@ -187,6 +190,7 @@ export class ClientRpc implements Rpc {
     const { replicas, metrics, limit, clock } = this.#deps;
     const usesReplicas = (): boolean => suitsReplicas(replicas, method, request);
     if (usesReplicas()) return { reply: await this.call(method, request, signal), dependency: undefined };
+
     metrics.count("client.rpc");
     let dependency: Dependency | undefined;
     const onDependency = (issued: Dependency, { name }: RpcServer): void => {
@@ -198,6 +202,7 @@ export class ClientRpc implements Rpc {
         limit.take(clock.monotonicMs());
       dependency = onlyWhile(issued, holds);
     };
+
     const call = { method, request, signal, onDependency };
     const reply = await traceRemote(method.job?.trace, call, this.#send(call, "any"));
     return { reply, dependency };
@@ -242,18 +247,22 @@ export class ClientRpc implements Rpc {
     const { servers, clock, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     if (servers.joining !== undefined) await servers.joining.then(() => signal?.throwIfAborted());
+
     using list = this.#lists.begin(method, request, to);
     const firstMs = clock.monotonicMs();
     let retries: Retries | undefined;
     let next: RpcServer | undefined;
+
     for (let attempt = 1; ; attempt += 1) {
       const server =
         next ??
         (to === "voters" ? this.#voterFor(list, retries) : undefined) ??
         this.#serverFor(method, request, list);
       if (server === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
+
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (next === undefined && needsAdmission(to, attempt)) admit(this.#deps, startMs);
+
       try {
         const onDependency =
           call.onDependency && ((issued: Dependency) => call.onDependency?.(issued, server));
@@ -262,6 +271,7 @@ export class ClientRpc implements Rpc {
         const isInDoubt =
           method.kind === "read" && this.#indexes.isInDoubt(request, { isRetry: attempt > 1 });
         const rest = attempt === 1 ? request : withWaitSpent(request, startMs - firstMs, timeouts);
+
         const reply = await (isInDoubt ? this.#indexes.query(rest, send) : send(rest));
         list?.record(server, reply);
         return withConsistency(reply, request);

@@ -106,6 +106,7 @@ export class ClientStream implements YamuxStreamHandler {
     return new Promise<unknown>((resolve, reject) => {
       const capacity = call.method.encodedBytesMax?.(call.request as never) ?? 0;
       const bytes = capacity > encodedAtOnceBytesMax ? undefined : this.#encode(call);
+
       const { signal } = call;
       const abort = (): void => this.#abort(canceled());
       signal?.addEventListener("abort", abort);
@@ -122,6 +123,7 @@ export class ClientStream implements YamuxStreamHandler {
         timer: this.#startTimer(call),
         unlisten: signal === undefined ? nothing : () => signal.removeEventListener("abort", abort),
       };
+
       if (bytes === undefined) void this.#sendLarge(call, capacity);
       else this.#stream.send(bytes);
       if (signal?.aborted === true) abort();
@@ -191,11 +193,13 @@ export class ClientStream implements YamuxStreamHandler {
     ) {
       return this.#stream.consume(byteCount);
     }
+
     const isWaiting = pending.withheldBytes > 0;
     pending.withheldBytes += byteCount;
     if (isWaiting) return;
     const admission = job.receive(this.#reader.heldBytes + byteCount);
     if (admission === undefined) return this.#openWindow(pending);
+
     // A timeout would count against the server, which has answered.
     pending.timer[Symbol.dispose]();
     admission.then(
@@ -242,18 +246,21 @@ export class ClientStream implements YamuxStreamHandler {
     if (method === undefined || header.Seq !== seq) {
       throw new DecodeError("response to a different request");
     }
+
     if (header.Error !== "") {
       // Close after an error, as Consul does: some errors close the stream on the server.
       this.close();
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
+
     const { replies } = this.#deps;
     const decoded =
       method.job !== undefined && pair.length > smallReplyBytesMax
         ? replies.decodeFor(method.job, method.reply, pair.subarray(reader.position))
         : this.#slicerOf(method).run(replies.decode(method.reply, pair, reader.position));
     const reply = decoded instanceof Promise ? decoded.catch(rethrowUndecodable) : decoded;
+
     if (listCall !== undefined) listCall.header = header.List;
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);

@@ -61,6 +61,7 @@ export class ConnectionServers {
     const lists = retention && new SentLists(retention, retention.listBases, metrics);
     const shared = { ...this.#streamDeps(service, connection), tickets, lists };
     const from = hostPort(connection.remote);
+
     new YamuxConnection(
       {
         connection,
@@ -122,12 +123,14 @@ export class ConnectionServers {
         connection.resume();
       },
     });
+
     const data = (bytes: Uint8Array): void => {
       unconsumedBytes += bytes.length;
       stream.data(bytes);
       // Emulate yamux flow control: stop reading while a request is being served.
       if (!isEnded && unconsumedBytes > this.#limits.yamux.windowBytes) connection.pause();
     };
+
     connection.handle({
       data,
       ended: () => stream.ended(),

@@ -51,6 +51,7 @@ export class IndexVerifier {
     } = request as ReadRequest;
     const indexOf = (reply: R | undefined): number =>
       (reply as { readonly Index?: number } | undefined)?.Index ?? MinQueryIndex;
+
     const startMs = this.#clock.monotonicMs();
     const verified = this.#verified;
     const isShort = MaxQueryTime > 0 && MaxQueryTime <= firstWaitNs;
@@ -58,6 +59,7 @@ export class IndexVerifier {
     this.#untilMs = Math.min(this.#untilMs, startMs + windowMs);
     verified.set(Datacenter, Math.max(verified.get(Datacenter) ?? 0, indexOf(reply)));
     if (isShort) return reply;
+
     // Only the leader can tell a server that lags from a rebuilt one. A stale read must work without it.
     const current =
       AllowStale && indexOf(reply) < MinQueryIndex

@@ -27,6 +27,7 @@ export function originHeader(pool: ServerPool, { datacenter, nodeName, addresses
   // Unlike a connection's source address, the advertised one is the same for all servers.
   const own = `${addresses.serfLanAdvertise.host}@${nodeName}`;
   const canNameNode = originForm.test(own);
+
   return (server, origin) => {
     if ((server.datacenter ?? datacenter) !== datacenter) return undefined;
     const older = gate.serversBelow(features.originNodes.level);
@@ -40,6 +41,7 @@ export function originHeader(pool: ServerPool, { datacenter, nodeName, addresses
       // `LeaderForwarder` uses the Raft ID as the name.
       return origin;
     }
+
     return older.length === 0 || gate.has(features.origins) ? address : undefined;
   };
 }

@@ -54,6 +54,7 @@ export class PoolConnection {
     const { connection, clock, yamux } = deps;
     this.lists = new HeldLists(deps.lists);
     this.#usedMs = clock.monotonicMs();
+
     this.#yamux = new YamuxConnection({
       connection,
       role: "dialler",
@@ -75,11 +76,13 @@ export class PoolConnection {
   take(request?: unknown): ClientStream | undefined {
     this.#usedMs = this.#deps.clock.monotonicMs();
     if (this.#usedMs >= this.#sampleAtMs) this.ping();
+
     for (let stream = this.#idle.pop(); stream !== undefined; stream = this.#idle.pop()) {
       if (!stream.isIdle) continue;
       this.#busyCount += 1;
       return stream;
     }
+
     if (!this.#yamux.canOpen) return undefined;
     this.#busyCount += 1;
     // After an election, a write must not queue behind all the blocking queries that move.

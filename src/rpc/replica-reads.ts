@@ -96,6 +96,7 @@ async function sendToReplica<Q, R>(
   const aborting = new AbortController();
   const abort = (): void => aborting.abort();
   const isBlocking = ((request as ReadRequest).MinQueryIndex ?? 0) > 0;
+
   // Only the replica that has sent a list can patch it.
   using list = deps.lists.begin(method, request, "replicas");
   using replica = replicas.acquire(
@@ -104,10 +105,12 @@ async function sendToReplica<Q, R>(
     list?.isWatched() === true ? list.choose : undefined,
   );
   if (replica === undefined) return undefined;
+
   const { server } = replica;
   const timeoutMs = Math.min(callTimeoutMs(request, timeouts), isBlocking ? Infinity : replicaTimeoutMs);
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
+
   try {
     const call = { method, request, signal: aborting.signal, timeoutMs };
     const reply = await deps.monitor.call(server, call, "keep");

@@ -192,8 +192,10 @@ export class RequestStream {
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
+
     const method = methodOf(this.#deps, header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
+
     const job = this.#deps.clock.slicer.startJob(originOf(header.Origin, this.#deps.senderHost));
     this.#job = job;
     this.#trace ??= beginTrace(job, method.name, header);
@@ -202,6 +204,7 @@ export class RequestStream {
     if (trace !== undefined) trace.bytes += pair.length;
     if (method.isPrioritized === true) job.prioritize();
     if (isRead(method)) job.startRead(this.#gone);
+
     const received = { pair, reader, header, method: { ...method, job }, job, run };
     const isLarge = pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined;
     if (isLarge) void this.#serveLarge(received);
@@ -216,6 +219,7 @@ export class RequestStream {
     this.#waitBytes = 0;
     if (!budget.begin(this.#waitBytes)) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
+
     let request: unknown;
     try {
       request = await received.job.run(decodeSliced(method.request, reader));
@@ -224,6 +228,7 @@ export class RequestStream {
       if (!this.#isClosed) this.#refuse(header, error.message);
       return this.#done();
     }
+
     this.#isBusy = false;
     budget.end(this.#waitBytes);
     if (!this.#isClosed) this.#dispatch(received, request);
@@ -233,6 +238,7 @@ export class RequestStream {
   #dispatch(received: Received, decoded?: unknown): void {
     const { pair, reader, header, method, job, run } = received;
     const { service, budget, tickets, lists } = this.#deps;
+
     let request: unknown;
     let filter: ((reply: unknown) => unknown) | undefined;
     try {
@@ -242,14 +248,17 @@ export class RequestStream {
       if (!(error instanceof DecodeError)) throw error;
       return this.#refuse(header, error.message);
     }
+
     this.#isReadingWrite = (method.readTargets?.(request as never).length ?? 0) > 0;
     // The work of a write is never abandoned.
     if (this.#isReadingWrite) job.startRead({ signal: undefined });
     if (run === "repeated") request = withoutWait(request);
+
     this.#waitBytes = isRead(method) && isBlocking(request) ? pair.length : 0;
     if (!budget.begin(this.#waitBytes)) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
+
     const read = lists?.begin(header, method, request);
     this.#listRead = read;
     const send = (reply: unknown, dependency?: Dependency): void => {
@@ -260,6 +269,7 @@ export class RequestStream {
       job.trace?.endStep();
     };
     const fail = (error: unknown): void => this.#failed(header, error);
+
     const retains = header.Retain && method.isRetainable === true;
     if (!retains || tickets === undefined) {
       return void callService(this.#deps, { header, method, request }, this.#gone.signal).then(send, fail);
@@ -308,6 +318,7 @@ export class RequestStream {
     const { method, job, reply, list, ticket = 0 } = outcome;
     const { writer, retention } = this.#deps;
     if (this.#isClosed) return this.#done();
+
     const lists: OmittedList[] = [];
     let message: Uint8Array;
     try {
@@ -327,12 +338,14 @@ export class RequestStream {
       writer.omittedLists = undefined;
       writer.isSparse = false;
     }
+
     const admission = job.reserve(message.length);
     if (admission !== undefined) return void this.#replyLater(header, outcome, admission);
     if (retention !== undefined && (lists.length > 0 || message.length > smallReplyBytesMax)) {
       const outline = { message, lists, isRead: isRead(method) };
       return void this.#sendLong(header, job, prepareLongReply(retention, job, outline));
     }
+
     job.source = undefined;
     if (job.holdsMemory) job.hold(message.length);
     if (!this.#admit(message.length)) return;
@@ -357,6 +370,7 @@ export class RequestStream {
       if (this.#isReadingWrite && job.holdsMemory) job.source = undefined;
       else if (job.holdsMemory || reply.heldBytes > smallReplyBytesMax) job.hold(reply.heldBytes);
       if (!this.#admit(reply.heldBytes + (job.source?.bytes ?? 0))) return;
+
       for (;;) {
         const frame = await job.run(reply.nextFrame(), "renderings");
         if (this.#gone.signal.aborted) break;
@@ -437,16 +451,19 @@ export class RequestStream {
       log.warn("too many unread replies are buffered for the connection");
       return this.#close();
     }
+
     if (this.#trace !== undefined) this.#trace.bytes += bytes.length;
     this.#frameRead = long?.isComplete === false ? Promise.withResolvers() : undefined;
     const isTaken = this.#output.send(bytes);
     if (isTaken) this.#frameRead?.resolve();
     else if (this.#frameRead === undefined) this.#trace?.open("sending");
     else this.#trace?.during("sending", this.#frameRead.promise);
+
     const unreadMsMax = this.#isReadingWrite ? unreadResultsMsMax : unreadReplyMsMax;
     if (!isTaken && this.#job?.holdsMemory === true) {
       this.#unreadTimer ??= clock.after(unreadMsMax, () => this.#endJob());
     }
+
     if (this.#frameRead !== undefined) return;
     this.#isStalled = !isTaken;
     if (!isTaken) return;

@@ -172,6 +172,7 @@ export class RpcPool {
       call.request as ListRequest,
       usesBase,
     );
+
     try {
       const completing = lists.complete(listCall, await this.#send(route, call, listCall));
       const reply = completing instanceof Promise ? await completing : completing;
@@ -179,6 +180,7 @@ export class RpcPool {
     } finally {
       lists.end(listCall);
     }
+
     if (!usesBase) {
       throw new RpcConnectionError(`${makingCallPrefix}the list does not match its header`, {
         mayHaveArrived: true,
@@ -195,6 +197,7 @@ export class RpcPool {
     this.#seq += 1;
     const seq = this.#seq;
     if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
+
     return stream.call({
       method: call.method,
       request,
@@ -288,11 +291,13 @@ export class RpcPool {
     const connection = await connect();
     const stream = connection.take(request);
     if (stream !== undefined) return { server, connection, stream };
+
     // The connection closed right after the dial. Retry once on a new one.
     this.#forget(server, connection);
     const second = await connect();
     const again = second.take(request);
     if (again !== undefined) return { server, connection: second, stream: again };
+
     throw new RpcConnectionError(`${gettingClientPrefix}failed to start stream: session shutdown`, {
       mayHaveArrived: false,
     });
@@ -304,6 +309,7 @@ export class RpcPool {
     if (open !== undefined) return Promise.resolve(open);
     const known = this.#dialling.get(key);
     if (known !== undefined) return known.made;
+
     const givenUp = Promise.withResolvers<never>();
     let isGivenUp = false;
     const giveUp = (): void => {
@@ -311,6 +317,7 @@ export class RpcPool {
       const text = `${gettingClientPrefix}failed to get conn: dial tcp ${hostPort(server.rpc)}: the server has failed`;
       givenUp.reject(new RpcConnectionError(text, { mayHaveArrived: false }));
     };
+
     const dialled = this.#dial(server).then((connection) => {
       // A dial that was given up on must not replace the connection of a later one.
       if (isGivenUp || this.#isClosed) connection.close();

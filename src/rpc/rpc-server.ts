@@ -134,6 +134,7 @@ export class RpcListener {
       log.warn("an RPC connection sent no data", { from });
       connection.destroy();
     });
+
     let isTaken = false;
     connection.handle({
       data: (bytes) => {
@@ -153,6 +154,7 @@ export class RpcListener {
     const { log, tls } = this.#deps;
     const { connection, from, secure } = caller;
     const rest = bytes.subarray(1);
+
     if (tls !== undefined && secure === undefined) {
       if (first === rpcType.tls) return this.#secure(caller, tls, { mode: "typed", rest });
       if (first === rpcType.uncheckedTls) return this.#secure(caller, tls, { mode: "unchecked", rest });
@@ -164,6 +166,7 @@ export class RpcListener {
         return connection.destroy();
       }
     }
+
     this.#take(caller, first, rest);
   }
 

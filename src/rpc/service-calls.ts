@@ -47,6 +47,7 @@ export function callService(
   if (method.carriesRestrictions !== true || header.FeatureLevel >= features.namespaces.level) {
     return service.call(method, request, signal);
   }
+
   const replying =
     header.FeatureLevel < features.addedFields.level
       ? callForOlderAgent(service, { method, request }, signal)

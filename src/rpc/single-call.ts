@@ -28,6 +28,7 @@ export async function callOnce<Q, R>(
     ended: () => stream.ended(),
     closed: () => stream.closed(),
   });
+
   try {
     return await stream.call({ ...call, seq: 1 });
   } finally {

@@ -92,9 +92,11 @@ async function subscribe(deps: SubscriptionDeps, call: GrpcCall, request: Subscr
     // Every server serves its own subscribers.
     AllowStale: true,
   });
+
   const subscriber = new Subscriber(deps, call, request.index);
   const onChange = (reply: unknown): Promise<boolean> => subscriber.update(reply as IndexedCheckServiceNodes);
   const method = { ...healthServiceNodes, onChange };
+
   for (let last: string | undefined, isOpen = true; isOpen;) {
     // A blocking query notices only the changes of permissions that happen during it.
     const revision = deps.revisionOf(request.token);
@@ -102,6 +104,7 @@ async function subscribe(deps: SubscriptionDeps, call: GrpcCall, request: Subscr
     last = revision;
     isOpen = await subscriber.update(await deps.rpc.call(method, { ...read, MinQueryIndex }, call.signal));
   }
+
   return call.signal.aborted ? call.end(grpcStatus.ok, "") : call.end(grpcStatus.aborted, resetText);
 }
 
@@ -124,6 +127,7 @@ class Subscriber {
     const { clock, retention } = this.#deps;
     // A lower index follows a restore, and incremental changes cannot update the subscriber.
     if (this.#call.signal.aborted || index < this.index) return false;
+
     const present = Nodes?.length ? Nodes : noInstances;
     // A subscriber that resumes at the current index needs no snapshot.
     const isSnapshot = this.index === 0 && this.#resumedIndex !== index;
@@ -139,6 +143,7 @@ class Subscriber {
       }
     }
     if (isSnapshot) await this.#send({ kind: "endOfSnapshot", index });
+
     this.#sent = present;
     this.index = index;
     return true;
@@ -183,6 +188,7 @@ function* encodeEvents(
     ...gone.map((instance) => ({ op: "deregister", instance }) as const),
   ];
   if (!isSnapshot && changes.length > changeRowsMax) return undefined;
+
   const step = isSnapshot ? batchMax : changeRowsMax;
   const messages: Uint8Array[] = [];
   for (let at = 0; at < changes.length; at += step) {
@@ -190,6 +196,7 @@ function* encodeEvents(
     const batch = changes.slice(at, at + step);
     messages.push(encodeGrpcMessage(encodeSubscribeEvent({ kind: "changes", index, changes: batch })));
   }
+
   const bytes = yield* joinBytesSliced(messages);
   return isSnapshot || bytes.length <= changeBytesMax ? bytes : undefined;
 }

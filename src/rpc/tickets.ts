@@ -107,6 +107,7 @@ export class HeldTickets {
   async #send(batch: Batch): Promise<void> {
     assert(batch.size <= batchLengthMax, "a server accepts the whole batch");
     if (this.#batch === batch) this.#batch = undefined;
+
     const tickets = [...batch.keys()];
     let results: readonly number[] | null = null;
     try {
@@ -115,6 +116,7 @@ export class HeldTickets {
       // The full reads that follow report the failure, and try other servers.
       if (!(error instanceof ProconsulError)) throw error;
     }
+
     assert(batch.size === tickets.length, "no ticket joins a confirmation that is already sent");
     let at = 0;
     for (const { resolve } of batch.values()) {

@@ -104,6 +104,7 @@ export class Server implements RpcService {
     this.#relay = forwarder && new ReadRelay(context, forwarder);
     this.#readIndex = forwarder && new ReadIndex(context, forwarder);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
+
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
       const { name, grpc } = known.method;
@@ -112,6 +113,7 @@ export class Server implements RpcService {
       if (grpc !== undefined) this.#paths.set(grpc, known.method);
       this.#services.add(name.slice(0, name.lastIndexOf(".")));
     }
+
     context.expiryClock.attach(context.store);
     let isLeading = false;
     const begin = (): void => {
@@ -120,6 +122,7 @@ export class Server implements RpcService {
       this.#leadership += 1;
       if (isLeading) void this.#becomeReady(this.#leadership);
     };
+
     const changing = context.consensus.onLeadership((leading) => {
       isLeading = leading;
       if (leading) this.#writes.closeForwardedOrders();
@@ -130,6 +133,7 @@ export class Server implements RpcService {
       this.#isRestored = isLeading;
       begin();
     });
+
     this.#leading = {
       [Symbol.dispose]: () => {
         changing[Symbol.dispose]();
@@ -156,6 +160,7 @@ export class Server implements RpcService {
       });
       return;
     }
+
     if (leadership !== this.#leadership) return;
     assert(!this.#isReady, "a leader becomes ready once for each election or restore");
     this.#isReady = true;
@@ -195,6 +200,7 @@ export class Server implements RpcService {
   #call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal: AbortSignal | undefined): Promise<R> {
     const endpoint = this.#endpoints.get(method.name);
     if (endpoint === undefined) throw new RpcError(`${codes.unknownMethod.text} ${method.name}`);
+
     const datacenter = datacenterOf(request);
     const { settings, remoteDatacenter } = this.#context;
     if (datacenter !== undefined && datacenter !== "" && datacenter !== settings.datacenter) {
@@ -204,6 +210,7 @@ export class Server implements RpcService {
       const reply = remoteDatacenter(datacenter).call(remote.method, remote.request, signal);
       return traceRemote(method.job?.trace, { method, request }, reply);
     }
+
     const call = {
       method,
       request: withinMaxStale(this.#context, request),
@@ -216,6 +223,7 @@ export class Server implements RpcService {
       caller.onChange = (reply) =>
         (this.#isReady || this.#canServeLocally(endpoint, request)) && onChange(reply);
     }
+
     return this.#serve(endpoint, call, caller) as Promise<R>;
   }
 
@@ -230,11 +238,13 @@ export class Server implements RpcService {
     if (endpoint?.method.isRetainable !== true || !isPlain) {
       return { reply: await this.call(method, request, signal), dependency: undefined };
     }
+
     const watch = new WatchSet("content and indexes");
     const caller = callerOf(this.#context, { method, request } as RoutedCall, { endpoint, signal, watch });
     using reading = this.#replies.follow(watch);
     const resolution = caller.resolve();
     const leader = this.#otherLeader()?.id;
+
     let forwarded: Dependency | undefined;
     const onDependency = (dependency: Dependency): void => {
       forwarded = dependency;
@@ -242,6 +252,7 @@ export class Server implements RpcService {
     const reply = (await this.#serve(endpoint, { method, request, onDependency } as RoutedCall, caller)) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
     if (reading.isOvertaken()) return { reply, dependency: undefined };
+
     const freshness = this.#freshnessOf(
       endpoint,
       request,
@@ -296,6 +307,7 @@ export class Server implements RpcService {
     identify(caller, call);
     const position = this.#writes.issuePosition(call, caller.job);
     call.position = position;
+
     const { epoch } = this.#context.store.changes;
     let sinceMs: number | undefined;
     try {
@@ -311,6 +323,7 @@ export class Server implements RpcService {
           endEndpoint(caller);
         }
       }
+
       const method = addressedLike(endpoint.method, call.method);
       return await this.#callLeader(endpoint, { ...call, method, sinceMs, epoch }, caller);
     } finally {
@@ -332,6 +345,7 @@ export class Server implements RpcService {
         .then(() => caller.refresh())
         .then(() => this.#dispatch(endpoint, call, caller));
     }
+
     if (call.position === undefined) return this.#dispatch(endpoint, call, caller);
     return this.#inOrder(call, caller, () =>
       this.#isReady ? this.#dispatch(endpoint, call, caller) : Promise.reject(new NoLeaderError()),
@@ -507,9 +521,11 @@ export class Server implements RpcService {
     const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
     const serve = (): Promise<unknown> => caller.refresh()?.then(handle) ?? handle();
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) return serve();
+
     if (this.#relay?.takes(call.method, call.request) === true && this.#hasCompleteState()) {
       return this.#relay.pass(call, caller).then((passed) => (passed === undefined ? serve() : passed.reply));
     }
+
     if (this.#readIndex?.covers(call) === true && this.#hasCompleteState()) {
       return this.#readIndex.admit(call).then(async (admitted) => {
         if (this.#held.isClosed) throw new NoLeaderError();
@@ -518,6 +534,7 @@ export class Server implements RpcService {
         return this.#dispatch(endpoint, admitted, caller);
       });
     }
+
     return this.#inOrder(call, caller, () =>
       this.#isReady ? this.#dispatch(endpoint, call, caller) : this.#forward(call, caller),
     );

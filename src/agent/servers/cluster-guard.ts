@@ -192,12 +192,14 @@ export class ClusterGuard implements Disposable {
       tracked.hasLeader = false;
       throw error;
     });
+
     tracked.isRefusing = false;
     this.#lockout.recordAnswer(server.name);
     tracked.id = stats.ClusterID;
     tracked.hasLeader = freshnessOf(stats) !== "isolated";
     tracked.connection = connectionOf(server);
     tracked.answeredMs = clock.monotonicMs();
+
     return {
       name: server.name,
       id: stats.ClusterID,
@@ -209,6 +211,7 @@ export class ClusterGuard implements Disposable {
   #handle({ kind, member }: MemberEvent): void {
     const server = parseServer(member);
     if (server?.datacenter !== this.#deps.datacenter) return;
+
     const { name } = server;
     const known = this.#tracked.get(name);
     const hasIds = featureLevelOf(member) >= features.clusterId.level && !(externalLogTag in member.tags);
@@ -220,11 +223,13 @@ export class ClusterGuard implements Disposable {
       this.#tracked.delete(name);
       if (known?.isExcluded === true) this.#deps.setExcluded(server, false);
     }
+
     // A server that leaves while it is alive may only be restarting.
     const isForcedOut = kind === "leave" && known === undefined;
     if (isForcedOut || (kind === "reap" && member.status === "left")) {
       this.#store({ ...this.#choice, servers: this.#choice.servers.filter((one) => one !== name) });
     }
+
     this.#repeatCount = 0;
     this.#schedule(0);
   }

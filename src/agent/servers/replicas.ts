@@ -76,6 +76,7 @@ export class Replicas implements Disposable {
     const replica =
       (chosen && this.#healthy.get(chosen.name)) ?? (isSticky && this.#healthy.get(this.#stickyName)) ?? next;
     if (replica === undefined) return undefined;
+
     if (isSticky === true && chosen === undefined) this.#stickyName = replica.server.name;
     const { server, cancels } = replica;
     this.#healthy.delete(server.name);
@@ -117,11 +118,13 @@ export class Replicas implements Disposable {
     for (const { server } of this.#healthy.values()) {
       if (!replicas.some(({ name }) => name === server.name)) this.withdraw(server, "it left or failed");
     }
+
     if (replicas.length === 0) return;
     this.#isPresent = true;
     // The voter goes first, so that writes during the poll do not look like lag.
     const voter = router.findVoter();
     const reference = voter === undefined ? undefined : await raftStats(voter).catch(() => undefined);
+
     await Promise.all(
       replicas.map(async (server) => {
         const problem = await raftStats(server).then((stats) => {

@@ -44,14 +44,17 @@ export async function retryJoin(
   signal: AbortSignal,
 ): Promise<void> {
   if (options.addresses.length === 0) return;
+
   log.info("Joining cluster...");
   const intervalMs = Math.max(1, options.intervalMs);
   const backoff = new Backoff({ firstMs: pauseMinMs, maxMs: intervalMs });
+
   for (let waitedMs = 0; !signal.aborted;) {
     const problem = await attemptJoin(options, log);
     if (problem === undefined) return;
     const triesMax = options.attemptsMax;
     if (triesMax !== undefined && waitedMs >= triesMax * intervalMs) throw new JoinExhaustedError();
+
     const pauseMs = waitedMs < intervalMs ? Math.min(backoff.nextMs(), intervalMs - waitedMs) : intervalMs;
     const retryInterval = renderGoDurationMs(pauseMs);
     log.warn("Join cluster failed, will retry", {

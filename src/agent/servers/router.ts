@@ -109,11 +109,13 @@ export class Router implements Disposable {
   async rebalance(): Promise<void> {
     const { log, poll } = this.#deps;
     const order = this.#shuffled();
+
     for (const candidate of order) {
       if (!(await poll(candidate))) {
         log.debug("pinging server failed", { server: shown(candidate) });
         continue;
       }
+
       // Gossip may have changed the list meanwhile.
       const present = new Map(this.#servers.map((one) => [one.name, one]));
       const first = present.get(candidate.name);
@@ -121,12 +123,14 @@ export class Router implements Disposable {
       const known = order.map((one) => present.get(one.name)).filter((one) => one !== undefined);
       const added = this.#servers.filter((one) => !order.some(({ name }) => name === one.name));
       this.#servers = [first, ...known.filter((one) => one !== first), ...added];
+
       log.debug("Rebalanced servers, new active server", {
         number_of_servers: this.#servers.length,
         active_server: shown(first),
       });
       return;
     }
+
     log.debug("No healthy servers during rebalance, aborting");
   }
 
@@ -158,11 +162,13 @@ export class Router implements Disposable {
       });
       return;
     }
+
     const at = this.#servers.findIndex(({ name }) => name === server.name);
     if (at >= 0) {
       this.#servers = this.#servers.with(at, server);
       return;
     }
+
     // A random position spreads agents over the servers before the first rebalance.
     const drawn = this.#deps.random(this.#servers.length + 1);
     const nowMs = this.#deps.clock.monotonicMs();
@@ -172,6 +178,7 @@ export class Router implements Disposable {
     const position = needsPing ? 1 : drawn;
     this.#servers = [...this.#servers.slice(0, position), server, ...this.#servers.slice(position)];
     this.#deps.log.info("adding server", { server: shown(server) });
+
     if (this.#servers.length > 1) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();

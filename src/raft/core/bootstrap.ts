@@ -16,6 +16,7 @@ export function bootstrap(
     state.outbox.refuse(proposalId, "changeInvalid");
     return false;
   }
+
   state.endRepair();
   state.enterTerm(term(1));
   const index = logIndex(1);
@@ -25,6 +26,7 @@ export function bootstrap(
     type: entryType.configuration,
     data: state.codec.encode(configuration),
   });
+
   state.outbox.outcome({ kind: "proposed", proposalId, firstIndex: index, count: 1, term: state.term });
   return true;
 }

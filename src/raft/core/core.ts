@@ -204,8 +204,10 @@ export class RaftCore {
     if (version > protocolVersion || version < protocolVersion - 1) {
       return outbox.replyError(inboundId, versionError);
     }
+
     const problem = requestProblem(this.#state, message);
     if (problem !== undefined) return outbox.refuseRequest(inboundId, { message, from, problem });
+
     switch (message.kind) {
       case "appendEntries":
       case "installSnapshot":
@@ -263,6 +265,7 @@ export class RaftCore {
     const candidacy = toCandidacy(message);
     const considered = message.term >= state.term && mayTakeTerm(state, candidacy);
     if (considered && state.rules.isNewerTerm(message.term, state.term)) this.#enterTerm(message.term);
+
     const granted =
       considered && !state.isDiskStuck && this.#leading === undefined && mayGrantVote(state, candidacy);
     if (granted) {
@@ -270,6 +273,7 @@ export class RaftCore {
       this.#timer.recordGrant();
       this.#vote(message.candidate);
     }
+
     const response = {
       kind: "requestVoteResponse",
       header: state.header,
@@ -300,11 +304,13 @@ export class RaftCore {
       this.#state.outbox.refused({ message, from, problem });
       return this.#failed(requestId, undefined);
     }
+
     if (message.kind === "requestPreVoteResponse") return this.#handlePreVoteResponse(requestId, message);
     if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term)) {
       return this.#enterTerm(message.term);
     }
     if (message.kind !== "requestVoteResponse") return this.#leading?.receive(requestId, message);
+
     const voter = this.#voteRequests.get(requestId);
     if (voter === undefined || this.#state.membership.isMisdirected(voter, message.header)) return;
     if ((message.granted || message.provisional) && message.term === this.#state.term) {
@@ -371,16 +377,19 @@ export class RaftCore {
     if (state.term >= termMax || hasShortLog(state)) {
       return this.#timer.restart(state.options.electionTimeoutMs);
     }
+
     const election = new Election(kind, leadershipTransfer, this.#timer.earlyLeaseMs);
     this.#previousPreVotes =
       kind === "preVote" && this.#election?.kind === "preVote" ? this.#voteRequests : new Map();
     this.#election = election;
     if (leadershipTransfer) this.#timer.waiveLease();
+
     if (kind === "vote") {
       state.enterTerm(toTerm(state.term + 1));
       this.#vote(state.address);
       election.timeoutFactor = this.#timer.roundFactor;
     } else this.#timer.restart(state.options.electionTimeoutMs);
+
     this.#voteRequests = requestVotes(state, election, state.membership.voters);
     if (kind === "preVote") this.#recordVote(state.id, state.repair !== undefined);
   }

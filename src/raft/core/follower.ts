@@ -24,6 +24,7 @@ export function acceptEntries(state: RaftState, inboundId: number, message: Appe
   const lastLog = state.log.lastIndex;
   const mayFill = state.repair?.accepts(message) !== false;
   if (mayFill && !state.isDiskStuck) state.followRepair(message);
+
   const matches = mayFill && previousMatches(state, message);
   if (matches) {
     if (message.prevLogIndex >= state.commitIndex) state.divergence = undefined;
@@ -33,10 +34,12 @@ export function acceptEntries(state: RaftState, inboundId: number, message: Appe
     state.commitThrough(state.rules.followerCommit(message.leaderCommit, matched));
   }
   if (matches && !state.isDiskStuck) endRepairIfComplete(state, message);
+
   const reply = appendResponse(state, { lastLog, success: matches });
   // A heartbeat acknowledges no entries and must not wait for the disk, or a slow disk would end the leader lease.
   const acksEntries = matches && message.prevLogIndex + message.entries.length > 0;
   if (acksEntries && !state.isDiskStuck) state.adoptClusterId(message.header.clusterId);
+
   if ((acksEntries && state.rules.replyWaitsForDisk()) || state.hardStateIsDirty) {
     // Fail now. Responses are ordered, so holding this one would block the leader's connection.
     if (state.isDiskStuck) {

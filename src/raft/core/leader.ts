@@ -62,6 +62,7 @@ export class LeaderState {
   constructor(state: RaftState) {
     assert(state.votedFor !== undefined, "a leader has voted in its term (R2)");
     assert(state.repair === undefined, "a leader is not under repair (R18)");
+
     this.#state = state;
     this.#term = state.term;
     state.recordLeaderCommit(state.commitIndex);
@@ -69,6 +70,7 @@ export class LeaderState {
     this.#transfer = new LeadershipTransfer(state, this.#replicator);
     this.#mayBeRecovered = state.log.firstIndex > recoveredConfigurationIndex;
     this.#termStart = logIndex(state.log.lastIndex + 1);
+
     // A lone server has no peer to ask for an ID, and so has one before it acknowledges any write.
     const isAlone = state.membership.latest.configuration.servers.length === 1;
     const clusterId = isAlone && state.lacksClusterId ? state.newClusterId : undefined;
@@ -86,6 +88,7 @@ export class LeaderState {
       else this.#held.push(input);
       return;
     }
+
     assert(this.#held.length === 0, "no command overtakes a held one");
     switch (input.kind) {
       case "propose":
@@ -112,10 +115,12 @@ export class LeaderState {
     if (entries[0]?.type === entryType.noop && !this.#state.lacksClusterId) {
       return outbox.refuse(proposalId, "changeInvalid");
     }
+
     const uncommitted = log.lastIndex - commitIndex;
     if (uncommitted + entries.length > options.uncommittedEntriesMax) {
       return outbox.refuse(proposalId, "overloaded");
     }
+
     const firstIndex = logIndex(log.lastIndex + 1);
     for (const entry of entries) {
       assert(entry.type !== entryType.configuration, "configuration changes must use their own input");
@@ -135,12 +140,14 @@ export class LeaderState {
     if (refusal !== undefined) {
       return outbox.refuse(o.proposalId, refusal === "restoreInProgress" ? "changePending" : refusal);
     }
+
     if (o.prevIndex !== undefined && o.prevIndex !== latest.index) {
       return outbox.refuse(o.proposalId, "changeInvalid");
     }
     if (!this.#mayChangeConfiguration()) return outbox.refuse(o.proposalId, "changePending");
     const next = changedConfiguration(latest.configuration, o.change);
     if (next === undefined) return outbox.refuse(o.proposalId, "changeInvalid");
+
     const firstIndex = logIndex(log.lastIndex + 1);
     this.#append({ type: entryType.configuration, data: codec.encode(next) });
     this.#replicator.followConfiguration();
@@ -178,11 +185,13 @@ export class LeaderState {
     const refusal = this.#refusalReason();
     if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
     if (index > restoreIndexMax) return outbox.refuse(proposalId, "changeInvalid");
+
     const { latest, committed } = membership;
     // The snapshot's configuration must be committed, because it can never be rolled back.
     if (latest.index !== committed.index || commitIndex < this.#termStart) {
       return outbox.refuse(proposalId, "changePending");
     }
+
     const metadata = {
       index: logIndex(Math.max(log.lastIndex, index) + 1),
       term,
@@ -235,16 +244,20 @@ export class LeaderState {
     assert(term === this.#term, "leadership ends with its term (R2)");
     assert(leader?.id === id, "a leader reports itself as the leader (R2)");
     assert(log.lastIndex >= this.#termStart, "a leader's log ends in its term (R4)");
+
     this.#maybeCommit();
     if (this.#state.header.clusterId === undefined) this.#adoptLoggedClusterId();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
+
     this.#quorumContactMs = reachedByMajority(this.#contacts(Infinity));
     // Uses `lastHeardMs`, so that a paused process first reads the responses already queued (R12).
     if (this.#state.lastHeardMs > this.#stepDownAtMs()) return "quorumLost";
+
     if (this.#held.length > 0 && !this.#isCutOff) for (const held of this.#held.splice(0)) this.command(held);
     this.#replicateRecoveredConfiguration();
     if (this.#restore === undefined) this.#transfer.offer();
     this.#transfer.advance();
+
     this.#confirmReads();
     const startsRound = this.#reads.startRound();
     this.#replicator.sendHeartbeats(this.#reads.round, startsRound);

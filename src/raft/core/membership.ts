@@ -152,6 +152,7 @@ function changedServers(
   const known = servers.find((server) => server.id === change.id);
   const put = (server: Server): readonly Server[] =>
     known === undefined ? [...servers, server] : servers.map((s) => (s === known ? server : s));
+
   switch (change.kind) {
     case "addVoter":
       return put({ id: change.id, address: change.address, suffrage: "voter" });

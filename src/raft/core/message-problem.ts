@@ -39,6 +39,7 @@ export const indexMax = 2 ** 53 - 2 ** 32;
 export function requestProblem(state: RaftState, message: RaftRequest): string | undefined {
   const problem = clusterProblem(state, message.header);
   if (problem !== undefined) return problem;
+
   switch (message.kind) {
     case "appendEntries":
       return termProblem(state, message.term) ?? appendProblem(state, message);

@@ -189,6 +189,7 @@ export function checkOptions(options: RaftOptions): readonly string[] {
       else if (value < min || value > max) problems.push(`${key} must be between ${min} and ${max}`);
     }
   }
+
   if (options.leaderLeaseTimeoutMs > options.heartbeatTimeoutMs) {
     problems.push("leaderLeaseTimeoutMs must not exceed heartbeatTimeoutMs");
   }

@@ -150,6 +150,7 @@ export class Outbox {
     assert(end.write === undefined || end.isWriting, "a new write holds back its messages (R3)");
     // Without a pending write, held messages can be sent immediately.
     if (!end.isWriting && this.#sendAfterWrite.length > 0) this.#send.push(...this.#sendAfterWrite.splice(0));
+
     const effects: Effects = {
       send: take(this.#send),
       write: end.write,
@@ -168,6 +169,7 @@ export class Outbox {
       hasMore: end.hasMore,
       wakeAtMs: end.wakeAtMs,
     };
+
     this.#installSnapshot = undefined;
     this.#lostFrom = undefined;
     this.#stuckFrom = undefined;

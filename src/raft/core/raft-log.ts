@@ -103,6 +103,7 @@ export class RaftLog {
       assert(found[0]?.index === from, "the log view must contain the requested range");
       return found;
     }
+
     const start = from - this.#tailFirst;
     const limit = Math.min(through, this.#lastIndex) - this.#tailFirst + 1;
     let bytes = 0;
@@ -128,6 +129,7 @@ export class RaftLog {
       from > this.#snapshotIndex && from >= this.#firstIndex,
       "snapshotted entries must not be truncated",
     );
+
     const last = logIndex(from - 1);
     if (from <= this.#tailFirst) {
       this.#tail = [];
@@ -136,6 +138,7 @@ export class RaftLog {
     } else {
       for (const entry of this.#tail.splice(from - this.#tailFirst)) this.#tailBytes -= entry.data.length;
     }
+
     this.#lastIndex = last;
     if (this.#issuedIndex > last) {
       this.#issuedIndex = last;

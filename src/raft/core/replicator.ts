@@ -134,11 +134,13 @@ export class Replicator {
    */
   sendHeartbeats(round: number, isForced: boolean): void {
     if (!isForced && !this.#isHeartbeatDue()) return;
+
     const { options, nowMs: sentMs } = this.#state;
     const dueMs = this.#nextHeartbeatMs();
     for (const [id, progress] of this.#progress) {
       progress.heartbeatDueMs = dueMs;
       if (progress.heartbeatsInflight >= options.heartbeatInflightMax) continue;
+
       progress.heartbeatsInflight += 1;
       const requestId = this.#state.outbox.request({
         to: this.#server(id),
@@ -163,6 +165,7 @@ export class Replicator {
       if (progress.unconfirmedAfter !== undefined && this.#isConfirmedSince(progress.unconfirmedAfter)) {
         progress.unconfirmedAfter = undefined;
       }
+
       try {
         for (let bytes = 0; bytes < stepBytesMax;) {
           const entries = this.#sendNext(id, progress, round);
@@ -276,9 +279,11 @@ export class Replicator {
     if (message.repairId !== undefined && message.repairId !== progress.repairId) {
       return this.#startRepair(sent, message.repairId);
     }
+
     if (requestId > progress.ackedRequestId) progress.lacksRoom = message.lacksRoom === true;
     progress.ackedRequestId = Math.max(progress.ackedRequestId, requestId);
     if (progress.unconfirmedAfter !== undefined) return;
+
     // The repair is over. Followers without one get identical requests, which are encoded once.
     if (message.repairId === undefined) progress.repairId = 0;
     progress.lastContactMs = nowMs;
@@ -286,6 +291,7 @@ export class Replicator {
     if (sent.round > progress.ackedRound) progress.ackedRound = sent.round;
     if (sent.kind === "heartbeat") return progress.reachable(nowMs);
     if (sent.kind !== "append") return;
+
     // The append has reset the follower's election timer, so postpone the heartbeat.
     progress.heartbeatDueMs = this.#nextHeartbeatMs();
     if (message.success) {
@@ -345,15 +351,18 @@ export class Replicator {
     assert(progress.matchIndex <= log.lastIndex, "a follower matches only entries of the leader (R5)");
     assert(progress.nextIndex <= log.lastIndex + 1, "replication skips no entry (R14)");
     if (!progress.maySend(nowMs, options.appendInflightMax)) return undefined;
+
     const previous = logIndex(progress.nextIndex - 1);
     const isEmpty = progress.nextIndex > log.lastIndex;
     const mustFindMatch = progress.mode === "probe" && progress.matchIndex < previous;
     const hasNewCommit = progress.sentCommit < commitIndex;
     const isUpdateDue = nowMs >= (hasNewCommit ? progress.commitDueMs : progress.reminderDueMs);
     if (isEmpty && !mustFindMatch && !isUpdateDue) return undefined;
+
     if (log.termAt(previous) === undefined || progress.nextIndex < log.firstIndex) {
       return this.#sendSnapshot(id, progress);
     }
+
     const through = logIndex(Math.min(log.lastIndex, previous + options.appendEntriesMax));
     const entries = isEmpty ? [] : log.entries(progress.nextIndex, through, options.appendBytesMax);
     const requestId = this.#state.outbox.request({
@@ -362,6 +371,7 @@ export class Replicator {
       timeoutMs: options.requestTimeoutMs,
       message: this.#appendRequest(progress, { previous, entries, isHeartbeat: false }),
     });
+
     const { epoch } = progress;
     this.#sent.set(requestId, {
       kind: "append",
@@ -373,6 +383,7 @@ export class Replicator {
       previous,
       count: entries.length,
     });
+
     progress.sent(logIndex(previous + entries.length), commitIndex);
     if (isEmpty && hasNewCommit) {
       progress.commitDueMs = (nowMs + Math.min(commitSpacingMs, options.commitTimeoutMs)) as MonotonicMs;

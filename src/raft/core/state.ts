@@ -90,15 +90,19 @@ export class RaftState {
     this.codec = start.codec;
     this.commandProblem = start.commandProblem ?? (() => undefined);
     this.newClusterId = start.newClusterId;
+
     const { clusterId } = start.hardState;
     this.#header = { protocolVersion, id: start.id, address: start.address, ...(clusterId && { clusterId }) };
+
     this.startedMs = start.nowMs;
     this.nowMs = start.nowMs;
     this.lastHeardMs = start.nowMs;
     this.trailingLogs = start.options.trailingLogs;
+
     this.snapshot = start.snapshot;
     this.#term = start.hardState.term;
     this.#votedFor = start.hardState.votedFor;
+
     const snapshotIndex = start.snapshot?.index ?? logIndex(0);
     const snapshotTerm =
       start.snapshot === undefined ? term(0) : this.rules.snapshotTerm(start.snapshot.term);
@@ -110,6 +114,7 @@ export class RaftState {
       index: start.snapshot?.configurationIndex ?? logIndex(0),
     });
     this.#scanLog();
+
     // Without a term, the server is new, or has lost everything.
     const lostEnd =
       start.hardState.repair ?? (this.#term === 0 ? { index: logIndex(0), term: term(0) } : undefined);

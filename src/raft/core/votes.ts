@@ -76,6 +76,7 @@ export function decidePreVote(
     !isPremature(state, message) &&
     !hasOtherLeader(state, candidacy) &&
     isUpToDate(state, candidacy);
+
   // Like hashicorp/raft, a grant echoes the proposed term.
   const term = granted ? message.term : state.term;
   return { kind: "requestPreVoteResponse", header: state.header, term, ...voteOf(state, candidacy, granted) };

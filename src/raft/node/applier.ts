@@ -195,6 +195,7 @@ export class Applier {
     this.#paused = undefined;
     this.#assembler.enter(entry.term);
     const settle = paused === undefined ? this.#deps.pending.take(entry.index, entry.term) : paused.settle;
+
     // The watches that a commit fires must find its index applied.
     const before = this.#metadata;
     this.#metadata = this.#metadataAt(entry);
@@ -219,6 +220,7 @@ export class Applier {
       this.#deps.log.error("failed to apply a chunked command", { index: entry.index, error: error.message });
       settle?.reject(error);
     }
+
     this.#chains.add(entry);
     this.#appliedBytes += entry.data.length;
     return true;

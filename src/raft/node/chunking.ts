@@ -81,6 +81,7 @@ export function decodeChunkInfo(bytes: Uint8Array): ChunkInfo {
     }
     throw new DecodeError("raft: chunk info ends within a number");
   };
+
   let opNum = 0n;
   let sequence = 0n;
   let count = 0n;
@@ -97,6 +98,7 @@ export function decodeChunkInfo(bytes: Uint8Array): ChunkInfo {
       at += Number(value);
     } else throw new DecodeError("raft: unknown field in chunk info");
   }
+
   if (count === 0n || count > BigInt(chunkCountMax) || sequence >= count) {
     throw new DecodeError("raft: chunk out of range");
   }
@@ -140,12 +142,14 @@ export class ChunkAssembler {
       held = { count: info.count, pieces: new Map(), next: none };
       this.#partial.set(info.opNum, held);
     }
+
     if (held.count !== info.count) {
       throw new DecodeError("raft: chunks of one command disagree on the chunk count");
     }
     held.pieces.set(info.sequence, entry.data);
     if (info.next.length > 0) held.next = info.next;
     if (held.pieces.size < held.count) return undefined;
+
     this.#partial.delete(info.opNum);
     const inOrder = [...held.pieces].toSorted(([a], [b]) => a - b).map(([, piece]) => piece);
     return { pieces: inOrder, next: held.next };

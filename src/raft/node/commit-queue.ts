@@ -138,11 +138,13 @@ export class CommitQueue {
       } catch (error) {
         if (!(await this.#retryWhileFull(commit, error))) return;
       }
+
       if (newest <= this.#durable) continue;
       this.#durable = newest;
       this.#release();
       this.#events.written(newest);
     }
+
     // Clear the flag synchronously. A write pushed before the promise settles would otherwise never start.
     this.#isRunning = false;
   }
@@ -183,11 +185,13 @@ export class CommitQueue {
   #checkStall(): void {
     this.#watch = undefined;
     if (this.#commitStartedMs === undefined || this.#isHung || this.#isStopped) return;
+
     const leftMs = this.#commitStartedMs + hungMs - this.#clock.monotonicMs();
     if (leftMs > 0) {
       this.#watch = this.#clock.after(leftMs, () => this.#checkStall());
       return;
     }
+
     const givenMs = this.#commitStartedMs;
     // On a loaded machine the completion may already be waiting in the event queue.
     this.#watch = this.#clock.after(readMs, () => {

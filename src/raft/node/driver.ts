@@ -146,6 +146,7 @@ export class Driver {
     const { snapshots, clock, settings } = deps;
     this.#meter = new RaftMeter(deps);
     this.#violations = new ViolationReporter(deps);
+
     const input = (one: Input): void => this.input(one);
     const failed = (error: unknown): void => this.#fail(error);
     this.#nextBatch = new NextBatch(clock, input);
@@ -159,12 +160,14 @@ export class Driver {
         failed,
       },
     );
+
     const meter = new RpcMeter(deps);
     this.#inbound = new Inbound(input, meter);
     this.scrubber = this.#createScrubber();
     const snapshotMissing = (): Promise<void> => this.scrubber.checkSnapshotExists();
     const { snapshotTimeoutMs } = deps.options;
     this.#outbound = new Outbound({ ...deps, meter, input, snapshotMissing, snapshotTimeoutMs });
+
     const drained = (): void => {
       this.#reportWait();
       this.#fetchCommitted();
@@ -175,6 +178,7 @@ export class Driver {
       { ...deps, pending, busy: this.#meter.fsm, sliceMs: settings.applySliceMs, failed, drained },
       deps.metadata,
     );
+
     this.snapshotter = new Snapshotter({
       ...deps,
       store: snapshots,
@@ -362,6 +366,7 @@ export class Driver {
     assert(!this.#isStepping, "a step ends before the next one begins");
     this.#isStepping = true;
     this.#meter.main.begin();
+
     try {
       const inputs: Input[] = [
         { kind: "clock", nowMs: this.#deps.clock.monotonicMs(), lastHeardMs: this.#lastHeardMs },
@@ -382,6 +387,7 @@ export class Driver {
     for (const { message, from, problem } of effects.refused) {
       this.#violations.add({ from, header: message.header, message: message.kind, problem });
     }
+
     this.#sendAll(effects.send);
     if (effects.write !== undefined) {
       this.#commits.push(effects.write);
@@ -390,6 +396,7 @@ export class Driver {
     if (effects.sendAfterWrite.length > 0) {
       this.#commits.afterWrites(() => this.#sendAll(effects.sendAfterWrite));
     }
+
     for (const request of effects.receiveSnapshot) {
       this.snapshotter.receive(request, this.#inbound.takeTransfer(request.inboundId));
     }
@@ -398,10 +405,12 @@ export class Driver {
     if (effects.installSnapshot !== undefined) {
       this.applier.pushInstall(effects.installSnapshot, this.snapshotter.acceptReceived());
     }
+
     if (effects.apply.length > 0) {
       this.applier.pushEntries(effects.apply);
       this.#deps.metrics.gauge("raft.commitNumLogs", effects.apply.length);
     }
+
     // Register the waiters before applying, so that each result finds its proposal.
     for (const outcome of effects.outcomes) this.pending.settle(outcome);
     if (effects.lostFrom !== undefined) this.pending.lostFrom(effects.lostFrom);
@@ -410,20 +419,24 @@ export class Driver {
         this.#isDiskHung ? new DiskStalledPendingError() : new DiskFullPendingError(),
       );
     }
+
     if (effects.leadership !== undefined) {
       this.#isLeading = effects.leadership.role === "leader";
       this.#deps.leadershipChanged(effects.leadership);
     }
+
     if (effects.compactThrough !== undefined) this.#commits.compact(effects.compactThrough);
     if (effects.hasMore) {
       this.#hasMoreCommitted = true;
       this.#fetchCommitted();
     }
+
     this.#nextBatch.releaseIfDue(this.#uncommittedCount);
     this.#wakeAt(effects.wakeAtMs);
     this.#reportWait();
     this.#meter.main.end();
     this.#meter.sample();
+
     this.applier.run();
     this.compactor.applied();
     // Start the commit last, because the store may block the thread while it syncs.

@@ -50,6 +50,7 @@ export function fencedTransport(inner: Transport, deps: FenceDeps): Transport {
       error: `the sender was declared lost in a recovery at index ${index}`,
     });
   });
+
   let isExcluded = false;
   const inspect = (result: TransportResult, peer: string): void => {
     if (result.kind !== "failed" || isExcluded) return;
@@ -64,6 +65,7 @@ export function fencedTransport(inner: Transport, deps: FenceDeps): Transport {
       ),
     );
   };
+
   return {
     ...refusing,
     send: (to, message) => {

@@ -29,6 +29,7 @@ export class MemorySnapshotStore implements SnapshotStore {
       copies.push(chunk.slice());
       sizeBytes += chunk.length;
     }
+
     const meta = {
       ...metadata,
       id: `${metadata.term}-${metadata.index}-${this.#clock.wallMs()}`,

@@ -87,11 +87,13 @@ function problemOf(peers: readonly Peer[]): string | undefined {
     if (/[^!-~]/u.test(peer.Address) || parseHostPort(peer.Address) === undefined) {
       return `invalid address ${quoteGo(peer.Address)} in configuration: expected host:port`;
     }
+
     if (ids.has(peer.ID)) return `found duplicate ID in configuration: ${peer.ID}`;
     ids.add(peer.ID);
     if (addresses.has(peer.Address)) return `found duplicate address in configuration: ${peer.Address}`;
     addresses.add(peer.Address);
   }
+
   if (peers.every(({ NonVoter }) => NonVoter)) {
     return `need at least one voter in configuration: ${renderAll(peers)}`;
   }

@@ -56,6 +56,7 @@ export class Pending {
   settle(outcome: Outcome): void {
     const entry = this.#entries.take(outcome.proposalId);
     if (entry !== undefined) return this.#settleEntry(entry, outcome);
+
     const request = this.#requests.take(outcome.proposalId);
     if (request === undefined) return;
     switch (outcome.kind) {

@@ -101,6 +101,7 @@ export class RaftNode implements Consensus {
     this.#damageAtStart = start.options.damage;
     this.#term = start.core.status().term;
     this.#settings = start.options.settings ?? defaultNodeSettings;
+
     this.#driver = new Driver({
       ...deps,
       core: start.core,
@@ -328,10 +329,12 @@ export class RaftNode implements Consensus {
     const driver = this.#driver;
     if (driver.isStopped) return Promise.reject(new RaftShutdownError());
     if (!this.#leading) return Promise.reject(new NotLeaderError());
+
     const startMs = clock.monotonicMs();
     metrics.count("raft.apply");
     const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
     this.#headroom.pendingBytes += bytes;
+
     return new Promise((resolve, reject) => {
       const failed: typeof reject = (error) => {
         this.#headroom.pendingBytes -= bytes;
@@ -358,12 +361,14 @@ export class RaftNode implements Consensus {
     if (this.#driver.isStopped) throw new RaftShutdownError();
     if (!this.#leading) throw new NotLeaderError();
     if (this.#isDecoding) throw refusalError("restoreInProgress");
+
     const { clock, machine } = this.#deps;
     const startTerm = this.#term;
     const requireLeadership = (): void => {
       if (this.#driver.isStopped) throw new RaftShutdownError();
       if (!this.#leading || this.#term !== startTerm) throw new LeadershipLostError();
     };
+
     this.#isDecoding = true;
     try {
       return await clock.slicer.run(interruptible(machine.prepare(state, check), requireLeadership));
@@ -463,9 +468,11 @@ export class RaftNode implements Consensus {
 export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Promise<RaftNode> {
   const problems = checkOptions(options.raft);
   if (problems.length > 0) throw new RaftDataError(`raft options: ${problems.join("; ")}`);
+
   const { store, clock, machine } = deps;
   const prepared = await prepareToStart(deps, machine);
   const snapshot = prepared?.metadata;
+
   const commands = new Commands(machine);
   const core = new RaftCore({
     id: serverId(options.id),
@@ -482,6 +489,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
     newClusterId: newClusterId(deps.rng.fork("cluster-id")),
     nowMs: clock.monotonicMs(),
   });
+
   // Only now, since the core has read the whole log: damage must leave the state machine empty.
   prepared?.install();
   const metadata = snapshot ?? emptySnapshotMetadata;
@@ -494,6 +502,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   });
   node.start();
   if (options.damage !== undefined) deps.metrics.count("raft.storage.damage");
+
   const { term: storedTerm, repair } = store.hardState;
   const isPristine =
     storedTerm === 0 && repair === undefined && store.lastIndex === 0 && snapshot === undefined;

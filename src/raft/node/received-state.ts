@@ -20,6 +20,7 @@ export async function* checkedState(
   if (sizeBytes > stateBytesMax) {
     throw new StorageError("failed", `a snapshot of ${sizeBytes} bytes is too large`);
   }
+
   const pieces: Uint8Array[] = [];
   let seen = 0;
   for await (const chunk of chunks) {
@@ -28,6 +29,7 @@ export async function* checkedState(
     pieces.push(chunk.slice());
     yield chunk;
   }
+
   if (seen !== sizeBytes) {
     throw new StorageError("failed", `received ${seen} bytes of a snapshot of ${sizeBytes}`);
   }

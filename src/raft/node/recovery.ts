@@ -96,12 +96,14 @@ function checkOwnEntry(
     }
     return;
   }
+
   const sameAddress = servers.find(({ address }) => address === ownAddress);
   if (sameAddress !== undefined) {
     throw new RaftDataError(
       `recovery failed: peers.json gives this server (${ownAddress}) the id "${sameAddress.id}", but its node ID is "${ownId}"`,
     );
   }
+
   // No error: a server that is left out can be added by the others later.
   log.warn("peers.json does not name this server: it has no vote until a leader adds it", { id: ownId });
 }
@@ -115,6 +117,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
       "recovery failed: peers.json does not match recovery.json: apply the plan again, or delete recovery.json",
     );
   }
+
   const prepared = await prepareToStart(deps, machine);
   prepared?.install();
   const snapshot = prepared?.metadata;
@@ -124,17 +127,20 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
         "If another server has the data, delete peers.json on this one, and start all servers that the file names",
     );
   }
+
   const last = applyAll(deps, snapshot);
   // A plan replaces the other logs, so its snapshot has no checksums to compare with theirs.
   const end = planned?.end ?? last;
   if (last.index > end.index || last.term > end.term) {
     throw new RaftDataError("recovery failed: the log is newer than the plan in recovery.json");
   }
+
   planned?.record(end.index, configuration);
   await snapshots.write(
     { ...end, configuration, configurationIndex: recoveredConfigurationIndex },
     machine.snapshot(),
   );
+
   // Also ends a repair, since the operator has chosen this log.
   const { repair: _, ...stored } = store.hardState;
   const hardState = end.term > stored.term ? { ...stored, term: end.term, votedFor: undefined } : stored;

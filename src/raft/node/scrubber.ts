@@ -106,6 +106,7 @@ export class Scrubber {
         if (signal.aborted) return total;
       }
     }
+
     await this.checkSnapshotExists();
     return total;
   }
@@ -138,6 +139,7 @@ export class Scrubber {
     const { signal } = this.#stopping;
     // A read inside a step of the core may have found the damage.
     await pause(clock, 0, signal);
+
     while (this.#unrepaired.size > 0 && !signal.aborted) {
       const parts = [...this.#unrepaired];
       this.#unrepaired.clear();
@@ -153,6 +155,7 @@ export class Scrubber {
         await pause(clock, retryMs, signal);
       }
     }
+
     this.#repairing = undefined;
   }
 

@@ -59,18 +59,21 @@ function parseSnapshotMeta(text: string): FileSnapshotMeta {
   if (fields !== undefined && crc32(utf8.encode(fields)) !== Number(sum)) {
     throw new DecodeError("its checksum does not match");
   }
+
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch (error) {
     throw new DecodeError("meta.json is not JSON", { cause: error });
   }
+
   const value = fromJsonValue(fileMetaStruct, json as Parameters<typeof fileMetaStruct.fromJson>[0]);
   if (value.Version !== metaVersion) throw new DecodeError(`unsupported snapshot version ${value.Version}`);
   if (value.CRC?.length !== 8) throw new DecodeError("meta.json has no checksum of 8 bytes");
   if (!value.ID.startsWith(`${value.Term}-${value.Index}-`)) {
     throw new DecodeError(`its term and index are not those of the ID ${value.ID}`);
   }
+
   return {
     id: value.ID,
     index: logIndex(value.Index),

@@ -93,16 +93,19 @@ export class Snapshotter {
       const startMs = clock.monotonicMs();
       const { metadata, chunks } = await applier.capture();
       const { appliedBytes } = applier;
+
       if (metadata.index === snapshotIndex() || metadata.index === this.#takenIndex) {
         await using present = await store.open(metadata);
         if (present !== undefined) return this.#record(present.meta, appliedBytes);
       }
+
       log.info("starting snapshot up to", { index: metadata.index });
       const capturedMs = clock.monotonicMs();
       const meta = await store.write(metadata, chunks);
       for (const name of ["raft.snapshot.persist", "fsm.persist"]) {
         metrics.timer(name, clock.monotonicMs() - capturedMs);
       }
+
       this.#record(meta, appliedBytes);
       this.#takenIndex = meta.index;
       const tookMs = clock.monotonicMs() - startMs;
@@ -112,6 +115,7 @@ export class Snapshotter {
         bytes: meta.sizeBytes,
         ms: Math.round(tookMs),
       });
+
       // A newer snapshot may have been installed meanwhile. The core ignores an outdated one.
       if (!this.#isStopped) {
         input({ kind: "snapshotTaken", snapshot: metadataOf(meta), through: this.#deps.discardThrough() });

@@ -43,6 +43,7 @@ export class ViolationReporter {
     const from = violation.from ?? peer ?? "unknown";
     const { clock, log, metrics } = this.#deps;
     metrics.count("raft.peer.refused", 1, [{ name: "message", value: message }]);
+
     const nowMs = clock.monotonicMs();
     const before = this.#lastLogged.get(from);
     if (before !== undefined && nowMs - before.atMs < logIntervalMs) {
@@ -50,6 +51,7 @@ export class ViolationReporter {
       return;
     }
     if (before === undefined && this.#lastLogged.size >= peersMax && !this.#evictExpired(nowMs)) return;
+
     this.#lastLogged.set(from, { atMs: nowMs, suppressed: 0 });
     const suppressed = before?.suppressed === 0 ? undefined : before?.suppressed;
     log.error("rejected an invalid message from a peer", {

@@ -84,9 +84,11 @@ export class OutagePoller implements OutageSource {
     const startMs = clock.monotonicMs();
     const timeoutMs = responseTimeoutMs(server);
     const call = { method: statusLeader, request: statusLeader.request.zero, timeoutMs };
+
     // The call's own timeout does not cover the dial.
     const deadline = Promise.withResolvers<never>();
     using _ = clock.after(timeoutMs, () => deadline.reject(new RpcTimeoutError("the poll timed out")));
+
     try {
       return (await Promise.race([pool.call(server, call), deadline.promise])) === "" ? "stalled" : undefined;
     } catch (error) {

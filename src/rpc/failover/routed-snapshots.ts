@@ -18,11 +18,13 @@ export function routedSnapshots(
         },
         target.datacenter,
       ),
+
     authorize: (target) =>
       route(
         { kind: "read", send: (to, handle) => client.authorize(to, { ...prepare(target), handle }) },
         target.datacenter,
       ),
+
     restore: (archive, target, onReport) =>
       route(
         {

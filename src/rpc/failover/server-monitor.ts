@@ -114,6 +114,7 @@ export class ServerMonitor {
     const { method, request, signal, timeoutMs, onDependency } = call;
     const watch = this.#watchOf(server);
     const handle = watch.add(kindOf(call));
+
     let reply: R;
     try {
       const admitting = this.#deps.admit?.(server);
@@ -133,6 +134,7 @@ export class ServerMonitor {
     } finally {
       watch.remove(handle);
     }
+
     const isOld = isOldContact((reply as { readonly LastContact?: number } | null)?.LastContact ?? 0);
     return isOld && oldReply === "replace" && handle.kind === "read"
       ? this.#repeat(server, call, reply)
@@ -290,6 +292,7 @@ export class ServerMonitor {
     const { name, rpc } = server;
     const known = this.#watches.get(name);
     if (known?.server.rpc.host === rpc.host && known.server.rpc.port === rpc.port) return known;
+
     const { pool, clock, callerCount } = this.#deps;
     const watch: ServerWatch = new ServerWatch(server, {
       pool,

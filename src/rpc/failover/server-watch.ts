@@ -103,6 +103,7 @@ export class ServerWatch {
     const { pool, clock, callerCount, timeoutMs, onSilence, onEnd } = this.#deps;
     if (this.#calls.length === 0) return onEnd();
     this.#deps.onWaiting();
+
     const nowMs = clock.monotonicMs();
     if (this.#ping === undefined) {
       if (!this.#hasReceivedSince(nowMs - elapsedMs)) {
@@ -117,6 +118,7 @@ export class ServerWatch {
       if (this.#ping.waitedMs % slowPingMs === 0) pool.ping(this.server);
       if (this.isSilent) onSilence(this.#ping.waitedMs % this.#ping.timeoutMs === 0);
     }
+
     const isUrgent = this.#ping !== undefined || this.#calls.length > this.#blockingCount;
     this.#schedule(isUrgent ? tickMs : Math.max(slowPingMs, (callerCount?.() ?? 0) * slowPingMsPerCaller));
   }

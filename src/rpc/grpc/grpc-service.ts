@@ -38,6 +38,7 @@ export async function serveGrpcCall(deps: GrpcDeps, call: GrpcCall): Promise<voi
       const request = decodeGrpcMessage(await call.body(requestBytesMax));
       return await serveSubscription(deps, call, request);
     }
+
     const method = deps.service.methodAt(call.path);
     if (method === undefined) return await deps.others(call);
     await handleGrpcMethod(deps.service, call, method);

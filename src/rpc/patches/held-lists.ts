@@ -101,12 +101,14 @@ export class HeldLists {
       place: { key: "" },
     };
     if (!usesBase || this.#lists.size === 0) return call;
+
     const query = queryOf(method, request);
     call.query = query;
     const ownKey = keyOf(query, request.Token ?? "");
     const key = this.#lists.get(ownKey) === undefined ? query : ownKey;
     const held = this.#lists.get(key) ?? this.#similar.latest(query);
     if (held?.base.rows === undefined) return call;
+
     this.#bases.use(held.base);
     return { ...call, named: { ...held }, holding: this.#lists.hold(key) };
   }
@@ -150,11 +152,13 @@ export class HeldLists {
     const audience = audienceOf(request, reply);
     const key = keyOf(query, audience);
     call.place.key = key;
+
     const collection = list.get(reply);
     let sent = yield* asSliced(rowsOf(this.#retention, collection));
     if (header.Base !== null && list.detach !== undefined) {
       sent = yield* mapSliced(sent, (row) => list.detach?.(row));
     }
+
     let built = this.#known(key, header) ?? (yield* this.#rebuild({ named, list }, header, sent));
     if (built !== undefined && audience !== undefined) built = yield* this.#share(query, list, built);
     // Another call may have stored the list during a pause.
@@ -163,9 +167,11 @@ export class HeldLists {
       this.#lists.delete(key);
       return undefined;
     }
+
     if (audience === undefined) this.#lists.delete(keyOf(query, request.Token ?? ""));
     if (header.ID === null) this.#lists.delete(key);
     else this.#store(key, whole, { query, id: header.ID, named: named?.id });
+
     if (whole.rows === sent) return reply;
     return list.with(reply, yield* asSliced(collectionOf(this.#retention, whole.rows, collection)));
   }
@@ -200,20 +206,24 @@ export class HeldLists {
       const measuring = this.#retention.deriveWork<number>(sent, "bytes", () => bytesOf(list, sent));
       return { rows: sent, rowBytes: yield* asSliced(measuring), keySum: undefined };
     }
+
     const before = named?.base.rows;
     if (named === undefined || before === undefined || !isSameId(named.id, Base)) return undefined;
     const edits = { splices: Splices ?? [], added: sent };
     const rows = applyEdits(before, edits);
     if (rows === undefined) return undefined;
+
     if (rows === before) {
       // A token whose permissions have changed may have superseded this base, which stays current for others.
       this.#bases.recharge(named.base, named.rowBytes);
       return { ...named, rows };
     }
+
     const removed = removedRows(before, edits);
     const removedBytes = yield* bytesOf(list, removed);
     if (ID?.Series === Base.Series) this.#bases.recharge(named.base, removedBytes);
     const keptBytes = named.rowBytes - removedBytes;
+
     // Estimates drift if they are only added up.
     const isDue = keptBytes <= 0 || (ID?.Version ?? 0) % estimateInterval === 0;
     return {
@@ -232,6 +242,7 @@ export class HeldLists {
     { query, id, named }: Pick<Held, "query" | "id"> & { readonly named: ListId | undefined },
   ): void {
     if (this.#isClosed || !isNewer(this.#lists.get(key), id, named)) return;
+
     const cost = { rowBytes, isFollowed: named !== undefined };
     let base = this.#bases.retain(rows, cost);
     if (base === undefined) {
@@ -242,12 +253,14 @@ export class HeldLists {
       base = this.#bases.retain(rows, cost);
     }
     if (base === undefined) return this.#lists.delete(key);
+
     // The new base may have evicted the entry. It changes in place, so that waiting calls still hold it.
     const held = this.#lists.get(key);
     assert(
       held?.base.rows === undefined || held.id.Series !== id.Series || held.id.Version < id.Version,
       "the held version of a series only rises",
     );
+
     const replaced = held?.base;
     if (held !== undefined) this.#unindex(held);
     const stored = Object.assign(held ?? {}, { query, id, base, rowBytes, keySum });

@@ -68,6 +68,7 @@ export class ListServers {
   begin<Q, R>(method: RpcMethod<Q, R>, request: Q, scope: string): ListRoute | undefined {
     const { list } = method;
     if (list === undefined) return undefined;
+
     const pins = this.#pins;
     const isBlocking = ((request as ListRequest).MinQueryIndex ?? 0) > 0;
     let known: string | undefined;
@@ -76,14 +77,17 @@ export class ListServers {
       return known;
     };
     const find = (): Pin | undefined => (pins.size === 0 ? undefined : pins.get(key()));
+
     const watched = isBlocking ? find() : undefined;
     if (watched !== undefined) watched.isWatched = true;
     const holding = watched && pins.hold(key());
+
     const { clock } = this.#deps;
     let used: Pin | undefined;
     const leave = ({ name }: RpcServer): void => {
       if (find()?.server === name) pins.delete(key());
     };
+
     return {
       leave,
       isWatched: () => find()?.isWatched === true,
@@ -91,6 +95,7 @@ export class ListServers {
         used = find();
         return used && this.#choose(key(), used, healthy());
       },
+
       record: (server, reply) => {
         if (isBehind(request as ListRequest, reply)) return leave(server);
         const pin = find();
@@ -105,6 +110,7 @@ export class ListServers {
           );
         }
       },
+
       [Symbol.dispose]: () => {
         holding?.[Symbol.dispose]();
         if (used !== undefined && clock.monotonicMs() - used.repliedAtMs >= unansweredMaxMs) {

@@ -111,15 +111,18 @@ export class SentLists {
     const before = read.base?.rows;
     const edits =
       before && (yield* asSliced(sharedEdits(this.#retention, [before, rows], (row) => list.keyOf(row))));
+
     const isShorter =
       edits !== undefined && edits.added.length < rows.length && edits.splices.length <= splicesMax;
     const added = isShorter
       ? yield* asSliced(collectionOf(this.#retention, edits.added, list.get(full.reply)))
       : undefined;
+
     if (edits !== undefined) this.#chargeRemoved(read.base, edits);
     const kept = before !== undefined && edits?.splices.length === 0 ? before : rows;
     const ID = this.#add(read, kept, audienceOf(read.request, full.reply));
     if (!isShorter) this.#countWhole(edits === undefined ? missingBaseReason(read, ID) : "large_change");
+
     return {
       reply: added === undefined ? full.reply : list.with(full.reply, added),
       list: {
@@ -154,18 +157,21 @@ export class SentLists {
     const rowBytes = method.job?.source?.bytes ?? 0;
     const base = this.#bases.retain(rows, { rowBytes, isFollowed: baseId !== null });
     if (base === undefined) return null;
+
     let series = baseId === null ? undefined : this.#series.get(baseId.Series);
     if (series?.method !== method.name || series.audience !== audience) {
       this.#lastId += 1;
       series = { id: this.#lastId, method: method.name, audience, versions: new Map(), latest: 0 };
       this.#series.set(series.id, series, audience?.length);
     }
+
     if (series.versions.get(series.latest) === base) {
       this.#bases.release(base);
     } else {
       series.latest += 1;
       series.versions.set(series.latest, base);
     }
+
     this.#releaseBefore(series, series.latest - versionsMax + 1);
     assert(series.versions.size <= versionsMax, "a series releases its versions in order");
     return { Series: series.id, Version: series.latest };

@@ -84,6 +84,7 @@ async function encodeShared(retention: Retention, job: Job, outline: Outline): P
   ) {
     await job.reserve();
   }
+
   const progress = { bytes: 0 };
   const work = insertLists(retention, outline, progress);
   let parts = await job.run(whileSmall(work, progress), "renderings");
@@ -91,10 +92,12 @@ async function encodeShared(retention: Retention, job: Job, outline: Outline): P
     await job.reserve();
     parts = await job.run(work, "renderings");
   }
+
   const bytes = parts.reduce((sum, { length }) => sum + length, 0);
   await job.reserve(bytes);
   job.source = undefined;
   if (bytes <= smallReplyBytesMax) return new LongReply(parts.values(), bytes);
+
   await job.checkpoint("renderings");
   const largest = parts.reduce((one, other) => (other.length > one.length ? other : one));
   job.source = retention.derive(largest, "size", () => ({ bytes: largest.length }));

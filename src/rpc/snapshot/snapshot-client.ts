@@ -91,6 +91,7 @@ export class SnapshotClient {
     const connection = await this.#dial(server, handle);
     const reply = new SnapshotResponseReader(connection, this.#deps);
     handle.abandon = () => reply.abandonIfStalled();
+
     connection.write(encodeMsgpack(SnapshotRequest, request));
     if (archive !== undefined) {
       await sendArchive(connection, archive, reply);
@@ -154,12 +155,14 @@ class SnapshotResponseReader {
     this.#connection = connection;
     this.#deps = deps;
     this.#archive = new ArchiveBuffer(deps.archiveBytesMax);
+
     this.completed = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
     // Avoid an unhandled rejection while the archive is still being sent. The caller gets the error later.
     this.completed.catch(() => undefined);
+
     connection.handle({
       data: (bytes) => this.#data(bytes),
       ended: () => this.#ended(),
@@ -194,6 +197,7 @@ class SnapshotResponseReader {
       this.#header.push(bytes);
       const value = this.#header.take();
       if (value === undefined) return;
+
       this.#response = decodeMsgpack(SnapshotResponse, value);
       const { Error: text } = this.#response;
       if (text !== "") {

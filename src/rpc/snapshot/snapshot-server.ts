@@ -72,6 +72,7 @@ class SnapshotConnection {
       this.#serving.log.warn("a snapshot request could not be read", { error: error.message });
       return this.#serving.connection.destroy();
     }
+
     // A save does not wait for EOF, as in Consul.
     if (this.#request.Op !== snapshotOp.restore) void this.#respond(this.#request);
     else if (this.#request.AllowStale) this.#archive = undefined;
@@ -107,6 +108,7 @@ class SnapshotConnection {
   async #respond(request: SnapshotRequest): Promise<void> {
     if (this.#hasResponse) return;
     this.#hasResponse = true;
+
     const { connection, log } = this.#serving;
     let outcome: Outcome = {};
     let failure = "";
@@ -116,6 +118,7 @@ class SnapshotConnection {
       failure = messageOf(error);
       if (!(error instanceof ProconsulError)) log.error("a snapshot failed unexpectedly", { error: failure });
     }
+
     connection.write(encodeMsgpack(SnapshotResponse, responseOf(outcome, failure)));
     if (outcome.saved !== undefined) {
       await sendArchive(connection, outcome.saved.archive, {

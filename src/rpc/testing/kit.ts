@@ -91,12 +91,14 @@ export async function startTestRpcServer(options: TestRpcServerOptions): Promise
       dependency: options.dependencyOf?.(),
     }),
   };
+
   const { snapshots = noSnapshots, metrics = noMetrics, log = silentLog, retention } = options;
   const listener = new RpcListener(
     { service, snapshots, clock, log, metrics, retention, healthFilterField: options.healthFilterField },
     { ...defaultRpcListenerOptions, ...options.rpcListener },
   );
   const { address } = await listener.listen(network.host("10.0.0.1"), { host: "10.0.0.1", port: 8300 });
+
   const net = network.host("10.0.0.2");
   const pool = new RpcPool({ net, clock }, { ...serverPoolOptions, ...options.pool });
   return { network, net, clock, rpcListener: listener, pool, server: { name: "s1", rpc: address } };

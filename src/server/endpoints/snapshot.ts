@@ -153,12 +153,14 @@ export class Snapshots {
       await this.authorize(target);
       throw new RpcError(codes.staleRestore.text);
     }
+
     const leader = this.#leaderFor(target);
     const isLocal = target.datacenter === datacenter;
     if (leader !== undefined && isLocal && target.raiseIndexBy !== undefined) requireAmountSupport?.();
     // A follower checks too, since its leader may be the older server.
     const check = isLocal ? this.#stateCheck() : undefined;
     if (leader !== undefined && check === undefined) return leader.restore(archive, target, onReport);
+
     await this.#authorize(target);
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
     const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state: saved }) => {
@@ -171,9 +173,11 @@ export class Snapshots {
       await clock.slicer.run(stateMachine(new StateStore()).prepare(state, check));
       return undefined;
     });
+
     try {
       const local = await plan;
       if (local === undefined) return await leader?.restore(archive, target, onReport);
+
       const raise = await this.#install(local, check).catch((error: unknown) => {
         for (const warning of local.warnings) {
           this.#options.log?.warn("the restore has failed, but may still take effect", { warning });
@@ -198,12 +202,14 @@ export class Snapshots {
     const backup = { state: yield* withoutInvitations(saved), index };
     const kept =
       machines === undefined ? { ...backup, absent: [] } : yield* withLaterMachines(machines, backup, target);
+
     const initialSecret = this.#options.initialManagement?.();
     const call = { secret: target.token ?? "", hasSetupRecord, initialSecret };
     const { state, warnings } =
       machines === undefined || access === undefined
         ? { state: kept.state, warnings: [] }
         : yield* withClosedBootstrap(machines, kept.state, call);
+
     const cluster = () => ({ store, lastIndex: consensus.status().lastIndex });
     const plan = yield* planRestore(cluster, { state, index }, target);
     return { ...plan, absent: kept.absent, warnings: [...warnings, ...ended] };

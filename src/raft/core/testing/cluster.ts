@@ -145,6 +145,7 @@ export class TestServer {
       term: term(start.hardState?.term ?? lastTerm),
       votedFor: start.hardState?.votedFor,
     };
+
     this.core = new RaftCore({
       id: this.id,
       address: `${this.id}:8300`,
@@ -167,6 +168,7 @@ export class TestServer {
     const effects = this.core.step([{ kind: "clock", nowMs: monotonicMs(this.nowMs) }, ...inputs]);
     const problems = checkInvariants(this.core);
     if (problems.length > 0) throw new Error(problems.join("; "));
+
     this.sent.push(...effects.send);
     this.sentSnapshots.push(...effects.sendSnapshot);
     if (effects.write !== undefined) {
@@ -176,6 +178,7 @@ export class TestServer {
     if (effects.sendAfterWrite.length > 0) {
       this.#held.push({ token: this.#token, outgoing: effects.sendAfterWrite });
     }
+
     this.applied.push(...effects.apply);
     this.outcomes.push(...effects.outcomes);
     if (effects.compactThrough !== undefined) this.log.compact(effects.compactThrough);

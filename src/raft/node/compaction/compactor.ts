@@ -185,6 +185,7 @@ export class Compactor {
 
   async #take(isWanted?: () => Promise<boolean>): Promise<void> {
     if (this.#isTaking || this.#isStopped) return;
+
     const { snapshotter, clock } = this.#deps;
     const startMs = clock.monotonicMs();
     this.#isTaking = true;
@@ -196,6 +197,7 @@ export class Compactor {
     } catch (error) {
       this.#failed(error);
     }
+
     const endMs = clock.monotonicMs();
     this.#restUntilMs = endMs + Math.max(restMsMin, restFactor * (endMs - startMs));
     this.#isTaking = false;

@@ -48,14 +48,17 @@ export class RaftMeter {
     const periodMs = nowMs - this.#sampledMs;
     if (periodMs < sampleMs) return;
     this.#sampledMs = nowMs;
+
     metrics.timer("raft.thread.main.saturation", this.main.takeMs(nowMs) / periodMs);
     metrics.timer("raft.thread.fsm.saturation", this.fsm.takeMs(nowMs) / periodMs);
+
     const { role, followers, firstIndex, lastIndex } = core.status();
     for (const { suffrage, lastContactMs } of followers) {
       if (suffrage === "voter" && lastContactMs !== undefined) {
         metrics.timer("raft.leader.lastContact", nowMs - lastContactMs);
       }
     }
+
     const oldestMs = firstIndex > lastIndex ? nowMs : this.#appendTimes.trimTo(firstIndex);
     if (role === "leader" && oldestMs !== undefined) {
       metrics.gauge("raft.leader.oldestLogAge", nowMs - oldestMs);

@@ -18,6 +18,7 @@ export class Headroom {
   ) {
     this.#space = space;
     this.#core = core;
+
     let wasShort = false;
     space?.onMeasured(() => {
       const { isShort, freeBytes: free, reserveBytes: reserve } = space;

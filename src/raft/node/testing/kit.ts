@@ -172,6 +172,7 @@ export class TestCluster implements AsyncDisposable {
       metrics: this.#options.metrics ?? noMetrics,
       defer: (run) => setImmediate(run),
     };
+
     member.node = await openRaftNode(deps, {
       id: member.id,
       address: member.address,

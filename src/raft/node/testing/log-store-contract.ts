@@ -91,9 +91,11 @@ function keeping(makeFixture: MakeFixture): void {
         change({ entries: [special] }),
       ],
     });
+
     const before = contentsOf(store);
     await store.close();
     store = await fixture.open();
+
     expect(contentsOf(store)).toEqual(before as never);
     expect(store.hardState).toEqual({ term: term(2), votedFor: "10.0.0.1:8300" });
     const [back] = store.entries(logIndex(4), logIndex(4), 0);
@@ -211,6 +213,7 @@ class Model {
       this.entries.push(...entries);
       return change({ entries });
     }
+
     if (kind === "cut" && this.entries.length > 0) {
       const from = this.base + 1 + (at % this.entries.length);
       this.#term += 1;
@@ -218,6 +221,7 @@ class Model {
       this.entries = [...this.entries.slice(0, from - this.base - 1), ...entries];
       return change({ truncateFrom: logIndex(from), entries });
     }
+
     if (kind !== "restart") return change({});
     this.base = last + at;
     this.entries = [];
@@ -231,12 +235,14 @@ async function anySequence(makeFixture: MakeFixture): Promise<void> {
     await using fixture = await makeFixture();
     let store = await fixture.open();
     const model = new Model();
+
     for (const steps of all) {
       await store.commit(model.commit(steps));
       if (steps.some((one) => one.kind === "reopen")) {
         await store.close();
         store = await fixture.open();
       }
+
       expect(store.firstIndex as number).toBe(model.base + 1);
       expect(store.lastIndex as number).toBe(model.base + model.entries.length);
       expect(read(store)).toEqual(

@@ -43,6 +43,7 @@ export async function openNetEnd(options: Partial<NetTransportDeps> = {}): Promi
     metrics: noMetrics,
     ...options,
   });
+
   const connections = new Set<Connection>();
   const listener = await systemNet.listen({ host: "127.0.0.1", port: 0 }, (accepted) => {
     const connection = tracked(accepted, () => connections.delete(connection));

@@ -29,6 +29,7 @@ export class ByteQueue {
       this.#isOwn = false;
       return;
     }
+
     const needed = this.length + piece.length;
     if (!this.#isOwn || this.#end + piece.length > this.#buffer.length) {
       // Allocate instead of compacting in place, because views returned by `take` must stay valid.
@@ -39,6 +40,7 @@ export class ByteQueue {
       this.#buffer = grown;
       this.#isOwn = true;
     }
+
     this.#buffer.set(piece, this.#end);
     this.#end += piece.length;
   }

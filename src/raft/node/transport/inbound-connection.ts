@@ -136,9 +136,11 @@ export class InboundConnection {
     if (this.#slots.length >= inFlightMax || this.#isWriteBlocked || this.#received.length === 0) {
       return false;
     }
+
     const { bytes } = this.#received;
     const kind = requestKindOf(bytes[0] ?? -1);
     if (kind === undefined) throw new DecodeError(`unknown rpc type ${bytes[0]}`);
+
     if (!this.#isScanning) {
       this.#scanner.start(1, 1);
       this.#isScanning = true;
@@ -150,6 +152,7 @@ export class InboundConnection {
       if (bytes.length > largeBytes && !mayHold()) throw new DecodeError("too many large requests");
       return false;
     }
+
     this.#isScanning = false;
     const message = decodeRequest(kind, owned(this.#received.take(end).subarray(1), kind));
     if (message.kind === "appendEntries") this.leaderId = message.header.id;
@@ -174,10 +177,12 @@ export class InboundConnection {
         this.#setPaused();
       },
     });
+
     const body: Body = { pipe, slot: { reply: undefined }, reply: undefined };
     this.#slots.push(body.slot);
     this.#body = body;
     this.#watchSilence();
+
     const transfer = { message, chunks: pipe.chunks };
     void this.#deps.handler.snapshot(transfer, this.#deps.connection.remote.host).then((reply) => {
       body.reply = reply;

@@ -32,6 +32,7 @@ export async function probeLeader(deps: LeaderProbeDeps, id: ServerId, signal: A
     if (configuration.servers.some((one) => one.suffrage === "voter" && lacksPreVote?.(one.id) === true)) {
       return;
     }
+
     try {
       (await deps.dial(server)).destroy();
     } catch (error) {

@@ -19,6 +19,7 @@ export function takeWithChecksum(writer: MsgpackWriter, mapStart: number): Uint8
   const map = writer.view(mapStart);
   const header = map[0] ?? 0;
   assert(header >= fixMap.empty && header <= fixMap.full, "a message is a map of at most 15 fields");
+
   if (header < fixMap.full) map[0] = header + 1;
   else {
     // The sixteenth field needs a longer map header.
@@ -28,6 +29,7 @@ export function takeWithChecksum(writer: MsgpackWriter, mapStart: number): Uint8
     writer.mapHeader(16);
     writer.raw(message.subarray(mapStart + 1));
   }
+
   const sum = crc32(header < fixMap.full ? map : writer.view(mapStart));
   writer.raw(fieldStart);
   for (let shift = 24; shift >= 0; shift -= 8) writer.byte(sum >>> shift);

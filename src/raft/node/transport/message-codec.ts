@@ -171,6 +171,7 @@ export function encodeRequest(message: RaftRequest): Uint8Array {
   const writer = new MsgpackWriter(message.kind === "appendEntries" ? appendBytes(message) : 0);
   writer.byte(rpcType[message.kind]);
   const head = toHeader(message.header);
+
   switch (message.kind) {
     case "appendEntries":
       appendRequest.encode(writer, toAppend(message, head));
@@ -203,6 +204,7 @@ export function encodeRequest(message: RaftRequest): Uint8Array {
     default:
       return unreachable(message);
   }
+
   return takeWithChecksum(writer, 1);
 }
 
@@ -290,6 +292,7 @@ function readRequest(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRequ
   switch (kind) {
     case "appendEntries":
       return fromAppend(appendRequest.decode(reader));
+
     case "requestVote": {
       const { Candidate, LastLogIndex, LastLogTerm, LeadershipTransfer, Term, ...head } =
         voteRequest.decode(reader);
@@ -303,10 +306,13 @@ function readRequest(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRequ
         leadershipTransfer: LeadershipTransfer,
       };
     }
+
     case "installSnapshot":
       return fromSnapshot(snapshotRequest.decode(reader));
+
     case "timeoutNow":
       return { kind, header: fromHeader(timeoutNow.decode(reader)) };
+
     case "requestPreVote": {
       const { LastLogIndex, LastLogTerm, LeaseMs, Term, ...head } = preVoteRequest.decode(reader);
       return {
@@ -318,6 +324,7 @@ function readRequest(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRequ
         ...(LeaseMs > 0 && { leaseMs: LeaseMs }),
       };
     }
+
     default:
       return unreachable(kind);
   }
@@ -344,6 +351,7 @@ function fromSnapshot(value: Infer<typeof snapshotRequest>): InstallSnapshotRequ
   if (value.SnapshotVersion !== snapshotVersion || value.Configuration === null) {
     throw new DecodeError(`raft: unsupported snapshot version ${value.SnapshotVersion}`);
   }
+
   return {
     kind: "installSnapshot",
     header: fromHeader(value),
@@ -375,6 +383,7 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
         Success: message.success,
         Term: message.term,
       });
+
     case "requestVoteResponse":
       return voteResponse.encode(writer, {
         ...head,
@@ -383,10 +392,13 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
         Provisional: message.provisional === true,
         Term: message.term,
       });
+
     case "installSnapshotResponse":
       return snapshotResponse.encode(writer, { ...head, Success: message.success, Term: message.term });
+
     case "timeoutNowResponse":
       return timeoutNow.encode(writer, head);
+
     case "requestPreVoteResponse":
       return preVoteResponse.encode(writer, {
         ...head,
@@ -394,6 +406,7 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
         Provisional: message.provisional === true,
         Term: message.term,
       });
+
     default:
       return unreachable(message);
   }
@@ -415,6 +428,7 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
       const flagged = value.LacksRoom ? ({ ...response, lacksRoom: true } as const) : response;
       return RepairID === null ? flagged : { ...flagged, repairId: RepairID };
     }
+
     case "requestVote": {
       const { Granted, Provisional, Term, ...head } = voteResponse.decode(reader);
       return {
@@ -425,6 +439,7 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
         ...(Provisional ? { provisional: true } : {}),
       };
     }
+
     case "installSnapshot": {
       const { Success, Term, ...head } = snapshotResponse.decode(reader);
       return {
@@ -434,8 +449,10 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
         success: Success,
       };
     }
+
     case "timeoutNow":
       return { kind: "timeoutNowResponse", header: fromHeader(timeoutNow.decode(reader)) };
+
     case "requestPreVote": {
       const { Granted, Provisional, Term, ...head } = preVoteResponse.decode(reader);
       return {
@@ -446,6 +463,7 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
         ...(Provisional ? { provisional: true } : {}),
       };
     }
+
     default:
       return unreachable(kind);
   }

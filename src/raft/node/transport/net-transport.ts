@@ -159,6 +159,7 @@ export class NetTransport implements Transport {
     const handler = this.#handler;
     if (handler === undefined) return connection.destroy();
     if (this.#inbound.size >= this.#settings.inboundMax) this.#closeLongestIdle();
+
     const { clock, log } = this.#deps;
     const { requestBytesMax, ioTimeoutMs } = this.#settings;
     const from = connection.remote.host;
@@ -174,6 +175,7 @@ export class NetTransport implements Transport {
       mayHold: () => this.#inboundBytes() <= this.#settings.inboundBytesMax,
       closed: () => this.#inboundClosed(inbound),
     });
+
     this.#inbound.add(inbound);
     inbound.start(rest);
   };
@@ -197,6 +199,7 @@ export class NetTransport implements Transport {
     const id = inbound.leaderId;
     const watch = this.#watch;
     if (id === undefined || watch?.status().leader?.id !== id) return;
+
     this.#probing?.abort();
     this.#probing = new AbortController();
     // A connection from before a partition may be half open.
@@ -224,6 +227,7 @@ export class NetTransport implements Transport {
     const known = this.#peers.get(to.id);
     if (known?.address === address) return known;
     if (known !== undefined) closePeer(known);
+
     const lost = (lane: RequestLane, error: Error): void => this.#lost(to.id, lane, error);
     const deps = {
       clock: this.#deps.clock,
@@ -237,6 +241,7 @@ export class NetTransport implements Transport {
       replicate: new RequestLane(deps),
       control: new ControlPool({ ...deps, lacksPreVote: () => this.#deps.lacksPreVote?.(to.id) === true }),
     };
+
     this.#peers.set(to.id, peer);
     this.#watchIdle();
     return peer;

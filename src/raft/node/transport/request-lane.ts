@@ -141,6 +141,7 @@ export class RequestLane {
     this.#connection = connection;
     this.#received = new ByteQueue();
     this.#scanner.start(0, valuesPerResponse);
+
     connection.handle({
       data: (bytes) => {
         if (attempt === this.#attempt) this.#take(bytes);
@@ -152,6 +153,7 @@ export class RequestLane {
         if (attempt === this.#attempt) this.#gone(error ?? new Error("the connection was closed"));
       },
     });
+
     if (this.#deps.preamble.length > 0) this.#outgoing.unshift(this.#deps.preamble);
     this.flush();
   }
