@@ -1,7 +1,6 @@
 /** The stateless parts of a server's dispatch: reads a request's options, and classifies its failures. */
-import * as codes from "../domain/errors/codes.ts";
 import { isBlocking } from "../domain/wait-spent.ts";
-import { type ConsensusStatus } from "../ports/consensus.ts";
+import type { ConsensusStatus } from "../ports/consensus.ts";
 import type { WatchSet } from "../state/store/watch.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
 import type { WritePosition } from "../wire/rpc/writes/write-position.ts";

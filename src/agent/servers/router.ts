@@ -173,9 +173,9 @@ export class Router implements Disposable {
     const drawn = this.#deps.random(this.#servers.length + 1);
     const nowMs = this.#deps.clock.monotonicMs();
     if (this.#servers.length === 0) this.#firstServerMs = nowMs;
-    const needsPing = drawn === 0 && nowMs - this.#firstServerMs > firstJoinMs;
-    if (needsPing) void this.#preferIfResponsive(server);
-    const position = needsPing ? 1 : drawn;
+    const needsPoll = drawn === 0 && nowMs - this.#firstServerMs > firstJoinMs;
+    if (needsPoll) void this.#preferIfResponsive(server);
+    const position = needsPoll ? 1 : drawn;
     this.#servers = [...this.#servers.slice(0, position), server, ...this.#servers.slice(position)];
     this.#deps.log.info("adding server", { server: shown(server) });
 
