@@ -109,8 +109,8 @@ const rules = lint({
   "src/agent/a.ts": runtimeSource,
   "src/server/tangled.ts": tangled,
   "src/server/tangled.test.ts": tangled,
-  "src/server/at-limit.ts": branching(20),
-  "src/server/over-limit.ts": branching(21),
+  "src/cli/at-limit.ts": branching(20),
+  "src/cli/over-limit.ts": branching(21),
   "src/runtime/a.ts": runtimeSource,
   ...Object.fromEntries(everywhere.map(({ source }, index) => [everywherePath(index), source])),
 });
@@ -144,6 +144,6 @@ test("the core's sources nest no conditionals, and declare one name at a time", 
 });
 
 test("a function has at most 20 branches", () => {
-  expect(rules["src/server/at-limit.ts"]).toEqual([]);
-  expect(rules["src/server/over-limit.ts"]).toEqual(["eslint(complexity)"]);
+  expect(rules["src/cli/at-limit.ts"]).toEqual([]);
+  expect(rules["src/cli/over-limit.ts"]).toEqual(["eslint(complexity)"]);
 });
