@@ -1,6 +1,9 @@
 /**
  * Removes a local token from a caller's request to another datacenter, where the anonymous token then applies.
  *
+ * The request names that token: a reply to an empty one does not say that it is filtered, so a caller with a token
+ * would take hidden data for deleted.
+ *
  * A server's own calls keep their token. With the anonymous one, replication would receive filtered lists, and delete
  * its copies of the rest. Source: Consul's forwardRequestToOtherDatacenter.
  */
@@ -8,6 +11,7 @@ import { anonymousSecret } from "../../acl/access.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { findTokenBySecret } from "../../state/acl/tables.ts";
+import { aclTokenList, aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import { inNamespace, tokenNamespace } from "../../wire/rpc/namespaces.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
@@ -31,22 +35,26 @@ export function findLocalToken({ server, scope }: ScopedContext, secret = ""): A
 export function withoutLocalToken<Q>(context: ScopedContext, request: Q): Q {
   return findLocalToken(context, secretOfRequest(request)) === undefined
     ? request
-    : { ...request, Token: "" };
+    : { ...request, Token: anonymousSecret };
+}
+
+/** A secondary datacenter forwards global writes, and also reads of tokens unless it replicates them. */
+function mayReturnToPrimary(method: { readonly name: string }): boolean {
+  return isGlobalWrite(method) || method.name === aclTokenList.name || method.name === aclTokenRead.name;
 }
 
 /** Prepares a call that names another datacenter. It keeps the namespace that its token implies. */
 export function toRemoteCall<Q, R>(context: ScopedContext, call: Call<Q, R>): Call<Q, R> {
   const { method, request } = call;
   const token = findLocalToken(context, secretOfRequest(request));
-  // A secondary datacenter returns such a write to this one, where the token is valid.
-  const comesBack = context.server.primary === undefined && isGlobalWrite(method);
+  const comesBack = context.server.primary === undefined && mayReturnToPrimary(method);
   if (token === undefined || comesBack) return call;
 
   const { PeerName = "" } = request as CommonRequest;
   const isImplied = method.namespace === tokenNamespace && method.tenancy === "namespace" && PeerName === "";
   return {
     method: isImplied ? inNamespace(method, namespaceOf(token)) : method,
-    request: { ...request, Token: "" },
+    request: { ...request, Token: anonymousSecret },
   };
 }
 
