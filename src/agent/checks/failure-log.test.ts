@@ -32,11 +32,16 @@ test.each<[string, object, Partial<CheckIo>]>([
   ],
   ["parse [hidden]", web, { http: fail('parse "http://h/?secret') }],
   [
-    "connection error: transport: EOF",
+    "rpc error: code = Unavailable desc = connection error: transport: EOF",
     { GRPC: "h:1" },
-    { grpc: fail('connection error: desc = "transport: EOF"') },
+    { grpc: fail('rpc error: code = Unavailable desc = connection error: desc = "transport: EOF"') },
   ],
   ["gRPC h:1 serving status: NOT_SERVING", { GRPC: "h:1" }, { grpc: () => Promise.resolve(2) }],
+  [
+    "rpc error: code = Unknown",
+    { GRPC: "h:1" },
+    { grpc: fail("rpc error: code = Unknown desc = a\nsecret") },
+  ],
   ["exit code 2", script, run(2)],
   ["ended by a signal", script, run()],
   ["Timed out (30s) running check", script, run(undefined, true)],

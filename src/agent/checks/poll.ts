@@ -24,10 +24,13 @@ export function networkTimeoutMs(check: CheckType): number {
 const reasonLengthMax = 512;
 /** Errors quote URLs and the peer's bytes. gRPC's `desc = "…"` quotes another error, which the group captures. */
 const quotedText = /desc = "([^"]*)"$|"(?:[^"\\]|\\.)*"?/gsu;
+/** The message of a gRPC status may be the service's own text, like a response body. */
+const grpcMessage = /^(rpc error: code = \w+) desc = (?!connection error: ).*/su;
 
 /** Returns why a probe failed, for the log. Omits quoted text, since any part of a URL or header can be a secret. */
 export function failureReason({ output, reason = output }: PollResult): string {
   return reason
+    .replace(grpcMessage, "$1")
     .replaceAll(quotedText, (_all, inner?: string) => inner ?? "[hidden]")
     .slice(0, reasonLengthMax);
 }
