@@ -419,6 +419,8 @@ test.each<[Cluster, boolean]>([
   [{ settings: { ACLDefaultPolicy: "deny" } }, true],
   [{ settings: denying, config: {} }, true],
   [{ config: { acl: { default_policy: "deny" } } }, true],
+  [{ config: { ACL: { Default_Policy: "deny" } } }, true],
+  [{ config: { acl_default_policy: "deny" } }, true],
   [{ settings: denying, config: { default_intention_policy: "deny" } }, false],
   [{ settings: denying, config: { default_intention_policy: "allow" } }, false],
   [{ settings: { ...denying, DefaultIntentionPolicy: "deny" } }, false],
@@ -432,4 +434,13 @@ test.each<[Cluster, boolean]>([
     isBlocked,
     isBlocked,
   ]);
+});
+
+test.each<[Cluster, boolean]>([
+  [{}, true],
+  [{ settings: { ACLsEnabled: true } }, false],
+  [{ records: [] }, false],
+])("other agents of %j may have a default deny of their own: %p", async (cluster, isNoted) => {
+  const { Findings } = await assess({ records: proxy(), ...cluster });
+  expect(Findings.some(({ Code }) => Code === "mesh-default-unchecked")).toBe(isNoted);
 });

@@ -212,6 +212,13 @@ const notes: readonly Omit<Rule, "Severity">[] = [
     find: ({ agent }) => agent.hasAcls,
   },
   {
+    Code: "mesh-default-unchecked",
+    Fact: "Without ACLs, each Consul agent applies its own acl.default_policy to its proxies. This check reads only one agent.",
+    Remedy:
+      'Set default_intention_policy = "deny" for every Proconsul agent whose acl.default_policy is "deny".',
+    find: ({ agent, data }) => !agent.hasAcls && data.proxies.length > 0,
+  },
+  {
     Code: "config-unchecked",
     Fact: "No configuration files were checked.",
     Remedy: 'Pass -config-dir, or run "proconsul validate" on each host.',
