@@ -1,6 +1,6 @@
 /** Sends one HTTP/2 request over a TLS connection. */
 import { STATUS_CODES } from "node:http";
-import type { ClientHttp2Stream, IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
+import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
 import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -42,7 +42,7 @@ export function sendHttp2(request: HttpRequest, socket: Socket): Promise<HttpPro
         status,
         statusText,
         location,
-        headers: joined({ ...headers, "content-length": length?.toString() }),
+        headers: joined({ ...headers, "content-length": length }),
         body,
         close,
       });
@@ -91,10 +91,12 @@ function headersOf({ method, authority, target, fields }: HttpRequest): Outgoing
   return { ...pseudo, ...Object.fromEntries(values) };
 }
 
-function joined(headers: IncomingHttpHeaders): Readonly<Record<string, string>> {
+function joined(
+  headers: Readonly<Record<string, string | number | string[] | undefined>>,
+): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(headers)
       .filter(([name, value]) => !name.startsWith(":") && value !== undefined)
-      .map(([name, value = ""]) => [name, typeof value === "string" ? value : value.join(", ")]),
+      .map(([name, value = ""]) => [name, Array.isArray(value) ? value.join(", ") : String(value)]),
   );
 }

@@ -9,6 +9,11 @@ import { encodedBytes, encodeHeaderBlock, HeaderBlockReader, type HeaderField } 
 const frameHeaderBytes = 9;
 /** Default of SETTINGS_MAX_FRAME_SIZE. */
 const frameBytesMax = 16_384;
+/**
+ * Limit of the bytes that resolved references add to one chunk, before back pressure can act. One byte can refer to a
+ * field of 16 KiB, while an ordinary gRPC call adds about 200 bytes.
+ */
+const addedBytesMax = 4 * 1024 * 1024;
 
 const frameType = { headers: 1, continuation: 9 } as const;
 const flag = { endStream: 0x01, endHeaders: 0x04, padded: 0x08, priority: 0x20 } as const;
@@ -48,6 +53,7 @@ export class HeaderRewriter {
   #frame: FrameHeader | undefined;
   #block: OpenBlock | undefined;
   #lastStreamId = 0;
+  #addedBytes = 0;
 
   constructor(rules: RewriteRules) {
     this.#rules = rules;
@@ -57,6 +63,8 @@ export class HeaderRewriter {
   /** Returns the bytes to hand on; they may be views of `bytes`. Throws `DecodeError`, which ends the connection. */
   push(bytes: Uint8Array): readonly Uint8Array[] {
     const output: Uint8Array[] = [];
+    this.#addedBytes = 0;
+
     for (let at = 0; at < bytes.length;) {
       const wanted = this.#passCount || (this.#frame?.length ?? frameHeaderBytes) - this.#heldCount;
       const piece = bytes.subarray(at, at + wanted);
@@ -106,9 +114,15 @@ export class HeaderRewriter {
     return this.#block === undefined ? this.#rewrite(block) : [];
   }
 
-  #rewrite({ first, fragments }: OpenBlock): readonly Uint8Array[] {
+  #rewrite({ first, fragments, byteCount }: OpenBlock): readonly Uint8Array[] {
     const fields = this.#reader.read(joinBytes(fragments));
-    this.#requireWithinLimit(fields.reduce((sum, field) => sum + encodedBytes(field), 0));
+    const resolvedBytes = fields.reduce((sum, field) => sum + encodedBytes(field), 0);
+    this.#requireWithinLimit(resolvedBytes);
+
+    this.#addedBytes += resolvedBytes - byteCount;
+    if (this.#addedBytes > addedBytesMax) {
+      throw new DecodeError(`http2: compressed headers expand by over ${addedBytesMax} bytes`);
+    }
 
     const isFirst = first.streamId > this.#lastStreamId;
     this.#lastStreamId = Math.max(this.#lastStreamId, first.streamId);

@@ -39,3 +39,19 @@ test("drops a field that exceeds the runtime's limit only after Huffman decoding
 
   expect(rewrite(start, ...value).equals(block("88"))).toBe(true);
 });
+
+/** Puts a `location` of 16,000 bytes into the dynamic table. */
+const longLocation = block(`6e 7f817c ${"61".repeat(16_000)}`);
+
+test("exempts only the first location from the limit of a block", () => {
+  expect(rewrite(longLocation, block("be".repeat(100))).length).toBeLessThan(150_000);
+});
+
+test("limits how far the blocks of one chunk expand, but not those of a connection", () => {
+  const rewriter = createResponseRewriter();
+  const references = (count: number) => Buffer.concat(Array(count).fill(block("be")));
+  rewriter.push(longLocation);
+
+  for (let chunk = 0; chunk < 3; chunk += 1) expect(rewriter.push(references(200))).toHaveLength(400);
+  expect(() => rewriter.push(references(300))).toThrow("compressed headers expand");
+});

@@ -37,15 +37,16 @@ export function createResponseRewriter(): HeaderRewriter {
 
 function retainedFields(fields: readonly HeaderField[]): readonly HeaderField[] {
   const retained: HeaderField[] = [];
+  const locationAt = fields.findIndex(isLocation);
   let bytesLeft = retainedBytesMax.block;
 
-  for (const received of fields) {
+  for (const [at, received] of fields.entries()) {
     const field = isLength(received)
       ? { name: shortString(declaredLengthName), value: received.value ?? shortString("") }
       : received;
     const byteCount = encodedBytes(field);
     const fits =
-      (byteCount <= bytesLeft && decodedBytes(field) <= retainedBytesMax.field) || isLocation(field);
+      (byteCount <= bytesLeft && decodedBytes(field) <= retainedBytesMax.field) || at === locationAt;
     if (!fits || droppedNames.some((matches) => matches(field))) continue;
 
     retained.push(field);
