@@ -109,13 +109,16 @@ describe("outbound", () => {
     client.transport.flush();
     expect(await beat).toEqual({ kind: "failed" });
     expect(await append).toEqual({ kind: "failed" });
-    // The server closes the old connections once their abandoned requests complete.
-    for (const result of slow.waiting) result();
-    await when(() => server.connections.size === 0);
+    // The server closes the old connections once their abandoned requests complete. Those may arrive late, or never.
+    const respondUntil = (isDone: () => boolean) =>
+      when(() => {
+        for (const result of slow.waiting.splice(0)) result();
+        return isDone();
+      });
+    await respondUntil(() => server.connections.size === 0);
     const next = client.transport.send(destination(server), appendAt(3));
     client.transport.flush();
-    await when(() => slow.count === 3);
-    slow.waiting[2]!();
+    await respondUntil(() => Bun.peek.status(next) !== "pending");
     expect((await next).kind).toBe("response");
   });
 
