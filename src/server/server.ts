@@ -500,8 +500,9 @@ export class Server implements RpcService {
     const { clock, settings } = this.#context;
     // Restart the hold timeout for a long blocking query whose leader went away.
     const tookMs = clock.monotonicMs() - startMs;
-    if (wasInFlight(facts.error) && tookMs > settings.rpcHoldTimeoutMs)
+    if (wasInFlight(facts.error) && tookMs > settings.rpcHoldTimeoutMs) {
       hold.renew(call.position?.heldSinceMs);
+    }
 
     const step = retryStep(heldCallRules, {
       ...facts,

@@ -135,9 +135,9 @@ export class CheckTask {
     const { clock, config } = this.#deps;
     const threshold = result.status === "passing" ? config.passingThreshold : config.criticalThreshold;
     this.#criticalSinceMs = result.status === "critical" ? this.#criticalSinceMs : undefined;
-    if (result.status === (this.#result?.status ?? this.#check.Status))
+    if (result.status === (this.#result?.status ?? this.#check.Status)) {
       this.#oppositeCount = Math.max(0, this.#oppositeCount - 1);
-    else if (this.#probe.kind === "ping" || this.#oppositeCount >= threshold) this.#oppositeCount = 0;
+    } else if (this.#probe.kind === "ping" || this.#oppositeCount >= threshold) this.#oppositeCount = 0;
     else {
       this.#oppositeCount += 1;
       return;

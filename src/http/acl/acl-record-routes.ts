@@ -46,8 +46,9 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
         const command = parseCommand(request, { Order: "read", DurationMs: 0 });
         const reply = await sendCommand(agent, command, { request, context });
         const recordings = reply.Tapes ?? [];
-        if (recordings.length === 0)
+        if (recordings.length === 0) {
           throw new HttpError(404, `No recording exists for token ${command.AccessorID}`);
+        }
 
         const needsList = accessOf(agent).settings.keyListPolicy;
         const permissions = mergeRecorded(recordings.flatMap(({ Notes }) => Notes ?? [])).filter(

@@ -71,8 +71,9 @@ function serveHttp2(respond: (socket: Socket) => unknown): Promise<number> {
     socket.write(frame([4, 0, 0], Buffer.of()));
     socket.on("data", (bytes: Buffer) => {
       input = Buffer.concat([input, bytes]);
-      for (; at + 9 <= input.length; at += 9 + input.readUIntBE(at, 3))
+      for (; at + 9 <= input.length; at += 9 + input.readUIntBE(at, 3)) {
         if (input[at + 3] === 1) respond(socket);
+      }
     });
   });
 }

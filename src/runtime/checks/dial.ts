@@ -89,8 +89,9 @@ export function dialFirst(addresses: readonly string[], port: number, signal: Ab
       signal.removeEventListener("abort", giveUp);
       for (const socket of open) if (socket !== winner) socket.destroy();
       if (winner !== undefined) resolve(winner);
-      else
+      else {
         reject(failure ?? new Error(`dial tcp ${hostPort({ host: addresses[0] ?? "", port })}: i/o timeout`));
+      }
     };
     const giveUp = (): void => settle();
     const tryNext = (): void => {
@@ -178,8 +179,9 @@ export function startTls(
     });
     secured.on("error", (error) => {
       signal.removeEventListener("abort", giveUp);
-      if (material.limits !== undefined && negotiationFailure.test(error.message))
+      if (material.limits !== undefined && negotiationFailure.test(error.message)) {
         error.message += limitsHint;
+      }
       reject(error);
     });
     secured.once("close", () => reject(new Error("EOF")));

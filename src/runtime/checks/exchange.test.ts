@@ -61,8 +61,9 @@ describe("over TLS", () => {
         if (request.url === "/away") response.writeHead(302, { location: "/?here" });
         if (request.url === "/accent") response.writeHead(302, { location: utf8ByteString("/é") });
         if (request.url === "/hang") return void response.write("part");
-        if (request.url === "/large")
+        if (request.url === "/large") {
           for (let at = 0; at < 300; at += 1) response.setHeader(`x-${at}`, "v".repeat(99));
+        }
         const chunks: Uint8Array[] = [];
         request.on("data", (chunk: Uint8Array) => chunks.push(chunk));
         request.on("end", () => {

@@ -88,8 +88,9 @@ function requiredProxy(text: string): URL {
 
 function requestUrl(text: string): ClientUrl {
   const url = parseClientUrl(text);
-  if (url.scheme !== "https" && url.scheme !== "http")
+  if (url.scheme !== "https" && url.scheme !== "http") {
     throw new Error(`unsupported protocol scheme ${JSON.stringify(url.scheme)}`);
+  }
   if (url.host === undefined) throw new Error("http: no Host in request URL");
   return { ...url, host: url.host || "localhost" };
 }

@@ -18,8 +18,9 @@ const validHost = /^\w[\w-]*(?:\.\w[\w-]*)+$/u;
  */
 export function matchesHost(host: string, raw: Uint8Array, { fallback = false } = {}): boolean {
   const certificate = new X509Certificate(raw);
-  if (fallback)
+  if (fallback) {
     return checkServerIdentity(host, certificate.toLegacyObject()) === undefined || matchesAsGo(host, raw);
+  }
 
   return (isIP(host) === 0 ? certificate.checkHost(host, sansOnly) : certificate.checkIP(host)) !== undefined;
 }

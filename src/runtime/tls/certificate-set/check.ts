@@ -99,8 +99,9 @@ function checkLinks(
     leaf !== undefined &&
     name !== undefined &&
     parsed(() => matchesHost(name, leaf.certificate.raw)) !== true
-  )
+  ) {
     problems.push(problem("name", `${leaf.label} is not valid for ${name}`));
+  }
   return problems;
 }
 
