@@ -222,6 +222,7 @@ export function aliasStatus(
   let status = "passing";
   let output = "No checks found.";
   let found = false;
+
   for (const check of checks) {
     if (target.node !== "" && target.node.toLowerCase() !== check.Node.toLowerCase()) continue;
     const isOfService = check.ServiceID === target.serviceId;
@@ -229,6 +230,7 @@ export function aliasStatus(
     // An alias of a whole remote node includes that node's aliases.
     const isFollowed = target.serviceId === "" && check.Node !== target.ownNode;
     if (check.ServiceID === "" && check.Type === "alias" && !isFollowed) continue;
+
     found ||= isOfService;
     if (check.Status === "critical" || check.Status === "warning") {
       status = check.Status;
@@ -238,6 +240,7 @@ export function aliasStatus(
       if (check.Status === "critical") break;
     } else if (status === "passing") output = "All checks passing.";
   }
+
   if (found || target.exists) return { status, output };
   return {
     status: "critical",

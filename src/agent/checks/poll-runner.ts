@@ -79,6 +79,7 @@ export class PollRunner implements CheckRunner {
       await paused();
       if (this.#abort.signal.aborted) return;
     }
+
     let result: PollResult;
     try {
       result = await poll(signal);
@@ -87,16 +88,19 @@ export class PollRunner implements CheckRunner {
     }
     if (paused?.() !== undefined) await paused();
     if (signal.aborted) return;
+
     const graceMs =
       result.status === "passing" || result.final === true ? 0 : (this.#options.graceMs?.() ?? 0);
     if (graceMs > 0) {
       this.#timer = this.#deps.clock.after(graceMs, () => void this.#runOnce());
       return;
     }
+
     const status = result.final === true ? result.status : counter.next(result.status);
     this.#log(result, status);
     if (status !== undefined) this.#deps.state.updateCheck(checkId, status, result.output);
     this.#onResult();
+
     if (result.rest !== undefined) {
       await result.rest;
       if (signal.aborted) return;

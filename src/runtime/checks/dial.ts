@@ -84,6 +84,7 @@ export function dialFirst(addresses: readonly string[], port: number, signal: Ab
     let next = 0;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let failure: Error | undefined;
+
     const settle = (winner?: Socket): void => {
       clearTimeout(timer);
       signal.removeEventListener("abort", giveUp);
@@ -94,6 +95,7 @@ export function dialFirst(addresses: readonly string[], port: number, signal: Ab
       }
     };
     const giveUp = (): void => settle();
+
     const tryNext = (): void => {
       clearTimeout(timer);
       const host = addresses[next];
@@ -102,6 +104,7 @@ export function dialFirst(addresses: readonly string[], port: number, signal: Ab
         if (open.size === 0) settle();
         return;
       }
+
       const socket = connect({ host, port });
       open.add(socket);
       socket.once("connect", () => settle(socket));
@@ -113,6 +116,7 @@ export function dialFirst(addresses: readonly string[], port: number, signal: Ab
       });
       if (next < addresses.length) timer = setTimeout(tryNext, attemptDelayMs);
     };
+
     signal.addEventListener("abort", giveUp);
     if (signal.aborted) giveUp();
     else tryNext();
@@ -169,9 +173,11 @@ export function startTls(
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
       secureContext: selectContext(material, choice),
     });
+
     const giveUp = (): void => void secured.destroy(new Error("context deadline exceeded"));
     signal.addEventListener("abort", giveUp);
     if (signal.aborted) giveUp();
+
     secured.once("secureConnect", () => {
       signal.removeEventListener("abort", giveUp);
       const { alpnProtocol } = secured;

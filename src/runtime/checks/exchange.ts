@@ -41,6 +41,7 @@ export async function exchange(
   const url = requestUrl(requested.url);
   const request = buildRequest(requested, url);
   if (socketPath !== "") return sendHttp1(request, await dialUnix(socketPath, signal));
+
   const choice = { serverName: requested.tlsServerName, skipVerify: requested.tlsSkipVerify };
   const target = {
     ...targetOf(url),
@@ -52,6 +53,7 @@ export async function exchange(
     fixedProxy === ""
       ? proxyOf({ protocol: `${url.scheme}:`, hostname: target.host, port: url.port }, env)
       : requiredProxy(fixedProxy);
+
   // An HTTP proxy receives plain-text requests itself; everything else is tunneled.
   const forwarder = url.scheme === "http" && proxy?.protocol !== "socks5:" ? proxy : undefined;
   let socket = await (forwarder === undefined
@@ -59,6 +61,7 @@ export async function exchange(
     : dialProxy(forwarder, signal, target));
   const close = (): void => void socket.destroy();
   signal.addEventListener("abort", close);
+
   try {
     if (forwarder !== undefined) {
       const fields = [...request.fields, ...Object.entries(proxyAuthorization(forwarder))];
@@ -68,6 +71,7 @@ export async function exchange(
       return await sendHttp1({ ...request, target: absoluteUrl, fields }, socket);
     }
     if (url.scheme === "http") return await sendHttp1(request, socket);
+
     const protocols = ["h2", "http/1.1"];
     const secured = await startTls(socket, { ...target.tls, host: target.host, protocols }, signal);
     socket = secured.socket;

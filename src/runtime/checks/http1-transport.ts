@@ -20,10 +20,12 @@ export function sendHttp1(request: HttpRequest, socket: Socket): Promise<HttpPro
     let failure: Error | undefined;
     let hasResponse = false;
     let isOver = false;
+
     async function* body(): AsyncGenerator<Uint8Array> {
       yield* received as AsyncIterable<Uint8Array>;
       if (failure !== undefined) throw failure;
     }
+
     const advance = (step: () => void): void => {
       if (isOver) return;
       try {
@@ -31,23 +33,27 @@ export function sendHttp1(request: HttpRequest, socket: Socket): Promise<HttpPro
       } catch (error) {
         failure = transportError(error);
       }
+
       const bytes = Buffer.concat(parts.splice(0));
       if (bytes.length > 0 && !received.push(bytes)) socket.pause();
       if (parser.head !== undefined && !hasResponse) {
         hasResponse = true;
         resolve({ ...toProbeResponse(parser.head), body: body(), close });
       }
+
       if (failure === undefined && !parser.isDone) return;
       isOver = true;
       received.push(null);
       close();
       if (failure !== undefined) reject(failure);
     };
+
     const fail = (error: Error): void => advance(() => (failure = error));
     socket.on("data", (bytes: Uint8Array) => advance(() => parser.push(bytes)));
     socket.on("end", () => advance(() => parser.end()));
     socket.on("error", fail);
     socket.on("close", () => fail(new Error("unexpected EOF")));
+
     socket.write(Buffer.concat([Buffer.from(renderHead(request), "latin1"), request.body]));
     // A proxy's handshake leaves it paused.
     socket.resume();

@@ -24,12 +24,14 @@ export function sendHttp2(request: HttpRequest, socket: Socket): Promise<HttpPro
     const session = openCheckSession("https", socket);
     session.on("error", reject);
     session.on("close", () => reject(new Error("EOF")));
+
     const endStream = request.body.length === 0;
     const stream = session.request(headersOf(request), { endStream });
     const close = (): void => {
       session.destroy();
       closeGracefully(socket);
     };
+
     stream.on("error", reject);
     stream.on("close", () => reject(new Error("EOF")));
     stream.on("response", ({ [declaredLengthName]: length, ...headers }) => {
@@ -47,6 +49,7 @@ export function sendHttp2(request: HttpRequest, socket: Socket): Promise<HttpPro
         close,
       });
     });
+
     if (!endStream) stream.end(request.body);
   });
 }

@@ -99,6 +99,7 @@ async function callHealth(session: ClientHttp2Session, probe: GrpcProbe, tls: Tl
       body: await call.unary(HealthRequest.encode({ service: probe.service }), responseBytesMax),
     };
   };
+
   const target = dialTarget("tcp", probe.address);
   const named = grpcAuthority(tls, probe.tls, target);
   const dialed = grpcAuthority(tls, undefined, target);
@@ -107,9 +108,11 @@ async function callHealth(session: ClientHttp2Session, probe: GrpcProbe, tls: Tl
   const second =
     named !== dialed && isUnrouted(first.call) ? await send(dialed).catch(() => undefined) : undefined;
   const { call, body } = second?.call.outcome?.status === grpcStatus.ok ? second : first;
+
   const { outcome, headers = {} } = call;
   if (outcome === undefined) throw httpError(Number(headers[":status"] ?? 0), headers["content-type"]);
   if (outcome.status !== grpcStatus.ok) throw grpcError(outcome.status, outcome.text);
+
   try {
     return HealthResponse.decode(decodeGrpcMessage(body)).status;
   } catch (error) {
@@ -165,6 +168,7 @@ async function withSession<T>(
   using deadline = new Deadline(probe.timeoutMs, signal);
   let stage: Stage = "dial";
   let socket: Socket | undefined;
+
   try {
     const target = {
       ...dialTarget("tcp", probe.address),
@@ -172,11 +176,13 @@ async function withSession<T>(
       resolveHost: probe.resolveHost,
     };
     socket = await dialThroughProxy(target, proxy?.(target), deadline.signal);
+
     if (probe.tls !== undefined) {
       stage = "handshake";
       const choice = { material: tls, choice: probe.tls, host: target.host, protocols: ["h2"] };
       socket = (await startTls(socket, choice, deadline.signal)).socket;
     }
+
     stage = "preface";
     const scheme = probe.tls === undefined ? "http" : "https";
     const session = openCheckSession(scheme, socket);

@@ -45,6 +45,7 @@ export async function probeUdp(probe: UdpProbe & Resolving, signal: AbortSignal)
   using deadline = new Deadline(probe.timeoutMs, signal);
   const [host = ""] = await dialAddresses("udp", target, deadline.signal);
   const remote: NetAddress = { host, port: target.port };
+
   await new Promise<void>((resolve, reject) => {
     const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
     let local = "";
@@ -57,15 +58,18 @@ export async function probeUdp(probe: UdpProbe & Resolving, signal: AbortSignal)
       if (error === undefined) resolve();
       else reject(error);
     };
+
     const giveUp = (): void => settle(new Error("the check was stopped"));
     const timer = startTimer(probe.timeoutMs, () => settle());
     signal.addEventListener("abort", giveUp);
+
     socket.on("message", () => settle());
     socket.on("error", (error) => {
       const isRefused = "code" in error && error.code === "ECONNREFUSED";
       const reason = isRefused ? "connection refused" : error.message;
       settle(new Error(`read udp ${local}->${hostPort(remote)}: read: ${reason}`, { cause: error }));
     });
+
     // Only a connected socket receives ICMP errors.
     socket.connect(remote.port, remote.host, () => {
       const { address, port: localPort } = socket.address();

@@ -42,6 +42,7 @@ export function openGrpcSessions(
   const loadServer = once(async () =>
     (await import("./grpc-server.ts")).createGrpcServer(serve, log, options),
   );
+
   return {
     accept: (connection) => {
       const stream = withRewrittenHeaders(connection, new AuthorityRewriter());
@@ -52,6 +53,7 @@ export function openGrpcSessions(
         open.delete(stream);
         counted?.(open.size, false);
       });
+
       loadServer()
         .then((start) => (stream.destroyed ? undefined : start(stream)))
         .catch((error: unknown) => {
@@ -59,6 +61,7 @@ export function openGrpcSessions(
           stream.destroy();
         });
     },
+
     close: () => {
       for (const stream of open) stream.destroy();
     },

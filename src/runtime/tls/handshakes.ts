@@ -56,6 +56,7 @@ export class HandshakeServer {
         this.#waiting.delete(ends);
         socket.off("close", closed);
       };
+
       const waiting: Waiting = {
         done: (secure) => {
           settle();
@@ -67,6 +68,7 @@ export class HandshakeServer {
           reject(new TlsHandshakeError(reason, facts));
         },
       };
+
       const closed = (): void => waiting.failed(peerClosedMessage);
       socket.on("close", closed);
       this.#waiting.set(ends, waiting);

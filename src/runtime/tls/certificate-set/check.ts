@@ -56,10 +56,12 @@ export function checkCertificateSet(
   const trusted = parseAll(
     (set.ca ?? []).flatMap(pemSections).filter(({ label }) => label !== "TRUSTED CERTIFICATE"),
   );
+
   const chain = leaf === undefined ? { links: [], problems: [] } : buildChain(leaf, { sent, trusted, nowMs });
   const isAnchored = leaf !== undefined && chain.problems.every(({ kind }) => kind !== "unknown-authority");
   const forPeers = use.verifiesPeers === true && !isAnchored ? byValidity(trusted, nowMs).slice(0, 1) : [];
   const lifetimes = [...chain.links, ...forPeers].map((one) => lifetimeOf(one, one !== leaf));
+
   const mismatch = keyPairProblem(set);
   const ofLinks = checkLinks(chain.links, use);
   // The runtime also rejects an issuer for these reasons, whatever the key identifiers say.
@@ -93,6 +95,7 @@ function checkLinks(
       return [problem("malformed", `${label} is invalid: ${error.message}`)];
     }
   }
+
   const problems = [...linkProblems(links, roles)];
   const [leaf] = links;
   if (
