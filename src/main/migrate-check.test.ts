@@ -444,3 +444,14 @@ test.each<[Cluster, boolean]>([
   const { Findings } = await assess({ records: proxy(), ...cluster });
   expect(Findings.some(({ Code }) => Code === "mesh-default-unchecked")).toBe(isNoted);
 });
+
+test.each<[Cluster, boolean]>([
+  [{ settings: denying }, true],
+  [{ settings: denying, records: [] }, false],
+  [{ settings: denying, config: {} }, false],
+  [{}, false],
+])("the start command of %j needs the file with the mesh's default: %p", async (cluster, isNoted) => {
+  const config = { default_intention_policy: "deny" };
+  const { Findings } = await assess({ records: proxy(), config, ...cluster }, "-config-dir=d");
+  expect(Findings.some(({ Code }) => Code === "mesh-default-file")).toBe(isNoted);
+});

@@ -66,7 +66,7 @@ const blockers: readonly Omit<Rule, "Severity">[] = [
   },
   {
     Code: "mesh-default-deny",
-    Fact: 'ACLs are disabled, and acl.default_policy is "deny". Proxies would allow connections that match no intention, which Consul denies.',
+    Fact: 'ACLs are disabled, and acl.default_policy is "deny". Proxies would allow connections that match no intention, which they deny under Consul.',
     Remedy:
       'Set default_intention_policy = "deny" for every Proconsul agent, and pass its configuration to this check. Use a file that Consul does not read: 1.16 rejects that key.',
     find: ({ agent, config, data }) => {
@@ -210,6 +210,14 @@ const notes: readonly Omit<Rule, "Severity">[] = [
     Fact: "Catalog writes also need permission on the service, check or node that they replace.",
     Remedy: "",
     find: ({ agent }) => agent.hasAcls,
+  },
+  {
+    Code: "mesh-default-file",
+    Fact: "The mesh keeps its default only at agents that read default_intention_policy.",
+    Remedy:
+      'Add the file with that key to the start command of every Proconsul agent. Then verify it with "proconsul intention check".',
+    find: ({ agent, config, data }) =>
+      agent.needsIntentionPolicy && config?.intentionPolicy === "set" && data.proxies.length > 0,
   },
   {
     Code: "mesh-default-unchecked",
