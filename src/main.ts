@@ -3,16 +3,16 @@
  * milliseconds.
  */
 import "./runtime/host/jit.ts";
+import "./main/restart-early.ts";
 import { runCli } from "./cli/run.ts";
 import { configTools } from "./main/config-tools.ts";
 import { openCliHost } from "./runtime/cli/host.ts";
 import { disableCrashReports } from "./runtime/host/crash-reports.ts";
-import { restartWithRuntimeSettings, unsetRuntimeSettings } from "./runtime/host/runtime-settings.ts";
+import { unsetRuntimeSettings } from "./runtime/host/runtime-settings.ts";
 import { exitOnUnhandledSignals, ignoreUnusedSignals } from "./runtime/host/signals.ts";
 import { requireServerSupport } from "./runtime/windows/system.ts";
 
 ignoreUnusedSignals();
-restartWithRuntimeSettings(process.argv.slice(2));
 unsetRuntimeSettings(process.env);
 if (process.pid === 1) exitOnUnhandledSignals();
 if (process.platform === "darwin") disableCrashReports();
