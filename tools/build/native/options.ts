@@ -8,7 +8,7 @@ import { codecPlugin } from "./codecs.ts";
 export const allHardening = ["bounds-checks", "proof-checks"] as const;
 export type Hardening = readonly (typeof allHardening)[number][];
 
-/** Costs under 10 % of a saturated server's CPU time in `bench/cost`. */
+/** Costs under 10 % of a saturated server's CPU time in `bench/cost`. `proof-checks` nearly doubles it. */
 export const shippedHardening: Hardening = ["bounds-checks"];
 
 interface NativeBuild {
