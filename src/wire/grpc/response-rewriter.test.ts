@@ -55,3 +55,7 @@ test("limits how far the blocks of one chunk expand, but not those of a connecti
   for (let chunk = 0; chunk < 3; chunk += 1) expect(rewriter.push(references(200))).toHaveLength(400);
   expect(() => rewriter.push(references(300))).toThrow("compressed headers expand");
 });
+
+test("rejects padding that is longer than its frame", () => {
+  expect(() => rewrite(frame([1, 12, 1], Buffer.of(2, 0x88)))).toThrow("padding longer than the frame");
+});
