@@ -7,15 +7,10 @@ import { parsed } from "./key-pair.ts";
 /** Returns the runtime's CAs and the host's, of which it misses some by default. `undefined` selects its default. */
 export function listedAuthorities(): string[] | undefined {
   const { getCACertificates: list } = tls as Partial<typeof tls>;
-  if (list !== undefined) return distinct([...list("default"), ...list("system")]);
+  if (list !== undefined) return [...new Set([...list("default"), ...list("system")])];
   // With `allowPartialTrustChain`, Node 20's default lacks the extra CAs.
   const extra = parsed(() => readFileSync(process.env["NODE_EXTRA_CA_CERTS"] ?? "", "utf8"));
   return extra === undefined ? undefined : [...tls.rootCertificates, extra];
-}
-
-/** Ignores line lengths, in which the runtime's copy of a certificate differs from the host's. */
-function distinct(certificates: readonly string[]): string[] {
-  return [...new Map(certificates.map((pem) => [pem.replaceAll("\n", ""), pem])).values()];
 }
 
 /** Like `listedAuthorities`, for a caller that adds CAs and so cannot use the runtime's default. */
