@@ -97,6 +97,7 @@ export const releaseLevels: ReadonlyMap<string, number> = new Map([
   ["0.6", 14],
   ["0.7", 15],
   ["0.8", 15],
+  ["0.9", 15],
 ]);
 
 export function namespaceFeature(name: string): Feature {
