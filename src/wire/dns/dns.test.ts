@@ -111,6 +111,22 @@ describe("messages", () => {
     expect(() => encodeMessage(named("a..consul."), { compress: true })).toThrow(DnsEncodeError);
   });
 
+  test.each([
+    { suffix: "service.consul.", suffixBytes: 16 },
+    { suffix: "db.service.consul.", suffixBytes: 19 },
+    { suffix: String.raw`\001.db.service.consul.`, suffixBytes: 21 },
+  ])("count the suffix $suffix toward a name's 255 bytes", ({ suffix, suffixBytes }) => {
+    const withName = (bytes: number): DnsMessage => {
+      const name = `${"a.".repeat(100)}${"b".repeat(bytes - 201 - suffixBytes)}.${suffix}`;
+      return { ...empty, answers: [{ name: suffix, ttl: 3, data: { kind: "CNAME", target: name } }] };
+    };
+
+    for (const compress of [true, false]) {
+      expect(decodeMessage(encodeMessage(withName(255), { compress }))).toEqual(withName(255));
+      expect(() => encodeMessage(withName(256), { compress })).toThrow(DnsEncodeError);
+    }
+  });
+
   test("split TXT strings longer than 255 bytes", () => {
     const text = "x".repeat(300);
     const bytes = encodeMessage(

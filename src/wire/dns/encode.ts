@@ -14,7 +14,7 @@ import {
   type DnsRecord,
   type Edns,
 } from "./message.ts";
-import { DnsEncodeError, fullName, labelBytes, nameBytesMax, splitName } from "./name.ts";
+import { DnsEncodeError, fullName, labelBytes, nameBytesMax, pointerFlag, splitName } from "./name.ts";
 
 /** Largest offset that a compression pointer can hold. */
 export const pointerOffsetMax = 0x3fff;
@@ -48,6 +48,10 @@ function networkOf({ sourceBits, address }: ClientSubnet): Uint8Array {
   const last = bytes.length - 1;
   if (spareBits > 0) bytes[last] = ((bytes[last] ?? 0) >> spareBits) << spareBits;
   return bytes;
+}
+
+function requireNameFits(bytes: number): void {
+  if (bytes > nameBytesMax) throw new DnsEncodeError("dns: a name is longer than 255 bytes");
 }
 
 class Encoder {
@@ -161,7 +165,10 @@ class Encoder {
     const start = this.#length;
     for (let rest = fullName(name); rest !== ".";) {
       const known = this.#compress ? this.#names.get(rest) : undefined;
-      if (known !== undefined && compress) return this.#u16(0xc000 | known);
+      if (known !== undefined && compress) {
+        requireNameFits(this.#length - start + this.#expandedBytes(known));
+        return this.#u16(0xc000 | known);
+      }
       if (known === undefined && this.#length <= pointerOffsetMax) this.#names.set(rest, this.#length);
 
       const dot = rest.indexOf(".");
@@ -178,11 +185,17 @@ class Encoder {
         rest = rest.slice(label.length + 1) || ".";
       }
 
-      if (this.#length - start >= nameBytesMax) {
-        throw new DnsEncodeError("dns: a name is longer than 255 bytes");
-      }
+      requireNameFits(this.#length - start + 1);
     }
     return this.#u8(0);
+  }
+
+  /** Returns the uncompressed size of the name that was written at `offset`. */
+  #expandedBytes(offset: number): number {
+    const size = this.#bytes[offset] ?? 0;
+    if (size === 0) return 1;
+    if (size < pointerFlag) return 1 + size + this.#expandedBytes(offset + 1 + size);
+    return this.#expandedBytes(((size << 8) | (this.#bytes[offset + 1] ?? 0)) & pointerOffsetMax);
   }
 
   #ascii(text: string): void {
