@@ -112,6 +112,7 @@ export function secureClient(
           : new TlsHandshakeError(wrongName(serverName, subjectaltname), { certificate: subjectaltname }),
     };
     const secure = connect(options);
+
     const fail = (reason: string, cause?: unknown): void => {
       timer[Symbol.dispose]();
       secure.destroy();
@@ -120,6 +121,7 @@ export function secureClient(
     const timer = startTimer(timeoutMs, () => fail(handshakeTimeoutMessage));
     const failed = (error: Error): void => fail(handshakeErrorMessage(error), error);
     const closed = (): void => fail(peerClosedMessage);
+
     secure.on("error", failed);
     secure.on("close", closed);
     secure.once("secureConnect", () => {
