@@ -150,6 +150,19 @@ describeInBrowser("service mesh pages", () => {
     await page.getByText("web can connect to api.").waitFor();
   });
 
+  test("a new intention does not replace an existing one", async () => {
+    const path = "/v1/connect/intentions/exact?source=guest&destination=vault";
+    await put(agent, path, { Action: "deny", Description: "audited" });
+
+    const page = await open("intentions/create?source=guest%20&destination=vault&action=allow");
+    await page.getByRole("button", { name: "Create" }).click();
+    await page.getByRole("alert").getByText("The intention guest → vault already exists.").waitFor();
+
+    const stored = await fetch(agent.httpUrl + path);
+    expect(await stored.json()).toMatchObject({ Action: "deny", Description: "audited" });
+    await fetch(agent.httpUrl + path, { method: "DELETE" });
+  });
+
   test("server validation errors are shown verbatim", async () => {
     const page = await open("intentions/create?source=web&destination=web");
     await page.getByRole("radio", { name: "HTTP rules (L7)" }).check();
@@ -170,9 +183,14 @@ describeInBrowser("service mesh pages", () => {
     await caller.getByText("denied").waitFor();
     const theirs = await open("services/shop/topology");
     await theirs.getByRole("article").filter({ hasText: "api" }).getByText("denied").waitFor();
+
+    const path = "/v1/connect/intentions/exact?source=shop&destination=api";
+    await put(agent, path, { Action: "deny", Description: "for orders" });
     await realClick(caller.getByRole("button", { name: "denied" }));
     await page.getByRole("button", { name: "Allow", exact: true }).click();
     await theirs.getByRole("article").filter({ hasText: "api" }).getByText("allowed").waitFor();
+    const stored = await fetch(agent.httpUrl + path);
+    expect(await stored.json()).toMatchObject({ Action: "allow", Description: "for orders" });
   });
 
   test("a dashboard link carries the service's metadata", async () => {

@@ -31,7 +31,7 @@ import { firstPermission, intentionDraftOf, intentionRequest, type IntentionDraf
 import { PermissionFields } from "./permission-fields.tsx";
 import { ServiceNames, serviceNamesId } from "./service-names.tsx";
 import { text } from "./text.ts";
-import { removeIntention, writeIntention } from "./write.ts";
+import { findIntention, removeIntention, writeIntention } from "./write.ts";
 
 export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }): JSX.Element {
   useMeshStyle();
@@ -134,16 +134,19 @@ function IntentionForm({
   const { destination, description, outcome, permissions } = draft.value;
 
   const store: RowStore<RawIntention, IntentionDraft> = {
-    create: (value) => write(value),
+    create: async (value) => {
+      const existing = await findIntention(live.agent, value);
+      if (existing !== undefined) throw new ClientUseError(words.exists(renderEndpoints(value)));
+      return write(value);
+    },
     read: () => readNow(ends ?? draft.value),
     update: (value) => write(value),
   };
   const readNow = async (at: Endpoints): Promise<RawIntention> =>
     (await intentionOf(at).read(live.agent, {})).value;
   const write = async (value: IntentionDraft): Promise<RawIntention> => {
-    const at = { ...value, source: value.source.trim(), destination: value.destination.trim() };
-    await writeIntention(live.agent, at, intentionRequest(value, row));
-    return readNow(at);
+    await writeIntention(live.agent, value, intentionRequest(value, row));
+    return readNow(value);
   };
 
   return (
@@ -157,7 +160,7 @@ function IntentionForm({
         if (value.outcome === "requests" && value.permissions.length === 0) {
           throw new ClientUseError(words.noPermission);
         }
-        return value;
+        return { ...value, source: value.source.trim(), destination: value.destination.trim() };
       }}
       onCreated={(written) => router.go({ page: "intention", id: intentionId(endpointsOf(written)) })}
     >

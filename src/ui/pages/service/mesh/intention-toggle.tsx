@@ -6,7 +6,7 @@ import { intentionId, renderEndpoints, type Endpoints } from "../../../model/mes
 import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { ActionBadge } from "../../../parts/action-badge.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { writeIntention } from "../../intentions/write.ts";
+import { findIntention, writeIntention } from "../../intentions/write.ts";
 import { text } from "./topology-text.ts";
 
 export function IntentionToggle({
@@ -26,7 +26,8 @@ export function IntentionToggle({
 
   const act = Allowed ? "deny" : "allow";
   const write = async (): Promise<void> => {
-    await writeIntention(live.agent, ends, { Action: act });
+    const existing = await findIntention(live.agent, ends);
+    await writeIntention(live.agent, ends, { ...existing?.raw, Action: act });
     notices.notify(words.written(renderEndpoints(ends)));
   };
 
