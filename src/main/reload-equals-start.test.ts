@@ -181,6 +181,8 @@ class World {
     await clock.pass(65_000);
     this.#probes = [];
     await clock.pass(60_000);
+    // A TTL check has a state file unless it began as critical, and a second registration keeps the first one's status.
+    const ttlStates = [...checks].flatMap(([id, { Type }]) => (Type === "ttl" ? `checks/state:${id}` : []));
     const seen = {
       // An exposed check keeps the port that it has.
       probes: this.#probes.map((text) => text.replaceAll(/215\d\d/gu, "PORT")).toSorted(),
@@ -188,7 +190,7 @@ class World {
       queries: [...queries].flatMap(([signal, text]) => (signal.aborted ? [] : text)).toSorted(),
       timers: clock.timerCount,
       stats: agent.stats(),
-      files: [...this.#files.stored.keys()].toSorted(),
+      files: [...this.#files.stored.keys()].filter((name) => !ttlStates.includes(name)).toSorted(),
       tokens: Object.fromEntries(
         [...agent.state.services, ...agent.state.checks].map(([id, row]) => [id, row.token]),
       ),
@@ -244,7 +246,8 @@ test(
       for (const world of [twice, once]) await world.register(second);
       expect(await twice.observe()).toEqual(await once.observe());
     });
-    await fc.assert(property, { numRuns: 100 });
+    const withTtl = (status: string) => ({ name: "web", port: 80, checks: [{ ttl: "20s", status }] });
+    await fc.assert(property, { numRuns: 100, examples: [[withTtl("critical"), withTtl("passing")]] });
   },
   slowMs,
 );
