@@ -197,7 +197,11 @@ ${servers.join("\n")}
     });
     const statistics = async (): Promise<string> =>
       (await fetch(`http://127.0.0.1:${statsPort}/;csv`)).text();
-    const passed = await eventually(statistics, (text) => text.match(/L7OK,200/gu)?.length === checks.length);
+    // A server whose first check has timed out stays down until it has passed twice.
+    const passed = await eventually(
+      statistics,
+      (text) => text.match(/,UP,.*,L7OK,200/gu)?.length === checks.length,
+    );
     expect(passed).not.toContain("DOWN");
   }, 180_000);
 
