@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { encode } from "@msgpack/msgpack";
@@ -124,10 +124,28 @@ async function flood(socket: Socket, [, , first, next, count = messagesMax]: Flo
   }
 }
 
-test.skipIf(process.platform !== "linux").each(floods.map((one) => [one[0], one[1], one] as const))(
-  "%s: %s",
-  async (listener, _, one) => {
-    await using agent = await startAgent(undefined, { https: "open", extra: ["-log-level=error"] });
+/** Checks every thread, since the main thread also sleeps while it waits for an HTTP thread. */
+function isAsleep(pid: number): boolean {
+  try {
+    const tasks = `/proc/${pid}/task`;
+    return readdirSync(tasks).every((id) => readFileSync(`${tasks}/${id}/stat`, "utf8").includes(") S "));
+  } catch {
+    // A thread has just ended.
+    return false;
+  }
+}
+
+const cases = floods.flatMap((one) => {
+  const [listener, title] = one;
+  const crossesThreads = listener.startsWith("HTTP") && /reads|streams|uploads/u.test(title);
+  return (crossesThreads ? [0, 1] : [0]).map((threads) => ({ listener, title, threads, one }));
+});
+
+test.skipIf(process.platform !== "linux").each(cases)(
+  "$listener: $title, with $threads HTTP threads",
+  async ({ listener, threads, one }) => {
+    const extra = ["-log-level=error", `-hcl=http_config { threads = ${threads} }`];
+    await using agent = await startAgent(undefined, { https: "open", extra });
     const put = async (key: string, bytes: number) =>
       (await fetch(`${agent.httpUrl}/v1/kv/${key}`, { method: "PUT", body: randomBytes(bytes) })).text();
     const proc = (name: string) => readFileSync(`/proc/${agent.pid}/${name}`, "utf8");
@@ -138,10 +156,7 @@ test.skipIf(process.platform !== "linux").each(floods.map((one) => [one[0], one[
     await once(socket, "encrypted" in socket ? "secureConnect" : "connect");
     await flood(socket.pause(), one);
     let sleepCount = 0;
-    await until(
-      "the agent rests",
-      () => (sleepCount = proc("stat").includes(") S ") ? sleepCount + 1 : 0) >= 3,
-    );
+    await until("the agent rests", () => (sleepCount = isAsleep(agent.pid) ? sleepCount + 1 : 0) >= 3);
     expect(peakMb() - beforeMb).toBeLessThan(grownMbMax);
     expect(await put("other", 1)).toStartWith("true");
     socket.destroy();

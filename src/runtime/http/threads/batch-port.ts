@@ -14,7 +14,8 @@ const transferBytesMin = 64 * 1024;
 export class BatchPort<Out extends readonly unknown[], In extends readonly unknown[]> {
   readonly #port: Port;
   #batch: unknown[] = [];
-  #transfer: ArrayBuffer[] = [];
+  /** The batch's large buffers, by their originals. A body that many responses share is copied once. */
+  readonly #copies = new Map<Uint8Array, Uint8Array<ArrayBuffer>>();
 
   constructor(port: Port, receive: (message: In) => void) {
     this.#port = port;
@@ -35,17 +36,20 @@ export class BatchPort<Out extends readonly unknown[], In extends readonly unkno
 
   /** Copies a view, because cloning it would clone its whole buffer. */
   #detached(bytes: Uint8Array): Uint8Array {
-    const isLarge = bytes.length >= transferBytesMin;
-    if (!isLarge && bytes.length === bytes.buffer.byteLength) return bytes;
-    const copy = new Uint8Array(bytes);
-    if (isLarge) this.#transfer.push(copy.buffer);
+    if (bytes.length < transferBytesMin) {
+      return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
+    }
+
+    const copy = this.#copies.get(bytes) ?? new Uint8Array(bytes);
+    this.#copies.set(bytes, copy);
     return copy;
   }
 
   #flush(): void {
-    const [batch, transfer] = [this.#batch, this.#transfer];
+    const batch = this.#batch;
+    const transfer = Array.from(this.#copies.values(), (copy) => copy.buffer);
     this.#batch = [];
-    this.#transfer = [];
+    this.#copies.clear();
     this.#port.postMessage(batch, transfer);
   }
 }

@@ -45,7 +45,10 @@ export class Forwarder {
         return void request.onSent(() => this.#send(["sent", this.#id]));
       case "response": {
         const [, , status, headers, body = this.#parts()] = message;
-        return this.#respond?.({ status, headers: JSON.parse(headers) as HttpResponse["headers"], body });
+        this.#respond?.({ status, headers: JSON.parse(headers) as HttpResponse["headers"], body });
+        // Its promise would keep the body in memory after the connection has sent or dropped it.
+        this.#respond = undefined;
+        return;
       }
       case "part":
         return this.#arrive(message[2]);

@@ -31,3 +31,27 @@ test("each streamed body of a connection runs a bounded distance ahead of the so
     expect(counts).toEqual([4, 1, 1, 1, 0, 0, 0]);
   }
 });
+
+test("an HTTP/2 stream gets its next part only once the last one is written", async () => {
+  async function* parts(): AsyncGenerator<string> {
+    yield* ["first", "second", "third"];
+  }
+  const sent: unknown[] = [];
+  const connection = new RemoteConnection(
+    { id: 1, address: "", port: undefined, isHttp2: true },
+    {
+      app: () => ({ status: 200, headers: {}, body: parts() }),
+      headers: new HeaderRenderer(),
+      send: (one) => void (one[0] === "part" && sent.push(one[2])),
+    },
+  );
+
+  connection.receive(["request", 1, "GET / HTTP/1.1\r\nHost: x", false, ""]);
+  connection.receive(["pull", 1, 0]);
+  await settled();
+  expect(sent).toEqual(["first"]);
+
+  connection.receive(["pull", 1, "first".length]);
+  await settled();
+  expect(sent).toEqual(["first", "second"]);
+});

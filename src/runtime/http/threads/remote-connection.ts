@@ -15,8 +15,8 @@ export interface RemoteDeps {
 
 /** A streamed body runs this far ahead of the socket. On a busy host, a round trip for each part would dominate. */
 const aheadLengthMax = 1024 * 1024;
-/** Smaller, because one socket has thousands of streams. */
-const http2AheadLengthMax = 16 * 1024;
+/** One part at a time: a socket has thousands of streams, and its budget counts only parts that are being written. */
+const http2AheadLengthMax = 1;
 /** Counted for each part, so that tiny parts fill the window too. */
 const partOverhead = 4096;
 
