@@ -63,7 +63,7 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     value: 50,
     min: 1,
     max: hourMs,
-    help: "Bounds the heartbeat interval. Below 20 ms, it is also the least time between two requests that carry only a new commit index.",
+    help: "Bounds the heartbeat interval. Below 20 ms, it is also the longest time that a new commit index waits for entries to carry it.",
   },
   appendEntriesMax: {
     value: 256,

@@ -46,3 +46,27 @@ test.each([
   server.pass(1);
   expect(announced()).toEqual([3]);
 });
+
+test("steady writes carry the commit index, and only the first and the last need a request of their own", () => {
+  const server = new TestServer({ members: ["n1", "n2"] });
+  const announced: number[] = [];
+  const pass = (ms: number): void => {
+    server.pass(ms);
+    for (const { message, lane } of server.sent) {
+      if (lane === "replicate" && "entries" in message) announced.push(message.leaderCommit);
+    }
+    server.acknowledge();
+  };
+
+  server.elect();
+  for (let count = 0; count <= 30; count += 1) {
+    if (count > 0) server.propose();
+    server.sync();
+    server.acknowledge();
+    pass(3);
+  }
+  expect(announced).toEqual([2]);
+
+  pass(17);
+  expect(announced).toEqual([2, 32]);
+});

@@ -23,7 +23,7 @@ import type { RaftState } from "./state.ts";
  */
 const stepBytesMax = 2 * 1024 * 1024;
 
-/** Least time between two requests to a follower that carry only a new commit index. Bounds their cost under load. */
+/** After a follower was sent a commit index, the next one waits this long for entries that can carry it. */
 const commitSpacingMs = 20;
 
 /** Record of an in-flight request. */
@@ -385,7 +385,7 @@ export class Replicator {
     });
 
     progress.sent(logIndex(previous + entries.length), commitIndex);
-    if (isEmpty && hasNewCommit) {
+    if (hasNewCommit) {
       progress.commitDueMs = (nowMs + Math.min(commitSpacingMs, options.commitTimeoutMs)) as MonotonicMs;
     }
     progress.reminderDueMs = (nowMs + options.heartbeatTimeoutMs) as MonotonicMs;
