@@ -52,8 +52,9 @@ test("steady writes carry the commit index, and only the first and the last need
   const announced: number[] = [];
   const pass = (ms: number): void => {
     server.pass(ms);
-    for (const { message, lane } of server.sent) {
-      if (lane === "replicate" && "entries" in message) announced.push(message.leaderCommit);
+    for (const one of server.sent) {
+      if (one.kind !== "request" || one.lane !== "replicate") continue;
+      if ("entries" in one.message) announced.push(one.message.leaderCommit);
     }
     server.acknowledge();
   };
