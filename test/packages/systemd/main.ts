@@ -165,7 +165,9 @@ test("a repeated cluster init restarts the unit only for a new address", async (
 test("cluster init -restore rebuilds a server that runs without its data", async () => {
   await machine.run(`${asManager}; proconsul snapshot save /backup.snap
     systemctl stop proconsul; rm -r /var/lib/proconsul/*; systemctl start --no-block proconsul`);
-  await eventually("test -e /var/lib/proconsul/proconsul.lock");
+  // An agent counts as having a log until it reports no peers. The machine has no curl.
+  await eventually(String.raw`bash -ec 'exec 3<>/dev/tcp/127.0.0.1/8500
+    printf "GET /v1/status/peers HTTP/1.0\r\n\r\n" >&3; grep -Fx "[]" <&3'`);
   await machine.run("umask 077; proconsul cluster init -restore=/backup.snap");
   expect(await machine.run(`${asManager}; proconsul kv get kept`)).toBe("yes");
   expect(await machine.run("find /var/lib/proconsul /var/log/proconsul ! -user proconsul")).toBe("");
