@@ -1,5 +1,6 @@
 import type { Brand } from "./brand.ts";
 import type { Slicer } from "./scheduling/slicer.ts";
+import type { Heap } from "./scheduling/heap.ts";
 
 /** Milliseconds on a monotonic clock with an arbitrary origin. */
 export type MonotonicMs = Brand<number, "MonotonicMs">;
@@ -34,4 +35,6 @@ export interface BaseClock {
 export interface Clock extends BaseClock {
   /** Runs the agent's own long work. A request's work uses the slicer of that request. */
   readonly slicer: Slicer;
+  /** Absent in a simulation, whose memory has no limit. */
+  readonly heap?: Heap | undefined;
 }

@@ -1,5 +1,5 @@
 import { monotonicMs, wallMs, type Clock, type BaseClock } from "../lib/clock.ts";
-import { memoryLimitBytes } from "./host/memory-limit.ts";
+import { ProcessHeap } from "./host/process-heap.ts";
 import { utcOffsetMinutes } from "./host/time-zone.ts";
 import { withSlicer } from "../lib/scheduling/scheduler.ts";
 import { startTimer } from "./timer.ts";
@@ -36,7 +36,9 @@ const time: BaseClock = {
   },
 };
 
-export const systemClock: Clock = withSlicer(time, { memoryLimitBytes: memoryLimitBytes() });
+const heap = new ProcessHeap();
+
+export const systemClock: Clock = { ...withSlicer(time, { memoryLimitBytes: heap.limitBytes }), heap };
 
 /** Returns the number of `systemClock` timers that have neither fired nor been disposed. */
 export function pendingTimers(): number {

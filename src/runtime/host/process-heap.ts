@@ -1,0 +1,28 @@
+import type { Heap } from "../../lib/scheduling/heap.ts";
+import { memoryLimitBytes } from "./memory-limit.ts";
+import { readTextOrEmpty } from "./read-text.ts";
+
+const garbageBytesMax = 4 * 1024 * 1024;
+
+/** Requests no collections on Node, which does not expose its collector. */
+export class ProcessHeap implements Heap {
+  readonly limitBytes: number = memoryLimitBytes();
+  #garbageBytes = 0;
+
+  usedBytes(): number {
+    const kibibytes = /^RssAnon:\s+(\d+)/mu.exec(readTextOrEmpty("/proc/self/status"))?.[1];
+    return kibibytes === undefined ? process.memoryUsage.rss() : Number(kibibytes) * 1024;
+  }
+
+  recordGarbage(bytes: number): void {
+    this.#garbageBytes += bytes;
+    if (this.#garbageBytes < garbageBytesMax) return;
+
+    this.#garbageBytes = 0;
+    if (typeof Bun !== "undefined") Bun.gc(false);
+  }
+
+  collect(): void {
+    if (typeof Bun !== "undefined") Bun.gc(true);
+  }
+}
