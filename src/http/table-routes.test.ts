@@ -22,6 +22,7 @@ import { createSecurityRoutes } from "./acl/security-routes.ts";
 import { createMetricsProxyRoutes } from "./ui/metrics-proxy.ts";
 import { QueryParams, type HttpContext, type HttpRequest, type Route, type RoutedRequest } from "./types.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
+import { streamOfBytes } from "../lib/bytes/byte-stream.ts";
 
 const noBytes = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(0));
 const profiles = {
@@ -79,7 +80,12 @@ const context: HttpContext = {
   cache: { get: ({ method }) => Promise.resolve({ reply: method.reply.zero, isHit: true, ageMs: 0 }) },
   snapshots: {
     save: () =>
-      Promise.resolve({ archive: new Uint8Array(0), index: 1, knownLeader: true, lastContactMs: 0 }),
+      Promise.resolve({
+        archive: streamOfBytes(new Uint8Array(0)),
+        index: 1,
+        knownLeader: true,
+        lastContactMs: 0,
+      }),
     authorize: () => Promise.resolve(),
     restore: () => Promise.resolve(undefined),
   },

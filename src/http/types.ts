@@ -3,7 +3,6 @@
  *
  * The path stays undecoded, since a KV key may contain `%2F`, `//` and `..`. `decodePath` returns its bytes.
  */
-import type { IndexRaise, RestoreOptions } from "../domain/index-raise.ts";
 import type { Agent } from "../agent/agent.ts";
 import type { AgentCache } from "../agent/cache/cache.ts";
 import { byteString, type ByteString } from "../lib/bytes/byte-string.ts";
@@ -19,7 +18,7 @@ import type { Tenancy } from "../wire/api/operation.ts";
 import type { Feature } from "../wire/gossip/features.ts";
 import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
-import type { RestoreListener } from "../domain/joining/restore-report.ts";
+import type { SnapshotService } from "../ports/snapshots.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -114,31 +113,6 @@ export interface HttpContext {
   readonly dnsDomains?: readonly string[];
   /** Backs `/v1/snapshot`, which fails if this is absent. */
   readonly snapshots?: SnapshotService;
-}
-
-/** Saves and restores the whole state as an archive. */
-export interface SnapshotService {
-  save(request: SnapshotTarget): Promise<{
-    readonly archive: Uint8Array;
-    readonly index: number;
-    readonly knownLeader: boolean;
-    readonly lastContactMs: number;
-  }>;
-  /** Rejects unless the token may restore. */
-  authorize(request: SnapshotTarget): Promise<void>;
-  restore(
-    archive: Uint8Array,
-    request: SnapshotTarget,
-    onReport?: RestoreListener,
-  ): Promise<IndexRaise | undefined>;
-}
-
-/** Target datacenter of a snapshot, and whether a follower may serve it. */
-export interface SnapshotTarget extends RestoreOptions {
-  readonly datacenter: string;
-  readonly allowStale: boolean;
-  readonly token?: string;
-  readonly signal?: AbortSignal | undefined;
 }
 
 /** Repeated parameters, such as `tag`, multiply the work on each row. */

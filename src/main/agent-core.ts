@@ -5,7 +5,6 @@ import type { PeerStreamAcceptor } from "../grpc/peer-stream.ts";
 import type { ReadyServers } from "../grpc/server-discovery.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { XdsStreamLimiter } from "../mesh/xds-stream-limiter.ts";
-import type { SnapshotService } from "../rpc/service.ts";
 import type { NodeFilter, QuorumService } from "../server/quorum/server-quorum.ts";
 import type { OutageSource } from "../ports/server-outage.ts";
 import type { AdmitRequest, Rpc } from "../wire/rpc/method.ts";
@@ -13,6 +12,7 @@ import type { AgentPools } from "./agent-host.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
 import type { AuditLog } from "../ports/audit.ts";
 import type { QuorumFinding } from "../wire/structs/quorum.ts";
+import type { SnapshotService } from "../ports/snapshots.ts";
 
 export interface FirstElection {
   /** Called when the agent's listeners are open. */

@@ -9,13 +9,14 @@ import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
 import { HealthFilter, type HealthFilterField } from "./health-filter.ts";
 import { RequestStream, type RequestStreamDeps } from "./request-stream.ts";
-import type { RpcService, SnapshotService } from "./service.ts";
+import type { RpcService } from "./service.ts";
 import { serveSnapshot } from "./snapshot/snapshot-server.ts";
 import { IssuedTickets } from "./tickets.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 import { ConnectionBudget } from "./connection-budget.ts";
 import { SentLists } from "./patches/sent-lists.ts";
+import type { SnapshotService } from "../ports/snapshots.ts";
 
 const uncheckedBytesMax = 1024 * 1024;
 const uncheckedLifetimeMs = 300_000;

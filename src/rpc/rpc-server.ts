@@ -14,7 +14,8 @@ import { ConnectionLimiter, type CountedConnection } from "./connection-limiter.
 import { ConnectionServers, type ServingLimits, type ServingDeps } from "./connection-servers.ts";
 import type { RpcTls, SecureConnection, SecureRequest } from "./rpc-tls.ts";
 import { otherRpcTypes, rpcProtocols, rpcType, rpcTypeMax } from "../wire/rpc/rpc-type.ts";
-import type { RpcService, SnapshotService } from "./service.ts";
+import type { RpcService } from "./service.ts";
+import { archiveBytesMax, type SnapshotService } from "../ports/snapshots.ts";
 
 export interface RpcListenerOptions extends ServingLimits {
   /** Applies separately to the first byte, the TLS handshake and the first byte after it. */
@@ -30,7 +31,7 @@ export const defaultRpcListenerOptions: RpcListenerOptions = {
   requestsPerConnectionMax: 32_768,
   requestBytesMax: 64 * 1024 * 1024,
   heldBytesPerConnectionMax: 256 * 1024 * 1024,
-  archiveBytesMax: 1024 * 1024 * 1024,
+  archiveBytesMax,
   yamux: defaultYamuxOptions,
 };
 

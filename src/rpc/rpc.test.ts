@@ -20,10 +20,11 @@ import { YamuxSession } from "../wire/yamux/session.ts";
 import { encodeMsgpack } from "../wire/schema/codec.ts";
 import { SnapshotResponse } from "../wire/structs/snapshot.ts";
 import { SnapshotClient } from "./snapshot/snapshot-client.ts";
-import type { SnapshotTarget } from "./service.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
 import { testMethod, noSnapshots, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
 import { asFollowUp, inNamespace } from "../wire/rpc/namespaces.ts";
+import type { SnapshotTarget } from "../ports/snapshots.ts";
+import { collectBytes, streamOfBytes } from "../lib/bytes/byte-stream.ts";
 
 const key = (text: string): KeyRequest => KeyRequest.make({ Key: byteString(Buffer.from(text)) });
 const leader = testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"));
@@ -486,12 +487,17 @@ describe("snapshots", () => {
       snapshots: {
         save: (requested) => {
           seen.push(requested);
-          return Promise.resolve({ archive, index: 57, knownLeader: true, lastContactMs: 3 });
+          return Promise.resolve({
+            archive: streamOfBytes(archive),
+            index: 57,
+            knownLeader: true,
+            lastContactMs: 3,
+          });
         },
         authorize: () => Promise.resolve(),
-        restore: (bytes, requested) => {
-          seen.push(requested, Buffer.compare(bytes, archive));
-          return Promise.resolve({ from: 57, to: 60 });
+        restore: async (bytes, requested) => {
+          seen.push(requested, Buffer.compare(await collectBytes(bytes), archive));
+          return { from: 57, to: 60 };
         },
       },
     });
@@ -502,7 +508,7 @@ describe("snapshots", () => {
       silenceMs: 60_000,
     });
     const saved = await client.save(rpcServer.server, target);
-    expect(Buffer.compare(saved.archive, archive)).toBe(0);
+    expect(Buffer.compare(await collectBytes(saved.archive), archive)).toBe(0);
     expect({ ...saved, archive: 0 }).toEqual({ archive: 0, index: 57, knownLeader: true, lastContactMs: 3 });
     const restore = { ...target, allowStale: false, raiseIndexBy: 0 };
     expect(await client.restore(rpcServer.server, archive, restore)).toEqual({ from: 57, to: 60 });

@@ -25,6 +25,7 @@ import {
   RoleConsensus,
   write,
 } from "./testing/role-cluster.ts";
+import { streamOfBytes } from "../lib/bytes/byte-stream.ts";
 
 describe("a follower", () => {
   test("forwards an update's sequence number, which stays out of the log", async () => {
@@ -299,7 +300,7 @@ test("errors returned by the leader are not retried", async () => {
 });
 
 describe("snapshots", () => {
-  const saved = { archive: Uint8Array.of(1), index: 5, knownLeader: true, lastContactMs: 0 };
+  const saved = { archive: streamOfBytes(Uint8Array.of(1)), index: 5, knownLeader: true, lastContactMs: 0 };
   const seen: unknown[] = [];
   const forwarder: SnapshotForwarder = (leader) => ({
     save: (target) => {
@@ -329,14 +330,14 @@ describe("snapshots", () => {
   test("are forwarded to the leader unless stale is allowed", async () => {
     const follower = snapshotsOf(followerStatus);
     expect(await follower.save(target)).toBe(saved);
-    await follower.restore(Uint8Array.of(2), target);
+    await follower.restore([Uint8Array.of(2)], target);
     const leader = { id: "id-leader", address: "10.0.0.1:8300" };
     expect(seen).toEqual([
       [leader, target],
-      [leader, Uint8Array.of(2)],
+      [leader, [Uint8Array.of(2)]],
     ]);
-    expect((await follower.save({ ...target, allowStale: true })).archive.length).toBeGreaterThan(100);
-    expect((await snapshotsOf(leaderStatus).save(target)).archive.length).toBeGreaterThan(100);
+    expect((await follower.save({ ...target, allowStale: true })).archive.sizeBytes).toBeGreaterThan(100);
+    expect((await snapshotsOf(leaderStatus).save(target)).archive.sizeBytes).toBeGreaterThan(100);
     expect(seen).toHaveLength(2);
   });
 
@@ -366,7 +367,7 @@ describe("snapshots", () => {
     const remote = await failure(snapshotsOf(leaderStatus).save({ ...target, datacenter: "dc2" }));
     expect((remote as Error).message).toBe("No path to datacenter");
     const stale = await failure(
-      snapshotsOf(followerStatus).restore(Uint8Array.of(1), { ...target, allowStale: true }),
+      snapshotsOf(followerStatus).restore([Uint8Array.of(1)], { ...target, allowStale: true }),
     );
     expect((stale as Error).message).toBe("stale not allowed for restore");
   });

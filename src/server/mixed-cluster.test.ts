@@ -255,7 +255,8 @@ test.each([
 ])("a %s checks a snapshot before it is restored", async (_name, consensus) => {
   const options = { tools, store: new StateStore(), clock: stoppedClock, datacenter: "dc1" };
   const target = { datacenter: "dc1", allowStale: false };
-  const { archive } = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
+  const saved = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
+  const archive = await Array.fromAsync(saved.archive);
   const stateCheck = () => (): never => {
     throw new RpcError("too new");
   };
@@ -284,7 +285,8 @@ test.each([
   async (_name, consensus, forwards) => {
     const options = { tools, store: new StateStore(), clock: stoppedClock, datacenter: "dc1" };
     const target = { datacenter: "dc1", allowStale: false };
-    const { archive } = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
+    const saved = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
+    const archive = await Array.fromAsync(saved.archive);
     const [restore, onReport] = [mock(), mock()];
     const snapshots = new Snapshots({
       ...options,

@@ -162,7 +162,9 @@ test(
   "no agent repeats a restore whose leader has lost its leadership",
   () => {
     const cluster = startCluster();
-    const { archive } = cluster.run(() => snapshotsOf(cluster.leader).save(target));
+    const archive = cluster.run(async () =>
+      Array.fromAsync((await snapshotsOf(cluster.leader).save(target)).archive),
+    );
 
     for (const host of cluster.hosts) {
       using restore = spyOn(consensusOf(cluster.leader), "restore").mockImplementation(() =>

@@ -2,7 +2,6 @@
 import { defaultIndexRaise, type RestoreOptions } from "../../../src/domain/index-raise.ts";
 import { must } from "../../../src/lib/assert.ts";
 import { messageOf } from "../../../src/lib/errors.ts";
-import type { SavedSnapshot, SnapshotService } from "../../../src/rpc/service.ts";
 import { SimCluster } from "../../agents/cluster.ts";
 import { healMsMax } from "../../quorum/world.ts";
 import { Violation } from "../../raft/violation.ts";
@@ -11,13 +10,19 @@ import { consensusOf } from "../identity/world.ts";
 import { pick } from "../../agents/scenario.ts";
 import type { Step } from "./steps.ts";
 import { requireKeys, type RecoveryWorld } from "./world.ts";
+import type { SnapshotService } from "../../../src/ports/snapshots.ts";
 
 const target = { datacenter: "dc1", allowStale: false };
 /** A successor's log passes the first at once, the second during the run, and never the third. */
 const indexLeads = [5, 40, defaultIndexRaise];
 
+interface Backup {
+  readonly archive: readonly Uint8Array[];
+  readonly index: number;
+}
+
 interface Restore {
-  readonly backup: SavedSnapshot;
+  readonly backup: Backup;
   /** Acknowledged writes that the backup holds. */
   readonly keys: readonly string[];
   readonly options: RestoreOptions;
@@ -77,8 +82,11 @@ function restore(world: RecoveryWorld, steps: readonly Step[], { backup, keys, o
     throw new Violation("the restore has taken effect without its index");
 }
 
-function save(cluster: SimCluster): SavedSnapshot {
-  return cluster.run(() => snapshotsOf(cluster.leader).save(target));
+function save(cluster: SimCluster): Backup {
+  return cluster.run(async () => {
+    const { archive, index } = await snapshotsOf(cluster.leader).save(target);
+    return { archive: await Array.fromAsync(archive), index };
+  });
 }
 
 function snapshotsOf({ core }: SimHost): SnapshotService {

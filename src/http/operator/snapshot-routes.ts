@@ -7,18 +7,9 @@ import { withStatus } from "../errors/status.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import {
-  HttpError,
-  type HttpContext,
-  type HttpResponse,
-  type Route,
-  type RoutedRequest,
-  type SnapshotService,
-  type SnapshotTarget,
-} from "../types.ts";
-
-/** Archives are held in memory; larger ones are refused. */
-const archiveBytesMax = 1024 * 1024 * 1024;
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { archiveBytesMax, type SnapshotService, type SnapshotTarget } from "../../ports/snapshots.ts";
+import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 
 interface Target {
   readonly snapshots: SnapshotService;
@@ -44,7 +35,7 @@ async function restore(request: RoutedRequest, context: HttpContext): Promise<Ht
     if (warning !== "") headers["X-Proconsul-Restore-Warning"] = warning;
   };
   const raise = await snapshots
-    .restore(archive, { ...target, ...options }, onReport)
+    .restore([archive], { ...target, ...options }, onReport)
     .catch((error: unknown) => {
       throw withStatus(error, [codes.invalidIndexRaise]);
     });
@@ -74,7 +65,7 @@ async function save(request: RoutedRequest, context: HttpContext): Promise<HttpR
       "X-Consul-Knownleader": String(saved.knownLeader),
       "X-Consul-Lastcontact": String(Math.floor(saved.lastContactMs)),
     },
-    body: saved.archive,
+    body: await collectBytes(saved.archive),
   };
 }
 

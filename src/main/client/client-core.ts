@@ -25,7 +25,7 @@ import { renewCertificates, type AutoConfigRenewalDeps } from "../certificates/r
 import { trackServerFailures } from "../gossip/follow-members.ts";
 import { openLanPool, type PoolDeps } from "../gossip/pools.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
-import { archiveBytesMax, callLimit, ConfiguredTimeouts, snapshotSilenceMs } from "../rpc-settings.ts";
+import { callLimit, ConfiguredTimeouts, snapshotSilenceMs } from "../rpc-settings.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
@@ -35,6 +35,7 @@ import { gatherLoad } from "../../server/load/gather.ts";
 import type { PrivateFile } from "../../agent/files.ts";
 import type { ClusterGuard } from "../../agent/servers/cluster-guard.ts";
 import { nameAt, openClusterGuard, withChoice } from "./cluster-guard.ts";
+import { archiveBytesMax } from "../../ports/snapshots.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */

@@ -9,9 +9,10 @@ import { StateStore } from "../../state/store/store.ts";
 import { readFullArchive } from "../../wire/snapshot/archive.ts";
 import { fileNames, readManagementToken, SetupError, type Machine } from "./machine.ts";
 import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
-import { archiveBytesMax, unpackedBytesMax } from "../rpc-settings.ts";
+import { unpackedBytesMax } from "../rpc-settings.ts";
 import { originOf } from "../../client/snapshot/origin.ts";
 import { isPermanentManagement } from "../../server/joining/tokens.ts";
+import { archiveBytesMax } from "../../ports/snapshots.ts";
 
 export interface Backup {
   readonly archive: Uint8Array;

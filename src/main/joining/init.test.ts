@@ -5,7 +5,6 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 import { wallMs } from "../../lib/clock.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { SnapshotMeta, writeArchive } from "../../wire/snapshot/archive.ts";
-import { archiveBytesMax } from "../rpc-settings.ts";
 import { loadBackup } from "./backup.ts";
 import { initCluster } from "./init.ts";
 import { clusterId, joined } from "./testing/cluster.ts";
@@ -15,6 +14,7 @@ import { propose } from "../../fsm/propose.ts";
 import { AclWorld } from "../../server/acl/testing/kit.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
+import { archiveBytesMax } from "../../ports/snapshots.ts";
 
 /** `agent` is a shell command in place of the temporary agent, whose API the machine scripts. */
 function init(machine: TestMachine, options: Partial<InitOptions> = {}, agent = "exec sleep 60") {

@@ -70,17 +70,17 @@ test("only a successful restore outside cluster init ends the quarantine, and fo
   using folder = openTempDirectory("proconsul-quarantine-");
   await writeRestoreMarker(folder.path, { setupSocket: "/setup", formerServers: [] });
   const setup = await start(folder.path, "/setup");
-  await setup.core.snapshots.restore(bytes, target);
+  await setup.core.snapshots.restore([bytes], target);
   expect(await setup.tryAll()).toBe("status acl");
 
   const { core, tryAll } = await start(folder.path, "/http");
   const restored = core.pendingRestore?.();
   expect(restored).toBeDefined();
-  expect(await core.snapshots.restore(new Uint8Array(), target).catch(String)).toContain("truncated");
+  expect(await core.snapshots.restore([], target).catch(String)).toContain("truncated");
   expect(await tryAll()).toBe("status");
   const reset = `${folder.path}/acl-bootstrap-reset`;
   writeFileSync(reset, "7");
-  await core.snapshots.restore(bytes, target);
+  await core.snapshots.restore([bytes], target);
   await restored;
   expect(existsSync(reset)).toBe(false);
   expect(core.pendingRestore?.()).toBeUndefined();

@@ -4,12 +4,12 @@ import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/r
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import type { Log } from "../../lib/log.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
-import type { SnapshotService } from "../../rpc/service.ts";
 import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { requireNoOtherLog, type RestoreGuardDeps } from "./restore-guard.ts";
+import type { SnapshotService } from "../../ports/snapshots.ts";
 
 interface QuarantineDeps extends RestoreGuardDeps {
   readonly log: Log;

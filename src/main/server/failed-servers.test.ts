@@ -25,6 +25,7 @@ import { kvsApply, kvsGet, sessionRenew, statusLeader } from "../../wire/rpc/met
 import { internalManualVirtualIps } from "../../wire/rpc/virtual-ip-methods.ts";
 import { pingFailedDatacenters, remoteDatacenters } from "./datacenter-rpc.ts";
 import type { MemberEvent, MemberStatus } from "../../ports/members.ts";
+import { streamOfBytes } from "../../lib/bytes/byte-stream.ts";
 
 type Method = RpcMethod<unknown, unknown>;
 const writes = [kvsApply, aclBootstrap, internalManualVirtualIps, internalEventFire] as Method[];
@@ -37,7 +38,8 @@ const timeouts = {
   defaultQueryTimeMs: 300_000,
   maxQueryTimeMs: 600_000,
 };
-const saved = { archive: Uint8Array.of(1), index: 5, knownLeader: true, lastContactMs: 0 };
+const archive = Uint8Array.of(1);
+const saved = () => ({ archive: streamOfBytes(archive), index: 5, knownLeader: true, lastContactMs: 0 });
 const target = { datacenter: "dc1", allowStale: false };
 const replicas = {
   serves: () => false,
@@ -80,7 +82,7 @@ async function cluster(route: "client" | "remote") {
       received.push(host);
       if (host === state.slow) await pause(clock, state.delayMs);
     };
-    const snapshots = { ...noSnapshots, restore, save: () => restore().then(() => saved) };
+    const snapshots = { ...noSnapshots, restore, save: () => restore().then(saved) };
     const listener = new RpcListener({ service, snapshots, clock, log, metrics });
     await listener.listen(network.host(host), { host, port: 8300 });
     listeners.push(listener);
@@ -115,7 +117,7 @@ async function cluster(route: "client" | "remote") {
   const send = <Q, R>(method: RpcMethod<Q, R>, over: Partial<Q> = {}) =>
     start(() => rpc.call(method, { ...method.request.zero, ...over }));
   const save = () => start(() => snapshots.save(target));
-  const restore = () => start(() => snapshots.restore(saved.archive, target));
+  const restore = () => start(() => snapshots.restore([archive], target));
   const freeze = async (...frozen: readonly string[]): Promise<void> => {
     await send(kvsGet)(1);
     for (const host of frozen) network.cut(host);

@@ -41,7 +41,6 @@ import { openLanPool, openWanPool, verifyFailures, type PoolDeps } from "../goss
 import { keyringPools } from "./keyring-pools.ts";
 import { readyServers } from "./ready-servers.ts";
 import {
-  archiveBytesMax,
   clientConnectionsMax,
   ConfiguredTimeouts,
   requestLimits,
@@ -63,6 +62,7 @@ import { pruneMember } from "../gossip/force-leave.ts";
 import { findMissingTokens } from "../../server/joining/findings.ts";
 import { hasSetupRecord } from "../../runtime/joining/setup-record.ts";
 import { findLocalToken } from "../../server/federation/local-tokens.ts";
+import { archiveBytesMax } from "../../ports/snapshots.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */

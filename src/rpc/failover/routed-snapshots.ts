@@ -1,6 +1,7 @@
-import type { SnapshotService, SnapshotTarget } from "../service.ts";
 import type { SnapshotClient } from "../snapshot/snapshot-client.ts";
 import type { Transfer } from "./server-monitor.ts";
+import type { SnapshotService, SnapshotTarget } from "../../ports/snapshots.ts";
+import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 
 /** Sends snapshot requests to the server that `route` chooses and monitors. `prepare` returns what is sent. */
 export function routedSnapshots(
@@ -25,13 +26,15 @@ export function routedSnapshots(
         target.datacenter,
       ),
 
-    restore: (archive, target, onReport) =>
-      route(
+    restore: async (source, target, onReport) => {
+      const archive = await collectBytes(source);
+      return route(
         {
           kind: "restore",
           send: (to, handle) => client.restore(to, archive, { ...prepare(target), handle, onReport }),
         },
         target.datacenter,
-      ),
+      );
+    },
   };
 }

@@ -14,8 +14,10 @@ import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../../wire/struct
 import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
-import type { RpcServer, SavedSnapshot, SnapshotTarget } from "../service.ts";
+import type { RpcServer } from "../service.ts";
 import type { RestoreListener } from "../../domain/joining/restore-report.ts";
+import type { SavedSnapshot, SnapshotTarget } from "../../ports/snapshots.ts";
+import { streamOfBytes } from "../../lib/bytes/byte-stream.ts";
 
 const responseBytesMax = 64 * 1024;
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
@@ -45,7 +47,7 @@ export class SnapshotClient {
   async save(server: RpcServer, target: MonitoredTarget): Promise<SavedSnapshot> {
     const { response, archive } = await this.#exchange(server, target, undefined);
     return {
-      archive: await archive,
+      archive: streamOfBytes(await archive),
       index: response.Index,
       knownLeader: response.KnownLeader,
       lastContactMs: response.LastContact / millisecondNs,

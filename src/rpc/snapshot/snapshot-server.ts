@@ -14,7 +14,8 @@ import { PairReader } from "../../wire/rpc/framing.ts";
 import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
 import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../../wire/structs/snapshot.ts";
 import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
-import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../service.ts";
+import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../ports/snapshots.ts";
+import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 
 const requestBytesMax = 64 * 1024;
 
@@ -121,7 +122,7 @@ class SnapshotConnection {
 
     connection.write(encodeMsgpack(SnapshotResponse, responseOf(outcome, failure)));
     if (outcome.saved !== undefined) {
-      await sendArchive(connection, outcome.saved.archive, {
+      await sendArchive(connection, await collectBytes(outcome.saved.archive), {
         isClosed: () => this.#isClosed,
         onWake: (wake) => {
           this.#wake = wake;
@@ -142,7 +143,7 @@ class SnapshotConnection {
         await this.#authorized;
         let report = { absent: "", warning: "" };
         const archive = (await this.#archive?.take(clock)) ?? new Uint8Array();
-        const raise = await snapshots.restore(archive, target, (given) => {
+        const raise = await snapshots.restore([archive], target, (given) => {
           report = given;
         });
         return { raise, ...report };
@@ -174,7 +175,7 @@ function responseOf({ saved, raise, absent = "", warning = "" }: Outcome, failur
     ...(saved === undefined
       ? {}
       : {
-          ArchiveBytes: saved.archive.length,
+          ArchiveBytes: saved.archive.sizeBytes ?? 0,
           Index: saved.index,
           KnownLeader: saved.knownLeader,
           LastContact: Math.round(saved.lastContactMs * millisecondNs),

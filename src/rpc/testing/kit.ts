@@ -11,8 +11,9 @@ import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { GrpcCall } from "../grpc/grpc-call.ts";
 import { defaultRpcListenerOptions, RpcListener, type RpcListenerOptions } from "../rpc-server.ts";
 import { RpcPool, serverPoolOptions, type RpcPoolOptions } from "../rpc-pool.ts";
-import type { RpcServer, RpcService, SnapshotService } from "../service.ts";
+import type { RpcServer, RpcService } from "../service.ts";
 import type { HealthFilterField } from "../health-filter.ts";
+import type { SnapshotService } from "../../ports/snapshots.ts";
 
 export interface TestMethod {
   readonly method: RpcMethod<unknown, unknown>;

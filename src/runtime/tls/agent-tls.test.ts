@@ -14,7 +14,6 @@ import { noMetrics } from "../../lib/metrics.ts";
 import type { NetListener } from "../../lib/net.ts";
 import { RpcListener, defaultRpcListenerOptions } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
-import type { SnapshotService } from "../../rpc/service.ts";
 import { testMethod, testService } from "../../rpc/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
@@ -24,6 +23,7 @@ import { systemClock } from "../clock.ts";
 import { systemNet } from "../net/system-net.ts";
 import { AgentTls } from "./agent-tls.ts";
 import { testAuthority, tlsConfig, type IssuedFiles } from "./testing/authority.ts";
+import type { SnapshotService } from "../../ports/snapshots.ts";
 
 type Keys = Readonly<Record<string, string | boolean>>;
 

@@ -15,7 +15,6 @@ import {
 } from "../../ports/consensus.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../rpc/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { FreshnessTracker, knowsLeader } from "../freshness/tracker.ts";
 import type { LeaderAddress } from "../forward.ts";
@@ -35,6 +34,8 @@ import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 import { findEndedInvitations, withClosedBootstrap } from "../joining/restored-access.ts";
 import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
 import { forwardedSaveRules } from "../../wire/rpc/retries/retry-rules.ts";
+import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../ports/snapshots.ts";
+import { collectBytes, streamOfBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 /** Bounds an HTTP header. */
 const namesShownMax = 50;
@@ -127,7 +128,7 @@ export class Snapshots {
     );
     const status = consensus.status();
     return {
-      archive,
+      archive: streamOfBytes(archive),
       index,
       knownLeader: knowsLeader(status),
       lastContactMs: freshness.updateAgeMs(status, clock.monotonicMs()),
@@ -144,7 +145,7 @@ export class Snapshots {
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
   async restore(
-    archive: Uint8Array,
+    source: ByteSource,
     target: SnapshotTarget,
     onReport?: RestoreListener,
   ): Promise<IndexRaise | undefined> {
@@ -159,9 +160,10 @@ export class Snapshots {
     if (leader !== undefined && isLocal && target.raiseIndexBy !== undefined) requireAmountSupport?.();
     // A follower checks too, since its leader may be the older server.
     const check = isLocal ? this.#stateCheck() : undefined;
-    if (leader !== undefined && check === undefined) return leader.restore(archive, target, onReport);
+    if (leader !== undefined && check === undefined) return leader.restore(source, target, onReport);
 
     await this.#authorize(target);
+    const archive = await collectBytes(source);
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
     const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state: saved }) => {
       await target.checkServers?.((meta.Configuration.Servers ?? []).map(({ Address }) => Address));
@@ -176,7 +178,7 @@ export class Snapshots {
 
     try {
       const local = await plan;
-      if (local === undefined) return await leader?.restore(archive, target, onReport);
+      if (local === undefined) return await leader?.restore([archive], target, onReport);
 
       const raise = await this.#install(local, check).catch((error: unknown) => {
         for (const warning of local.warnings) {
