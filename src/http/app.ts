@@ -188,10 +188,10 @@ function headerAdder(headers: Readonly<Record<string, string>>): (response: Http
   // Responses to writes share one object, so their merged headers can be shared too.
   let last: HttpResponse["headers"] | undefined;
   let merged = headers;
-  return ({ status, headers: responseHeaders, body }) => {
+  return ({ status, headers: responseHeaders, body, download }) => {
     if (responseHeaders !== last) merged = { ...responseHeaders, ...headers };
     last = responseHeaders;
-    return { status, headers: merged, body };
+    return { status, headers: merged, body, download };
   };
 }
 
@@ -347,6 +347,9 @@ class Routed implements RoutedRequest {
     const value = this.#request.header(name);
     this.#target.recording?.vary.add(name, value);
     return value;
+  }
+  bodyParts(): AsyncIterable<Uint8Array> {
+    return this.#target.running.readParts();
   }
   body(
     bytesMax: number = this.#setUp.options.bodyBytesMax ?? bodyBytesMaxDefault,

@@ -62,8 +62,10 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
   };
 }
 
-/** A stream's index is a position: without it, the stream would start over. */
+/** A stream's index is a position: without it, the stream would start over. A snapshot ignores the index. */
 function mayBlock({ method, path, search }: HttpRequest): boolean {
   if (search === "" || !hasBlockingParameter.test(search)) return false;
-  return method === "GET" ? path !== "/v1/stream" : path.startsWith("/v1/discovery-chain/");
+  return method === "GET"
+    ? path !== "/v1/stream" && path !== "/v1/snapshot"
+    : path.startsWith("/v1/discovery-chain/");
 }

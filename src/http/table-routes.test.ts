@@ -22,7 +22,7 @@ import { createSecurityRoutes } from "./acl/security-routes.ts";
 import { createMetricsProxyRoutes } from "./ui/metrics-proxy.ts";
 import { QueryParams, type HttpContext, type HttpRequest, type Route, type RoutedRequest } from "./types.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
-import { streamOfBytes } from "../lib/bytes/byte-stream.ts";
+import { byteStream, streamOfBytes } from "../lib/bytes/byte-stream.ts";
 
 const noBytes = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(0));
 const profiles = {
@@ -143,6 +143,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
     const request: RoutedRequest = {
       job: untimedSlicer(),
       warnOnce: () => undefined,
+      bodyParts: () => byteStream([], 0),
       method,
       path: filled,
       search,

@@ -30,6 +30,8 @@ export interface HttpRequest {
   header(name: string): string | undefined;
   /** The whole body. Throws `BodyTooLargeError` above `bytesMax`. `onProgress` receives the bytes so far, in steps. */
   body(bytesMax: number, onProgress?: (bytes: number) => void): Promise<Uint8Array>;
+  /** Replaces `body`: returns the next bytes, or none at the end. One call at a time. Absent without a socket. */
+  readPart?(): Promise<Uint8Array>;
   /** Aborts when the client hangs up. */
   readonly signal: AbortSignal;
   /** Client address; "" on a Unix socket, which has no port either. */
@@ -55,6 +57,17 @@ export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: HttpBody;
+  readonly download?: Download | undefined;
+}
+
+/** Describes a body of streamed bytes that holds a scarce resource. It is never compressed. */
+export interface Download {
+  /** Sent as `Content-Length`. A body of another size aborts the response. */
+  readonly sizeBytes: number | undefined;
+  /** A client that takes nothing for this long is disconnected. */
+  readonly stallMs: number;
+  /** Idempotent. The listener calls it however the response ends, even if it never reads the body. */
+  readonly release: () => void;
 }
 
 /** An error response. The message becomes the plain text body. */
@@ -217,6 +230,8 @@ export interface RoutedRequest extends HttpRequest {
   readonly query: QueryParams;
   /** Reads the whole body. Throws `BodyTooLargeError` above `bytesMax`, which defaults to the app's limit. */
   body(bytesMax?: number, onProgress?: (bytes: number) => void): Promise<Uint8Array>;
+  /** Streams the body with backpressure, and without a limit. */
+  bodyParts(): AsyncIterable<Uint8Array>;
   /** Also the `slicer` of `context`. */
   readonly job: Job;
   /** True if JSON responses are indented. */

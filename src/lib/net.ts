@@ -39,6 +39,8 @@ export interface Connection {
   end(): void;
   /** Drops the connection and whatever is queued. */
   destroy(): void;
+  /** Like `destroy`, but the peer sees an error instead of a half-close, if the transport can tell it. */
+  reset?(): void;
   /** Stops delivery, which applies backpressure to the peer. */
   pause(): void;
   resume(): void;

@@ -226,7 +226,7 @@ export class ClientRpc implements Rpc {
     const tryServers = (): Promise<T> =>
       tryEach(
         { clock, monitor: this.#monitor, servers: () => servers.servers, choose },
-        { isIdempotent: transfer.kind !== "restore", send },
+        { isIdempotent: transfer.kind !== "restore", signal: transfer.signal, send },
       );
     if (transfer.kind !== "save") return tryServers();
 

@@ -101,6 +101,11 @@ export class CountedConnection implements Connection, ConnectionHandler {
     this.#inner.destroy();
   }
 
+  reset(): void {
+    this.#inner.reset?.();
+    this.destroy();
+  }
+
   pause(): void {
     this.#inner.pause();
   }

@@ -504,22 +504,14 @@ describe("snapshots", () => {
     const client = new SnapshotClient({
       pool: rpcServer.pool,
       clock: rpcServer.clock,
-      archiveBytesMax: 4_000_000,
       silenceMs: 60_000,
     });
     const saved = await client.save(rpcServer.server, target);
     expect(Buffer.compare(await collectBytes(saved.archive), archive)).toBe(0);
     expect({ ...saved, archive: 0 }).toEqual({ archive: 0, index: 57, knownLeader: true, lastContactMs: 3 });
     const restore = { ...target, allowStale: false, raiseIndexBy: 0 };
-    expect(await client.restore(rpcServer.server, archive, restore)).toEqual({ from: 57, to: 60 });
-    expect(seen).toEqual([target, restore, 0]);
-    const small = new SnapshotClient({
-      pool: rpcServer.pool,
-      clock: rpcServer.clock,
-      archiveBytesMax: 1_000,
-      silenceMs: 60_000,
-    });
-    expect(await failure(small.save(rpcServer.server, target))).toBeInstanceOf(RpcConnectionError);
+    expect(await client.restore(rpcServer.server, [archive], restore)).toEqual({ from: 57, to: 60 });
+    expect(seen).toEqual([{ ...target, signal: expect.any(AbortSignal) }, restore, 0]);
   });
 
   test("are not collected from a caller who may not restore", async () => {
@@ -532,8 +524,8 @@ describe("snapshots", () => {
       },
     });
     const { pool, clock, server } = rpcServer;
-    const client = new SnapshotClient({ pool, clock, archiveBytesMax: 4_000_000, silenceMs: 60_000 });
-    const restoring = client.restore(server, archive, { ...target, allowStale: false });
+    const client = new SnapshotClient({ pool, clock, silenceMs: 60_000 });
+    const restoring = client.restore(server, [archive], { ...target, allowStale: false });
     expect(await failure(restoring)).toBeInstanceOf(PermissionDeniedError);
   });
 
@@ -548,7 +540,7 @@ describe("snapshots", () => {
         closed: () => void received.push("closed"),
       }),
     );
-    const client = new SnapshotClient({ pool, clock, archiveBytesMax: 4_000_000, silenceMs: 60_000 });
+    const client = new SnapshotClient({ pool, clock, silenceMs: 60_000 });
     const saving = failure(client.save({ name: "s3", rpc }, target));
     for (let i = 0; i < 10; i += 1) await settled();
     expect(received).toEqual(["data", "data"]);
@@ -566,7 +558,7 @@ describe("snapshots", () => {
       connection.end();
     });
 
-    const client = new SnapshotClient({ pool, clock, archiveBytesMax: 4_000_000, silenceMs: 60_000 });
+    const client = new SnapshotClient({ pool, clock, silenceMs: 60_000 });
     const error = await failure(client.save({ name: "s3", rpc }, target));
     expect(error).toBeInstanceOf(RpcConnectionError);
     expect(String(error)).toContain("failed to read the archive");
@@ -577,12 +569,11 @@ describe("snapshots", () => {
     const client = new SnapshotClient({
       pool: rpcServer.pool,
       clock: rpcServer.clock,
-      archiveBytesMax: 4_000_000,
       silenceMs: 60_000,
     });
     for (const refused of [
       failure(client.save(rpcServer.server, target)),
-      failure(client.restore(rpcServer.server, archive, target)),
+      failure(client.restore(rpcServer.server, [archive], target)),
     ]) {
       expect((await refused) as Error).toMatchObject({ message: "no snapshots here", code: "rpc" });
     }

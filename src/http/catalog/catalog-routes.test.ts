@@ -20,6 +20,7 @@ import { operatorRoutes } from "../operator/operator-routes.ts";
 import { snapshotRoutes } from "../operator/snapshot-routes.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { testApp } from "../testing/app.ts";
+import { collectBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 let app: App;
 let store: StateStore;
@@ -85,8 +86,8 @@ async function call(method: string, target: string, body: unknown = ""): Promise
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   });
-  const bytes =
-    typeof response.body === "string" ? utf8.encode(response.body) : (response.body as Uint8Array);
+  const content = typeof response.body === "string" ? utf8.encode(response.body) : response.body;
+  const bytes = content instanceof Uint8Array ? content : await collectBytes(content as ByteSource);
   return { status: response.status, headers: response.headers, bytes, text: new TextDecoder().decode(bytes) };
 }
 const utf8 = new TextEncoder();

@@ -8,8 +8,14 @@ import { datacenterOf, tokenOf } from "../read-params.ts";
 import { plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { archiveBytesMax, type SnapshotService, type SnapshotTarget } from "../../ports/snapshots.ts";
-import { collectBytes } from "../../lib/bytes/byte-stream.ts";
+import {
+  archiveBytesMax,
+  transferStallMs,
+  type SnapshotService,
+  type SnapshotTarget,
+} from "../../ports/snapshots.ts";
+import { Upload } from "../../lib/bytes/upload.ts";
+import { BodyTooLargeError } from "../../lib/errors.ts";
 
 interface Target {
   readonly snapshots: SnapshotService;
@@ -28,17 +34,26 @@ async function restore(request: RoutedRequest, context: HttpContext): Promise<Ht
   const { snapshots, target } = targetOf(request, context);
   await snapshots.authorize(target);
   const options = { raisesIndex: request.query.has("raise-index"), raiseIndexBy: parseAmount(request) };
-  const archive = await request.body(archiveBytesMax);
+  if (Number(request.header("content-length")) > archiveBytesMax) {
+    throw new BodyTooLargeError(archiveBytesMax);
+  }
+
+  const limits = { clock: context.clock, stallMs: transferStallMs, bytesMax: archiveBytesMax };
+  const upload = new Upload(request.bodyParts(), limits);
   const headers: Record<string, string> = {};
   const onReport = ({ absent, warning }: RestoreReport): void => {
     if (absent !== "") headers["X-Proconsul-Absent-Machines"] = absent;
     if (warning !== "") headers["X-Proconsul-Restore-Warning"] = warning;
   };
   const raise = await snapshots
-    .restore([archive], { ...target, ...options }, onReport)
-    .catch((error: unknown) => {
-      throw withStatus(error, [codes.invalidIndexRaise]);
+    .restore(upload, { ...target, ...options }, onReport)
+    .catch(async (error: unknown) => {
+      const cause = upload.failure ?? error;
+      // A client that still awaits `100 Continue` sends nothing.
+      if (upload.isStarted || request.header("expect") === undefined) await upload.drain();
+      throw withStatus(cause, [codes.invalidIndexRaise]);
     });
+
   const response = plainResponse(200, "");
   if (raise !== undefined) {
     headers["X-Proconsul-Raised-From"] = String(raise.from);
@@ -56,7 +71,7 @@ function parseAmount({ query }: RoutedRequest): number | undefined {
 
 async function save(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { snapshots, target } = targetOf(request, context);
-  const saved = await snapshots.save({ ...target, signal: request.signal });
+  const { archive, ...saved } = await snapshots.save({ ...target, signal: request.signal });
   return {
     status: 200,
     headers: {
@@ -65,7 +80,12 @@ async function save(request: RoutedRequest, context: HttpContext): Promise<HttpR
       "X-Consul-Knownleader": String(saved.knownLeader),
       "X-Consul-Lastcontact": String(Math.floor(saved.lastContactMs)),
     },
-    body: await collectBytes(saved.archive),
+    body: archive,
+    download: {
+      sizeBytes: archive.sizeBytes,
+      stallMs: transferStallMs,
+      release: () => archive[Symbol.dispose](),
+    },
   };
 }
 

@@ -55,6 +55,16 @@ export class RequestJob {
     });
   }
 
+  async *readParts(): AsyncGenerator<Uint8Array> {
+    const request = this.#request;
+    if (request.readPart === undefined) return yield await this.readBody(Infinity, undefined);
+
+    for (let part = await request.readPart(); part.length > 0; part = await request.readPart()) {
+      if (this.job.trace !== undefined) this.job.trace.bytes += part.length;
+      yield part;
+    }
+  }
+
   /** Returns a promise if large bytes that needed no rendering, such as a raw value, wait for memory and a turn. */
   admit({ body }: HttpResponse): Promise<void> | undefined {
     if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.holdsMemory) {

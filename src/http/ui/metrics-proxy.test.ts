@@ -5,6 +5,7 @@ import { rejection } from "../../lib/testing/rejection.ts";
 import { createMetricsProxyRoutes, type MetricsProxySettings } from "./metrics-proxy.ts";
 import { HttpError, QueryParams, type HttpContext, type HttpResponse, type RoutedRequest } from "../types.ts";
 import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
+import { byteStream } from "../../lib/bytes/byte-stream.ts";
 
 interface Received {
   readonly url: string;
@@ -55,6 +56,7 @@ async function send(
     query: new QueryParams(search),
     job: untimedSlicer(),
     warnOnce: () => undefined,
+    bodyParts: () => byteStream([], 0),
     isPretty: false,
     namespace: "",
     tenancy: "namespace",

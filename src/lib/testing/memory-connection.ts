@@ -83,6 +83,14 @@ class MemoryConnection implements Connection {
     this.#close(undefined);
   }
 
+  reset(): void {
+    if (this.#isClosed) return;
+    this.#close(undefined);
+
+    const peer = this.#peer;
+    if (peer !== undefined && !peer.#isClosed && !this.#options.isCut()) peer.#close(reset());
+  }
+
   pause(): void {
     this.#isPaused = true;
   }

@@ -35,7 +35,7 @@ import { gatherLoad } from "../../server/load/gather.ts";
 import type { PrivateFile } from "../../agent/files.ts";
 import type { ClusterGuard } from "../../agent/servers/cluster-guard.ts";
 import { nameAt, openClusterGuard, withChoice } from "./cluster-guard.ts";
-import { archiveBytesMax } from "../../ports/snapshots.ts";
+import { requireCompleteGzip } from "../../runtime/net/complete-gzip.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */
@@ -95,7 +95,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     outages: ungated.outages,
     ...withRecorder(clientAccess(deps, { rpc, outages: ungated.outages }), clock),
     snapshots: routedSnapshots(
-      new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs }),
+      new SnapshotClient({ pool, clock, requireComplete: requireCompleteGzip, silenceMs: snapshotSilenceMs }),
       (transfer) => ungated.transfer(transfer),
     ),
     pools: { lan, wan: undefined },

@@ -25,7 +25,8 @@ import { kvsApply, kvsGet, sessionRenew, statusLeader } from "../../wire/rpc/met
 import { internalManualVirtualIps } from "../../wire/rpc/virtual-ip-methods.ts";
 import { pingFailedDatacenters, remoteDatacenters } from "./datacenter-rpc.ts";
 import type { MemberEvent, MemberStatus } from "../../ports/members.ts";
-import { streamOfBytes } from "../../lib/bytes/byte-stream.ts";
+import { collectBytes, streamOfBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { NoLeaderError } from "../../ports/consensus.ts";
 
 type Method = RpcMethod<unknown, unknown>;
 const writes = [kvsApply, aclBootstrap, internalManualVirtualIps, internalEventFire] as Method[];
@@ -62,6 +63,8 @@ async function cluster(route: "client" | "remote") {
     delayMs: 0,
     hangingDial: "",
     pingCount: 0,
+    leaderless: "",
+    restoredBytes: 0,
   };
   const received: string[] = [];
   const listeners: RpcListener[] = [];
@@ -78,8 +81,10 @@ async function cluster(route: "client" | "remote") {
       return state.leader && `${state.leader}:8300`;
     };
     const service = testService([...stubs, testMethod(statusLeader, leader)]);
-    const restore = async (): Promise<undefined> => {
+    const restore = async (source: ByteSource = []): Promise<undefined> => {
       received.push(host);
+      state.restoredBytes = (await collectBytes(source)).length;
+      if (host === state.leaderless) throw new NoLeaderError();
       if (host === state.slow) await pause(clock, state.delayMs);
     };
     const snapshots = { ...noSnapshots, restore, save: () => restore().then(saved) };
@@ -102,7 +107,7 @@ async function cluster(route: "client" | "remote") {
   const client = new ClientRpc({ ...shared, pool, servers, replicas, metrics, timeouts, limit });
   const rpc = route === "remote" ? datacenters.rpc("dc1") : client;
   const snapshots = routedSnapshots(
-    new SnapshotClient({ pool, clock, archiveBytesMax: 100, silenceMs: 300_000 }),
+    new SnapshotClient({ pool, clock, silenceMs: 300_000 }),
     (transfer, datacenter) => (route === "remote" ? datacenters : client).transfer(transfer, datacenter),
   );
   /** Starts a call. The result passes time, and returns the servers that the call reached, its error, or "pending". */
@@ -117,7 +122,7 @@ async function cluster(route: "client" | "remote") {
   const send = <Q, R>(method: RpcMethod<Q, R>, over: Partial<Q> = {}) =>
     start(() => rpc.call(method, { ...method.request.zero, ...over }));
   const save = () => start(() => snapshots.save(target));
-  const restore = () => start(() => snapshots.restore([archive], target));
+  const restore = (bytes = archive) => start(() => snapshots.restore([bytes], target));
   const freeze = async (...frozen: readonly string[]): Promise<void> => {
     await send(kvsGet)(1);
     for (const host of frozen) network.cut(host);
@@ -190,6 +195,20 @@ describe.each(["client", "remote"] as const)("the %s route", (route) => {
     state.hangingDial = first;
     expect(await save()(4_000)).toBe(second);
   });
+
+  test.each([
+    { sizeBytes: 4_000_000, outcome: `${first} ${second}` },
+    { sizeBytes: 5_000_000, outcome: "No cluster leader" },
+  ])(
+    "repeats a refused restore only if it still holds the $sizeBytes bytes",
+    async ({ sizeBytes, outcome }) => {
+      const { restore, state } = await cluster(route);
+      state.leaderless = first;
+
+      expect(await restore(new Uint8Array(sizeBytes))(1)).toBe(outcome);
+      expect(state.restoredBytes).toBe(sizeBytes);
+    },
+  );
 
   test("ends a restore whose server freezes, and does not repeat it", async () => {
     const { restore, state, network, received } = await cluster(route);

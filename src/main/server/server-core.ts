@@ -62,7 +62,7 @@ import { pruneMember } from "../gossip/force-leave.ts";
 import { findMissingTokens } from "../../server/joining/findings.ts";
 import { hasSetupRecord } from "../../runtime/joining/setup-record.ts";
 import { findLocalToken } from "../../server/federation/local-tokens.ts";
-import { archiveBytesMax } from "../../ports/snapshots.ts";
+import { requireCompleteGzip } from "../../runtime/net/complete-gzip.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -256,7 +256,12 @@ function usersSnapshots(
     forwarder,
   }: { readonly pool: RpcPool; readonly datacenters: RemoteDatacenters; readonly forwarder: LeaderForwarder },
 ): Snapshots {
-  const client = new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs });
+  const client = new SnapshotClient({
+    pool,
+    clock,
+    requireComplete: requireCompleteGzip,
+    silenceMs: snapshotSilenceMs,
+  });
   return new Snapshots({
     consensus,
     store: context.store,

@@ -105,6 +105,7 @@ export class RemoteDatacenters {
   transfer<T>(transfer: Transfer<T>, datacenter: string): Promise<T> {
     return tryEach(this.#choiceIn(datacenter), {
       isIdempotent: transfer.kind !== "restore",
+      signal: transfer.signal,
       send: (server) => this.#monitor.transfer(server, transfer),
     });
   }

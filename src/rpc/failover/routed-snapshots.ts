@@ -1,7 +1,6 @@
-import type { SnapshotClient } from "../snapshot/snapshot-client.ts";
+import { CallerError, type SnapshotClient } from "../snapshot/snapshot-client.ts";
 import type { Transfer } from "./server-monitor.ts";
 import type { SnapshotService, SnapshotTarget } from "../../ports/snapshots.ts";
-import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 
 /** Sends snapshot requests to the server that `route` chooses and monitors. `prepare` returns what is sent. */
 export function routedSnapshots(
@@ -27,14 +26,17 @@ export function routedSnapshots(
       ),
 
     restore: async (source, target, onReport) => {
-      const archive = await collectBytes(source);
-      return route(
+      using archive = await client.readAhead.read(source);
+      return await route(
         {
           kind: "restore",
+          signal: archive.consumed,
           send: (to, handle) => client.restore(to, archive, { ...prepare(target), handle, onReport }),
         },
         target.datacenter,
-      );
+      ).catch((error: unknown) => {
+        throw error instanceof CallerError ? (error.cause ?? error) : error;
+      });
     },
   };
 }

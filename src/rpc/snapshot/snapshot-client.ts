@@ -7,19 +7,19 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Connection } from "../../lib/net.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
-import { RpcAbandonedError, RpcConnectionError } from "../../wire/rpc/error-text.ts";
-import { PairReader } from "../../wire/rpc/framing.ts";
+import { RpcAbandonedError } from "../../wire/rpc/error-text.ts";
 import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
 import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../../wire/structs/snapshot.ts";
-import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
+import { ArchiveConnection, lostConnection } from "./archive-connection.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { RpcServer } from "../service.ts";
 import type { RestoreListener } from "../../domain/joining/restore-report.ts";
-import type { SavedSnapshot, SnapshotTarget } from "../../ports/snapshots.ts";
-import { streamOfBytes } from "../../lib/bytes/byte-stream.ts";
+import { transferStallMs, type SavedSnapshot, type SnapshotTarget } from "../../ports/snapshots.ts";
+import { byteStream, piecesToSend, type ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { receiveChunks } from "../../lib/bytes/upload.ts";
+import { ReadAhead } from "./read-ahead.ts";
 
-const responseBytesMax = 64 * 1024;
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
 const progressMs = 1_000;
 
@@ -30,24 +30,41 @@ interface MonitoredTarget extends SnapshotTarget {
 export interface SnapshotClientDeps {
   readonly pool: RpcPool;
   readonly clock: Clock;
-  readonly archiveBytesMax: number;
+  /** Throws `DecodeError` for a truncated archive. Needed for those from Consul, which announces no size. */
+  readonly requireComplete?: (archive: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>;
   /** Inactivity timeout. Must allow for the server writing or reading its whole state. */
   readonly silenceMs: number;
 }
 
+/** The caller has left, or its archive has failed with `cause`. Like a refusal, it is final and blames no server. */
+export class CallerError extends RpcError {
+  constructor(cause?: unknown) {
+    super("the caller has ended the snapshot transfer", { cause });
+  }
+}
+
 /** Saves and restores snapshots on a remote server. */
 export class SnapshotClient {
+  readonly readAhead = new ReadAhead();
   readonly #deps: SnapshotClientDeps;
 
   constructor(deps: SnapshotClientDeps) {
     this.#deps = deps;
   }
 
-  /** Rejects with `RpcError`, `PermissionDeniedError` or `RpcConnectionError`. */
+  /** Resolves after the read-ahead. Rejects with `RpcError`, `PermissionDeniedError` or `RpcConnectionError`. */
   async save(server: RpcServer, target: MonitoredTarget): Promise<SavedSnapshot> {
-    const { response, archive } = await this.#exchange(server, target, undefined);
+    using exchange = await this.#open(server, target, snapshotOp.save);
+    const { peer } = exchange;
+    const response = await readResponse(peer);
+    const buffered = await this.readAhead.read(readArchive(peer, response.ArchiveBytes, this.#deps));
+
+    const sizeBytes = response.ArchiveBytes > 0 ? response.ArchiveBytes : buffered.sizeBytes;
     return {
-      archive: streamOfBytes(await archive),
+      archive: byteStream(buffered, sizeBytes, () => {
+        peer.abort(new CallerError());
+        buffered[Symbol.dispose]();
+      }),
       index: response.Index,
       knownLeader: response.KnownLeader,
       lastContactMs: response.LastContact / millisecondNs,
@@ -61,7 +78,7 @@ export class SnapshotClient {
    */
   async authorize(server: RpcServer, target: MonitoredTarget): Promise<void> {
     try {
-      await this.restore(server, new Uint8Array(), { ...target, allowStale: true });
+      await this.restore(server, [], { ...target, allowStale: true });
     } catch (error) {
       if (!(error instanceof RpcError && hasCode(error, codes.staleRestore))) throw error;
     }
@@ -70,38 +87,37 @@ export class SnapshotClient {
   /** Rejects as `save` does. */
   async restore(
     server: RpcServer,
-    archive: Uint8Array,
+    archive: ByteSource,
     target: MonitoredTarget & { readonly onReport?: RestoreListener | undefined },
   ): Promise<IndexRaise | undefined> {
+    using exchange = await this.#open(server, target, snapshotOp.restore);
+    const { peer } = exchange;
+    // A refusal may arrive while the archive is being sent.
+    exchange.send(archive).catch((error: unknown) => peer.abort(new CallerError(error)));
     const {
       RaisedFrom: from,
       RaisedTo: to,
       AbsentMachines: absent,
       Warning: warning,
-    } = (await this.#exchange(server, target, archive)).response;
+    } = await readResponse(peer);
+    peer.close();
+
     target.onReport?.({ absent, warning });
     return to === 0 ? undefined : { from, to };
   }
 
-  async #exchange(
-    server: RpcServer,
-    target: MonitoredTarget,
-    archive: Uint8Array | undefined,
-  ): Promise<SnapshotReply> {
-    const { handle = { abandon: undefined } } = target;
-    const request = requestOf(target, archive === undefined ? snapshotOp.save : snapshotOp.restore);
+  async #open(server: RpcServer, target: MonitoredTarget, op: number): Promise<Exchange> {
+    const { handle = { abandon: undefined }, signal } = target;
     const connection = await this.#dial(server, handle);
-    const reply = new SnapshotResponseReader(connection, this.#deps);
-    handle.abandon = () => reply.abandonIfStalled();
-
-    connection.write(encodeMsgpack(SnapshotRequest, request));
-    if (archive !== undefined) {
-      await sendArchive(connection, archive, reply);
-      // Half-close to mark the end of the archive. Not done for a save: the peer may have closed already, and its reset
-      // in response to the TLS close alert could overtake the archive.
-      connection.end();
+    if (signal?.aborted === true) {
+      connection.destroy();
+      throw new CallerError();
     }
-    return reply.completed;
+
+    const exchange = new Exchange(connection, signal, this.#deps);
+    handle.abandon = () => exchange.abandonIfStalled();
+    connection.write(encodeMsgpack(SnapshotRequest, requestOf(target, op)));
+    return exchange;
   }
 
   #dial(server: RpcServer, handle: CallHandle): Promise<Connection> {
@@ -115,6 +131,59 @@ export class SnapshotClient {
         .dial(server, rpcType.snapshot)
         .then((connection) => (isAbandoned ? connection.destroy() : resolve(connection)), reject);
     });
+  }
+}
+
+/** Aborts a connection if its server is silent or its caller leaves. Disposing ends only this watch. */
+class Exchange implements Disposable {
+  readonly peer: ArchiveConnection;
+  readonly #deps: SnapshotClientDeps;
+  readonly #signal: AbortSignal | undefined;
+  readonly #cancel = (): void => this.peer.abort(new CallerError());
+  #lastProgressMs = -Infinity;
+  #idleTimer: Disposable | undefined;
+  #isDisposed = false;
+
+  constructor(connection: Connection, signal: AbortSignal | undefined, deps: SnapshotClientDeps) {
+    this.#deps = deps;
+    this.#signal = signal;
+    this.peer = new ArchiveConnection(connection, () => {
+      this.#lastProgressMs = deps.clock.monotonicMs();
+      this.#resetIdleTimer();
+    });
+
+    signal?.addEventListener("abort", this.#cancel);
+    this.#resetIdleTimer();
+  }
+
+  /** Rejects only as the source does. */
+  async send(archive: ByteSource): Promise<void> {
+    for await (const piece of piecesToSend(archive)) {
+      this.#resetIdleTimer();
+      if (!(await this.peer.write(piece))) return;
+    }
+
+    // Half-close to mark the end of the archive. Not done for a save: the peer may have closed already, and its reset
+    // in response to the TLS close alert could overtake the archive.
+    this.peer.end();
+  }
+
+  abandonIfStalled(): void {
+    if (this.#deps.clock.monotonicMs() - this.#lastProgressMs >= progressMs) {
+      this.peer.abort(new RpcAbandonedError({ mayHaveArrived: true }));
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    this.#idleTimer?.[Symbol.dispose]();
+    this.#signal?.removeEventListener("abort", this.#cancel);
+  }
+
+  #resetIdleTimer(): void {
+    if (this.#isDisposed) return;
+    this.#idleTimer?.[Symbol.dispose]();
+    this.#idleTimer = this.#deps.clock.after(this.#deps.silenceMs, () => this.peer.abort(timedOut()));
   }
 }
 
@@ -133,116 +202,44 @@ function requestOf(
   };
 }
 
-interface SnapshotReply {
-  readonly response: SnapshotResponse;
-  readonly archive: Promise<Uint8Array>;
-}
-
-/** Collects the response header and archive. */
-class SnapshotResponseReader {
-  readonly completed: Promise<SnapshotReply>;
-  readonly #connection: Connection;
-  readonly #deps: SnapshotClientDeps;
-  readonly #header = new PairReader(responseBytesMax, 1);
-  readonly #archive: ArchiveBuffer;
-  #response: SnapshotResponse | undefined;
-  #resolve: (reply: SnapshotReply) => void = () => undefined;
-  #reject: (error: Error) => void = () => undefined;
-  #wake: () => void = () => undefined;
-  #isClosed = false;
-  #lastProgressMs = -Infinity;
-  #idleTimer: Disposable | undefined;
-
-  constructor(connection: Connection, deps: SnapshotClientDeps) {
-    this.#connection = connection;
-    this.#deps = deps;
-    this.#archive = new ArchiveBuffer(deps.archiveBytesMax);
-
-    this.completed = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
-    // Avoid an unhandled rejection while the archive is still being sent. The caller gets the error later.
-    this.completed.catch(() => undefined);
-
-    connection.handle({
-      data: (bytes) => this.#data(bytes),
-      ended: () => this.#ended(),
-      closed: (error) => this.#fail(new RpcConnectionError(error?.message ?? "EOF", arrived)),
-      drained: () => {
-        this.#lastProgressMs = deps.clock.monotonicMs();
-        this.#wake();
-      },
-    });
-    this.#resetIdleTimer();
-  }
-
-  isClosed(): boolean {
-    return this.#isClosed;
-  }
-
-  onWake(wake: () => void): void {
-    this.#wake = wake;
-  }
-
-  abandonIfStalled(): void {
-    if (this.#deps.clock.monotonicMs() - this.#lastProgressMs >= progressMs) {
-      this.#fail(new RpcAbandonedError(arrived));
-    }
-  }
-
-  #data(bytes: Uint8Array): void {
-    this.#lastProgressMs = this.#deps.clock.monotonicMs();
-    this.#resetIdleTimer();
-    try {
-      if (this.#response !== undefined) return this.#archive.push(bytes);
-      this.#header.push(bytes);
-      const value = this.#header.take();
-      if (value === undefined) return;
-
-      this.#response = decodeMsgpack(SnapshotResponse, value);
-      const { Error: text } = this.#response;
-      if (text !== "") {
-        return this.#fail(isDenial(text) ? PermissionDeniedError.relayed(text) : new RpcError(text));
-      }
-      this.#archive.push(this.#header.takeRest());
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.#fail(new RpcConnectionError(`failed to decode response: ${error.message}`, arrived));
-    }
-  }
-
-  #ended(): void {
-    if (this.#response === undefined) {
-      return this.#fail(new RpcConnectionError("failed to decode response: EOF", arrived));
-    }
-    if (this.#archive.byteCount < this.#response.ArchiveBytes) {
-      return this.#fail(new RpcConnectionError("failed to read the archive: unexpected EOF", arrived));
-    }
-
-    this.#resolve({ response: this.#response, archive: this.#archive.take(this.#deps.clock) });
-    this.#close();
-  }
-
-  #fail(error: Error): void {
-    this.#reject(error);
-    this.#close();
-  }
-
-  #close(): void {
-    this.#isClosed = true;
-    this.#idleTimer?.[Symbol.dispose]();
-    this.#wake();
-    this.#connection.destroy();
-  }
-
-  #resetIdleTimer(): void {
-    this.#idleTimer?.[Symbol.dispose]();
-    if (this.#isClosed) return;
-    this.#idleTimer = this.#deps.clock.after(this.#deps.silenceMs, () => {
-      this.#fail(new RpcConnectionError("timed out waiting for the server", arrived));
-    });
+/** Rejects with the server's refusal, if that is the response. */
+async function readResponse(peer: ArchiveConnection): Promise<SnapshotResponse> {
+  try {
+    const response = decodeMsgpack(SnapshotResponse, await peer.header);
+    const { Error: text } = response;
+    if (text === "") return response;
+    throw isDenial(text) ? PermissionDeniedError.relayed(text) : new RpcError(text);
+  } catch (error) {
+    peer.close();
+    throw error instanceof DecodeError
+      ? lostConnection(`failed to decode response: ${error.message}`)
+      : error;
   }
 }
 
-const arrived = { mayHaveArrived: true } as const;
+async function* readArchive(
+  peer: ArchiveConnection,
+  announcedBytes: number,
+  { clock, requireComplete }: SnapshotClientDeps,
+): AsyncGenerator<Uint8Array> {
+  const chunks = receiveChunks(peer.incoming.chunks, { clock, stallMs: transferStallMs }, timedOut);
+  let sizeBytes = 0;
+  try {
+    for await (const chunk of announcedBytes > 0 ? chunks : (requireComplete?.(chunks) ?? chunks)) {
+      sizeBytes += chunk.length;
+      yield chunk;
+    }
+    if (sizeBytes < announcedBytes) throw new DecodeError("unexpected EOF");
+    peer.close();
+  } catch (error) {
+    throw error instanceof DecodeError
+      ? lostConnection(`failed to read the archive: ${error.message}`)
+      : error;
+  } finally {
+    peer.abort(new CallerError());
+  }
+}
+
+function timedOut(): Error {
+  return lostConnection("timed out waiting for the server");
+}

@@ -9,15 +9,26 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { DecodeError, ProconsulError, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Connection } from "../../lib/net.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
-import { PairReader } from "../../wire/rpc/framing.ts";
 import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
 import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../../wire/structs/snapshot.ts";
-import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
-import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../ports/snapshots.ts";
-import { collectBytes } from "../../lib/bytes/byte-stream.ts";
+import { ArchiveConnection, lostConnection } from "./archive-connection.ts";
+import {
+  transferStallMs,
+  type SavedSnapshot,
+  type SnapshotService,
+  type SnapshotTarget,
+} from "../../ports/snapshots.ts";
+import { piecesToSend } from "../../lib/bytes/byte-stream.ts";
+import { Upload } from "../../lib/bytes/upload.ts";
+import { pause } from "../../lib/async/pause.ts";
 
-const requestBytesMax = 64 * 1024;
+/**
+ * The agent next to the caller applies `transferStallMs`. A slow caller must first empty megabytes of buffers before
+ * this server sees any progress.
+ */
+const forwarderStallMs = 5 * transferStallMs;
+/** Time for a sender to read its refusal before the connection closes. */
+const lingerMs = 5_000;
 
 export interface SnapshotServing {
   readonly connection: Connection;
@@ -30,6 +41,7 @@ export interface SnapshotServing {
 }
 
 interface Outcome {
+  readonly failure?: string;
   readonly saved?: SavedSnapshot;
   readonly absent?: string;
   readonly warning?: string;
@@ -38,119 +50,105 @@ interface Outcome {
 
 /** Serves one connection until it ends. */
 export function serveSnapshot(serving: SnapshotServing): void {
-  const handler = new SnapshotConnection(serving);
-  serving.connection.handle(handler);
-  if (serving.rest.length > 0) handler.data(serving.rest);
+  const peer = new ArchiveConnection(serving.connection);
+  if (serving.rest.length > 0) peer.data(serving.rest);
+
+  serve(peer, serving).catch((error: unknown) => {
+    serving.log.warn("a snapshot transfer has failed", { error: messageOf(error) });
+    peer.abort(lostConnection(messageOf(error)));
+  });
 }
 
-class SnapshotConnection {
-  readonly #serving: SnapshotServing;
-  readonly #header = new PairReader(requestBytesMax, 1);
-  /** Absent once the restore is known to fail. The rest of the archive is then discarded. */
-  #archive: ArchiveBuffer | undefined;
-  /** Rejects if the request's token may not restore. */
-  #authorized: Promise<void> | undefined;
-  #request: SnapshotRequest | undefined;
-  #hasResponse = false;
-  #wake: () => void = () => undefined;
-  #isClosed = false;
+async function serve(peer: ArchiveConnection, serving: SnapshotServing): Promise<void> {
+  const request = await readRequest(peer, serving);
+  if (request === undefined) return peer.close();
+  if (request.Op === snapshotOp.restore) return serveRestore(peer, targetOf(request), serving);
 
-  constructor(serving: SnapshotServing) {
-    this.#serving = serving;
-    this.#archive = new ArchiveBuffer(serving.archiveBytesMax);
+  // A save does not wait for EOF, as in Consul.
+  peer.incoming.drop();
+  if (request.Op === snapshotOp.save) return serveSave(peer, targetOf(request), serving);
+
+  await peer.write(encodeResponse({ failure: `unrecognized snapshot op '${request.Op}'` }));
+  peer.end();
+}
+
+async function readRequest(
+  peer: ArchiveConnection,
+  { log }: SnapshotServing,
+): Promise<SnapshotRequest | undefined> {
+  try {
+    return decodeMsgpack(SnapshotRequest, await peer.header);
+  } catch (error) {
+    const isMalformed = error instanceof DecodeError && error.message !== "EOF";
+    if (isMalformed) log.warn("a snapshot request could not be read", { error: error.message });
+    return undefined;
   }
+}
 
-  data(bytes: Uint8Array): void {
-    try {
-      if (this.#request !== undefined) return this.#archive?.push(bytes);
-      this.#header.push(bytes);
-      const value = this.#header.take();
-      if (value === undefined) return;
-      this.#request = decodeMsgpack(SnapshotRequest, value);
-      this.#archive?.push(this.#header.takeRest());
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.#serving.log.warn("a snapshot request could not be read", { error: error.message });
-      return this.#serving.connection.destroy();
-    }
+async function serveSave(
+  peer: ArchiveConnection,
+  target: SnapshotTarget,
+  { snapshots, clock, log }: SnapshotServing,
+): Promise<void> {
+  const { signal } = peer;
+  const outcome = await outcomeOf(
+    async () => ({ saved: await snapshots.save({ ...target, signal }) }),
+    signal,
+    log,
+  );
+  using archive = outcome.saved?.archive;
+  signal.addEventListener("abort", () => archive?.[Symbol.dispose]());
+  if (!(await peer.write(encodeResponse(outcome)))) return;
 
-    // A save does not wait for EOF, as in Consul.
-    if (this.#request.Op !== snapshotOp.restore) void this.#respond(this.#request);
-    else if (this.#request.AllowStale) this.#archive = undefined;
-    else this.#authorize(this.#request);
+  for await (const piece of piecesToSend(archive ?? [], archive?.sizeBytes)) {
+    using _timer = clock.after(forwarderStallMs, () => {
+      log.warn("closing a snapshot transfer whose reader has stalled");
+      peer.abort(lostConnection("the reader has stalled"));
+    });
+    if (!(await peer.write(piece))) return;
   }
+  peer.end();
+}
 
-  /** Stops reading until the token is checked. A refusal waits for EOF, because clients read only after sending. */
-  #authorize(request: SnapshotRequest): void {
-    const { connection, snapshots } = this.#serving;
-    connection.pause();
-    this.#authorized = snapshots.authorize(targetOf(request));
-    void this.#authorized
-      .catch(() => {
-        this.#archive = undefined;
-      })
-      .then(() => connection.resume());
-  }
+async function serveRestore(
+  peer: ArchiveConnection,
+  target: SnapshotTarget,
+  { snapshots, clock, log, archiveBytesMax }: SnapshotServing,
+): Promise<void> {
+  const upload = new Upload(peer.incoming.chunks, {
+    clock,
+    stallMs: transferStallMs,
+    bytesMax: archiveBytesMax,
+  });
+  const restore = async (): Promise<Outcome> => {
+    // A stale restore is authorized and then refused; see `SnapshotClient.authorize`.
+    if (!target.allowStale) await snapshots.authorize(target);
 
-  ended(): void {
-    if (this.#request === undefined) this.#serving.connection.destroy();
-    else void this.#respond(this.#request);
-  }
+    let report = { absent: "", warning: "" };
+    const raise = await snapshots.restore(target.allowStale ? [] : upload, target, (given) => {
+      report = given;
+    });
+    return { raise, ...report };
+  };
+  await peer.write(encodeResponse(await outcomeOf(restore, peer.signal, log)));
 
-  closed(): void {
-    this.#isClosed = true;
-    this.#wake();
-  }
+  const isDrained = await upload.drain();
+  peer.end();
+  if (isDrained) return;
 
-  drained(): void {
-    this.#wake();
-  }
+  peer.incoming.drop();
+  await pause(clock, lingerMs, peer.signal);
+  peer.close();
+}
 
-  async #respond(request: SnapshotRequest): Promise<void> {
-    if (this.#hasResponse) return;
-    this.#hasResponse = true;
-
-    const { connection, log } = this.#serving;
-    let outcome: Outcome = {};
-    let failure = "";
-    try {
-      outcome = await this.#execute(request);
-    } catch (error) {
-      failure = messageOf(error);
-      if (!(error instanceof ProconsulError)) log.error("a snapshot failed unexpectedly", { error: failure });
-    }
-
-    connection.write(encodeMsgpack(SnapshotResponse, responseOf(outcome, failure)));
-    if (outcome.saved !== undefined) {
-      await sendArchive(connection, await collectBytes(outcome.saved.archive), {
-        isClosed: () => this.#isClosed,
-        onWake: (wake) => {
-          this.#wake = wake;
-        },
-      });
-    }
-    connection.end();
-  }
-
-  async #execute(request: SnapshotRequest): Promise<Outcome> {
-    const { snapshots, clock } = this.#serving;
-    const { Op } = request;
-    const target = targetOf(request);
-    switch (Op) {
-      case snapshotOp.save:
-        return { saved: await snapshots.save(target) };
-      case snapshotOp.restore: {
-        await this.#authorized;
-        let report = { absent: "", warning: "" };
-        const archive = (await this.#archive?.take(clock)) ?? new Uint8Array();
-        const raise = await snapshots.restore([archive], target, (given) => {
-          report = given;
-        });
-        return { raise, ...report };
-      }
-      default:
-        throw new RpcError(`unrecognized snapshot op '${Op}'`);
-    }
+async function outcomeOf(execute: () => Promise<Outcome>, closed: AbortSignal, log: Log): Promise<Outcome> {
+  try {
+    return await execute();
+  } catch (error) {
+    const failure = messageOf(error);
+    const isExpected = error instanceof ProconsulError || error === closed.reason;
+    if (!isExpected) log.error("a snapshot failed unexpectedly", { error: failure });
+    return { failure };
   }
 }
 
@@ -165,8 +163,8 @@ function targetOf(request: SnapshotRequest): SnapshotTarget {
   };
 }
 
-function responseOf({ saved, raise, absent = "", warning = "" }: Outcome, failure: string): SnapshotResponse {
-  return SnapshotResponse.make({
+function encodeResponse({ saved, raise, absent = "", warning = "", failure = "" }: Outcome): Uint8Array {
+  const response = SnapshotResponse.make({
     Error: failure,
     AbsentMachines: absent,
     Warning: warning,
@@ -181,4 +179,5 @@ function responseOf({ saved, raise, absent = "", warning = "" }: Outcome, failur
           LastContact: Math.round(saved.lastContactMs * millisecondNs),
         }),
   });
+  return encodeMsgpack(SnapshotResponse, response);
 }

@@ -41,6 +41,10 @@ export class RequestBody {
   #blocks: BodyBlocks | undefined;
   #size = 0;
   #discarded = 0;
+  /** Bytes that `readPart` has returned. */
+  #passed = 0;
+  /** Present while `readPart` waits. */
+  #wake: (() => void) | undefined;
   #isDiscarding = false;
   #awaitsEnd = false;
   #failure: Error | undefined;
@@ -61,17 +65,21 @@ export class RequestBody {
 
   /** True if the buffer limit is exceeded and the handler is not reading. */
   get isFull(): boolean {
-    return this.#reading === undefined && !this.#isDiscarding && this.#size > bufferedBytesMax;
+    return this.#size > bufferedBytesMax && !this.#isWanted;
   }
 
   /** Payload bytes received, including discarded ones. */
   get receivedBytes(): number {
-    return this.#size + this.#discarded;
+    return this.#size + this.#discarded + this.#passed;
   }
 
   /** True while an incomplete body is being read or drained. */
   get isAwaited(): boolean {
-    return !this.isComplete && (this.#reading !== undefined || this.#isDiscarding);
+    return !this.isComplete && this.#isWanted;
+  }
+
+  get #isWanted(): boolean {
+    return this.#reading !== undefined || this.#wake !== undefined || this.#isDiscarding;
   }
 
   /** True if draining the body would exceed `discardedBytesMax`. */
@@ -124,6 +132,26 @@ export class RequestBody {
     });
   }
 
+  /** Takes the buffered bytes, or waits for some. Returns none at the end. Rejects with `DecodeError`. */
+  async readPart(): Promise<Uint8Array> {
+    if (!this.isComplete && this.#failure === undefined && (this.#size === 0 || this.#isDiscarding)) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+        this.#wanted();
+      });
+      this.#wake = undefined;
+    }
+    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#isDiscarding) throw new DecodeError("the request body was discarded");
+
+    const part = this.#joined();
+    this.#parts = [];
+    this.#passed += this.#size;
+    this.#size = 0;
+    if (!this.isComplete) this.#wanted();
+    return part;
+  }
+
   /** Returns the body if it is complete and at most `bytesMax` long. */
   peek(bytesMax: number): Uint8Array | undefined {
     return this.isComplete && this.#size <= bytesMax ? this.#joined() : undefined;
@@ -150,6 +178,7 @@ export class RequestBody {
   }
 
   #drop(): void {
+    this.#wake?.();
     this.#parts = [];
     this.#blocks?.[Symbol.dispose]();
     this.#blocks = undefined;
@@ -166,7 +195,7 @@ export class RequestBody {
     if (reading !== undefined && this.#size > joinedAtOnceBytesMax) {
       (this.#blocks ??= new BodyBlocks()).append(part);
     } else this.#parts.push(part);
-    if (reading === undefined) return;
+    if (reading === undefined) return this.#wake?.();
     if (this.#size <= reading.bytesMax) {
       if (this.#size - reading.reportedBytes < progressStepBytes) return;
       reading.reportedBytes = this.#size;
@@ -178,6 +207,7 @@ export class RequestBody {
   }
 
   #deliver(): void {
+    this.#wake?.();
     this.#reading?.resolve(this.#size > joinedAtOnceBytesMax ? this.#joinSliced() : this.#joined());
     this.#reading = undefined;
   }

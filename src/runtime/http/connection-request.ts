@@ -113,6 +113,10 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
     return this.content.read(bytesMax, onProgress);
   }
 
+  readPart(): Promise<Uint8Array> {
+    return this.content.readPart();
+  }
+
   onSent(sent: () => void): boolean {
     this.sent = sent;
     return this.#connection.reportsSent === true;

@@ -29,6 +29,7 @@ import { RepeatedResponse } from "./repeated-response.ts";
 import type { LastResponse } from "./last-response.ts";
 import { peerHost } from "../../lib/net.ts";
 import { startBackgroundTimer } from "../timer.ts";
+import { downloadPieces } from "./download.ts";
 
 /** Pipelined bytes buffered behind a request or an unread response before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
@@ -229,7 +230,7 @@ export class HttpConnection {
   }
 
   #respond(request: ConnectionRequest, response: HttpResponse): void {
-    if (this.#socket.destroyed) return;
+    if (this.#socket.destroyed) return response.download?.release();
     const { body } = response;
     const { content } = request;
     const keeps =
@@ -244,7 +245,7 @@ export class HttpConnection {
       else this.#awaitResponse(request, rest, keeps);
       return;
     }
-    const sent = this.#stream(request, { response, body, keeps });
+    const sent = this.#stream(request, { response, body, keeps }).finally(response.download?.release);
     this.#awaitResponse(request, sent, keeps && request.head.minor === 1);
   }
 
@@ -352,10 +353,12 @@ export class HttpConnection {
 
   #startWriteTimeout(): void {
     if (this.#unreadTimer !== undefined) return;
-    this.#unreadTimer = startBackgroundTimer(this.#options.unreadMs, () => {
-      this.#options.refused("unread");
-      this.#socket.destroy();
-    });
+    this.#unreadTimer = startBackgroundTimer(this.#options.unreadMs, () => this.#dropUnread());
+  }
+
+  #dropUnread(): void {
+    this.#options.refused("unread");
+    this.#socket.destroy();
   }
 
   #flushed(): void {
@@ -382,15 +385,26 @@ export class HttpConnection {
       readonly keeps: boolean;
     },
   ): Promise<boolean> {
-    const isChunked = request.head.minor === 1;
+    const { download } = response;
+    const length = download?.sizeBytes === undefined ? "" : `Content-Length: ${download.sizeBytes}\r\n`;
+    const isChunked = request.head.minor === 1 && length === "";
     const isGzip = shouldCompressParts(request, response);
     const lines =
-      this.#headLines(request, response, keeps && isChunked) + (isGzip ? "Content-Encoding: gzip\r\n" : "");
-    this.#write(`${lines}${isChunked ? "Transfer-Encoding: chunked\r\n" : ""}\r\n`);
+      this.#headLines(request, response, keeps && request.head.minor === 1) +
+      (isGzip ? "Content-Encoding: gzip\r\n" : "");
+    this.#write(`${lines}${isChunked ? "Transfer-Encoding: chunked\r\n" : length}\r\n`);
     if (request.method === "HEAD") return true;
 
+    const parts =
+      download === undefined
+        ? body
+        : downloadPieces(body, download, { output: this.#socket, onStall: () => this.#dropUnread() });
+    return this.#writeParts(isGzip ? gzipParts(parts) : parts, isChunked);
+  }
+
+  async #writeParts(parts: AsyncIterable<Uint8Array | string>, isChunked: boolean): Promise<boolean> {
     let turnMs = performance.now();
-    for await (const part of isGzip ? gzipParts(body) : body) {
+    for await (const part of parts) {
       if (this.#socket.destroyed) return false;
       const bytes = typeof part === "string" ? Buffer.from(part) : part;
       if (bytes.length === 0) continue;

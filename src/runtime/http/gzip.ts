@@ -86,7 +86,7 @@ export function isListStream({ headers }: HttpResponse): boolean {
 
 /** Event streams and logs stay plain: each would hold a compressor for hours. */
 export function shouldCompressParts(request: HttpRequest, response: HttpResponse): boolean {
-  const isPlain = response.headers["Content-Encoding"] === undefined;
+  const isPlain = response.headers["Content-Encoding"] === undefined && response.download === undefined;
   return isListStream(response) && isPlain && acceptsGzip(request.header("accept-encoding"));
 }
 

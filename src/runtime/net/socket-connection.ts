@@ -81,6 +81,15 @@ export class SocketConnection implements Connection {
     this.#socket.destroy();
   }
 
+  reset(): void {
+    try {
+      if (!this.#socket.destroyed) this.#socket.resetAndDestroy();
+    } catch {
+      // Node resets only plain TCP sockets.
+      this.#socket.destroy();
+    }
+  }
+
   pause(): void {
     this.#socket.pause();
   }

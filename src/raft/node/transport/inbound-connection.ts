@@ -16,7 +16,7 @@ import { hostPort, type Connection } from "../../../lib/net.ts";
 import type { InstallSnapshotRequest, RaftRequest } from "../../core/messages.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
-import { ChunkPipe } from "./chunk-pipe.ts";
+import { ChunkPipe } from "../../../lib/bytes/chunk-pipe.ts";
 import { decodeRequest, encodeReply, requestKindOf } from "./message-codec.ts";
 import type { TransportHandler, TransportReply } from "./transport.ts";
 import { ValueScanner } from "./value-scanner.ts";

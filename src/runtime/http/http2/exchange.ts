@@ -19,6 +19,7 @@ import { refusalOf } from "../refusals.ts";
 import { SlowClientDetector, type SweepRules } from "../slow-clients.ts";
 import type { ChannelPool, PooledChannel } from "./channel-pool.ts";
 import { ResponseWriter, toBufferedResponse, type Http2Options } from "./response.ts";
+import { downloadPieces } from "../download.ts";
 
 /** Counted for the rows and the compressor behind a streamed list. */
 const listStreamBytes = 1024 * 1024;
@@ -121,7 +122,10 @@ export class Exchange implements RequestConnection {
 
   /** Call once per write timeout. */
   resetIfUnread(): void {
-    if (!this.#writer.checkStalled()) return;
+    if (this.#writer.checkStalled()) this.#resetUnread();
+  }
+
+  #resetUnread(): void {
     this.#host.options.refused("unread");
     this.#reset(constants.NGHTTP2_CANCEL);
   }
@@ -146,8 +150,10 @@ export class Exchange implements RequestConnection {
       if (this.#isClosed || this.#isBodyDropped || stream.headersSent) return;
       if (!this.#holdRequest(bytes.length + frameOverheadBytes)) return;
       content.push(bytes);
-      // A paused stream buffers one more window, which the budget does not see.
-      if (content.isFull && content.receivedBytes >= windowBytes) stream.pause();
+      // A paused stream buffers one more window, which the budget does not see. Bun widens the window on each
+      // resume, so a stream that paused before its buffer was empty would grow without bound.
+      if (content.isFull && content.receivedBytes >= windowBytes && stream.readableLength === 0)
+        stream.pause();
     });
     // A reset or a lost connection also emits `end`, and must not complete a truncated body.
     stream.on("end", () => {
@@ -176,12 +182,12 @@ export class Exchange implements RequestConnection {
   }
 
   #respond(request: ConnectionRequest, response: HttpResponse): void {
-    if (this.#isClosed) return;
+    if (this.#isClosed) return response.download?.release();
     const { body } = response;
     const { gzip } = this.#host.options;
     const fail = (): void => this.#reset(constants.NGHTTP2_INTERNAL_ERROR);
     if (typeof body !== "string" && !(body instanceof Uint8Array)) {
-      this.#sendParts(request, response, body).catch(fail);
+      this.#sendParts(request, response, body).finally(response.download?.release).catch(fail);
     } else if (!gzip.shouldCompressResponse(request, response, body)) this.#send(request, response, body);
     else if (body.length <= inlineGzipBytesMax) {
       this.#send(request, withGzipHeader(response), gzip.compress(body));
@@ -201,13 +207,20 @@ export class Exchange implements RequestConnection {
   async #sendParts(
     request: ConnectionRequest,
     response: HttpResponse,
-    parts: AsyncIterable<Uint8Array | string>,
+    body: AsyncIterable<Uint8Array | string>,
   ): Promise<void> {
     const sourceBytes = isListStream(response) ? listStreamBytes : 0;
     if (!this.#holdResponse(request, sourceBytes)) return;
     const isGzip = shouldCompressParts(request, response);
-    const { status, headers } = isGzip ? withGzipHeader(response) : response;
-    if (!this.#writer.writeHead(toResponseFields(status, headers), true)) return;
+    const { status, headers, download } = isGzip ? withGzipHeader(response) : response;
+    const fields = toResponseFields(status, headers);
+    if (download?.sizeBytes !== undefined) fields["content-length"] = String(download.sizeBytes);
+    if (!this.#writer.writeHead(fields, true)) return;
+
+    const parts =
+      download === undefined
+        ? body
+        : downloadPieces(body, download, { output: this.#stream, onStall: () => this.#resetUnread() });
     for await (const part of isGzip ? gzipParts(parts) : parts) {
       if (!this.#holdResponse(request, Math.max(sourceBytes, part.length))) return;
       await this.#writer.write(typeof part === "string" ? Buffer.from(part) : part);

@@ -1,9 +1,10 @@
 /** The app of one connection on an HTTP thread: forwards each request to the main thread's `RemoteConnection`. */
-import type { HttpResponse } from "../../../http/types.ts";
+import type { Download, HttpResponse } from "../../../http/types.ts";
 import { must, unreachable } from "../../../lib/assert.ts";
 import { BodyTooLargeError, messageOf } from "../../../lib/errors.ts";
 import type { ConnectionRequest } from "../connection-request.ts";
 import type { Chunk, FromConnection, ToConnection } from "./messages.ts";
+import { systemClock } from "../../clock.ts";
 
 /** Bodies up to this size travel with their request. */
 const inlineBytesMax = 64 * 1024;
@@ -13,6 +14,7 @@ export class Forwarder {
   readonly #send: (message: FromConnection) => void;
   #request: ConnectionRequest | undefined;
   #respond: ((response: HttpResponse) => void) | undefined;
+  #download: Download | undefined;
   /** Parts of the streamed body that have arrived and are not yet written. */
   readonly #arrived: (Chunk | undefined | Error)[] = [];
   #wake: (() => void) | undefined;
@@ -38,6 +40,13 @@ export class Forwarder {
     switch (message[0]) {
       case "read":
         return void this.#read(request, message[2], message[3]);
+      case "readPart":
+        return void this.#readPart(request);
+
+      case "download":
+        // The main thread releases the source when this channel closes.
+        this.#download = { sizeBytes: message[2], stallMs: message[3], release: () => undefined };
+        return;
       case "permit":
         must(request.repeat, "a permit must be wanted").permit = message[2];
         return;
@@ -45,7 +54,13 @@ export class Forwarder {
         return void request.onSent(() => this.#send(["sent", this.#id]));
       case "response": {
         const [, , status, headers, body = this.#parts()] = message;
-        this.#respond?.({ status, headers: JSON.parse(headers) as HttpResponse["headers"], body });
+        this.#respond?.({
+          status,
+          headers: JSON.parse(headers) as HttpResponse["headers"],
+          body,
+          download: this.#download,
+        });
+        this.#download = undefined;
         // Its promise would keep the body in memory after the connection has sent or dropped it.
         this.#respond = undefined;
         return;
@@ -65,6 +80,16 @@ export class Forwarder {
       this.#send(["body", this.#id, await request.body(bytesMax, wantsProgress ? report : undefined)]);
     } catch (error) {
       this.#send(["unreadable", this.#id, error instanceof BodyTooLargeError ? undefined : messageOf(error)]);
+    }
+  }
+
+  async #readPart(request: ConnectionRequest): Promise<void> {
+    try {
+      const part = await request.readPart();
+      this.#send(["body", this.#id, part]);
+      systemClock.heap?.recordGarbage(part.length);
+    } catch (error) {
+      this.#send(["unreadable", this.#id, messageOf(error)]);
     }
   }
 

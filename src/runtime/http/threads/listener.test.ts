@@ -9,5 +9,5 @@ const fromSources = { ...threadProgram };
 beforeAll(async () => void Object.assign(threadProgram, await bundledThreadProgram()));
 afterAll(() => void Object.assign(threadProgram, fromSources));
 
-const names = ["listener", "listener-tls", "limits", "slow-reader", "reply-room", "http2"];
+const names = ["listener", "listener-tls", "limits", "slow-reader", "reply-room", "http2", "transfers"];
 for (const name of canHandOffSockets() ? names : []) await import(`../${name}.test.ts?threads`);

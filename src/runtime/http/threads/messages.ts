@@ -32,6 +32,10 @@ export type ToThread =
 
 export type ToConnection =
   | readonly [kind: "read", connection: number, bytesMax: number, wantsProgress: boolean]
+  /** Like `read`, for `HttpRequest.readPart`. */
+  | readonly [kind: "readPart", connection: number]
+  /** Makes the following response a `Download`. */
+  | readonly [kind: "download", connection: number, sizeBytes: number | undefined, stallMs: number]
   | readonly [kind: "permit", connection: number, permit: RepeatPermit]
   /** Asks for `sent` once the following response is written. */
   | readonly [kind: "track", connection: number]

@@ -1,6 +1,6 @@
 /** The main thread's side of a connection on an HTTP thread: passes its requests to the app. */
 import type { App } from "../../../http/app.ts";
-import type { HttpRequest, HttpResponse, RepeatRequest } from "../../../http/types.ts";
+import type { Download, HttpRequest, HttpResponse, RepeatRequest } from "../../../http/types.ts";
 import { unreachable } from "../../../lib/assert.ts";
 import { BodyTooLargeError, DecodeError } from "../../../lib/errors.ts";
 import { RequestHeadParser, type RequestHead } from "../../../wire/http/request-head.ts";
@@ -43,6 +43,7 @@ export class RemoteConnection {
   /** The streamed body of the current response, and its iterator once the thread has pulled. */
   #stream: AsyncIterable<Chunk> | undefined;
   #streaming: AsyncIterator<Chunk> | undefined;
+  #download: Download | undefined;
   /** Length of the parts that are sent and not yet written. */
   #aheadLength = 0;
   #isPumping = false;
@@ -100,6 +101,13 @@ export class RemoteConnection {
     return this.#reading.promise;
   }
 
+  readPart(): Promise<Uint8Array> {
+    if (this.#isClosed) return Promise.reject(new DecodeError("unexpected EOF"));
+    this.#reading = { ...Promise.withResolvers(), bytesMax: Infinity, onProgress: undefined };
+    this.#deps.send(["readPart", this.peer.id]);
+    return this.#reading.promise;
+  }
+
   /** See `HttpRequest.onSent`. */
   onSent(sent: () => void): boolean {
     if (this.peer.isHttp2 === true) return false;
@@ -112,6 +120,7 @@ export class RemoteConnection {
     this.#isClosed = true;
     this.#gone();
     this.#failRead("unexpected EOF");
+    this.#download?.release();
     // The client is gone, so a failure of the source has no recipient.
     this.#streaming?.return?.().catch(() => undefined);
   }
@@ -135,12 +144,15 @@ export class RemoteConnection {
     else this.#respond(request, response);
   }
 
-  #respond({ repeat }: HttpRequest, { status, headers, body }: HttpResponse): void {
-    if (this.#isClosed) return;
+  #respond({ repeat }: HttpRequest, { status, headers, body, download }: HttpResponse): void {
+    if (this.#isClosed) return download?.release();
     const { send } = this.#deps;
     const isBuffered = typeof body === "string" || body instanceof Uint8Array;
     this.#stream = isBuffered ? undefined : body;
     this.#streaming = undefined;
+    this.#download = download;
+
+    if (download !== undefined) send(["download", this.peer.id, download.sizeBytes, download.stallMs]);
     if (repeat?.permit !== undefined) send(["permit", this.peer.id, repeat.permit]);
     send(["response", this.peer.id, status, this.#deps.headers.json(headers), isBuffered ? body : undefined]);
   }
@@ -171,6 +183,10 @@ export class RemoteConnection {
       send(["broken", this.peer.id]);
     }
     this.#isPumping = false;
+
+    if (this.#stream !== undefined) return;
+    this.#download?.release();
+    this.#download = undefined;
   }
 }
 
@@ -189,7 +205,7 @@ export class HeaderRenderer {
 class RemoteRequest extends HeadRequest implements HttpRequest {
   readonly #connection: RemoteConnection;
   /** Latin-1. */
-  readonly #body: string | undefined;
+  #body: string | undefined;
   readonly repeat: RepeatRequest | undefined;
 
   constructor(
@@ -217,6 +233,14 @@ class RemoteRequest extends HeadRequest implements HttpRequest {
 
   onSent(sent: () => void): boolean {
     return this.#connection.onSent(sent);
+  }
+
+  readPart(): Promise<Uint8Array> {
+    if (this.#body === undefined) return this.#connection.readPart();
+
+    const part = Buffer.from(this.#body, "latin1");
+    this.#body = "";
+    return Promise.resolve(part);
   }
 
   body(bytesMax: number, onProgress?: (bytes: number) => void): Promise<Uint8Array> {

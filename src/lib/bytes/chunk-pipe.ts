@@ -1,13 +1,9 @@
 /**
- * Pipes a known number of bytes from a connection to a reader, with backpressure.
+ * Pipes bytes from a connection to a reader, with backpressure.
  *
  *     connection ── write ──▶ buffer, bounded by pausing ── chunks ──▶ reader
  */
-import { assert } from "../../../lib/assert.ts";
-
-/** High and low watermarks for pausing and resuming the sender. */
-const heldBytesMax = 1024 * 1024;
-const heldBytesMin = 256 * 1024;
+import { assert } from "../assert.ts";
 
 export interface PipeDeps {
   /** Called when the buffer exceeds the high watermark. */
@@ -17,6 +13,7 @@ export interface PipeDeps {
 
 export class ChunkPipe {
   readonly #deps: PipeDeps;
+  readonly #heldBytesMax: number;
   readonly #pieces: Uint8Array[] = [];
   #held = 0;
   #missing: number;
@@ -25,7 +22,9 @@ export class ChunkPipe {
   #error: Error | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(sizeBytes: number, deps: PipeDeps) {
+  /** A size of `Infinity` lasts until `end`. The sender pauses above `heldBytesMax`, and resumes below a quarter. */
+  constructor(sizeBytes: number, deps: PipeDeps, heldBytesMax = 1024 * 1024) {
+    this.#heldBytesMax = heldBytesMax;
     this.#missing = sizeBytes;
     this.#deps = deps;
   }
@@ -48,11 +47,16 @@ export class ChunkPipe {
     if (!this.#isDropping && bytes.length > 0) {
       this.#pieces.push(bytes);
       this.#held += bytes.length;
-      if (this.#held > heldBytesMax && !this.#isPaused && this.#missing > 0) {
+      if (this.#held > this.#heldBytesMax && !this.#isPaused && this.#missing > 0) {
         this.#isPaused = true;
         this.#deps.pause();
       }
     }
+    this.#notify();
+  }
+
+  end(): void {
+    this.#missing = 0;
     this.#notify();
   }
 
@@ -77,7 +81,7 @@ export class ChunkPipe {
         const piece = this.#pieces.shift();
         if (piece !== undefined) {
           this.#held -= piece.length;
-          if (this.#held < heldBytesMin) this.#resumeIfDrained();
+          if (this.#held < this.#heldBytesMax / 4) this.#resumeIfDrained();
           yield piece;
         } else if (this.#error !== undefined) throw this.#error;
         else if (this.#missing === 0 || this.#isDropping) return;
