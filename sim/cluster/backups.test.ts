@@ -23,7 +23,7 @@ test("a snapshot that lacks the latest writes is caught", () => {
     return {
       apply: (index, command, decoded) => real.apply(index, command, decoded),
       decode: (command) => real.decode(command),
-      prepare: (state, check) => real.prepare(state, check),
+      load: () => real.load(),
       snapshot: () => initial,
     };
   };

@@ -11,6 +11,7 @@ import { digestOf } from "./checkers.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
+import { joinBytes } from "../../src/lib/bytes/join-bytes.ts";
 
 const pauseMsMax = 1_500;
 
@@ -45,7 +46,7 @@ export class BackupScenario {
         log.pop();
       }
       const restored = stateMachine(new StateStore());
-      restored.restore(state);
+      restored.restore(joinBytes([...state]));
       if (digestOf(restored) !== digestOf(reference))
         throw new Violation(`backup: ${name} differs from the state at its index`);
     }

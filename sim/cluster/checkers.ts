@@ -71,11 +71,18 @@ export class ClusterCheckers {
       },
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),
-      *prepare(state, check) {
-        const replace = yield* machine.prepare(state, check);
-        return () => {
-          replace();
-          before = 0;
+      load: () => {
+        const loader = machine.load();
+        return {
+          ...loader,
+          *end(check) {
+            const loaded = yield* loader.end(check);
+            const install = (): void => {
+              loaded.install();
+              before = 0;
+            };
+            return { ...loaded, install };
+          },
         };
       },
     };

@@ -158,6 +158,6 @@ function skipCommands(machine: StateMachine): StateMachine {
       index % 50 === 0 ? undefined : machine.apply(index, command, decoded),
     decode: (command) => machine.decode(command),
     snapshot: () => machine.snapshot(),
-    prepare: (state, check) => machine.prepare(state, check),
+    load: () => machine.load(),
   };
 }

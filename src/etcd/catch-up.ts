@@ -2,8 +2,7 @@
  * Brings a replica to the end of the log with range reads. It reads only current keys, never etcd's history, so a
  * compaction cannot affect it.
  */
-import { interruptible, type SlicedWork } from "../lib/async/sliced-work.ts";
-import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
+import { interruptible } from "../lib/async/sliced-work.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { range } from "../wire/etcd/api.ts";
 import { recordCodec, type Manifest } from "../wire/etcd/layout.ts";
@@ -76,26 +75,25 @@ async function loadSnapshot(
   const { id, position, pieceCount, sizeBytes } = manifest;
   requireContinuation(replica.position, position);
 
-  const pieces: Uint8Array[] = [];
+  const requireRunning = (): void => {
+    if (signal.aborted) throw new EtcdError("unavailable", "the server is shutting down");
+  };
+  const loader = replica.machine.load();
   const hash = sha256();
   for (let number = 0; number < pieceCount; number += 1) {
     const [piece] = (await space.client.call(range, { key: space.keys.piece(id, number) })).found;
     if (piece === undefined) return false;
     hash.update(piece.value);
-    pieces.push(piece.value);
+    await clock.slicer.run(interruptible(loader.write(piece.value), requireRunning));
+    clock.heap?.recordGarbage(piece.value.length);
   }
 
   const name = `the snapshot ${id} in ${space.location}`;
   if (hash.hex() !== manifest.sha256) throw historyError(`${name} has a wrong checksum`);
 
-  function* decode(): SlicedWork<() => void> {
-    return yield* replica.machine.prepare(yield* joinBytesSliced(pieces.splice(0)));
-  }
-  const requireRunning = (): void => {
-    if (signal.aborted) throw new EtcdError("unavailable", "the server is shutting down");
-  };
   try {
-    replica.install(manifest, await clock.slicer.run(interruptible(decode(), requireRunning)));
+    const { install } = await clock.slicer.run(interruptible(loader.end(), requireRunning));
+    replica.install(manifest, install);
   } catch (cause) {
     if (!(cause instanceof DecodeError)) throw cause;
     throw new EtcdError("data", `${name} cannot be restored: ${cause.message}`, { cause });

@@ -4,20 +4,18 @@
  * A server that cannot use etcd keeps its state and retries. Only a bug stops it, and calls `onFailed`.
  */
 import type { LogChecksum } from "../domain/checksums/log-checksums.ts";
-import { sizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { pause } from "../lib/async/pause.ts";
-import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import {
   LeadershipLostError,
   NotLeaderError,
   type Consensus,
   type ConsensusServer,
   type ConsensusSnapshot,
-  type PackSnapshot,
   type ConsensusStatus,
   type PeerPosition,
   type StateMachine,
   type StateCheck,
+  type RestoredIndex,
 } from "../ports/consensus.ts";
 import { anySuccessor, entryKind, type LeaderClaim } from "../wire/etcd/layout.ts";
 import { catchUp } from "./catch-up.ts";
@@ -28,6 +26,7 @@ import { isBeyond, type Meta } from "./log-space.ts";
 import { retryMs, type EngineDeps, type SnapshotSchedule } from "./deps.ts";
 import { Replica } from "./replica.ts";
 import { Leadership } from "./leadership.ts";
+import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 
 const backoffMaxMs = 1_000;
 /** Interval at which a lasting problem is logged again. */
@@ -99,6 +98,7 @@ export class EtcdNode implements Consensus {
       commitIndex: position.index,
       appliedIndex: replica.commands.appliedIndex,
       lastSnapshotIndex: manifest?.position.index ?? 0,
+      lastSnapshotBytes: replica.manifest?.sizeBytes ?? 0,
       lastSnapshotTerm: manifest?.position.term ?? 0,
       compactedIndex: manifest?.position.index ?? 0,
       leaderId: leader?.id,
@@ -183,27 +183,22 @@ export class EtcdNode implements Consensus {
   }
 
   /** Reads only memory, so it also works while etcd is unavailable or has lost the log. */
-  async snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot> {
-    const { clock, replica, defer } = this.#deps;
+  async snapshot(): Promise<ConsensusSnapshot> {
+    const { clock, replica } = this.#deps;
     const { position, configuration, chunks } = await replica.capture();
     const { index, term } = position;
     if (index === 0) throw new EtcdRefusedError("nothing new to snapshot");
-    const state: Uint8Array[] = [];
-    for (const chunk of chunks) {
-      state.push(chunk);
-      await new Promise<void>((resolve) => defer(resolve));
-    }
+
     const { servers, index: configurationIndex } = configuration;
     const id = `${term}-${index}-${Math.floor(clock.wallMs())}`;
-    const metadata = { id, index, term, servers, configurationIndex };
-    return { ...metadata, state: (await pack?.(metadata, sizedChunks(state))) ?? joinBytes(state) };
+    return { id, index, term, servers, configurationIndex, state: chunks };
   }
 
   async compactLog(throughIndex: number): Promise<void> {
     this.#leading().requestSnapshot(throughIndex);
   }
 
-  async restore(state: Uint8Array, lastIndex = 0, check?: StateCheck): Promise<void> {
+  async restore(state: ByteSource, lastIndex: RestoredIndex = 0, check?: StateCheck): Promise<void> {
     await this.#leading().restore(state, lastIndex, check);
   }
 

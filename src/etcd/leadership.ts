@@ -2,7 +2,6 @@
  * One leadership. Safety rests on the comparisons in each transaction. The leader lease only decides when another
  * server may take over, and this one steps down before that.
  */
-import { interruptible } from "../lib/async/sliced-work.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { pause } from "../lib/async/pause.ts";
 import {
@@ -10,6 +9,8 @@ import {
   NotLeaderError,
   type ConsensusServer,
   type StateCheck,
+  type LoadedState,
+  type RestoredIndex,
 } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { leaseKeepAlive, leaseRevoke, txn } from "../wire/etcd/api.ts";
@@ -21,6 +22,8 @@ import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts"
 import type { Meta } from "./log-space.ts";
 import { retryMs, type EngineDeps } from "./deps.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
+import { loadUserState } from "../ports/user-state.ts";
+import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 
 const renewalsPerTtl = 5;
 /** Share of the TTL by which the leader steps down early, to allow for clock drift and late timers. */
@@ -121,26 +124,28 @@ export class Leadership {
   }
 
   /** Publishes a user's state as the snapshot at an index after both logs. Throws `DecodeError` before any change. */
-  async restore(state: Uint8Array, lastIndex: number, check?: StateCheck): Promise<void> {
+  async restore(state: ByteSource, index: RestoredIndex, check?: StateCheck): Promise<void> {
     const { replica, log } = this.#deps;
-    const replace = await this.#decode(state, check);
+    const { install, encode } = await this.#decode(state, check);
+    const lastIndex = typeof index === "number" ? index : index();
+
     await this.#exclusively(restoringText, async () => {
       await this.#snapshotting;
       const position = { ...replica.position, index: Math.max(replica.position.index, lastIndex) + 1 };
       const { configuration } = replica;
-      const manifest = await this.#snapshots.upload({ position, configuration, chunks: [state] });
+      const manifest = await this.#snapshots.upload({ position, configuration, chunks: encode() });
       if (this.#isOver) throw new LeadershipLostError();
       await this.#appender.jump(position, {
         operations: this.#snapshots.publication(manifest, position.index),
-        apply: () => replica.install(manifest, replace),
+        apply: () => replica.install(manifest, install),
       });
       await replica.commands.applied();
-      log.info("restored user snapshot", { index: position.index, bytes: state.length });
+      log.info("restored user snapshot", { index: position.index, bytes: manifest.sizeBytes });
     });
   }
 
   /** Decodes a user's state while writes continue. Takes one at a time, since each costs the memory of a state. */
-  async #decode(state: Uint8Array, check: StateCheck | undefined): Promise<() => void> {
+  async #decode(state: ByteSource, check: StateCheck | undefined): Promise<LoadedState> {
     const { clock, replica } = this.#deps;
     const refusal = this.#isDecoding ? restoringText : this.#exclusion;
     if (refusal !== undefined) throw new EtcdRefusedError(refusal);
@@ -149,7 +154,10 @@ export class Leadership {
     };
     this.#isDecoding = true;
     try {
-      return await clock.slicer.run(interruptible(replica.machine.prepare(state, check), requireLeadership));
+      return await loadUserState({ clock, machine: replica.machine }, state, {
+        check,
+        requireWanted: requireLeadership,
+      });
     } finally {
       this.#isDecoding = false;
     }

@@ -94,14 +94,6 @@ export class Replica {
   /** Resolves with the state at the present position, once the state machine has reached it. */
   capture(): Promise<Capture> {
     const { position, configuration } = this;
-    return this.commands.read(() => {
-      const iterator = this.machine.snapshot()[Symbol.iterator]();
-      // A generator captures its state only at the first step.
-      const first = iterator.next();
-      function* chunks(): Generator<Uint8Array> {
-        for (let step = first; step.done !== true; step = iterator.next()) yield step.value;
-      }
-      return { position, configuration, chunks: chunks() };
-    });
+    return this.commands.read(() => ({ position, configuration, chunks: this.machine.snapshot() }));
   }
 }

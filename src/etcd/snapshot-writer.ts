@@ -103,6 +103,7 @@ export class SnapshotWriter {
         throw new EtcdRefusedError("the upload of the snapshot to etcd was superseded");
       }
       hash.update(value);
+      this.#deps.clock.heap?.recordGarbage(value.length);
       pieceCount += 1;
       sizeBytes += value.length;
     }

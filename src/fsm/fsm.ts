@@ -8,14 +8,18 @@
  */
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import { assert } from "../lib/assert.ts";
-import { PausedCommand, applyAfter, type StateCheck, type StateMachine } from "../ports/consensus.ts";
-import { DecodeError } from "../lib/errors.ts";
-import { markLogResumed, markSnapshotLoaded } from "../state/kv/revisions.ts";
+import {
+  PausedCommand,
+  applyAfter,
+  type StateMachine,
+  type LoadedState,
+  type StateLoader,
+} from "../ports/consensus.ts";
+import { markLogResumed } from "../state/kv/revisions.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
 import { StateStore } from "../state/store/store.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
-import { unknownRecordsText } from "../wire/snapshot/record-types.ts";
 import { SnapshotHeader } from "../wire/structs/operator.ts";
 import {
   commandType,
@@ -30,18 +34,11 @@ import { checkpointTypeByte, type CheckpointListener } from "./checksums/checkpo
 import { indexPart } from "./index-records.ts";
 import { handOverLocks } from "../state/locks/handover.ts";
 import { resumeLockDelays } from "../state/locks/lock-delays.ts";
-import {
-  type SlicedWork,
-  completeWork,
-  isSliced,
-  stepsPerYield,
-  forEachSliced,
-} from "../lib/async/sliced-work.ts";
+import { type SlicedWork, completeWork, isSliced, stepsPerYield } from "../lib/async/sliced-work.ts";
+import { StateDecoder } from "./state-decoder.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;
-/** Bytes of a run of records that are decoded between two chances to yield. */
-const stepBytes = 8 * 1024;
 
 export class Fsm implements StateMachine {
   readonly #store: StateStore;
@@ -180,7 +177,7 @@ export class Fsm implements StateMachine {
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return snapshotStream(this.#capture(), this.#appliedIndex);
+    return snapshotOf(this.#parts, this.#capture(), this.#appliedIndex);
   }
 
   /** Notifies `listener` of each checkpoint command and each restore. */
@@ -188,15 +185,15 @@ export class Fsm implements StateMachine {
     this.#checkpointListener = listener;
   }
 
-  /** Returns the records of the present state, unaffected by later commands. */
-  #capture(): Iterable<SnapshotRecord> {
+  /** Returns the present state, unaffected by later commands. */
+  #capture(): StateStore {
     assert(this.#paused === undefined, "a snapshot waits for a paused command");
-    return recordsOf(this.#parts, StateStore.copyOf(this.#store), this.#appliedIndex);
+    return StateStore.copyOf(this.#store);
   }
 
   /** Changes no state, as on the servers that skip the command. */
   #checkpoint(logIndex: number): number {
-    this.#checkpointListener?.captured(logIndex, this.#capture());
+    this.#checkpointListener?.captured(logIndex, recordsOf(this.#parts, this.#capture(), this.#appliedIndex));
     return logIndex;
   }
 
@@ -207,77 +204,49 @@ export class Fsm implements StateMachine {
   }
 
   /** Passes the decoded state to `check` as a `StateStore`. */
-  *prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void> {
-    const reader = new MsgpackReader(state);
-    const { LastIndex } = SnapshotHeader.decode(reader);
-    const load = (fresh: StateStore): SlicedWork<void> => this.#load(fresh, reader, LastIndex);
-    const replace = yield* this.#store.prepare(function* (fresh) {
-      yield* load(fresh);
-      if (check !== undefined) yield* check(fresh);
+  load(): StateLoader {
+    const { fresh, replace } = this.#store.prepare();
+    const decoder = new StateDecoder(fresh, this.#restores);
+    const loadedAt = (lastIndex: number): LoadedState => ({
+      install: () => this.#install(replace, lastIndex),
+      encode: () => snapshotOf(this.#parts, StateStore.copyOf(fresh), lastIndex),
     });
-    return () => {
-      this.#abandon();
-      replace();
-      for (const scope of namespaceScopes(this.#store)) resumeLockDelays(scope);
-      this.#appliedIndex = LastIndex;
-      this.#isRestored = true;
-      this.#checkpointListener?.restored();
-      this.#restoreListener();
+
+    return {
+      write: (chunk) => decoder.write(chunk),
+      *end(check) {
+        const lastIndex = yield* decoder.end();
+        if (check !== undefined) yield* check(fresh);
+        return loadedAt(lastIndex);
+      },
     };
   }
 
-  *#load(fresh: StateStore, reader: MsgpackReader, lastIndex: number): SlicedWork<void> {
-    while (!reader.atEnd) {
-      const type = reader.byte();
-      const record = this.#restores.get(type);
-      if (record === undefined) {
-        if (type !== commandType.chunkingState) throw yield* this.#unknownRecords(type, reader);
-        reader.skip();
-      } else if ("put" in record) record.put(fresh, record.codec.decode(reader), lastIndex);
-      else yield* record.putAll(fresh, yield* followingRecords(reader, record));
-      yield;
-    }
-    yield* forEachSliced(namespaceScopes(fresh), markSnapshotLoaded);
-  }
+  #install(replace: () => void, lastIndex: number): void {
+    this.#abandon();
+    replace();
+    for (const scope of namespaceScopes(this.#store)) resumeLockDelays(scope);
+    this.#appliedIndex = lastIndex;
+    this.#isRestored = true;
 
-  /** Builds the refusal of a snapshot. Reads past the `first` unknown record, to name all unknown types at once. */
-  *#unknownRecords(first: number, reader: MsgpackReader): SlicedWork<DecodeError> {
-    const counts = new Map([[first, 1]]);
-    const refusal = `Unrecognized msg type ${first}`;
-    try {
-      for (reader.skip(); !reader.atEnd; reader.skip()) {
-        const type = reader.byte();
-        if (type !== commandType.chunkingState && !this.#restores.has(type)) {
-          counts.set(type, (counts.get(type) ?? 0) + 1);
-        }
-        yield;
-      }
-    } catch (cause) {
-      if (!(cause instanceof DecodeError)) throw cause;
-      return new DecodeError(`${refusal}, and the rest of the snapshot is corrupt`, { cause });
-    }
-    return new DecodeError(`${refusal}: ${unknownRecordsText(counts)}`);
+    this.#checkpointListener?.restored();
+    this.#restoreListener();
   }
 
   /** Replaces all state without a pause. On `DecodeError` the state is unchanged. */
   restore(state: Uint8Array): void {
-    completeWork(this.prepare(state))();
+    const loader = this.load();
+    completeWork(loader.write(state));
+    completeWork(loader.end()).install();
   }
 }
 
-/** Decodes the record whose type byte was just read, and all consecutive records of that type. */
-function* followingRecords(
-  reader: MsgpackReader,
-  { type, codec }: RestoreRecord<never>,
-): SlicedWork<never[]> {
-  const records = [codec.decode(reader)];
-  for (let stepStart = reader.position; reader.takeByte(type);) {
-    records.push(codec.decode(reader));
-    if (reader.position - stepStart < stepBytes) continue;
-    stepStart = reader.position;
-    yield;
-  }
-  return records;
+function snapshotOf(
+  parts: readonly SnapshotPart[],
+  view: StateStore,
+  lastIndex: number,
+): Iterable<Uint8Array> {
+  return { [Symbol.iterator]: () => snapshotStream(recordsOf(parts, view, lastIndex), lastIndex) };
 }
 
 function* recordsOf(
@@ -289,15 +258,16 @@ function* recordsOf(
 }
 
 function* snapshotStream(records: Iterable<SnapshotRecord>, lastIndex: number): Generator<Uint8Array> {
-  let writer = new MsgpackWriter(chunkBytes + 4096);
+  const writer = new MsgpackWriter(chunkBytes + 4096);
   SnapshotHeader.encode(writer, { LastIndex: lastIndex });
   for (const { kind, value } of records) {
     writer.byte(kind.type);
     kind.codec.encode(writer, value as never);
     if (writer.length < chunkBytes) continue;
-    yield writer.take();
-    writer = new MsgpackWriter(chunkBytes + 4096);
+    yield writer.view().slice();
+    writer.rewind();
   }
+
   // Consul always ends a snapshot with the state of chunked commands. We never have one in progress.
   writer.byte(commandType.chunkingState);
   writer.mapHeader(1);

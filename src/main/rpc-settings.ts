@@ -4,12 +4,7 @@ import type { BucketOptions } from "../lib/async/token-bucket.ts";
 import type { CallTimeouts } from "../rpc/call-timeout.ts";
 import type { RequestLimits } from "../server/request-limits.ts";
 import { limit } from "../config/readers.ts";
-import { archiveBytesMax } from "../ports/snapshots.ts";
 
-/** A restore holds the state about four times: in pieces, joined, decoded, and as the state that it replaces. */
-export function unpackedBytesMax(memoryBytes: number): number {
-  return Math.min(archiveBytesMax - 1, Math.floor(memoryBytes / 4));
-}
 /** Idle timeout of snapshot transfers. A server sends nothing while it saves or restores its whole state. */
 export const snapshotSilenceMs = 600_000;
 

@@ -5,8 +5,8 @@
  */
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import * as codes from "../domain/errors/codes.ts";
-import type { SizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { ProconsulError } from "../lib/errors.ts";
+import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 
 /** There is no leader, or this server does not know it. */
 export class NoLeaderError extends ProconsulError {
@@ -53,6 +53,8 @@ export interface ConsensusStatus {
   readonly appliedIndex: number;
   readonly lastSnapshotIndex: number;
   readonly lastSnapshotTerm: number;
+  /** Size of the state in the last snapshot. */
+  readonly lastSnapshotBytes?: number;
   /** Index through which a new server gets a snapshot instead of the entries of this log. */
   readonly compactedIndex?: number;
   readonly leaderId: string | undefined;
@@ -166,8 +168,8 @@ export interface Consensus {
   demoteServer(id: string): Promise<void>;
   /** Transfers leadership to the given server, or to the most up-to-date voter. */
   transferLeadership(id?: string): Promise<void>;
-  /** Takes a snapshot and returns its metadata and bytes. With `pack`, the bytes are that function's result. */
-  snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot>;
+  /** Captures the applied state for a backup. Works without a usable disk. */
+  snapshot(): Promise<ConsensusSnapshot>;
   /**
    * Takes a snapshot, and starts to discard this server's log through an applied index, trailing entries included.
    * With an external log, only the leader may call it, and it schedules the snapshot from which new servers start.
@@ -176,20 +178,17 @@ export interface Consensus {
   /**
    * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
    * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted. A state that
-   * is corrupt or fails `check` changes nothing.
+   * is corrupt, fails `check` or does not fit in memory changes nothing. A function for `lastIndex` is called after
+   * `check`, and that after the last chunk.
    */
-  restore(state: Uint8Array, lastIndex?: number, check?: StateCheck): Promise<void>;
+  restore(state: ByteSource, lastIndex?: RestoredIndex, check?: StateCheck): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Inspects a snapshot in the form to which the state machine has decoded it. Throws to refuse it. */
-export type StateCheck = (decoded: unknown) => SlicedWork<void>;
+export type RestoredIndex = number | (() => number);
 
-/** Converts a state while it is read, so that only the result is in memory. May be called again after a failure. */
-export type PackSnapshot = (
-  metadata: Omit<ConsensusSnapshot, "state">,
-  state: SizedChunks,
-) => Promise<Uint8Array>;
+/** Inspects or amends a snapshot in the form to which the state machine has decoded it. Throws to refuse it. */
+export type StateCheck = (decoded: unknown) => SlicedWork<void>;
 
 export interface ConsensusSnapshot {
   readonly id: string;
@@ -197,7 +196,8 @@ export interface ConsensusSnapshot {
   readonly term: number;
   readonly servers: readonly ConsensusServer[];
   readonly configurationIndex: number;
-  readonly state: Uint8Array;
+  /** As `StateMachine.snapshot` returns it. */
+  readonly state: Iterable<Uint8Array>;
 }
 
 /** A long command between two of its turns. Readers see the state before it, and no other command may begin. */
@@ -244,11 +244,28 @@ export interface StateMachine {
    * invalid.
    */
   decode(command: Uint8Array): unknown;
-  /** Returns the chunks of a point-in-time snapshot, unaffected by later applies. No command may be paused. */
-  snapshot(): Iterable<Uint8Array>;
   /**
-   * Decodes a snapshot without touching the current state, which may change meanwhile. The returned function installs
-   * it at once. Throws `DecodeError`, or the error of `check`.
+   * Captures the state at once, unaffected by later applies. Each iteration encodes the same chunks anew. No command
+   * may be paused.
    */
-  prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void>;
+  snapshot(): Iterable<Uint8Array>;
+  /** Begins to decode a snapshot without touching the current state, which may change meanwhile. */
+  load(): StateLoader;
+}
+
+export interface StateLoader {
+  /**
+   * Decodes the next chunk, and retains no view of it. Leaves its errors to `end`, so that the source can first report
+   * a wrong checksum.
+   */
+  write(chunk: Uint8Array): SlicedWork<void>;
+  /** Throws `DecodeError`, or the error of `check`. */
+  end(check?: StateCheck): SlicedWork<LoadedState>;
+}
+
+export interface LoadedState {
+  /** Replaces the current state at once. */
+  readonly install: () => void;
+  /** Returns a snapshot of the loaded state, with the amendments of the check. */
+  readonly encode: () => Iterable<Uint8Array>;
 }

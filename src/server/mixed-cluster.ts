@@ -63,7 +63,7 @@ export function delegateConsensus(consensus: Consensus): Consensus {
     removeServer: (id) => consensus.removeServer(id),
     demoteServer: (id) => consensus.demoteServer(id),
     transferLeadership: (id) => consensus.transferLeadership(id),
-    snapshot: (pack) => consensus.snapshot(pack),
+    snapshot: () => consensus.snapshot(),
     proposeClusterId: async (id) => consensus.proposeClusterId?.(id),
     compactLog: async (throughIndex) => consensus.compactLog?.(throughIndex),
     restore: (state, lastIndex, check) => consensus.restore(state, lastIndex, check),

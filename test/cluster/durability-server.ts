@@ -8,7 +8,7 @@ import { writeSync } from "node:fs";
 import { join } from "node:path";
 import type { SlicedWork } from "../../src/lib/async/sliced-work.ts";
 import { DecodeError } from "../../src/lib/errors.ts";
-import type { StateMachine } from "../../src/ports/consensus.ts";
+import type { StateMachine, StateLoader } from "../../src/ports/consensus.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { seededRng } from "../../src/lib/rng.ts";
@@ -21,6 +21,7 @@ import { snapshotMetaCodec } from "../../src/raft/node/snapshot-meta.ts";
 import { systemClock } from "../../src/runtime/clock.ts";
 import { openLogStore } from "../../src/runtime/raft-store/log-store.ts";
 import { openSnapshotStore } from "../../src/runtime/raft-store/snapshots.ts";
+import { wholeLoader } from "../../src/ports/testing/whole-loader.ts";
 
 const writerCount = 16;
 
@@ -48,9 +49,12 @@ export class HalvesMachine implements StateMachine {
   decode(): undefined {
     return undefined;
   }
-  *snapshot(): Iterable<Uint8Array> {
+  snapshot(): Iterable<Uint8Array> {
     const state = { left: [...this.left], right: [...this.right], repeated: [...this.repeated] };
-    yield new TextEncoder().encode(JSON.stringify(state));
+    return [new TextEncoder().encode(JSON.stringify(state))];
+  }
+  load(): StateLoader {
+    return wholeLoader((state) => this.prepare(state));
   }
   *prepare(bytes: Uint8Array): SlicedWork<() => void> {
     yield;

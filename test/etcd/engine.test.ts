@@ -243,7 +243,7 @@ describe.skipIf(!hasEtcd)("snapshots", () => {
 
   test("a changed or missing piece, and a missing entry, are reported", async () => {
     await using nodes = await start(1, noSnapshots);
-    await nodes.leader.node.restore(text('["a"]'));
+    await nodes.leader.node.restore([text('["a"]')]);
     await write(nodes.leader, ["b", "c"]);
     const [entry = ""] = await etcd.keys(`${nodes.prefix}/@log/`);
     const [piece = ""] = await etcd.keys(`${nodes.prefix}/@snapshot/`);
@@ -305,7 +305,7 @@ describe.skipIf(!hasEtcd)("prefixes", () => {
     await using inner = await start(2, { prefix: "/shared/log" });
     const all = [outer, longer, inner];
     for (const nodes of all) await write(nodes.leader, [nodes.prefix]);
-    await outer.leader.node.restore(text('["/shared"]'));
+    await outer.leader.node.restore([text('["/shared"]')]);
     for (const nodes of all) {
       await nodes.restart();
       await expectEverywhere(nodes, [nodes.prefix]);
@@ -328,7 +328,7 @@ describe.skipIf(!hasEtcd)("prefixes", () => {
     expect(await rejection(nodes.leader.node.propose(text("b")))).toThrow();
     await nodes.until(() => nodes.servers.every((one) => problemOf(one).includes("etcd was wiped")));
     expect(nodes.follower.node.status().leaderId).toBeUndefined();
-    expect((await nodes.follower.node.snapshot()).state).toEqual(text('["a"]'));
+    expect(Buffer.concat([...(await nodes.follower.node.snapshot()).state]).toString()).toBe('["a"]');
     expect(await etcd.keys(`${nodes.prefix}/`)).toEqual([]);
   });
 });

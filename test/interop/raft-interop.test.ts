@@ -199,7 +199,7 @@ for (const { version, modules } of libraries) {
 
     test("a restored user snapshot reaches every server, under either leader", async () => {
       await cluster!.transferTo("own-1");
-      await cluster!.own[0]!.node.restore(text('["a","b"]'), 2_000);
+      await cluster!.own[0]!.node.restore([text('["a","b"]')], 2_000);
       words.splice(0, words.length, "a", "b");
       await write(3);
       await cluster!.agrees(words);

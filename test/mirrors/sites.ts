@@ -153,12 +153,12 @@ export class Site {
   }
 
   async snapshot(): Promise<Uint8Array> {
-    return (await this.context.consensus.snapshot()).state as Uint8Array;
+    return Buffer.concat([...(await this.context.consensus.snapshot()).state]);
   }
 
   async restore(state: Uint8Array): Promise<void> {
     this.routine.stop();
-    await this.context.consensus.restore(state, 0);
+    await this.context.consensus.restore([state], 0);
     await ensureHistoryId(this.context, { isRestored: true });
     this.routine.start();
   }

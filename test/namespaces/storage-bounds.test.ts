@@ -47,7 +47,7 @@ function recordCounts({ context }: Tenant): Readonly<Record<string, number>> {
   const splitter = new RecordSplitter();
   const snapshot = Buffer.concat([...stateMachine(StateStore.copyOf(context.store)).snapshot()]);
   const counts: Record<string, number> = {};
-  for (const record of [...splitter.push(snapshot), ...splitter.end()]) {
+  for (const record of splitter.push(snapshot)) {
     const name = recordTypeName(unwrapRecord(record).type);
     if (name !== "ChunkingState" && name !== "Tombstone") counts[name] = (counts[name] ?? 0) + 1;
   }

@@ -84,7 +84,7 @@ const logCases: Readonly<Record<string, Case>> = {
     for (const call of [
       () => node.propose(text("a")),
       () => node.verifyLeader(),
-      () => node.restore(text("[]")),
+      () => node.restore([text("[]")]),
     ])
       expect(await rejection(cluster.settled(call()))).toThrow(NotLeaderError);
   },
@@ -182,11 +182,11 @@ const snapshotCases: Readonly<Record<string, Case>> = {
   "a restore replaces the state everywhere, after the archive's index": async (cluster, leader) => {
     const { node } = leader;
     await cluster.settled(node.propose(text("old")));
-    expect(await rejection(cluster.settled(node.restore(text("no list"))))).toThrow(DecodeError);
+    expect(await rejection(cluster.settled(node.restore([text("no list")])))).toThrow(DecodeError);
     await expectEverywhere(cluster, ["old"]);
     cluster.isolate(followersOf(cluster, leader)[0]!);
     const items = ["y".repeat(2_000_000), "restored"];
-    await cluster.settled(node.restore(text(JSON.stringify(items)), 5_000));
+    await cluster.settled(node.restore([text(JSON.stringify(items))], 5_000));
     expect(node.status().appliedIndex).toBeGreaterThan(5_000);
     expect(node.status().servers.length).toBe(3);
     await cluster.settled(node.propose(text("new")));
@@ -210,9 +210,9 @@ const decodingCases: Readonly<Record<string, Case>> = {
   "a leader that decodes a restore commits writes, and refuses a second restore": async (cluster, leader) => {
     const { node, machine } = leader;
     using slow = slowDown(cluster, leader);
-    const restoring = node.restore(text('["x"]'));
+    const restoring = node.restore([text('["x"]')]);
     expect(await cluster.settled(node.propose(text("a")))).toBe(1);
-    expect(await rejection(node.restore(text('["y"]')))).toThrow("a snapshot is being restored");
+    expect(await rejection(node.restore([text('["y"]')]))).toThrow("a snapshot is being restored");
     slow[Symbol.dispose]();
     await cluster.settled(restoring);
     await expectEverywhere(cluster, ["x"]);
@@ -223,13 +223,13 @@ const decodingCases: Readonly<Record<string, Case>> = {
       yield;
       throw new Error("too new");
     };
-    expect(await rejection(cluster.settled(node.restore(text('["x"]'), 0, refuse)))).toThrow("too new");
+    expect(await rejection(cluster.settled(node.restore([text('["x"]')], 0, refuse)))).toThrow("too new");
     await cluster.settled(node.propose(text("a")));
     await expectEverywhere(cluster, ["a"]);
   },
   "a leader that steps down stops decoding a restore": async (cluster, leader) => {
     using _slow = slowDown(cluster, leader);
-    const failure = rejection(leader.node.restore(text('["x"]')));
+    const failure = rejection(leader.node.restore([text('["x"]')]));
     await cluster.settled(leader.node.transferLeadership());
     expect(await cluster.settled(failure)).toThrow(LeadershipLostError);
     await cluster.settled((await leaderOf(cluster, leader)).node.propose(text("a")));
@@ -243,9 +243,9 @@ const decodingCases: Readonly<Record<string, Case>> = {
     await cluster.settled(leader.node.propose(text("a")));
     await expectEverywhere(cluster, ["a"]);
     using slow = slowDown(cluster, follower);
-    await cluster.settled(leader.node.restore(text('["x"]')));
+    await cluster.settled(leader.node.restore([text('["x"]')]));
     await cluster.until(() => follower.machine.prepareCount > 0);
-    await cluster.settled(leader.node.restore(text('["y"]')));
+    await cluster.settled(leader.node.restore([text('["y"]')]));
     expect(follower.machine.items).toEqual(["a"]);
     slow[Symbol.dispose]();
     await expectEverywhere(cluster, ["y"]);
@@ -253,10 +253,10 @@ const decodingCases: Readonly<Record<string, Case>> = {
   "servers close while they decode a snapshot, and install nothing": async (cluster, leader) => {
     const follower = followersOf(cluster, leader)[0]!;
     using _slowFollower = slowDown(cluster, follower);
-    await cluster.settled(leader.node.restore(text('["x"]')));
+    await cluster.settled(leader.node.restore([text('["x"]')]));
     await cluster.until(() => follower.machine.prepareCount > 0);
     using _slowLeader = slowDown(cluster, leader);
-    const failure = rejection(leader.node.restore(text('["y"]')));
+    const failure = rejection(leader.node.restore([text('["y"]')]));
     await cluster.settled(Promise.all([follower.node.close(), leader.node.close()]));
     expect(await cluster.settled(failure)).toThrow();
     expect([follower.machine.items, leader.machine.items]).toEqual([[], ["x"]]);
@@ -360,7 +360,7 @@ const pausingCases: Readonly<Record<string, Case>> = {
     using pause = hold(cluster, follower, ["a"]);
     await cluster.settled(leader.node.propose(text("a")));
     await pause.begun();
-    await cluster.settled(leader.node.restore(text('["x"]')));
+    await cluster.settled(leader.node.restore([text('["x"]')]));
     await cluster.until(() => follower.node.status().lastIndex >= leader.node.status().lastIndex);
     expect(follower.machine.items).toEqual([]);
     pause.held.clear();

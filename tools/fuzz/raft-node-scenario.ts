@@ -20,7 +20,7 @@ import { encodeRequest } from "../../src/raft/node/transport/message-codec.ts";
 import { NetTransport } from "../../src/raft/node/transport/net-transport.ts";
 import { openRaftNode, type RaftNode } from "../../src/raft/node/raft-node.ts";
 import { ListMachine, text } from "../../src/raft/node/testing/kit.ts";
-import { ValueScanner } from "../../src/raft/node/transport/value-scanner.ts";
+import { ValueScanner } from "../../src/wire/msgpack/value-scanner.ts";
 import type { Choices } from "./choices.ts";
 import { ByzantinePeer } from "./byzantine-peer.ts";
 import { FakeConnection } from "./fake-connection.ts";
@@ -97,7 +97,7 @@ export class RaftNodeScenario {
       case 5:
         return this.#end().feed(choices.bytes(1 + choices.below(30)), choices);
       case 6:
-        return void this.#running.restore(choices.pick(states), choices.below(200)).catch(() => undefined);
+        return void this.#running.restore([choices.pick(states)], choices.below(200)).catch(() => undefined);
       default:
         return this.#send(this.#peer.request());
     }

@@ -61,7 +61,9 @@ export class StateScenario {
         words: [],
       });
       const [machine] = this.#machines;
-      refusable(() => machine && completeWork(machine.prepare(spoiled)));
+      const loader = machine?.load();
+      completeWork(loader?.write(spoiled));
+      refusable(() => completeWork(loader?.end()));
       expect(same(this.#compare(), snapshot), "what is only prepared changes nothing");
       const other = fresh();
       if (refusable(() => (other.restore(spoiled), true)) === true) fresh().restore(bytesOf(other));

@@ -2,7 +2,6 @@
 import { gossipCheckId } from "../../../src/domain/well-known-names.ts";
 import { stateMachine } from "../../../src/fsm/state-machine.ts";
 import { must } from "../../../src/lib/assert.ts";
-import { completeWork } from "../../../src/lib/async/sliced-work.ts";
 import { joinBytes } from "../../../src/lib/bytes/join-bytes.ts";
 import { checks, servicesOfNode } from "../../../src/state/catalog/tables.ts";
 import { overrideList } from "../../../src/wire/overrides/methods.ts";
@@ -28,7 +27,7 @@ export function paceCommits(cluster: SimCluster, delayMs: number): void {
 /** Replaces a server's state with its own snapshot. */
 export function reloadSnapshot({ store }: SimHost): void {
   const machine = stateMachine(must(store, "the server runs"));
-  completeWork(machine.prepare(joinBytes([...machine.snapshot()])))();
+  machine.restore(joinBytes([...machine.snapshot()]));
 }
 
 /** Returns a server's catalog and overrides in the model's terms. */

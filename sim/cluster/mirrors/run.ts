@@ -27,6 +27,7 @@ import { HttpLink } from "./http-link.ts";
 import { Waiter } from "../waiter.ts";
 import { createWan, drawWanPlan } from "../wan.ts";
 import { SimCluster } from "../../agents/cluster.ts";
+import { collectBytes } from "../../../src/lib/bytes/byte-stream.ts";
 
 /** Each cluster copies the one before it. */
 const datacenters = ["dc1", "dc1", "dc1", "dc2", "dc2", "dc2", "dc3"];
@@ -133,7 +134,7 @@ class MirrorsRun {
     return {
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),
-      prepare: (state, check) => machine.prepare(state, check),
+      load: () => machine.load(),
       apply: (index, command, decoded) =>
         onCommandEnd(machine.apply(index, command, decoded), () => {
           const keys = keysOf(store);
@@ -220,14 +221,14 @@ class MirrorsRun {
     const consensus = must(leader.core?.consensus, "the leader runs");
     const store = new StateStore();
     let state: Uint8Array = new Uint8Array();
-    this.#waiter.complete(async () => void ({ state } = await consensus.snapshot()));
+    this.#waiter.complete(async () => void (state = await collectBytes((await consensus.snapshot()).state)));
     stateMachine(store).restore(state);
     this.#pass(ageMs);
     if (this.#rng.chance(1, 2)) this.#cut(this.#serversOf("dc1"), this.#serversOf("dc2"));
     this.#history.restore(must(stepOf(keysOf(store)), "the source has a state"));
     this.#settle();
     const { core } = this.#leaderOf("dc1");
-    this.#waiter.complete(() => must(core?.consensus, "the leader runs").restore(state));
+    this.#waiter.complete(() => must(core?.consensus, "the leader runs").restore([state]));
   }
 
   #cut(some: readonly SimHost[], others: readonly SimHost[]): void {

@@ -4,11 +4,12 @@ import type { ArchiveTools } from "../../../src/wire/snapshot/archive.ts";
 
 /** Packs archives without threads or timers, which simulated time cannot wait for. */
 export const simArchiveTools: ArchiveTools = {
-  gzip: async (pieces) => gzipSync(await collect(pieces), { level: 0 }),
+  async *gzip(pieces) {
+    yield gzipSync(await collect(pieces), { level: 0 });
+  },
   async *gunzip(packed) {
     yield gunzipSync(await collect(packed));
   },
-  join: collect,
   sha256: () => {
     const hash = createHash("sha256");
     return { add: async (bytes) => void hash.update(bytes), hex: () => hash.digest("hex") };

@@ -109,9 +109,9 @@ async function* followedBy(chunks: Chunks, end: () => Promise<void> | undefined)
 function probeMachine(machine: StateMachine, { host, reach }: ProbeDeps): StateMachine {
   return {
     ...machine,
-    prepare: (state, check) => {
+    load: () => {
       if (sourceOf(host) === "backup") void reach("backup-decoding");
-      return machine.prepare(state, check);
+      return machine.load();
     },
   };
 }

@@ -1,30 +1,20 @@
 import { createHash } from "node:crypto";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
+import type { Transform } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { DecodeError } from "../../lib/errors.ts";
 import type { ArchiveTools } from "../../wire/snapshot/archive.ts";
 import { tarPieces, type TarFile } from "../../wire/snapshot/tar.ts";
+import { collectBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
 
-/** Bytes hashed or copied per event loop iteration: about half a millisecond. */
+/** Bytes hashed or compressed per event loop iteration: about half a millisecond. */
 const turnBytes = 524_288;
-/** Decompression chunk size. */
-const unpackedBytes = 65_536;
+/** Size of the chunks that zlib returns. */
+const chunkSize = 65_536;
 
 /** Archive compression and checksums. Compression runs off-thread; the rest yields to the event loop frequently. */
 export const archiveTools: ArchiveTools = {
-  gzip: async (pieces) => {
-    const packed: Uint8Array[] = [];
-    const plain = async function* (): AsyncGenerator<Uint8Array> {
-      for await (const piece of pieces) yield* parts(piece);
-    };
-    await pipeline(plain, createGzip(), async (source: AsyncIterable<Uint8Array>) => {
-      for await (const part of source) packed.push(part);
-    });
-    return joined(packed);
-  },
-  gunzip,
-  join: joined,
+  gzip: (pieces) => transform(pieces, () => createGzip({ chunkSize })),
+  gunzip: (packed) => transform(packed, () => createGunzip({ chunkSize })),
   sha256: () => {
     const hash = createHash("sha256");
     return {
@@ -41,22 +31,30 @@ export const archiveTools: ArchiveTools = {
 
 /** A compressed archive of files that only their owner may read. `modifiedSeconds` since 1970. */
 export function tarGz(files: readonly TarFile[], modifiedSeconds: number): Promise<Uint8Array> {
-  return archiveTools.gzip(tarPieces(files, modifiedSeconds));
+  return collectBytes(archiveTools.gzip(tarPieces(files, modifiedSeconds)));
 }
 
-async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const source = Readable.from(packed, { objectMode: false });
-  const plain = createGunzip({ chunkSize: unpackedBytes });
+/** Writes the pieces one by one, and never joins them by their timing: the compressed bytes depend on their ends. */
+async function* transform(pieces: ByteSource, create: () => Transform): AsyncGenerator<Uint8Array> {
+  const stream = create();
+  const feed = async (): Promise<void> => {
+    for await (const piece of pieces) {
+      for (const part of parts(piece)) {
+        await new Promise((resolve) => void stream.write(part, resolve));
+        if (stream.destroyed) return;
+      }
+    }
+    stream.end();
+  };
   // An error of the source has to reach the reader, else it would wait for ever.
-  source.on("error", (error) => plain.destroy(error));
-  source.pipe(plain);
+  feed().catch((error: unknown) => stream.destroy(error as Error));
+
   try {
-    for await (const chunk of plain) yield chunk as Uint8Array;
+    for await (const chunk of stream) yield chunk as Uint8Array;
   } catch (error) {
     throw toGoError(error);
   } finally {
-    source.destroy();
-    plain.destroy();
+    stream.destroy();
   }
 }
 
@@ -72,21 +70,6 @@ function toGoError(error: unknown): unknown {
 
 function* parts(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += turnBytes) yield bytes.subarray(at, at + turnBytes);
-}
-
-async function joined(all: readonly Uint8Array[]): Promise<Uint8Array> {
-  const buffer = new Uint8Array(all.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  let sinceTurn = 0;
-  for (const one of all) {
-    buffer.set(one, at);
-    at += one.length;
-    sinceTurn += one.length;
-    if (sinceTurn < turnBytes) continue;
-    sinceTurn = 0;
-    await turn();
-  }
-  return buffer;
 }
 
 /** Yields to the event loop. */

@@ -2,6 +2,7 @@
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { parseMeta, readArchive, SnapshotMeta, type ArchiveListener } from "../../wire/snapshot/archive.ts";
 import { archiveTools } from "./archive-tools.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 export type { ArchiveListener };
 
@@ -10,7 +11,7 @@ export type SnapshotSummary = Pick<SnapshotMeta, "ID" | "Size" | "Index" | "Term
 
 /** Reads and checks a whole archive, as `readArchive` does. */
 export async function readSnapshotArchive(
-  archive: AsyncIterable<Uint8Array>,
+  archive: ByteSource,
   listener: ArchiveListener,
 ): Promise<SnapshotSummary> {
   return summaryOf(await readArchive(archiveTools, archive, listener));
@@ -23,7 +24,7 @@ export interface SnapshotState {
 }
 
 /** Reads and checks a whole archive into memory. */
-export async function readSnapshotState(archive: AsyncIterable<Uint8Array>): Promise<SnapshotState> {
+export async function readSnapshotState(archive: ByteSource): Promise<SnapshotState> {
   const chunks: Uint8Array[] = [];
   const { Index } = await readSnapshotArchive(archive, { onState: (chunk) => void chunks.push(chunk) });
   return { index: Index, state: joinBytes(chunks) };
@@ -31,11 +32,7 @@ export async function readSnapshotState(archive: AsyncIterable<Uint8Array>): Pro
 
 /** As `readSnapshotState`, for an archive in memory. */
 export function readSnapshotBytes(archive: Uint8Array): Promise<SnapshotState> {
-  return readSnapshotState(
-    (async function* () {
-      yield archive;
-    })(),
-  );
+  return readSnapshotState([archive]);
 }
 
 /** Parses the `meta.json` beside a server's own snapshot. Throws `DecodeError`. */

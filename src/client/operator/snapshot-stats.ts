@@ -52,14 +52,14 @@ export class SnapshotStatsReader {
     this.#grouping = grouping;
   }
 
-  /** Feeds the next chunk. Throws `DecodeError` for an oversized record. */
+  /** Feeds the next chunk. Throws `DecodeError` for a record of the wrong shape. */
   push(chunk: Uint8Array): void {
     for (const record of this.#splitter.push(chunk)) this.#take(record);
   }
 
   /** Marks the end of the state. Throws `DecodeError` if the last record is not whole. */
   end(): void {
-    for (const record of this.#splitter.end()) this.#take(record);
+    this.#splitter.end();
   }
 
   /** Records by type, largest first. */

@@ -4,7 +4,6 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
 import { encodeMsgpack, type Codec } from "../../wire/schema/codec.ts";
-import { readFullArchive } from "../../wire/snapshot/archive.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { IndexEntry, SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
@@ -21,6 +20,7 @@ import { getSystemMetadata, systemMetadata } from "../../state/cluster/system-me
 import { stateMachine } from "../state-machine.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { LastIndex } from "../../state/store/last-index.ts";
+import { readFullArchive } from "../../wire/snapshot/testing/whole-archive.ts";
 
 const parts: readonly SnapshotPart[] = [
   catalogPart,

@@ -65,7 +65,9 @@ describe("recording", () => {
     expect(headers).toMatchObject({ "X-Proconsul-History": "on", "X-Consul-Index": "2" });
     expect((await world.send("GET kv/a?version=1&raw")).text).toBe("one");
     expect((await world.send("GET kv/a?version=9")).status).toBe(404);
-    expect(Buffer.from((await world.context.consensus.snapshot()).state).includes("key_prefix")).toBe(false);
+    expect(Buffer.concat([...(await world.context.consensus.snapshot()).state]).includes("key_prefix")).toBe(
+      false,
+    );
   });
 
   test("every kind of write counts, and those that change nothing do not", async () => {
@@ -220,7 +222,9 @@ describe("revert and purge", () => {
     await world.send("PUT kv-history/purge?key=s/&recurse");
     expect(await world.rows("?deleted")).toEqual([]);
     expect(await world.history("t")).toHaveLength(2);
-    expect(Buffer.from((await world.context.consensus.snapshot()).state).includes("leaked")).toBe(false);
+    expect(Buffer.concat([...(await world.context.consensus.snapshot()).state]).includes("leaked")).toBe(
+      false,
+    );
   });
 
   test.each([
@@ -270,7 +274,9 @@ describe("limits", () => {
     expect((await world.send("GET kv/a/off/k?versions")).headers["X-Proconsul-History"]).toBe("off");
     expect(await world.history("a/k")).toEqual(["set 3", "set 2"]);
     expect(await world.history("b")).toHaveLength(3);
-    expect(Buffer.from((await world.context.consensus.snapshot()).state).includes("of a/off")).toBe(false);
+    expect(Buffer.concat([...(await world.context.consensus.snapshot()).state]).includes("of a/off")).toBe(
+      false,
+    );
     const defaults = { MaxAge: "720h0m0s", MaxBytes: 0 };
     expect(JSON.parse((await world.send("GET kv-history/limits")).text)).toEqual({
       MaxTotalBytes: 16 << 20,

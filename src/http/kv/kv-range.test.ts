@@ -78,7 +78,7 @@ describe("pages at an index, against a copy of the whole list", () => {
     const [verb, Prefix = ""] = step.split(" ");
     const { consensus } = world.context;
     if (verb === "purge") await world.send(`PUT kv-history/purge?recurse&key=${Prefix}`);
-    else if (verb === "restore") await consensus.restore((await consensus.snapshot()).state as Uint8Array);
+    else if (verb === "restore") await consensus.restore((await consensus.snapshot()).state);
     else await world.limit({ Rules: verb === "off" ? [{ Prefix, MaxVersions: 0 }] : [] });
   }
 
@@ -181,7 +181,7 @@ describe("the reach of an index", () => {
     const { state } = await consensus.snapshot();
     await world.put("b");
     const replaced = await world.latest();
-    await consensus.restore(state as Uint8Array);
+    await consensus.restore(state);
     for (const key of ["c", "d"]) {
       expect(await world.read(`?keys&at=${replaced}`)).toEndWith(`loaded a snapshot since index ${replaced}`);
       expect(await world.read(`?keys&at=${saved}`)).toEqual(["a"]);

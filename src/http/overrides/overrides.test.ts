@@ -8,7 +8,6 @@ import { overrides } from "../../state/overrides/table.ts";
 import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { overrideExpiry } from "../../server/overrides/expiry.ts";
 import { silentLog } from "../../lib/log.ts";
-import { completeWork } from "../../lib/async/sliced-work.ts";
 import { addedTablesInUse } from "../../state/stored-tables.ts";
 import { featuresInLog } from "../../state/cluster/log-use.ts";
 import { type Override, OverrideCommand } from "../../wire/overrides/structs.ts";
@@ -198,7 +197,7 @@ test("a node's overrides reach every namespace, also at a full quota, and surviv
   expect((await world.ok("GET overrides?ns=*")).map(({ ServiceID }) => ServiceID)).toEqual(["", "t", "u"]);
   const bytesOf = (store: StateStore): Buffer => Buffer.concat([...stateMachine(store).snapshot()]);
   const copy = new StateStore();
-  completeWork(stateMachine(copy).prepare(bytesOf(world.store)))();
+  stateMachine(copy).restore(bytesOf(world.store));
   for (const name of ["", "team"]) {
     expect(overrides.all(copy.in(name))).toEqual(overrides.all(world.store.in(name)));
     expect(nodeChecks(copy.in(name), "n1")).toEqual(nodeChecks(world.store.in(name), "n1"));

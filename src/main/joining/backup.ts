@@ -6,16 +6,20 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { readFullArchive } from "../../wire/snapshot/archive.ts";
+import { SnapshotMeta, unpackedBytesMax, unpackState } from "../../wire/snapshot/archive.ts";
 import { fileNames, readManagementToken, SetupError, type Machine } from "./machine.ts";
-import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
-import { unpackedBytesMax } from "../rpc-settings.ts";
-import { originOf } from "../../client/snapshot/origin.ts";
 import { isPermanentManagement } from "../../server/joining/tokens.ts";
 import { archiveBytesMax } from "../../ports/snapshots.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { loadUserState } from "../../ports/user-state.ts";
+import { MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
+import { openTwice } from "../../cli/commands/snapshot/two-passes.ts";
+import { getService, nodes } from "../../state/catalog/tables.ts";
 
 export interface Backup {
-  readonly archive: Uint8Array;
+  /** May be read once. */
+  readonly archive: ByteSource;
   /** "" if its catalog has no server. */
   readonly datacenter: string;
   /** RPC addresses in its Raft configuration. */
@@ -33,15 +37,11 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
   const { tree } = parseSource({ name: fileNames.security, format: "hcl", text: machine.securityText ?? "" });
 
   try {
-    const archive = await machine.host.files.read(path);
-    if (archive.length > archiveBytesMax) throw new SetupError(`it is larger than ${archiveBytesMax} bytes`);
-    const { meta, state } = await readFullArchive(
-      archiveTools,
-      archive,
-      unpackedBytesMax(memoryLimitBytes()),
-    );
-    const store = new StateStore();
-    stateMachine(store).restore(state);
+    const { files, clock } = machine.host;
+    const [first, archive] = await openTwice(files, path);
+    if (((await files.size(path)) ?? 0) > archiveBytesMax)
+      throw new SetupError(`it is larger than ${archiveBytesMax} bytes`);
+    const { meta, store } = await decodeArchive(clock, first);
 
     const unknownIn = (settings: SettingTree): string[] =>
       ["acl.tokens.agent", "acl.tokens.dns"]
@@ -61,7 +61,7 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
     const token = managementToken === undefined ? undefined : findTokenBySecret(store, managementToken);
     return {
       archive,
-      datacenter: originOf({ index: meta.Index, state }).datacenter,
+      datacenter: datacenterOf(store),
       servers: (meta.Configuration.Servers ?? []).map(({ Address }) => Address),
       aclResetIndex: store.maxIndex(bootstrapIndex),
       hasManagementToken: token !== undefined && isPermanentManagement(token),
@@ -69,6 +69,30 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
     };
   } catch (cause) {
     if (!(cause instanceof ProconsulError)) throw cause;
-    throw new SetupError(`cannot restore ${path}: ${cause.message}. No file has changed`, { cause });
+    const remedy = cause instanceof MemoryLimitError ? ". Use a machine with more memory" : "";
+    throw new SetupError(`cannot restore ${path}: ${cause.message}${remedy}. No file has changed`, { cause });
   }
+}
+
+async function decodeArchive(
+  clock: Clock,
+  archive: ByteSource,
+): Promise<{ readonly meta: SnapshotMeta; readonly store: StateStore }> {
+  let meta = SnapshotMeta.zero;
+  async function* state(): AsyncGenerator<Uint8Array> {
+    meta = yield* unpackState(archiveTools, archive, { bytesMax: unpackedBytesMax });
+  }
+
+  const store = new StateStore();
+  const loaded = await loadUserState({ clock, machine: stateMachine(store) }, state(), {});
+  loaded.install();
+  return { meta, store };
+}
+
+/** Other nodes may come from the snapshot of another datacenter. Servers renew their own entries. */
+function datacenterOf(store: StateStore): string {
+  const server = nodes
+    .all(store)
+    .find(({ Node, Datacenter }) => Datacenter !== "" && getService(store, Node, "consul") !== undefined);
+  return server?.Datacenter ?? "";
 }

@@ -20,6 +20,7 @@ import { setDataAside } from "./local-log.ts";
 import { SetupError, type Machine } from "./machine.ts";
 import { writeDataFile } from "./progress.ts";
 import { loadWrittenConfig } from "./settings.ts";
+import { asGarbage } from "../../lib/bytes/sized-chunks.ts";
 
 const logCharsMax = 4_000;
 
@@ -76,10 +77,12 @@ async function createTokens(machine: Machine, request: TokenRequest): Promise<vo
 async function restore(machine: Machine, request: TokenRequest, backup: Backup): Promise<void> {
   const { at, managementToken, signal } = request;
   using api = await openLocalApi(machine, at, managementToken);
-  const chunks = (async function* () {
-    yield backup.archive;
-  })();
-  const raise = await snapshotRestore(api.client, chunks, {
+
+  // Frees the state that was decoded to verify the backup, since the server needs that memory.
+  const { heap } = machine.host.clock;
+  heap?.collect();
+
+  const raise = await snapshotRestore(api.client, asGarbage(backup.archive, heap), {
     signal,
     onReport: (report) => {
       if (report.absent !== "") machine.out(absentMachinesText(report.absent));

@@ -4,7 +4,7 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { wallMs } from "../../lib/clock.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { SnapshotMeta, writeArchive } from "../../wire/snapshot/archive.ts";
+import { SnapshotMeta } from "../../wire/snapshot/archive.ts";
 import { loadBackup } from "./backup.ts";
 import { initCluster } from "./init.ts";
 import { clusterId, joined } from "./testing/cluster.ts";
@@ -15,6 +15,7 @@ import { AclWorld } from "../../server/acl/testing/kit.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { archiveBytesMax } from "../../ports/snapshots.ts";
+import { writeArchive } from "../../wire/snapshot/testing/whole-archive.ts";
 
 /** `agent` is a shell command in place of the temporary agent, whose API the machine scripts. */
 function init(machine: TestMachine, options: Partial<InitOptions> = {}, agent = "exec sleep 60") {
@@ -51,9 +52,9 @@ test("a backup is refused if it lacks a token of the user's files, or is too lar
   machine.write("backup", await writeArchive(archiveTools, state, options));
   const load = async () => loadBackup(await machine.inspect(), machine.path("backup")).catch(String);
   expect(await load()).toContain("user.hcl, which may have been revoked");
-  machine.host.files.read = async () => ({ length: archiveBytesMax + 1 }) as Uint8Array;
+  machine.host.files.size = async () => archiveBytesMax + 1;
   expect(await load()).toContain("is larger than");
-  machine.host.files.read = throwBug;
+  machine.host.files.stream = throwBug;
   expect(await load()).toBe(String(bug));
 });
 

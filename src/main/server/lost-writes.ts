@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { coalesce } from "../../lib/async/coalesce.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
+import { asGarbage, countBytes } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Consensus, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
@@ -14,7 +14,7 @@ import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime
 import { historyIdOf } from "../../server/leader/history-id.ts";
 import { recordTermStarts } from "../../server/quorum/term-starts.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { writeArchive } from "../../wire/snapshot/archive.ts";
+import { packArchive } from "../../wire/snapshot/archive.ts";
 import type { ServerDeps } from "./server-deps.ts";
 import { withSnapshotWatch } from "./snapshot-watch.ts";
 
@@ -51,8 +51,10 @@ export function withCommitWatch(
     const ID = `entries-${from}-to-${Index}-term-${Term}`;
     if (historyId !== undefined && historyId !== historyIdOf(scratch)) return;
 
-    const state = sizedChunks(Array.from(machine.snapshot(), (chunk) => new Uint8Array(chunk)));
-    const archive = await writeArchive(archiveTools, state, {
+    const chunks = machine.snapshot();
+    const sizeBytes = await clock.slicer.run(countBytes(chunks, clock.heap));
+    const state = { sizeBytes, chunks: asGarbage(chunks, clock.heap) };
+    const archive = packArchive(archiveTools, state, {
       position: { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } },
       modifiedSeconds: Math.floor(clock.wallMs() / 1000),
     });

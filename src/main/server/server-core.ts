@@ -15,7 +15,6 @@ import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
-import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
 import { leaderlessCause } from "../../server/quorum/diagnosis.ts";
@@ -45,7 +44,6 @@ import {
   ConfiguredTimeouts,
   requestLimits,
   snapshotSilenceMs,
-  unpackedBytesMax,
 } from "../rpc-settings.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
@@ -273,7 +271,6 @@ function usersSnapshots(
     log: context.log,
     metrics: context.metrics,
     tools: host?.archiveTools ?? archiveTools,
-    unpackedBytesMax: unpackedBytesMax(memoryLimitBytes()),
     clock,
     datacenter: config.datacenter,
     access: context.access,

@@ -7,9 +7,11 @@ import { messageOf } from "../../lib/errors.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { encodeMsgpack, type JsonValue } from "../../wire/schema/codec.ts";
 import { any } from "../../wire/schema/collections.ts";
-import { readFullArchive, SnapshotMeta, writeArchive } from "../../wire/snapshot/archive.ts";
+import { SnapshotMeta } from "../../wire/snapshot/archive.ts";
 import { isRestorable } from "../../wire/snapshot/record-types.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { readFullArchive, writeArchive } from "../../wire/snapshot/testing/whole-archive.ts";
+import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 
 type Records = readonly (readonly [type: number, value: JsonValue])[];
 
@@ -60,7 +62,7 @@ test("a restore that skips unknown records keeps the others unchanged, and lists
   const f = await archiveOf(newer);
   const { meta, state } = await readFullArchive(
     archiveTools,
-    (await withoutUnknownRecords(once(f), 0)).archive,
+    await collectBytes((await withoutUnknownRecords([once(f), once(f)], 0)).archive),
   );
   expect([meta.Index, Buffer.from(state)]).toEqual([9, Buffer.from(stateOf([key]))]);
   const argv = ["snapshot", "restore", "-skip-unknown-records", "f"];

@@ -24,7 +24,6 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
       terms ??= findTermStarts(splitter.push(chunk));
       yield chunk;
     }
-    terms ??= findTermStarts(splitter.end());
 
     const start = terms?.starts.find((one) => overwrites(one, committed));
     if (overwrites(end, committed)) await deps.save((start ?? end).index);

@@ -264,7 +264,7 @@ export class Applier {
       else {
         waiter.resolve({
           metadata: { ...this.#metadata, checksums: this.#chains.stored() },
-          chunks: prime(this.#deps.machine.snapshot()),
+          chunks: this.#deps.machine.snapshot(),
         });
       }
     }
@@ -278,13 +278,4 @@ export class Applier {
     this.#waiters = still;
     for (const waiter of ready) waiter.resolve();
   }
-}
-
-/** Advances the iterator to its first chunk, so that a generator captures its state now and not lazily. */
-function prime(chunks: Iterable<Uint8Array>): Iterable<Uint8Array> {
-  const iterator = chunks[Symbol.iterator]();
-  const first = iterator.next();
-  return (function* rest(): Generator<Uint8Array> {
-    for (let step = first; step.done !== true; step = iterator.next()) yield step.value;
-  })();
 }

@@ -134,7 +134,7 @@ describe("one server", () => {
     const node = await cluster.start();
     await cluster.settled(Promise.all([node.propose(text("a")), node.propose(text("b"))]));
     const first = await cluster.settled(node.snapshot());
-    expect(new TextDecoder().decode(first.state)).toBe('["a","b"]');
+    expect(new TextDecoder().decode(Buffer.concat([...first.state]))).toBe('["a","b"]');
     expect(first).toMatchObject({
       index: node.status().appliedIndex,
       term: 2,
@@ -308,16 +308,16 @@ describe("three servers", () => {
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("old")));
     const large = JSON.stringify(["new", "y".repeat(3 * chunkBytes)]);
-    await cluster.settled(leader.restore(text(large)));
+    await cluster.settled(leader.restore([text(large)]));
     await until(
       cluster.clock,
       () => cluster.members.every(({ machine }) => machine.items[0] === "new"),
       "all restored",
     );
-    expect(await rejection(cluster.settled(leader.restore(text("{garbage"))))).toThrow(DecodeError);
+    expect(await rejection(cluster.settled(leader.restore([text("{garbage")])))).toThrow(DecodeError);
     expect(await cluster.settled(leader.propose(text("later")))).toBe(3);
     const snapshot = await cluster.settled(leader.snapshot());
-    expect(JSON.parse(new TextDecoder().decode(snapshot.state))).toHaveLength(3);
+    expect(JSON.parse(new TextDecoder().decode(Buffer.concat([...snapshot.state])))).toHaveLength(3);
     expect(cluster.failures).toEqual([]);
   });
 
@@ -325,7 +325,7 @@ describe("three servers", () => {
     await using cluster = new TestCluster(3);
     const leader = await cluster.start();
     await cluster.settled(Promise.all(["a", "b", "c"].map((word) => leader.propose(text(word)))));
-    await cluster.settled(leader.restore(text('["x"]'), 5_000));
+    await cluster.settled(leader.restore([text('["x"]')], 5_000));
     expect(await cluster.settled(leader.propose(text("y")))).toBe(2);
     await until(
       cluster.clock,
@@ -354,7 +354,7 @@ describe("three servers", () => {
     await cluster.settled(leader.propose(text("a")));
     const away = cluster.others(leader)[0]!;
     cluster.network.cut(away.address);
-    await cluster.settled(leader.restore(text('["x"]')));
+    await cluster.settled(leader.restore([text('["x"]')]));
     cluster.network.heal(away.address);
     await until(cluster.clock, () => away.machine.items.join() === "x", "it has the new state");
     expect(cluster.failures).toEqual([]);
@@ -365,7 +365,7 @@ describe("three servers", () => {
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("a")));
     const local = cluster.member(leader);
-    const restoring = leader.restore(text('["x"]'));
+    const restoring = leader.restore([text('["x"]')]);
     for (const other of cluster.others(leader)) cluster.network.cut(other.address);
     expect(await failureOf(cluster.settled(restoring))).toBeInstanceOf(LeadershipLostError);
     await until(cluster.clock, () => leader.status().role !== "leader", "it steps down");
@@ -383,10 +383,12 @@ describe("three servers", () => {
       await gate.promise;
       return write(metadata, chunks);
     };
-    const restoring = leader.restore(text('["x"]'));
+    const restoring = leader.restore([text('["x"]')]);
     for (let turn = 0; turn < 10; turn += 1) await new Promise((resolve) => setImmediate(resolve));
     expect(String(await failureOf(leader.propose(text("b"))))).toContain("a snapshot is being restored");
-    expect(await failureOf(cluster.settled(leader.restore(text('["y"]'))))).toBeInstanceOf(RaftRefusedError);
+    expect(await failureOf(cluster.settled(leader.restore([text('["y"]')])))).toBeInstanceOf(
+      RaftRefusedError,
+    );
     gate.resolve();
     await cluster.settled(restoring);
     expect(await cluster.settled(leader.propose(text("c")))).toBe(2);
@@ -399,7 +401,7 @@ describe("three servers", () => {
     await cluster.settled(leader.propose(text("a")));
     const local = cluster.member(leader);
     local.snapshots.write = () => Promise.reject(new Error("disk full"));
-    expect(String(await failureOf(cluster.settled(leader.restore(text('["x"]')))))).toContain("disk full");
+    expect(String(await failureOf(cluster.settled(leader.restore([text('["x"]')]))))).toContain("disk full");
     expect(await cluster.settled(leader.propose(text("b")))).toBe(2);
     expect(await local.snapshots.newest()).toBeUndefined();
   });

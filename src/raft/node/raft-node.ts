@@ -5,7 +5,6 @@
  * storage failure or a state machine bug) the node stops as if it had crashed: its role becomes `shutdown`, waiting
  * callers are rejected and `onFailed` is called.
  */
-import { interruptible } from "../../lib/async/sliced-work.ts";
 import type { UserSnapshot } from "./applier.ts";
 import {
   LeadershipLostError,
@@ -13,14 +12,14 @@ import {
   type Consensus,
   type ConsensusServer,
   type ConsensusSnapshot,
-  type PackSnapshot,
   type ConsensusStatus,
   type FoundDamage,
   type StateCheck,
+  type LoadedState,
+  type RestoredIndex,
 } from "../../ports/consensus.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
-import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
 import { clusterIdEntry, entryType, serverId, type SnapshotMetadata } from "../core/entry.ts";
@@ -35,9 +34,11 @@ import type { Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareToStart } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
-import { readSnapshot } from "./snapshot-store.ts";
-import { fromServers, toConsensusMetadata, CurrentServers } from "./status/servers.ts";
+import { fromServers, CurrentServers } from "./status/servers.ts";
 import { newClusterId } from "../../domain/joining/cluster-id.ts";
+import { loadUserState } from "../../ports/user-state.ts";
+import { captureForBackup } from "./compaction/backup-state.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;
@@ -152,6 +153,7 @@ export class RaftNode implements Consensus {
       commitIndex: status.commitIndex,
       appliedIndex: this.#driver.applier.appliedIndex,
       lastSnapshotIndex: status.snapshotIndex,
+      lastSnapshotBytes: this.#driver.snapshotter.last.sizeBytes,
       lastSnapshotTerm: status.snapshotTerm,
       compactedIndex: this.#driver.isStopped ? 0 : this.#deps.store.firstIndex - 1,
       leaderId: status.leader?.id,
@@ -267,40 +269,28 @@ export class RaftNode implements Consensus {
     this.#driver.input({ kind: "compact", through: logIndex(throughIndex) });
   }
 
-  /** The store sets a damaged snapshot aside, so that the second attempt takes a new one. */
-  snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot> {
-    return this.#snapshot(pack).catch((error: unknown) =>
-      isDamage(error) ? this.#snapshot(pack) : Promise.reject(error),
-    );
-  }
-
-  async #snapshot(pack: PackSnapshot | undefined): Promise<ConsensusSnapshot> {
+  async snapshot(): Promise<ConsensusSnapshot> {
     if (this.#driver.isStopped) throw new RaftShutdownError();
-    const meta = await this.#driver.snapshotter.take();
-    await using snapshot = await this.#deps.snapshots.open(meta);
-    if (snapshot === undefined) {
-      throw new StorageError("failed", `snapshot ${meta.id} was replaced while it was read`);
-    }
-    const metadata = toConsensusMetadata(meta);
-    const packed = pack?.(metadata, { sizeBytes: snapshot.meta.sizeBytes, chunks: snapshot.chunks });
-    return { ...metadata, state: await (packed ?? readSnapshot(snapshot)) };
+    return captureForBackup(this.#deps, this.#driver);
   }
 
   /**
    * Restores a user snapshot at an index past the end of the log, and resolves once a quorum has installed it.
    * Followers receive it through InstallSnapshot.
    */
-  async restore(state: Uint8Array, lastIndex = 0, check?: StateCheck): Promise<void> {
+  async restore(state: ByteSource, index: RestoredIndex = 0, check?: StateCheck): Promise<void> {
     const startIndex = this.#core.status().lastIndex;
-    const replace = await this.#decode(state, check);
+    const { install: replace, encode } = await this.#decode(state, check);
+    const lastIndex = typeof index === "number" ? index : index();
+
     // Apply all acknowledged writes before replacing the state.
     await this.verifyLeader();
     const { proposalId, metadata } = await this.#planRestore(logIndex(lastIndex));
 
     let committed: Promise<unknown> | undefined;
     try {
-      await this.#driver.snapshotter.storeUser(metadata, state, () => {
-        committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes: state.length });
+      await this.#driver.snapshotter.storeUser(metadata, encode(), (sizeBytes) => {
+        committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes });
       });
     } catch (error) {
       this.#driver.input({ kind: "restoreFailed", proposalId });
@@ -357,12 +347,11 @@ export class RaftNode implements Consensus {
   }
 
   /** Decodes a user snapshot while writes continue. Takes one at a time, since each costs the memory of a state. */
-  async #decode(state: Uint8Array, check: StateCheck | undefined): Promise<() => void> {
+  async #decode(state: ByteSource, check: StateCheck | undefined): Promise<LoadedState> {
     if (this.#driver.isStopped) throw new RaftShutdownError();
     if (!this.#leading) throw new NotLeaderError();
     if (this.#isDecoding) throw refusalError("restoreInProgress");
 
-    const { clock, machine } = this.#deps;
     const startTerm = this.#term;
     const requireLeadership = (): void => {
       if (this.#driver.isStopped) throw new RaftShutdownError();
@@ -371,7 +360,7 @@ export class RaftNode implements Consensus {
 
     this.#isDecoding = true;
     try {
-      return await clock.slicer.run(interruptible(machine.prepare(state, check), requireLeadership));
+      return await loadUserState(this.#deps, state, { check, requireWanted: requireLeadership });
     } finally {
       this.#isDecoding = false;
     }

@@ -3,7 +3,7 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import { RaftDataError } from "./refusal.ts";
-import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
+import type { SnapshotMeta } from "./snapshot-store.ts";
 import { chooseSnapshot, type Stores } from "./stored-log.ts";
 
 /** A decoded snapshot that has not touched the state machine yet. */
@@ -35,13 +35,16 @@ export async function prepareNewest(
 async function prepare(stores: Stores, machine: StateMachine, meta: SnapshotMeta): Promise<PreparedSnapshot> {
   await using snapshot = await stores.snapshots.open(meta);
   if (snapshot === undefined) throw new RaftDataError(`snapshot ${meta.id} vanished while it was opened`);
-  const state = await readSnapshot(snapshot);
+
+  const loader = machine.load();
+  for await (const chunk of snapshot.chunks) completeWork(loader.write(chunk));
+
   const { index, term, configuration, configurationIndex, checksums } = meta;
   try {
     return {
       metadata: { index, term, configuration, configurationIndex, checksums },
       sizeBytes: meta.sizeBytes,
-      install: completeWork(machine.prepare(state)),
+      install: completeWork(loader.end()).install,
     };
   } catch (error) {
     throw new RaftDataError(`snapshot ${meta.id} cannot be restored: ${String(error)}`, { cause: error });

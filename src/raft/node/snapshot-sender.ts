@@ -10,7 +10,7 @@ import { StorageError } from "../../lib/errors/storage-error.ts";
 import { ByteQueue } from "./transport/byte-queue.ts";
 import { decodeReply, encodeRequest } from "./transport/message-codec.ts";
 import type { SnapshotTransfer, TransportResult } from "./transport/transport.ts";
-import { ValueScanner } from "./transport/value-scanner.ts";
+import { ValueScanner } from "../../wire/msgpack/value-scanner.ts";
 
 /** The deadline grows by one I/O timeout per this many bytes. */
 const bytesPerTimeout = 256 * 1024;

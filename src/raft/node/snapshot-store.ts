@@ -1,8 +1,9 @@
 /** Storage interface for state machine snapshots. */
 import type { LogIndex, Term } from "../../domain/log-index.ts";
-import { StorageError } from "../../lib/errors/storage-error.ts";
+import type { StorageError } from "../../lib/errors/storage-error.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import type { Integrity } from "./integrity.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 export interface SnapshotMeta extends SnapshotMetadata {
   /** `<term>-<index>-<milliseconds since 1970>`. */
@@ -13,7 +14,7 @@ export interface SnapshotMeta extends SnapshotMetadata {
 }
 
 /** A byte stream. Each chunk is valid only until the next one is requested. */
-export type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+export type Chunks = ByteSource;
 
 /**
  * An open snapshot, readable even if the store deletes it meanwhile. Iterate `chunks` at most once. If the state is
@@ -58,21 +59,4 @@ export interface SnapshotMetaCodec {
   render(meta: FileSnapshotMeta): string;
   /** Throws `DecodeError`. */
   parse(text: string): FileSnapshotMeta;
-}
-
-/** Reads a whole snapshot into one buffer. */
-export async function readSnapshot(snapshot: OpenSnapshot): Promise<Uint8Array> {
-  const state = new Uint8Array(snapshot.meta.sizeBytes);
-  let at = 0;
-  for await (const chunk of snapshot.chunks) {
-    if (at + chunk.length > state.length) {
-      throw new StorageError("corrupt", `snapshot ${snapshot.meta.id} is longer than its declared size`);
-    }
-    state.set(chunk, at);
-    at += chunk.length;
-  }
-  if (at !== state.length) {
-    throw new StorageError("corrupt", `snapshot ${snapshot.meta.id} is shorter than its declared size`);
-  }
-  return state;
 }

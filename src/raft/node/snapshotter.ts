@@ -1,7 +1,6 @@
 /** Takes snapshots and receives the leader's. Serializes their access to the snapshot store. */
 import { RaftShutdownError } from "./refusal.ts";
-import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
-import { interruptible, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { interruptible } from "../../lib/async/sliced-work.ts";
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
@@ -15,12 +14,10 @@ import type { SnapshotMetadata } from "../core/entry.ts";
 import { snapshotMetadataOf } from "../core/snapshots/receiver.ts";
 import type { Applier } from "./applier.ts";
 import type { ViolationReporter } from "./violation-reporter.ts";
-import { checkedState } from "./received-state.ts";
-import type { SnapshotMeta, SnapshotStore } from "./snapshot-store.ts";
+import { receiveState } from "./received-state.ts";
+import type { SnapshotMeta, SnapshotStore, Chunks } from "./snapshot-store.ts";
 import type { SnapshotTransfer } from "./transport/transport.ts";
-
-/** Large snapshots are written in chunks of this size, to yield to other work. */
-const pieceBytes = 262_144;
+import { countBytes } from "../../lib/bytes/sized-chunks.ts";
 
 export interface SnapshotterDeps {
   /** Size of the snapshot that the node started from, or 0. */
@@ -133,7 +130,7 @@ export class Snapshotter {
     };
     return this.#exclusively(async () => {
       const { chunks } = await applier.capture();
-      return clock.slicer.run(interruptible(totalBytes(chunks), requireRunning));
+      return clock.slicer.run(interruptible(countBytes(chunks, clock.heap), requireRunning));
     });
   }
 
@@ -141,12 +138,12 @@ export class Snapshotter {
    * Stores a user snapshot under `metadata` and calls `install`. If either fails, it removes the snapshot before it
    * rejects: the leader then appends other entries at that index, and a restart must not load it over them.
    */
-  storeUser(metadata: SnapshotMetadata, state: Uint8Array, install: () => void): Promise<void> {
+  storeUser(metadata: SnapshotMetadata, state: Chunks, install: (sizeBytes: number) => void): Promise<void> {
     const { store, failed } = this.#deps;
     return this.#exclusively(async () => {
       try {
-        const meta = await store.write(metadata, pieces(state));
-        install();
+        const meta = await store.write(metadata, state);
+        install(meta.sizeBytes);
         this.#record(meta);
       } catch (error) {
         await store.remove(metadata).catch(failed);
@@ -193,22 +190,17 @@ export class Snapshotter {
 
   async #storeTransfer(transfer: SnapshotTransfer | undefined, number: number): Promise<Received> {
     if (transfer === undefined) throw new StorageError("failed", "the snapshot's sender disconnected");
-    const { store, machine, clock } = this.#deps;
-    const { message } = transfer;
+    const { message, chunks } = transfer;
 
     // A slow or endless transfer must not block a later leader's snapshot.
     const requireWanted = (): void => {
       if (this.#isStopped) throw new RaftShutdownError();
       if (number !== this.#receivedCount) throw new StorageError("failed", "superseded by another snapshot");
     };
-    let replace: (() => void) | undefined;
-    const check = async (received: readonly Uint8Array[]): Promise<void> => {
-      replace = await clock.slicer.run(interruptible(decode(machine, received), requireWanted));
-    };
 
-    const chunks = checkedState(whileWanted(transfer.chunks, requireWanted), message.sizeBytes, check);
-    const meta = await store.write(snapshotMetadataOf(message), chunks, message.crc);
-    return { meta, replace: must(replace, "a stored snapshot must have been read"), isDropped: false };
+    const state = receiveState(this.#deps, { chunks, sizeBytes: message.sizeBytes }, requireWanted);
+    const meta = await this.#deps.store.write(snapshotMetadataOf(message), state.chunks, message.crc);
+    return { meta, replace: state.install, isDropped: false };
   }
 
   #notReceived({ message, from }: ReceiveSnapshot, error: unknown): void {
@@ -243,31 +235,4 @@ export class Snapshotter {
 function metadataOf(meta: SnapshotMeta): SnapshotMetadata {
   const { index, term, configuration, configurationIndex } = meta;
   return { index, term, configuration, configurationIndex };
-}
-
-function* totalBytes(chunks: Iterable<Uint8Array>): SlicedWork<number> {
-  let bytes = 0;
-  for (const { length } of chunks) {
-    bytes += length;
-    yield;
-  }
-  return bytes;
-}
-
-function* decode(machine: StateMachine, received: readonly Uint8Array[]): SlicedWork<() => void> {
-  return yield* machine.prepare(yield* joinBytesSliced(received));
-}
-
-async function* whileWanted(
-  chunks: AsyncIterable<Uint8Array>,
-  requireWanted: () => void,
-): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    requireWanted();
-    yield chunk;
-  }
-}
-
-function* pieces(state: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < state.length; at += pieceBytes) yield state.subarray(at, at + pieceBytes);
 }

@@ -24,13 +24,14 @@ import type { Integrity } from "../../raft/node/integrity.ts";
 import { change } from "../../raft/node/testing/log-store-contract.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
-import { readSnapshot, type SnapshotStore } from "../../raft/node/snapshot-store.ts";
+import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { openLogStore } from "./log-store.ts";
 import { logContradicts, salvageLog } from "./salvage.ts";
 import { manifestCopyName } from "./segments/manifest.ts";
 import { openSnapshotStore } from "./snapshots.ts";
 import { damageFile, damageKinds, type DamageKind } from "./testing/file-damage.ts";
 import { sampleEntries, sampleHardState } from "./testing/kit.ts";
+import { readSnapshot } from "../../raft/node/testing/snapshot-store-contract.ts";
 
 const rounds = Number(process.env["DAMAGE_ROUNDS"] ?? 4);
 const root = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "damage-"));

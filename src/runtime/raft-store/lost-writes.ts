@@ -6,6 +6,7 @@ import { ignoreMissing } from "../data/missing-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
 import { EndMarkerFile, markerLagMs, readEndMarker } from "./end-marker.ts";
 import { toLogStoreError } from "./error.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 const markerName = "log-committed";
 const extension = ".snap";
@@ -24,14 +25,14 @@ export function openCommitMarker(raft: string): CommitMarker {
 }
 
 /** Stores an archive durably, and returns its path. Rejects with `StorageError`. */
-export async function storeLostWrites(raft: string, name: string, archive: Uint8Array): Promise<string> {
+export async function storeLostWrites(raft: string, name: string, archive: ByteSource): Promise<string> {
   const folder = folderOf(raft);
   const path = join(folder, name + extension);
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     {
       await using file = await open(`${path}.tmp`, "w", 0o600);
-      await file.writeFile(archive);
+      for await (const chunk of archive) await file.writeFile(chunk);
       await syncAll(file.fd);
     }
     await rename(`${path}.tmp`, path);

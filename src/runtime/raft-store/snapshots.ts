@@ -28,6 +28,7 @@ import { requireDamage } from "./error.ts";
 import { evictFromCache } from "./reread.ts";
 import { setSnapshotAside } from "./set-aside.ts";
 import { SnapshotMetadataFiles } from "./snapshot-metadata.ts";
+import { asGarbage } from "../../lib/bytes/sized-chunks.ts";
 
 const retainedMax = 2;
 const removedMax = 256;
@@ -111,7 +112,7 @@ class FileSnapshotStore implements SnapshotStore {
     const temporary = join(this.#path, `${id}.tmp`);
     try {
       await mkdir(temporary, { recursive: true, mode: 0o700 });
-      const state = await writeState(join(temporary, "state.bin"), chunks);
+      const state = await writeState(join(temporary, "state.bin"), asGarbage(chunks, this.#clock.heap));
       if (crc !== undefined && !sameBytes(crc, state.crc)) {
         throw new StorageError(
           "failed",
@@ -176,7 +177,7 @@ class FileSnapshotStore implements SnapshotStore {
 
   async *#verified(handle: FileHandle, meta: FileSnapshotMeta): AsyncGenerator<Uint8Array> {
     try {
-      yield* readState(handle, meta);
+      yield* asGarbage(readState(handle, meta), this.#clock.heap);
     } catch (error) {
       const damage = requireDamage(error, this.#statePath(meta));
       await this.#damaged(meta.id, damage);
@@ -291,9 +292,9 @@ async function* readState(
   const { size } = await handle.stat();
   if (size !== sizeBytes) throw new DecodeError(`it has ${size} bytes instead of ${sizeBytes}`);
   const sum = new Crc64();
+  const buffer = new Uint8Array(Math.min(bufferBytes, sizeBytes));
   for (let at = 0; at < sizeBytes;) {
-    const buffer = new Uint8Array(Math.min(bufferBytes, sizeBytes - at));
-    const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
+    const { bytesRead } = await handle.read(buffer, 0, Math.min(bufferBytes, sizeBytes - at), at);
     if (bytesRead === 0) throw new DecodeError(`it ends after ${at} of ${sizeBytes} bytes`);
     const chunk = buffer.subarray(0, bytesRead);
     sum.update(chunk);

@@ -56,7 +56,7 @@ test("built-in policies and tokens are recreated after restoring a snapshot with
     (await world.read(anonymousId)).Token?.Description;
   expect(await management()).toBe("Anonymous Token");
   const bare = stateMachine(new StateStore());
-  await world.context.consensus.restore(Uint8Array.from(Buffer.concat([...bare.snapshot()])));
+  await world.context.consensus.restore([Uint8Array.from(Buffer.concat([...bare.snapshot()]))]);
   expect(aclTokens.all(world.store)).toEqual([]);
   expect(await management()).toBe("Anonymous Token");
   const short = await world.token({ ExpirationTTL: minute });

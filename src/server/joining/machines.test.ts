@@ -23,10 +23,12 @@ import { invitationEndpoints } from "./endpoints.ts";
 import { removeEphemeralMachines } from "./ephemeral.ts";
 import { findMissingTokens } from "./findings.ts";
 import { markRegistrations } from "./reservations.ts";
-import { withLaterMachines, withoutInvitations } from "./restore.ts";
+import { addLaterMachines, dropInvitations } from "./restore.ts";
 import { asMachineToken } from "./tokens.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { AclRole } from "../../wire/structs/acl.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { StateStore } from "../../state/store/store.ts";
 
 const root = { Datacenter: "dc1", Token: rootSecret };
 const hourMs = 3_600_000;
@@ -85,10 +87,13 @@ async function open() {
       Object.values(tokens).filter((one) => aclTokens.byAlias(store, one)).length,
     save: () => ({ state: Buffer.concat([...stateMachine(store).snapshot()]), index: status().lastIndex }),
     restore: async (backup: { state: Uint8Array; index: number }, isAwaited = false) => {
-      const state = completeWork(withoutInvitations(backup.state));
-      const plan = completeWork(withLaterMachines(context, { ...backup, state }, { isAwaited }));
-      await consensus.restore(plan.state, backup.index);
-      return plan.absent;
+      let absent: readonly string[] = [];
+      await consensus.restore([backup.state], backup.index, function* (decoded) {
+        const restored = decoded as Scope;
+        yield* dropInvitations(restored);
+        absent = yield* addLaterMachines(context, { restored, index: backup.index }, { isAwaited });
+      });
+      return absent;
     },
     obstacles: () => Array.from(rollbackObstacles(context, 14), ({ Kind }) => Kind),
   };
@@ -180,7 +185,7 @@ test("only ephemeral clients that have left or were reaped expire, also across a
   for (const status of ["left", "failed"] as const) gossip(status, status);
   await register("listed");
   await after(hourMs);
-  await context.consensus.restore(save().state, 0);
+  await context.consensus.restore([save().state], 0);
   gossip("back", "alive");
   expect(await after(hourMs - 1)).toEqual([2, 2, 2, 2, 2]);
   gossip("back", "left");
@@ -188,7 +193,10 @@ test("only ephemeral clients that have left or were reaped expire, also across a
   expect([...members.keys()]).toEqual(["failed", "back"]);
   members.delete("failed");
   expect(await after(1)).toEqual([2, 0, 0, 2, 2]);
-  expect(Buffer.from(completeWork(withoutInvitations(save().state))).includes("machine/")).toBe(false);
+
+  expect(save().state.includes("machine/")).toBe(true);
+  await context.consensus.restore([save().state], 0, (restored) => dropInvitations(restored as Scope));
+  expect(save().state.includes("machine/")).toBe(false);
 });
 
 test("a restore keeps later machines, but no token that was revoked before its backup", async () => {
@@ -264,23 +272,17 @@ test("the diagnosis names live members without tokens, once any machine has them
   );
 });
 
-test("a snapshot that has all tokens, or is truncated, stays as it is", async () => {
+test("a snapshot that has all tokens stays as it is", async () => {
   const { join, gossip, save, context } = await open();
   await join("web");
   gossip("web", "alive");
-  const complete = save().state;
-  for (const state of [complete, complete.subarray(0, -1)]) {
-    expect(completeWork(withLaterMachines(context, { state, index: 0 }, {})).state).toBe(state);
-  }
-});
+  const restored = new StateStore();
+  const machine = stateMachine(restored);
+  machine.restore(save().state);
+  const before = [...machine.snapshot()];
 
-test("a restore skips the records that are not tokens", async () => {
-  const { join, save, context } = await open();
-  // Record 2 with a body that no token could have.
-  const state = Buffer.concat([save().state, Uint8Array.of(2, 1)]);
-  const { AgentToken } = await join("web");
-  const plan = completeWork(withLaterMachines(context, { state, index: 0 }, {}));
-  expect(Buffer.from(plan.state).includes(AgentToken)).toBe(true);
+  expect(completeWork(addLaterMachines(context, { restored, index: 0 }, {}))).toEqual([]);
+  expect([...machine.snapshot()]).toEqual(before);
 });
 
 test("only an ephemeral client returns after its removal, and spends a use", async () => {

@@ -1,6 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
 import { globalManagement } from "../../acl/rules/built-in.ts";
-import { archiveTools as tools } from "../../client/operator/archive-tools.ts";
 import { machineLabels } from "../../domain/joining/machine-tokens.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { must } from "../../lib/assert.ts";
@@ -8,32 +7,14 @@ import { aclTokens, bootstrapIndex } from "../../state/acl/tables.ts";
 import { invitationCreate } from "../../wire/joining/invitations.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
 import { AclWorld, rootSecret, templated } from "../acl/testing/kit.ts";
-import { Snapshots, type SnapshotOptions } from "../endpoints/snapshot.ts";
+import type { SnapshotOptions } from "../endpoints/snapshot.ts";
 import { Server } from "../server.ts";
 import { invitationEndpoints } from "./endpoints.ts";
-import { withClosedBootstrap } from "./restored-access.ts";
-import { completeWork } from "../../lib/async/sliced-work.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { encodeMsgpack } from "../../wire/schema/codec.ts";
-import { str, uint } from "../../wire/schema/scalars.ts";
-import { struct } from "../../wire/schema/struct.ts";
+import { snapshotsOf } from "../snapshot/testing/kit.ts";
 
 const target = { datacenter: "dc1", allowStale: false };
 const fromInit = { hasSetupRecord: async () => true };
-
-function snapshotsOf({ context }: AclWorld, over: Partial<SnapshotOptions>): Snapshots {
-  const { consensus, store, clock, access } = context;
-  return new Snapshots({
-    consensus,
-    store,
-    clock,
-    access,
-    tools,
-    machines: context,
-    datacenter: "dc1",
-    ...over,
-  });
-}
 
 /** Returns the warning or the error. The default source has never had ACLs. */
 async function restore(
@@ -143,19 +124,11 @@ test("a restore warns of the open invitations of the snapshot or the cluster", a
   expect(await restore(inviting, {}, { source: other })).toContain("ended all invitations");
 });
 
-test("records are told apart by type, and the management policy is stored once", async () => {
-  const { context, store } = await AclWorld.open();
-  store.setIndex(bootstrapIndex, 0);
-  const Lookalike = struct("Lookalike", { Key: str, Value: uint, SecretID: str });
-  const record = Buffer.from(
-    encodeMsgpack(Lookalike, { Key: bootstrapIndex.name, Value: 1, SecretID: rootSecret }),
-  );
-  const saved = Buffer.concat([...stateMachine(store).snapshot(), Uint8Array.of(200), record]);
-  const plan = completeWork(
-    withClosedBootstrap(context, saved, { secret: rootSecret, hasSetupRecord: true }),
-  );
-  const state = Buffer.from(plan.state);
-  expect(plan.warnings).toHaveLength(1);
-  expect(state.includes(record)).toBe(true);
+test("the management policy is stored once", async () => {
+  const [world, source] = [await AclWorld.open(), await AclWorld.open()];
+  source.store.setIndex(bootstrapIndex, 0);
+
+  expect(await restore(world, fromInit, { source })).toContain("has closed it");
+  const state = Buffer.concat([...stateMachine(world.store).snapshot()]);
   expect(state.toString().split(globalManagement.rules)).toHaveLength(2);
 });

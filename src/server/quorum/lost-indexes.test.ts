@@ -1,12 +1,10 @@
 import { expect, test } from "bun:test";
-import { completeWork } from "../../lib/async/sliced-work.ts";
 import { overflowWarning, type RestoreOptions } from "../../domain/index-raise.ts";
 import { historyIdKey, skippedIndexesKey } from "../../domain/well-known-names.ts";
-import { stateMachine } from "../../fsm/state-machine.ts";
 import { isSkippedIndex } from "../../state/cluster/skipped-indexes.ts";
 import { getSystemMetadata, setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { planRestore, type RestorePlan } from "./lost-indexes.ts";
+import { planIndex } from "./lost-indexes.ts";
 import { recoveryMarkerKey } from "./recovery-marker.ts";
 
 type Metadata = Readonly<Record<string, string>>;
@@ -25,15 +23,9 @@ interface Restore extends RestoreOptions {
 }
 
 /** Plans the restore of a snapshot with the index 50. */
-function plan({ own, saved, lastIndex = 90, ...options }: Restore): RestorePlan {
-  const state = Buffer.concat([...stateMachine(storeOf(saved)).snapshot()]);
-  return completeWork(planRestore(() => ({ store: storeOf(own), lastIndex }), { state, index: 50 }, options));
-}
-
-function restored({ state }: RestorePlan): StateStore {
-  const store = new StateStore();
-  stateMachine(store).restore(state);
-  return store;
+function plan({ own, saved, lastIndex = 90, ...options }: Restore) {
+  const restored = storeOf(saved);
+  return { ...planIndex({ store: storeOf(own), lastIndex }, { restored, index: 50 }, options), restored };
 }
 
 const history = (id: string): Metadata => ({ [historyIdKey]: id });
@@ -65,15 +57,14 @@ test.each<Restore & { readonly name: string; readonly to?: number }>([
 
 test("a raise marks the skipped indexes, and replaces an earlier mark", () => {
   const planned = plan({ own: b, saved: { ...rebuilt, z: "kept" }, raiseIndexBy: 10 });
-  const store = restored(planned);
+  const store = planned.restored;
   expect([20, 50, 51, 100, 101].filter((index) => isSkippedIndex(store, index))).toEqual([51, 100]);
-  expect(Buffer.from(planned.state).includes("10,40,b")).toBe(false);
   expect([historyIdKey, "z"].map((key) => getSystemMetadata(store, key))).toEqual(["a/b", "kept"]);
 });
 
 test("two clusters that are rebuilt from one snapshot do not pass for each other", () => {
   const rebuild = (fresh: Metadata): Metadata => {
-    const mark = getSystemMetadata(restored(plan({ own: fresh, saved: a })), skippedIndexesKey);
+    const mark = getSystemMetadata(plan({ own: fresh, saved: a }).restored, skippedIndexesKey);
     return { ...a, [skippedIndexesKey]: mark ?? "" };
   };
   expect(plan({ own: rebuild(b), saved: rebuild(history("c")) }).raise).toBeDefined();

@@ -71,6 +71,20 @@ describe("diagnose", () => {
       "quorum-lost replaced down not-a-member",
       [idle("a"), down("b"), down("c"), { ...fresh("d", 3), Address: addressOf("b") }],
     ],
+    [
+      "warning",
+      "snapshot-size",
+      [up("a"), up("b", { SnapshotBytes: 3.5e9 }), up("c", { SnapshotBytes: 3.4e9 })],
+    ],
+    [
+      "warning",
+      "restore-memory",
+      [
+        up("a"),
+        up("b", { SnapshotBytes: 30, MemoryBytes: 43, MemoryLimitBytes: 100 }),
+        up("c", { SnapshotBytes: 30, MemoryBytes: 41, MemoryLimitBytes: 100 }),
+      ],
+    ],
     ["warning", "disk-short", [up("a"), up("b", { DiskShort: true }), up("c")]],
     ["critical", "disks down disk-full", [idle("a"), idle("b", { Disk: "full" }), down("c")]],
     [

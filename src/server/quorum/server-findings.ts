@@ -15,6 +15,7 @@ import {
 import { finding } from "./finding.ts";
 import { predatesRecovery } from "./recovery-marker.ts";
 import { twoClustersFinding } from "./other-clusters.ts";
+import { restoreFindings } from "../snapshot/restore-findings.ts";
 
 export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   return [
@@ -27,6 +28,7 @@ export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
       ...linkFindings(facts, server),
       ...damageFindings(server),
       ...lostWritesFindings(server),
+      ...restoreFindings(server),
       ...ownFindings(facts, server),
     ]),
     ...replicationFindings(facts),

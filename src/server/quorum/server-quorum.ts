@@ -152,6 +152,9 @@ export class ServerQuorum implements QuorumService {
       Mismatches,
       Certificates: this.#deps.certificateProblems?.() ?? [],
       PausedObjects: pause?.Count ?? 0,
+      SnapshotBytes: this.#deps.consensus.status().lastSnapshotBytes ?? 0,
+      MemoryBytes: this.#deps.clock.heap?.usedBytes() ?? 0,
+      MemoryLimitBytes: this.#deps.clock.heap?.limitBytes ?? 0,
     };
   }
 

@@ -70,13 +70,19 @@ export function instrumentFsm(machine: StateMachine, { clock, metrics }: Meter):
     },
     decode: (command) => machine.decode(command),
     snapshot: () => machine.snapshot(),
-    *prepare(state, check) {
+    load: () => {
       const startMs = clock.monotonicMs();
-      const replace = yield* machine.prepare(state, check);
-      const tookMs = clock.monotonicMs() - startMs;
-      metrics.timer("raft.fsm.restore", tookMs);
-      metrics.gauge("raft.fsm.lastRestoreDuration", tookMs);
-      return replace;
+      const loader = machine.load();
+      return {
+        write: (chunk) => loader.write(chunk),
+        *end(check) {
+          const loaded = yield* loader.end(check);
+          const tookMs = clock.monotonicMs() - startMs;
+          metrics.timer("raft.fsm.restore", tookMs);
+          metrics.gauge("raft.fsm.lastRestoreDuration", tookMs);
+          return loaded;
+        },
+      };
     },
   };
 }

@@ -1,16 +1,14 @@
 /** Test fixture: an in-memory server with single-member consensus that commits immediately. */
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
-import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import {
   type Consensus,
   type ConsensusServer,
   type ConsensusStatus,
-  type PackSnapshot,
   type StateMachine,
   type StateCheck,
   completeCommand,
+  type RestoredIndex,
 } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
@@ -27,6 +25,7 @@ import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
 import { withFeatureGate } from "../mixed-cluster.ts";
 import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 /** The one server of a `testContext`. */
 export const testServer: ConsensusServer = {
@@ -116,17 +115,23 @@ export class InstantConsensus implements GatedConsensus {
     return Promise.resolve();
   }
 
-  async snapshot(pack?: PackSnapshot): ReturnType<Consensus["snapshot"]> {
-    const chunks = [...this.#machine.snapshot()];
+  async snapshot(): ReturnType<Consensus["snapshot"]> {
     const { lastIndex: index, term, servers, configurationIndex } = this.status();
-    const metadata = { id: `${term}-${index}-0`, index, term, servers, configurationIndex };
-    return { ...metadata, state: (await pack?.(metadata, sizedChunks(chunks))) ?? joinBytes(chunks) };
+    return {
+      id: `${term}-${index}-0`,
+      index,
+      term,
+      servers,
+      configurationIndex,
+      state: this.#machine.snapshot(),
+    };
   }
 
-  restore(state: Uint8Array, _lastIndex?: number, check?: StateCheck): Promise<void> {
-    completeWork(this.#machine.prepare(state, check))();
+  async restore(state: ByteSource, _lastIndex?: RestoredIndex, check?: StateCheck): Promise<void> {
+    const loader = this.#machine.load();
+    for await (const chunk of state) completeWork(loader.write(chunk));
+    completeWork(loader.end(check)).install();
     this.#index += 1;
-    return Promise.resolve();
   }
 
   close(): Promise<void> {

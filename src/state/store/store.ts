@@ -126,18 +126,19 @@ export class StateStore extends Scope {
   }
 
   /**
-   * Builds a replacement state on the side, for a snapshot restore. The returned function swaps it in and fires every
-   * watch. Nothing changes until then, or if `build` throws.
+   * Returns an empty store for a snapshot restore to fill. `replace` swaps in its state and fires every watch. Nothing
+   * changes until then.
    */
-  *prepare(build: (fresh: StateStore) => SlicedWork<void>): SlicedWork<() => void> {
+  prepare(): { readonly fresh: StateStore; readonly replace: () => void } {
     const fresh = new StateStore();
     fresh.#storage.pending = undefined;
-    yield* build(fresh);
-    return () => {
+
+    const replace = (): void => {
       this.#storage.copyFrom(fresh.#storage);
       this.changes.restart(this.#storage.index);
       this.watches.fireAll();
     };
+    return { fresh, replace };
   }
 }
 

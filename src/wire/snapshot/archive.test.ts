@@ -6,9 +6,11 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { readArchive, readFullArchive, writeArchive } from "./archive.ts";
+import { readArchive, packArchive, unpackState, SnapshotMeta } from "./archive.ts";
 import { readTar } from "./read-tar.ts";
 import { writeTar } from "./testing/write-tar.ts";
+import { readFullArchive, writeArchive } from "./testing/whole-archive.ts";
+import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 
 const utf8 = new TextEncoder();
 const hex = (data: Uint8Array): string => createHash("sha256").update(data).digest("hex");
@@ -186,7 +188,7 @@ describe("archives", () => {
 test("an archive is refused before more than the limit is unpacked, whichever file is large", async () => {
   for (const name of ["state.bin", "padding"]) {
     const archive = gzipSync(writeTar([{ name, bytes: new Uint8Array(100_000) }], 0));
-    expect(await rejection(readFullArchive(archiveTools, archive, 99_999))).toThrow(
+    expect(await rejection(unpackState(archiveTools, [archive], { bytesMax: 99_999 }).next())).toThrow(
       "larger than 99999 bytes",
     );
   }
@@ -199,10 +201,16 @@ test("a state that fails while it is read yields its error, and no archive", asy
     throw damage;
   }
   const position = { ID: "1", Index: 1, Term: 1, ConfigurationIndex: 1, Configuration: { Servers: [] } };
-  const writing = writeArchive(
+  const writing = packArchive(
     archiveTools,
     { sizeBytes: 200_000, chunks: chunks() },
     { position, modifiedSeconds: 0 },
   );
-  expect(await writing.catch((error: unknown) => error)).toBe(damage);
+  expect(await collectBytes(writing).catch((error: unknown) => error)).toBe(damage);
+});
+
+test.each([9, 11])("a state of 10 bytes that was measured as %d yields no archive", async (sizeBytes) => {
+  const header = { position: SnapshotMeta.zero, modifiedSeconds: 0 };
+  const archive = packArchive(archiveTools, { sizeBytes, chunks: [new Uint8Array(10)] }, header);
+  expect(await rejection(collectBytes(archive))).toThrow("state.bin has changed");
 });

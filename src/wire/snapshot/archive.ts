@@ -16,6 +16,7 @@ import { RaftConfiguration } from "../structs/operator.ts";
 import { Chunks } from "./chunks.ts";
 import { readTar, type TarEntry } from "./read-tar.ts";
 import { tarFrame, tarPieces } from "./tar.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 const metaName = "meta.json";
 const stateName = "state.bin";
@@ -31,17 +32,17 @@ const metaVersion = 1;
 const gzipHeaderBytes = 10;
 /** Size limit for files other than the state. */
 const textBytesMax = 1024 * 1024;
+/** Limit on the total size of the files in an archive to restore. */
+export const unpackedBytesMax = 4 * 1024 * 1024 * 1024 - 1;
 const utf8 = new TextEncoder();
 
 /** Platform services for archives. States are large, so none may block the event loop for long. */
 export interface ArchiveTools {
-  /** Compresses the pieces into one stream. */
-  gzip(pieces: SizedChunks["chunks"]): Promise<Uint8Array>;
+  /** Compresses the pieces as the result is read. Equal pieces give equal bytes. Propagates source errors. */
+  gzip(pieces: ByteSource): AsyncIterable<Uint8Array>;
   /** Fails with `DecodeError` unless the input is a complete gzip stream. Propagates source errors. */
   gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   sha256(): IncrementalHash;
-  /** Concatenates buffers. */
-  join(pieces: readonly Uint8Array[]): Promise<Uint8Array>;
 }
 
 export interface IncrementalHash {
@@ -69,13 +70,18 @@ export type SnapshotPosition = Pick<
   "ID" | "Index" | "Term" | "Configuration" | "ConfigurationIndex"
 >;
 
-/** Builds an archive. `modifiedSeconds` is the Unix mtime of its files. */
-export async function writeArchive(
+export interface ArchiveHeader {
+  readonly position: SnapshotPosition;
+  /** Unix mtime of the files. */
+  readonly modifiedSeconds: number;
+}
+
+/** Builds an archive as it is read. */
+export function packArchive(
   tools: ArchiveTools,
-  given: Uint8Array | SizedChunks,
-  { position, modifiedSeconds }: { readonly position: SnapshotPosition; readonly modifiedSeconds: number },
-): Promise<Uint8Array> {
-  const state = given instanceof Uint8Array ? sizedChunks([given]) : given;
+  state: SizedChunks,
+  { position, modifiedSeconds }: ArchiveHeader,
+): AsyncIterable<Uint8Array> {
   const addresses = (position.Configuration.Servers ?? []).map(({ Address: address }) =>
     utf8.encode(address),
   );
@@ -100,11 +106,16 @@ async function* tarWithSums(
   for (const [name, { sizeBytes, chunks }] of Object.entries(files)) {
     const [header, padding] = tarFrame(name, sizeBytes, modifiedSeconds);
     const sum = tools.sha256();
+    let writtenBytes = 0;
+
     yield header;
     for await (const chunk of chunks) {
       await sum.add(chunk);
+      writtenBytes += chunk.length;
       yield chunk;
     }
+    if (writtenBytes !== sizeBytes) throw new DecodeError(`${name} has changed since it was measured`);
+
     yield padding;
     sums += `${sum.hex()}  ${name}\n`;
   }
@@ -115,46 +126,55 @@ async function* tarWithSums(
 export interface ArchiveListener {
   /** Receives the text of `meta.json`. */
   onMeta?(text: string): void;
-  /** Receives the stated size of each file before its bytes are unpacked. May throw. */
-  onFile?(size: number): void;
   /** Receives the next chunk of the state. Reading pauses until the promise settles. */
   onState(chunk: Uint8Array): void | Promise<void>;
 }
 
+interface UnpackOptions extends Pick<ArchiveListener, "onMeta"> {
+  /** Limit on the total size of the files, which is checked before each is unpacked. */
+  readonly bytesMax?: number;
+}
+
 /**
- * Reads and verifies an archive.
- * Rejects with a `DecodeError` worded as in Consul, and propagates source errors.
+ * Yields the chunks of an archive's state, then verifies the archive and returns its metadata.
+ * Throws a `DecodeError` worded as in Consul, and propagates source errors.
  */
-export async function readArchive(
+export async function* unpackState(
   tools: ArchiveTools,
-  archive: AsyncIterable<Uint8Array>,
-  listener: ArchiveListener,
-): Promise<SnapshotMeta> {
+  archive: ByteSource,
+  options: UnpackOptions = {},
+): AsyncGenerator<Uint8Array, SnapshotMeta> {
   const packed = await withErrorPrefix("failed to decompress snapshot", () =>
     gzipStream(new Chunks(archive)),
   );
-  return withErrorPrefix("failed to read snapshot file", () =>
-    readFiles(tools, tools.gunzip(packed), listener),
-  );
+
+  const plain = tools.gunzip(packed)[Symbol.asyncIterator]();
+  try {
+    return yield* readFiles(tools, { [Symbol.asyncIterator]: () => plain }, options);
+  } catch (error) {
+    throw prefixed("failed to read snapshot file", error);
+  } finally {
+    await plain.return?.();
+  }
 }
 
-/** Like `readArchive`, but in memory; also returns the state. Refuses files of over `bytesMax` in total. */
-export async function readFullArchive(
+/** Like `unpackState`, but passes the contents to a listener. */
+export async function readArchive(
   tools: ArchiveTools,
-  archive: Uint8Array,
-  bytesMax = Infinity,
-): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
-  const pieces: Uint8Array[] = [];
-  const source = (async function* () {
-    yield archive;
-  })();
-  let bytes = 0;
-  const onFile = (size: number): void => {
-    bytes += size;
-    if (bytes > bytesMax) throw new DecodeError(`the unpacked snapshot is larger than ${bytesMax} bytes`);
-  };
-  const meta = await readArchive(tools, source, { onFile, onState: (chunk) => void pieces.push(chunk) });
-  return { meta, state: await tools.join(pieces) };
+  archive: ByteSource,
+  listener: ArchiveListener,
+): Promise<SnapshotMeta> {
+  const state = unpackState(tools, archive, listener);
+  for (;;) {
+    const step = await state.next();
+    if (step.done === true) return step.value;
+    try {
+      await listener.onState(step.value);
+    } catch (error) {
+      // Ends the unpacking, and rethrows the error with the name of the failed step.
+      await state.throw(error);
+    }
+  }
 }
 
 /** Checks the gzip magic bytes and returns the complete stream. */
@@ -168,20 +188,25 @@ async function gzipStream(chunks: Chunks): Promise<AsyncIterable<Uint8Array>> {
   })();
 }
 
-async function readFiles(
+async function* readFiles(
   tools: ArchiveTools,
   plain: AsyncIterable<Uint8Array>,
-  listener: ArchiveListener,
-): Promise<SnapshotMeta> {
+  options: UnpackOptions,
+): AsyncGenerator<Uint8Array, SnapshotMeta> {
+  const { bytesMax = Infinity } = options;
   const sums = new Map([metaName, stateName].map((name) => [name, tools.sha256()]));
   const texts = new Map<string, Uint8Array[]>();
   const files = readTar(plain);
   const next = (): Promise<IteratorResult<TarEntry>> =>
     withErrorPrefix("failed reading snapshot", () => files.next());
 
+  let totalBytes = 0;
   for (let step = await next(); step.done !== true; step = await next()) {
     const { size, bytes } = step.value;
-    listener.onFile?.(size);
+    totalBytes += size;
+    if (totalBytes > bytesMax)
+      throw new DecodeError(`the unpacked snapshot is larger than ${bytesMax} bytes`);
+
     const name = baseName(step.value.name);
     const failure = failures.get(name);
     // A repacked archive may contain directories, and files such as macOS's `._meta.json`.
@@ -197,14 +222,16 @@ async function readFiles(
     texts.set(name, pieces);
     if (name !== stateName && size > textBytesMax) throw new DecodeError(`${name} is too large`);
 
-    await withErrorPrefix(failure, async () => {
+    try {
       for await (const chunk of bytes) {
         await sums.get(name)?.add(chunk);
-        if (name === stateName) await listener.onState(chunk);
+        if (name === stateName) yield chunk;
         else pieces.push(chunk);
       }
-      if (name === metaName) listener.onMeta?.(new TextDecoder().decode(joinBytes(pieces)));
-    });
+      if (name === metaName) options.onMeta?.(new TextDecoder().decode(joinBytes(pieces)));
+    } catch (error) {
+      throw prefixed(failure, error);
+    }
   }
 
   const textOf = (name: string): string => new TextDecoder().decode(joinBytes(texts.get(name) ?? []));
@@ -249,7 +276,10 @@ async function withErrorPrefix<T>(doing: string, work: () => Promise<T>): Promis
   try {
     return await work();
   } catch (cause) {
-    if (!(cause instanceof DecodeError)) throw cause;
-    throw new DecodeError(`${doing}: ${cause.message}`, { cause });
+    throw prefixed(doing, cause);
   }
+}
+
+function prefixed(doing: string, cause: unknown): unknown {
+  return cause instanceof DecodeError ? new DecodeError(`${doing}: ${cause.message}`, { cause }) : cause;
 }

@@ -1,12 +1,14 @@
 import { DecodeError } from "../../lib/errors.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 
 /** A cursor over a chunked byte stream. Holds only the current chunk. */
 export class Chunks {
-  readonly #source: AsyncIterator<Uint8Array>;
+  readonly #source: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array(0);
 
-  constructor(source: AsyncIterable<Uint8Array>) {
-    this.#source = source[Symbol.asyncIterator]();
+  constructor(source: ByteSource) {
+    this.#source =
+      Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]();
   }
 
   /** The next 1 to `max` bytes, or `undefined` at the end. */

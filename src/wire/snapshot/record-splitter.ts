@@ -1,18 +1,6 @@
-/**
- * Splits a snapshot's state into records as its chunks arrive.
- *
- *     state = header record*        header = a msgpack map (last index)
- *     record = type:1 value         value  = one msgpack value
- *
- * A record that spans chunks is retried once twice as much data has arrived, so each byte is parsed a bounded number of
- * times.
- */
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
-import { DecodeError } from "../../lib/errors.ts";
+/** Splits a snapshot's state into records as its chunks arrive. */
 import { MsgpackReader } from "../msgpack/reader.ts";
-
-/** Maximum record size, far above the 512 KiB limit of KV values. */
-const recordBytesMax = 256 * 1024 * 1024;
+import { RecordBlocks } from "./record-blocks.ts";
 
 export interface RawRecord {
   readonly type: number;
@@ -20,10 +8,7 @@ export interface RawRecord {
 }
 
 export class RecordSplitter {
-  #pending: Uint8Array[] = [];
-  #pendingBytes = 0;
-  /** Size that `#pending` must reach before the next parse attempt. */
-  #wantedBytes = 1;
+  readonly #blocks = new RecordBlocks();
   #header: Uint8Array | undefined;
 
   /** The state's header; empty until it has arrived. */
@@ -31,38 +16,22 @@ export class RecordSplitter {
     return this.#header ?? new Uint8Array(0);
   }
 
-  /** Returns the records that `chunk` completes. Throws `DecodeError` for an oversized record. */
+  /** Returns the records that `chunk` completes, up to the first corrupt one. */
   push(chunk: Uint8Array): readonly RawRecord[] {
-    // Copied, because the source may reuse its buffer.
-    this.#pending.push(new Uint8Array(chunk));
-    this.#pendingBytes += chunk.length;
-    const records = this.#pendingBytes >= this.#wantedBytes ? this.#split(false) : [];
-    if (this.#pendingBytes > recordBytesMax) throw new DecodeError("a record of the snapshot is too long");
-    return records;
+    return this.#blocks.push(chunk).flatMap((block) => this.#split(block));
   }
 
-  /** Returns the remaining records. Throws `DecodeError` if the last one is not whole. */
-  end(): readonly RawRecord[] {
-    return this.#split(true);
+  /** Throws `DecodeError` if the state is truncated or corrupt. */
+  end(): void {
+    this.#split(this.#blocks.end());
   }
 
-  #split(isEnd: boolean): readonly RawRecord[] {
-    const bytes = joinBytes(this.#pending);
-    const reader = new MsgpackReader(bytes);
+  #split(block: Uint8Array): readonly RawRecord[] {
+    const reader = new MsgpackReader(block);
+    this.#header ??= reader.unread();
+
     const records: RawRecord[] = [];
-    let done = 0;
-    try {
-      this.#header ??= reader.unread();
-      for (done = reader.position; !reader.atEnd; done = reader.position) {
-        records.push({ type: reader.byte(), value: reader.unread() });
-      }
-    } catch (error) {
-      // Incomplete or corrupt; only the end of input can tell which.
-      if (isEnd || !(error instanceof DecodeError)) throw error;
-    }
-    this.#pending = [bytes.subarray(done)];
-    this.#pendingBytes = bytes.length - done;
-    this.#wantedBytes = Math.max(1, this.#pendingBytes * 2);
+    while (!reader.atEnd) records.push({ type: reader.byte(), value: reader.unread() });
     return records;
   }
 }

@@ -9,10 +9,10 @@ import { archiveTools } from "../../../src/client/operator/archive-tools.ts";
 import { MsgpackReader } from "../../../src/wire/msgpack/reader.ts";
 import type { JsonObject, JsonValue } from "../../../src/wire/schema/codec.ts";
 import { isJsonArray } from "../../../src/wire/schema/collections.ts";
-import { readFullArchive } from "../../../src/wire/snapshot/archive.ts";
 import { configKinds } from "../../../src/wire/structs/config/entry.ts";
 import type { MixedServer } from "../intentions/servers.ts";
 import { isObject, pools } from "./values.ts";
+import { readFullArchive } from "../../../src/wire/snapshot/testing/whole-archive.ts";
 
 export type Rows = ReadonlyMap<string, JsonValue>;
 

@@ -1,7 +1,6 @@
 /** Fuzz targets for wire protocols and on-disk formats. */
 import { createHash } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { joinBytes } from "../../../src/lib/bytes/join-bytes.ts";
 import { configurationCodec } from "../../../src/raft/node/configuration-codec.ts";
 import { decodeEntry, entryCodec } from "../../../src/raft/node/entry-codec.ts";
 import {
@@ -27,7 +26,6 @@ import { MsgpackReader } from "../../../src/wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../../src/wire/msgpack/writer.ts";
 import { decodeProto } from "../../../src/wire/protobuf/decode.ts";
 import { PairReader, readRequestHeader, readResponseHeader } from "../../../src/wire/rpc/framing.ts";
-import { readFullArchive } from "../../../src/wire/snapshot/archive.ts";
 import { readTar } from "../../../src/wire/snapshot/read-tar.ts";
 import { decodeSubscribeRequest } from "../../../src/wire/subscribe/messages.ts";
 import { defaultYamuxOptions } from "../../../src/wire/yamux/options.ts";
@@ -36,6 +34,8 @@ import { pure, pureText, refusable, utf8, type FuzzTargetPlan } from "../target.
 import { vectorsOf } from "../../recordings.ts";
 import { vectorBytes } from "../vectors.ts";
 import { writeTar } from "../../../src/wire/snapshot/testing/write-tar.ts";
+import { readFullArchive } from "../../../src/wire/snapshot/testing/whole-archive.ts";
+import { collectBytes, type ByteSource } from "../../../src/lib/bytes/byte-stream.ts";
 
 const pairBytesMax = 1024 * 1024;
 const raftBytes = (): readonly Uint8Array[] => [
@@ -50,11 +50,12 @@ const yamuxBytes = (): readonly Uint8Array[] => vectorBytes("yamux.json");
 
 /** Synchronous implementations, so that their promises settle immediately. */
 const plainTools = {
-  gzip: (pieces: readonly Uint8Array[]) => Promise.resolve(new Uint8Array(gzipSync(Buffer.concat(pieces)))),
+  gzip: async function* (pieces: ByteSource) {
+    yield new Uint8Array(gzipSync(await collectBytes(pieces)));
+  },
   gunzip: async function* (packed: AsyncIterable<Uint8Array>) {
     yield new Uint8Array(gunzipSync(Buffer.concat(await Array.fromAsync(packed))));
   },
-  join: async (pieces: readonly Uint8Array[]) => joinBytes(pieces),
   sha256: () => {
     const hash = createHash("sha256");
     return { add: async (bytes: Uint8Array) => void hash.update(bytes), hex: () => hash.digest("hex") };

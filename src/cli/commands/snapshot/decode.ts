@@ -72,7 +72,7 @@ Other fields whose names suggest a credential are hidden too.`,
         const problem = await host.flush();
         if (problem !== undefined) throw new CommandFailure(`Error writing the records: ${problem}`);
       },
-      onEnd: () => print(decoder.end()),
+      onEnd: () => decoder.end(),
     });
     if (isJson) host.stdout.write(count === 0 ? "[]\n" : "\n]\n");
     return 0;

@@ -12,8 +12,8 @@ import type { CliHost } from "../../host.ts";
 import { longWork } from "../../output/long-work.ts";
 import { withProgress } from "../../output/progress.ts";
 import { absentMachinesText } from "../../../domain/joining/remedies.ts";
+import { openTwice } from "./two-passes.ts";
 
-const chunkBytes = 64 * 1024;
 /** A whole restore must refuse these: it would ignore `-dry-run`. */
 const partialFlags = ["prune", "include-locked", "as-ready", "dry-run", "yes", "namespace"] as const;
 const unknownOutcomeText =
@@ -27,16 +27,18 @@ interface Upload {
 }
 
 async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): Promise<Upload> {
-  const source = await orFail(host.files.stream(file), (reason) => `Error opening snapshot file: ${reason}`);
-  if (!skipsUnknown) return { archive: source, size: await host.files.size(file), skipped: "" };
+  const opening = (reason: string): string => `Error opening snapshot file: ${reason}`;
+  if (!skipsUnknown) {
+    const archive = await orFail(host.files.stream(file), opening);
+    return { archive, size: await host.files.size(file), skipped: "" };
+  }
+
+  const reads = await orFail(openTwice(host.files, file), opening);
   const { archive, skipped } = await orFail(
-    withProgress(host, "Reading the snapshot", () => withoutUnknownRecords(source, host.clock.wallMs())),
+    withProgress(host, "Reading the snapshot", () => withoutUnknownRecords(reads, host.clock.wallMs())),
     (reason) => `Error reading snapshot: ${reason}`,
   );
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let at = 0; at < archive.length; at += chunkBytes) yield archive.subarray(at, at + chunkBytes);
-  }
-  return { archive: chunks(), size: archive.length, skipped };
+  return { archive, size: undefined, skipped };
 }
 
 /** Errs toward true. A status above 500 may come from a proxy. */
@@ -73,8 +75,8 @@ namespace, which must exist: that of -namespace, or else the default one.
     $ {program} snapshot restore -prefix=app/ backup.snap
     $ {program} snapshot restore -kind=intentions -prune -dry-run backup.snap
 
--skip-unknown-records holds the snapshot in memory, and refuses one with keys, services or ACLs in a Consul
-Enterprise namespace or partition.`,
+-skip-unknown-records refuses a snapshot with keys, services or ACLs in a Consul Enterprise namespace or
+partition.`,
   flags: {
     ...clientFlags,
     ...tenancyFlags,

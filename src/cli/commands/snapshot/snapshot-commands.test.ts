@@ -65,7 +65,7 @@ describe("snapshot save", () => {
       exit: 1,
       stdout: "",
       stderr:
-        "Error verifying snapshot file: failed to read snapshot file: failed reading snapshot: unexpected EOF\n",
+        "Error verifying snapshot file: failed to read snapshot file: failed to read snapshot metadata: unexpected EOF\n",
     });
     expect(outcome.files.size).toBe(0);
   });

@@ -2,8 +2,8 @@
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
 import { encodeMsgpack, type JsonValue } from "../../../wire/schema/codec.ts";
 import { any } from "../../../wire/schema/collections.ts";
-import { writeArchive } from "../../../wire/snapshot/archive.ts";
 import { archiveTools } from "../../operator/archive-tools.ts";
+import { writeArchive } from "../../../wire/snapshot/testing/whole-archive.ts";
 
 /** Encodes records as they are given, with any fields. Integers must be `bigint`. */
 export function encodeState(records: readonly (readonly [type: number, value: JsonValue])[]): Uint8Array {

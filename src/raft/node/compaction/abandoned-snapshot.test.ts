@@ -67,7 +67,7 @@ test("a follower that decodes a restore through an election keeps the successor'
     };
   }
 
-  const restoring = outcomeOf(old.restore(text('["restored"]'), 900));
+  const restoring = outcomeOf(old.restore([text('["restored"]')], 900));
   await until(cluster.clock, () => storedCount === 2);
   await old.close();
   const next = await cluster.leader();
@@ -98,7 +98,7 @@ test.each([{ isRemoved: true }, { isRemoved: false }])(
     };
     const propose = (): Promise<string> => cluster.settled(outcomeOf(leader.propose(text("a"))));
 
-    const restoring = outcomeOf(leader.restore(text('["restored"]')));
+    const restoring = outcomeOf(leader.restore([text('["restored"]')]));
     await until(cluster.clock, () => isRemoving);
     expect(await propose()).toContain("a snapshot is being restored");
 

@@ -1,7 +1,6 @@
 /** Converts between the core's configuration and the servers of the consensus port. */
-import type { ConsensusServer, ConsensusSnapshot } from "../../../ports/consensus.ts";
+import type { ConsensusServer } from "../../../ports/consensus.ts";
 import { serverId, type Configuration } from "../../core/entry.ts";
-import type { SnapshotMeta } from "../snapshot-store.ts";
 
 /** Converts a configuration once: each read asks for the status, and the configuration rarely changes. */
 export class CurrentServers {
@@ -15,7 +14,7 @@ export class CurrentServers {
   }
 }
 
-function toServers({ servers }: Configuration): readonly ConsensusServer[] {
+export function toServers({ servers }: Configuration): readonly ConsensusServer[] {
   return servers.map(({ id, address, suffrage }) => ({ id, address, voter: suffrage === "voter" }));
 }
 
@@ -27,9 +26,4 @@ export function fromServers(servers: readonly ConsensusServer[]): Configuration 
       suffrage: voter ? "voter" : "nonvoter",
     })),
   };
-}
-
-export function toConsensusMetadata(meta: SnapshotMeta): Omit<ConsensusSnapshot, "state"> {
-  const { id, index, configuration, configurationIndex } = meta;
-  return { id, index, term: meta.term, servers: toServers(configuration), configurationIndex };
 }

@@ -6,6 +6,7 @@ import {
   type ConsensusServer,
   type StateMachine,
   type StateCheck,
+  type StateLoader,
 } from "../../../ports/consensus.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { silentLog } from "../../../lib/log.ts";
@@ -18,6 +19,7 @@ import { MemorySnapshotStore } from "../memory-snapshot-store.ts";
 import { MemoryNetwork } from "../transport/memory-transport.ts";
 import { openRaftNode, type RaftNode, type RaftNodeOptions } from "../raft-node.ts";
 import type { Transport } from "../transport/transport.ts";
+import { wholeLoader } from "../../../ports/testing/whole-loader.ts";
 
 const timeoutMs = 60_000;
 
@@ -81,13 +83,12 @@ export class ListMachine implements StateMachine {
     if (command[0] === 0) throw new DecodeError("a command that begins with a zero");
     return undefined;
   }
-  *snapshot(): Iterable<Uint8Array> {
-    const items = [...this.items];
-    yield utf8.encode("[");
-    for (const [at, item] of items.entries()) {
-      yield utf8.encode(`${at === 0 ? "" : ","}${JSON.stringify(item)}`);
-    }
-    yield utf8.encode("]");
+  snapshot(): Iterable<Uint8Array> {
+    const items = this.items.map((item, at) => `${at === 0 ? "" : ","}${JSON.stringify(item)}`);
+    return ["[", ...items, "]"].map((text) => utf8.encode(text));
+  }
+  load(): StateLoader {
+    return wholeLoader((state, check) => this.prepare(state, check));
   }
   *prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void> {
     this.prepareCount += 1;

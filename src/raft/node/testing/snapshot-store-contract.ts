@@ -3,7 +3,8 @@ import { rejection } from "../../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { logIndex, term } from "../../../domain/log-index.ts";
 import { serverId, type SnapshotMetadata } from "../../core/entry.ts";
-import { readSnapshot, type SnapshotStore } from "../snapshot-store.ts";
+import type { OpenSnapshot, SnapshotStore } from "../snapshot-store.ts";
+import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
 
 export interface SnapshotStoreFixture extends AsyncDisposable {
   open(): Promise<SnapshotStore>;
@@ -110,4 +111,8 @@ function removalContract(makeFixture: () => Promise<SnapshotStoreFixture>): void
     expect(await store.open(metadata(20, 2))).toBeUndefined();
     expect((await (await fixture.open()).newest())?.index).toBe(logIndex(10));
   });
+}
+
+export async function readSnapshot({ chunks }: OpenSnapshot): Promise<Uint8Array> {
+  return joinBytes(await Array.fromAsync(chunks, (chunk) => chunk.slice()));
 }

@@ -19,7 +19,7 @@ import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
 import { ChunkPipe } from "../../../lib/bytes/chunk-pipe.ts";
 import { decodeRequest, encodeReply, requestKindOf } from "./message-codec.ts";
 import type { TransportHandler, TransportReply } from "./transport.ts";
-import { ValueScanner } from "./value-scanner.ts";
+import { ValueScanner } from "../../../wire/msgpack/value-scanner.ts";
 import type { ServerId } from "../../core/entry.ts";
 
 /** Maximum in-flight requests per connection. Reading pauses at this limit. */

@@ -7,7 +7,7 @@ import type { RaftRequest } from "../../core/messages.ts";
 import { AppendEncoder } from "../append-encoder.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest, requestKindOf } from "./message-codec.ts";
-import { ValueScanner } from "./value-scanner.ts";
+import { ValueScanner } from "../../../wire/msgpack/value-scanner.ts";
 import { vectorsOf } from "../../../../tools/recordings.ts";
 
 interface LibVector {

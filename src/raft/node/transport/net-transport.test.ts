@@ -20,7 +20,7 @@ import {
   transportContract,
 } from "../testing/transport-contract.ts";
 import type { Destination, SnapshotTransfer, TransportHandler, TransportReply } from "./transport.ts";
-import { ValueScanner } from "./value-scanner.ts";
+import { ValueScanner } from "../../../wire/msgpack/value-scanner.ts";
 
 transportContract("network", async () => {
   const client = await openNetEnd();

@@ -12,7 +12,7 @@ import { ByteQueue } from "./byte-queue.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
 import { decodeReply } from "./message-codec.ts";
 import type { TransportResult } from "./transport.ts";
-import { ValueScanner } from "./value-scanner.ts";
+import { ValueScanner } from "../../../wire/msgpack/value-scanner.ts";
 
 /** Further in-flight requests fail. The core stays far below this limit. */
 const inFlightMax = 512;

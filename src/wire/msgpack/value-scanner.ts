@@ -4,7 +4,7 @@
  * It counts the outstanding values instead of recursing, so nesting cannot overflow the stack. A forged length only
  * makes it wait for more bytes, which the caller limits.
  */
-import { DecodeError } from "../../../lib/errors.ts";
+import { DecodeError } from "../../lib/errors.ts";
 
 export class ValueScanner {
   #at = 0;
@@ -14,6 +14,16 @@ export class ValueScanner {
   start(from: number, values: number): void {
     this.#at = from;
     this.#pending = values;
+  }
+
+  /** Offset that the values are known to reach. It may lie beyond the input so far. */
+  get position(): number {
+    return this.#at;
+  }
+
+  /** Continues in an input that has lost its first `count` bytes. */
+  shift(count: number): void {
+    this.#at -= count;
   }
 
   /** Returns the offset after the last value, or undefined if more bytes are needed. Throws `DecodeError`. */

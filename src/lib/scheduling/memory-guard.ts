@@ -1,0 +1,70 @@
+/** Ends work that builds up data before the kernel would kill the process for it. It measures, and estimates nothing. */
+import type { Clock } from "../clock.ts";
+import { ProconsulError } from "../errors.ts";
+
+/** Share of the memory limit that live data may fill. The rest is for garbage, sockets and the program's code. */
+export const liveShareMax = 0.9;
+/** Share at which garbage is freed to tell it from live data. The gap bounds the number of these pauses. */
+const collectShare = 0.95;
+/** Smaller inputs always pass, so that a nearly full server can still go back to a small state. */
+const guardedBytesMin = 1024 * 1024;
+const measureIntervalMs = 2;
+
+export class MemoryLimitError extends ProconsulError {
+  readonly code = "memory-limit";
+
+  constructor({
+    beforeBytes,
+    usedBytes,
+    limitBytes,
+  }: Record<"beforeBytes" | "usedBytes" | "limitBytes", number>) {
+    const mib = (bytes: number): number => Math.round(bytes / 2 ** 20);
+    super(
+      `memory use rose from ${mib(beforeBytes)} to ${mib(usedBytes)} MiB, and the limit is ${mib(limitBytes)} MiB`,
+    );
+  }
+}
+
+export class MemoryGuard {
+  readonly #clock: Clock;
+  readonly #beforeBytes: number;
+  #inputBytes = 0;
+  #measuredMs = -Infinity;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#beforeBytes = clock.heap?.usedBytes() ?? 0;
+  }
+
+  /** Counts a chunk of input, which becomes garbage. */
+  recordBytes(bytes: number): void {
+    this.#inputBytes += bytes;
+    this.#measuredMs = -Infinity;
+    this.#clock.heap?.recordGarbage(bytes);
+  }
+
+  /** Throws `MemoryLimitError`. Cheap enough for each step of the work. */
+  requireRoom(): void {
+    const { heap } = this.#clock;
+    if (heap === undefined || this.#inputBytes < guardedBytesMin) return;
+
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#measuredMs < measureIntervalMs) return;
+    this.#measuredMs = nowMs;
+
+    const { limitBytes } = heap;
+    if (heap.usedBytes() < collectShare * limitBytes) return;
+
+    heap.collect();
+    const usedBytes = heap.usedBytes();
+    if (usedBytes > liveShareMax * limitBytes) {
+      throw new MemoryLimitError({ beforeBytes: this.#beforeBytes, usedBytes, limitBytes });
+    }
+  }
+}
+
+/** Frees large data that the caller is about to drop. The collector might first let the heap double, past the limit. */
+export function collectIfShort(clock: Clock): void {
+  const { heap } = clock;
+  if (heap !== undefined && 2 * heap.usedBytes() > heap.limitBytes) clock.after(0, () => heap.collect());
+}

@@ -1,0 +1,46 @@
+/** Adapts a user's decoded snapshot to the running cluster, so that all changes take effect with the restore. */
+import type { Access } from "../../acl/access.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { Clock } from "../../lib/clock.ts";
+import type { Consensus } from "../../ports/consensus.ts";
+import type { SnapshotTarget } from "../../ports/snapshots.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { addLaterMachines, dropInvitations, type Machines } from "../joining/restore.ts";
+import { closeBootstrap, findEndedInvitations } from "../joining/restored-access.ts";
+import { planIndex, type DecodedBackup, type IndexPlan } from "../quorum/lost-indexes.ts";
+
+export interface RestorePlanDeps {
+  readonly consensus: Consensus;
+  readonly store: Scope;
+  readonly clock: Clock;
+  /** Without it, a restore keeps no tokens. */
+  readonly machines?: Machines;
+  readonly initialManagement?: () => string;
+  /** Token resolver; absent if ACLs are disabled. */
+  readonly access?: Access | undefined;
+}
+
+export interface RestorePlan extends IndexPlan {
+  readonly absent: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Changes `backup.restored`. Throws `RpcError` to refuse it. */
+export function* planRestore(
+  { store, consensus, machines, access, clock, initialManagement }: RestorePlanDeps,
+  backup: DecodedBackup,
+  target: SnapshotTarget & { readonly hasSetupRecord: boolean },
+): SlicedWork<RestorePlan> {
+  const { restored } = backup;
+  const ended = findEndedInvitations([store, restored], clock.wallMs());
+  yield* dropInvitations(restored);
+  const absent = machines === undefined ? [] : yield* addLaterMachines(machines, backup, target);
+
+  const { token: secret = "", hasSetupRecord } = target;
+  const call = { secret, hasSetupRecord, initialSecret: initialManagement?.() };
+  const warnings =
+    machines === undefined || access === undefined ? [] : yield* closeBootstrap(machines, restored, call);
+
+  const cluster = { store, lastIndex: consensus.status().lastIndex };
+  return { ...planIndex(cluster, backup, target), absent, warnings: [...warnings, ...ended] };
+}

@@ -1,0 +1,170 @@
+/**
+ * Restores an archive in one pass, without a file or a large buffer.
+ *
+ *     unpack and decode on the side ─▶ verify the checksums ─▶ adapt and check ─▶ encode for the log ─▶ swap
+ */
+import { overflowWarning, type IndexRaise } from "../../domain/index-raise.ts";
+import type { RestoreListener } from "../../domain/joining/restore-report.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { assert, must } from "../../lib/assert.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import type { Metrics } from "../../lib/metrics.ts";
+import { collectIfShort, MemoryGuard, MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
+import type { SnapshotTarget } from "../../ports/snapshots.ts";
+import { loadUserState } from "../../ports/user-state.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import {
+  unpackedBytesMax,
+  unpackState,
+  type ArchiveTools,
+  type SnapshotMeta,
+} from "../../wire/snapshot/archive.ts";
+import { dropInvitations } from "../joining/restore.ts";
+import { planRestore, type RestorePlan, type RestorePlanDeps } from "./restore-plan.ts";
+
+/** Bounds an HTTP header. */
+const namesShownMax = 50;
+
+export interface RestoreDeps extends RestorePlanDeps {
+  readonly tools: ArchiveTools;
+  readonly log?: Log;
+  readonly metrics?: Metrics;
+  /** Returns true if `cluster init` or `cluster join` set up this server. */
+  readonly hasSetupRecord?: () => Promise<boolean>;
+  /** Returns a check while a server of this datacenter cannot hold every state. The check throws `RpcError`. */
+  readonly stateCheck?: () => ((restored: Scope) => SlicedWork<void>) | undefined;
+}
+
+export interface RestoreRequest {
+  readonly archive: ByteSource;
+  readonly target: SnapshotTarget;
+  /** Repeated after the upload, during which the token may be revoked. */
+  readonly authorize: () => Promise<void>;
+  readonly onReport: RestoreListener | undefined;
+}
+
+/** Replaces the state on the leader. Rejects with `RpcError` if the archive is corrupt or too large. */
+export async function restoreOnLeader(
+  deps: RestoreDeps,
+  request: RestoreRequest,
+): Promise<IndexRaise | undefined> {
+  const { consensus, clock, log, metrics } = deps;
+  const target = { ...request.target, hasSetupRecord: (await deps.hasSetupRecord?.()) ?? false };
+  const progress: { meta?: SnapshotMeta; plan?: RestorePlan } = {};
+  const plan = (): RestorePlan => must(progress.plan, "a restore checks its state first");
+
+  async function* state(): AsyncGenerator<Uint8Array> {
+    progress.meta = yield* verifiedState(deps, request);
+  }
+  function* adapt(decoded: unknown): SlicedWork<void> {
+    const restored = asStore(decoded);
+    const index = must(progress.meta, "the archive is verified before its state is checked").Index;
+    const planned = yield* planRestore(deps, { restored, index }, target);
+    yield* deps.stateCheck?.()?.(restored) ?? [];
+    progress.plan = planned;
+    metrics?.count("raft.restore");
+  }
+
+  const startMs = clock.monotonicMs();
+  try {
+    await consensus.restore(state(), () => plan().index, adapt);
+  } catch (error) {
+    for (const warning of progress.plan?.warnings ?? []) {
+      log?.warn("the restore has failed, but may still take effect", { warning });
+    }
+    throw toRefusal(error);
+  } finally {
+    collectIfShort(clock);
+  }
+
+  metrics?.timer("raft.restoreUserSnapshot", clock.monotonicMs() - startMs);
+  report(plan(), log, request.onReport);
+  return plan().raise;
+}
+
+/**
+ * Checks an archive on a follower whose leader may be an older server. Returns it for forwarding: that leader would
+ * restore whatever it receives whole. Rejects like `restoreOnLeader`.
+ */
+export async function checkOnFollower(deps: RestoreDeps, request: RestoreRequest): Promise<ByteSource> {
+  const { clock } = deps;
+  const memory = new MemoryGuard(clock);
+  const retained: Uint8Array[] = [];
+
+  function* check(decoded: unknown): SlicedWork<void> {
+    const restored = asStore(decoded);
+    yield* dropInvitations(restored);
+    yield* deps.stateCheck?.()?.(restored) ?? [];
+  }
+
+  try {
+    for await (const chunk of request.archive) {
+      retained.push(chunk);
+      memory.recordBytes(chunk.length);
+      memory.requireRoom();
+    }
+
+    const state = verifiedState(deps, { ...request, archive: retained });
+    await loadUserState({ clock, machine: stateMachine(new StateStore()) }, state, { check });
+    return retained;
+  } catch (error) {
+    throw toRefusal(error);
+  } finally {
+    collectIfShort(clock);
+  }
+}
+
+/** Ends only if the whole archive is intact, and the caller may restore it. */
+async function* verifiedState(
+  { tools }: RestoreDeps,
+  { archive, target, authorize }: RestoreRequest,
+): AsyncGenerator<Uint8Array, SnapshotMeta> {
+  const meta = yield* unpackState(tools, archive, { bytesMax: unpackedBytesMax });
+  await authorize();
+  await target.checkServers?.((meta.Configuration.Servers ?? []).map(({ Address }) => Address));
+  return meta;
+}
+
+function asStore(decoded: unknown): StateStore {
+  assert(decoded instanceof StateStore, "the FSM decodes a snapshot into a store");
+  return decoded;
+}
+
+function toRefusal(cause: unknown): unknown {
+  if (cause instanceof DecodeError) return new RpcError(cause.message, { cause });
+  if (!(cause instanceof MemoryLimitError)) return cause;
+  return new RpcError(
+    `the snapshot does not fit in the server's memory beside the present data: ${cause.message}. ` +
+      "Give every server more memory, or restore into empty servers as large as the one that saved it. Nothing was restored",
+    { cause },
+  );
+}
+
+function report(
+  { raise, absent, warnings }: RestorePlan,
+  log: Log | undefined,
+  onReport?: RestoreListener,
+): void {
+  if (raise !== undefined) {
+    log?.info("raised the index, so that fencing tokens keep rising", { ...raise });
+    const overflow = overflowWarning(raise);
+    if (overflow !== undefined) log?.warn(overflow);
+  }
+  if (absent.length + warnings.length === 0) return;
+
+  for (const warning of warnings) log?.warn(warning);
+  if (absent.length > 0) {
+    log?.warn("restored tokens of machines that are not members", { nodes: absent.join(",") });
+  }
+
+  const more = absent.length > namesShownMax ? ["and more in the leader's log"] : [];
+  onReport?.({
+    absent: [...absent.slice(0, namesShownMax), ...more].join(", "),
+    warning: warnings.join(" "),
+  });
+}

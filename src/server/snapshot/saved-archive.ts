@@ -1,0 +1,53 @@
+/**
+ * Packs a snapshot into an archive whose length is known before its first byte, without a file or a large buffer.
+ *
+ *     encode and count ─▶ encode, compress and count ─▶ encode, compress and send
+ *
+ * The tar header needs the first count, and the response the second. A small archive is kept from the second pass.
+ */
+import { asGarbage, countBytes, type SizedChunks } from "../../lib/bytes/sized-chunks.ts";
+import type { Clock } from "../../lib/clock.ts";
+import type { ConsensusSnapshot } from "../../ports/consensus.ts";
+import { packArchive, type ArchiveTools, type SnapshotPosition } from "../../wire/snapshot/archive.ts";
+
+const retainedBytesMax = 4 * 1024 * 1024;
+const voterSuffrage = 0;
+const nonvoterSuffrage = 1;
+
+/** Runs the counting passes. */
+export async function measureArchive(
+  { tools, clock }: { readonly tools: ArchiveTools; readonly clock: Clock },
+  snapshot: ConsensusSnapshot,
+): Promise<SizedChunks> {
+  const { slicer, heap } = clock;
+  const stateBytes = await slicer.run(countBytes(snapshot.state, heap));
+  const header = { position: positionOf(snapshot), modifiedSeconds: Math.floor(clock.wallMs() / 1000) };
+  const pack = (): AsyncIterable<Uint8Array> => {
+    const state = { sizeBytes: stateBytes, chunks: asGarbage(snapshot.state, heap) };
+    return asGarbage(packArchive(tools, state, header), heap);
+  };
+
+  let retained: Uint8Array[] | undefined = [];
+  let sizeBytes = 0;
+  for await (const chunk of pack()) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > retainedBytesMax) retained = undefined;
+    retained?.push(chunk);
+  }
+  return { sizeBytes, chunks: retained ?? pack() };
+}
+
+function positionOf({ id, index, term, servers, configurationIndex }: ConsensusSnapshot): SnapshotPosition {
+  const Servers = servers.map((one) => ({
+    Suffrage: one.voter ? voterSuffrage : nonvoterSuffrage,
+    ID: one.id,
+    Address: one.address,
+  }));
+  return {
+    ID: id,
+    Index: index,
+    Term: term,
+    ConfigurationIndex: configurationIndex,
+    Configuration: { Servers },
+  };
+}
