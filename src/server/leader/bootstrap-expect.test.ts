@@ -130,10 +130,15 @@ function setUp(o: {
 }) {
   const pool = new Pool(o.members);
   const errors: string[] = [];
+  const warnings: string[] = [];
   const attempts = new Map<string, number>();
   const bootstrapped: (readonly ConsensusServer[])[] = [];
   const clock = new ManualClock();
-  const log: Log = { ...silentLog, error: (message) => void errors.push(message) };
+  const log: Log = {
+    ...silentLog,
+    error: (message) => void errors.push(message),
+    warn: (message) => void warnings.push(message),
+  };
   const driver = new BootstrapExpect({
     pool,
     clock,
@@ -155,7 +160,7 @@ function setUp(o: {
       return Promise.resolve().then(() => o.peersOf(name, attempt));
     },
   });
-  return { pool, driver, clock, errors, bootstrapped, attempts };
+  return { pool, driver, clock, errors, warnings, bootstrapped, attempts };
 }
 
 /** Makes the named servers silent, and all others empty. */
@@ -298,6 +303,28 @@ describe("driver", () => {
     expect(local.driver.isDone).toBe(false);
   });
 
+  test("a pruned member no longer blocks the bootstrap", async () => {
+    const dead = member("n4", { bootstrap: "1" });
+    const { clock, pool, bootstrapped } = setUp({ members: [...three, dead], peersOf: silent("n4") });
+    await clock.pass(0);
+
+    pool.list.pop();
+    for (const listener of pool.listeners) listener({ kind: "reap", member: dead });
+    await clock.pass(0);
+    expect(bootstrapped.length).toBe(1);
+  });
+
+  test("asks the silent servers first, so that the responses are recent", async () => {
+    const asked: string[] = [];
+    const peersOf = (name: string): readonly string[] => {
+      asked.push(name);
+      return silent("n4")(name);
+    };
+
+    await setUp({ members: [...three, member("n4")], peersOf }).clock.pass(63_000);
+    expect(asked.slice(-4)).toEqual(["n4", "n1", "n2", "n3"]);
+  });
+
   test("stops if disposed during a peer query", async () => {
     const local = setUp({
       members: [...three],
@@ -307,6 +334,71 @@ describe("driver", () => {
       },
     });
     await local.clock.pass(0);
+    expect(local.bootstrapped).toEqual([]);
+  });
+});
+
+describe("three empty voters beside three others", () => {
+  const names = ["n4", "n5", "n6"];
+  const others = (status: Member["status"]): Member[] => names.map((name) => ({ ...member(name), status }));
+
+  test.each(["alive", "leaving", "failed"] as const)(
+    "wait while those are silent and %s, and name them",
+    async (status) => {
+      const replicas = ["n7", "n8"].map((name) => member(name, { read_replica: "1" }));
+      const local = setUp({
+        members: [...three, ...others(status), ...replicas],
+        peersOf: silent(...names, "n8"),
+      });
+      await local.clock.pass(600_000);
+
+      expect([local.driver.isDone, local.bootstrapped]).toEqual([false, []]);
+      expect(local.warnings.at(-1)).toContain(
+        'no quorum of 6. Start n4, n5, n6, or run "proconsul force-leave NODE"',
+      );
+    },
+  );
+
+  test.each([
+    { what: "all have left", remaining: others("left"), count: 3 },
+    { what: "all are pruned", remaining: [], count: 3 },
+    {
+      what: "one has left",
+      remaining: [...others("left").slice(0, 1), ...others("failed").slice(1)],
+      count: 5,
+    },
+    { what: "one is pruned and two have left, as Consul does", remaining: others("left").slice(1), count: 5 },
+  ])("write $count voters once $what", async ({ remaining, count }) => {
+    const local = setUp({ members: [...three, ...others("failed")], peersOf: silent(...names) });
+    await local.clock.pass(100_000);
+
+    local.pool.list = [...three, ...remaining];
+    await local.clock.pass(8_000);
+    expect(local.bootstrapped.map((servers) => servers.length)).toEqual([count]);
+  });
+
+  test.each([
+    { what: "write six voters if one returns empty", peers: [], count: 6 },
+    { what: "write nothing if one returns with data", peers: ["10.0.0.4:8300"], count: 0 },
+  ])("$what", async ({ peers, count }) => {
+    const peersOf = (name: string, attempt: number) =>
+      name === "n4" && attempt > 20 ? peers : silent(...names)(name);
+    const local = setUp({ members: [...three, ...others("failed")], peersOf });
+    await local.clock.pass(600_000);
+    expect([local.driver.isDone, local.bootstrapped.flat().length]).toEqual([true, count]);
+  });
+
+  test.each([
+    {
+      what: "one reports peers within a minute",
+      peersOf: (name: string, attempt: number) =>
+        name === "n4" && attempt > 9 ? ["10.0.0.4:8300"] : silent(...names)(name),
+    },
+    { what: "this server is a former member", peersOf: silent(...names), wasMember: true },
+    { what: "only two voters respond", peersOf: silent("n3", ...names) },
+  ])("write nothing although those have left, if $what", async (options) => {
+    const local = setUp({ members: [...three, ...others("left")], ...options });
+    await local.clock.pass(600_000);
     expect(local.bootstrapped).toEqual([]);
   });
 });

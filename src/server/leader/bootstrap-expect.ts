@@ -2,8 +2,10 @@
  * Bootstraps the first Raft configuration with `bootstrap_expect`.
  *
  * Each server waits until gossip shows that many voters, and asks all servers for their Raft peers, in rounds. Once
- * that many voters have responded without any, all write the same configuration. Any evidence of an existing cluster
- * disables the bootstrap permanently. Source: Consul's `maybeBootstrap`, which also counts a silent server as empty.
+ * that many voters have responded without any, and are a quorum of the configuration, all write it. Any evidence of an
+ * existing cluster disables the bootstrap permanently.
+ *
+ * Source: Consul's `maybeBootstrap`, which also counts a silent server as empty.
  */
 import { unreachable } from "../../lib/assert.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
@@ -63,8 +65,7 @@ export function decideBootstrap(view: BootstrapView): BootstrapDecision {
     if (server.bootstrap) return { kind: "wait", reason: "bootstrapMode", member: member.name, strangers };
     servers.push(server);
   }
-  const voters = servers.filter((server) => !server.nonVoter).length;
-  if (voters < view.expect) return { kind: "wait", reason: "tooFew", strangers };
+  if (countVoters(servers) < view.expect) return { kind: "wait", reason: "tooFew", strangers };
   return { kind: "ask", servers, strangers };
 }
 
@@ -79,13 +80,38 @@ interface Round {
   readonly empty: readonly ServerInfo[];
   /** The duration of each other server's silence. */
   readonly silencesMs: readonly number[];
+  /** The silent servers that gossip shows as left. */
+  readonly left: readonly ServerInfo[];
+}
+
+function countVoters(servers: readonly ServerInfo[]): number {
+  return servers.filter(({ nonVoter }) => !nonVoter).length;
+}
+
+function isQuorum(some: readonly ServerInfo[], all: readonly ServerInfo[]): boolean {
+  return 2 * countVoters(some) > countVoters(all);
+}
+
+/** Omits the servers that have left only if the quorum needs that, since Consul and earlier releases write them all. */
+function initialServers({ servers, empty, left }: Round): readonly ServerInfo[] {
+  return isQuorum(empty, servers) ? servers : servers.filter((server) => !left.includes(server));
+}
+
+function describeMissingQuorum(empty: readonly ServerInfo[], initial: readonly ServerInfo[]): string {
+  const names = initial.filter((one) => !one.nonVoter && !empty.includes(one)).map(({ name }) => name);
+  return (
+    `the ${countVoters(empty)} voters that have responded are no quorum of ${countVoters(initial)}. ` +
+    `Start ${names.join(", ")}, or run "proconsul force-leave NODE" for each that is gone for good. ` +
+    "With ACLs that needs a leader: instead, restart this server once the other agents list them as failed"
+  );
 }
 
 /** Returns the reason to ask again, or `undefined` if the round allows the bootstrap. */
 function findObstacle(
-  { servers, empty, silencesMs }: Round,
+  round: Round,
   { expect, wasMember }: Pick<BootstrapDeps, "expect" | "wasMember">,
 ): string | undefined {
+  const { servers, empty, silencesMs } = round;
   if (wasMember === true && silencesMs.length > 0) {
     return 'a silent server may have the data: start it, or run "force-leave -prune" on it';
   }
@@ -96,10 +122,13 @@ function findObstacle(
     return `${duplicate.name} shares its address or ID with another member: run "force-leave -prune" on the dead one`;
   }
 
-  const voterCount = empty.filter(({ nonVoter }) => !nonVoter).length;
+  const voterCount = countVoters(empty);
   if (voterCount < expect) {
     return `only ${voterCount} of ${expect} voters have responded, and another may have the data: start it`;
   }
+
+  const initial = initialServers(round);
+  if (!isQuorum(empty, initial)) return describeMissingQuorum(empty, initial);
 
   return silencesMs.some((ms) => ms < silenceMsMax) ? "a silent server may still respond" : undefined;
 }
@@ -145,7 +174,7 @@ export class BootstrapExpect implements Disposable {
   constructor(deps: BootstrapDeps) {
     this.#deps = deps;
     this.#watching = deps.pool.onMember(({ kind }) => {
-      if (kind === "join" || kind === "update") this.#evaluate();
+      if (kind === "join" || kind === "update" || kind === "reap") this.#evaluate();
     });
     this.#evaluate();
   }
@@ -240,7 +269,7 @@ export class BootstrapExpect implements Disposable {
       return this.#sleep(retryMs);
     }
 
-    const configuration = bootstrapConfiguration(servers);
+    const configuration = bootstrapConfiguration(initialServers(round));
     log.info("Found expected number of peers, attempting bootstrap", {
       peers: configuration.map(({ address }) => address).join(","),
     });
@@ -254,12 +283,14 @@ export class BootstrapExpect implements Disposable {
    * with `undefined` if a cluster exists, or after disposal.
    */
   async #poll(servers: readonly ServerInfo[]): Promise<Round | undefined> {
-    const { clock, log } = this.#deps;
+    const { clock, log, pool } = this.#deps;
     const startMs = clock.monotonicMs();
     const empty: ServerInfo[] = [];
     const silentSinceMs = new Map<string, number>();
 
-    for (const server of servers) {
+    // The slow calls come first, so that no server has time to write another configuration after its response.
+    const rank = ({ name }: ServerInfo): number => (this.#silentSinceMs.has(name) ? 0 : 1);
+    for (const server of servers.toSorted((a, b) => rank(a) - rank(b))) {
       const { name } = server;
       const peers = await this.#peersOf(server);
       if (this.#isDone) return undefined;
@@ -274,7 +305,10 @@ export class BootstrapExpect implements Disposable {
     }
 
     this.#silentSinceMs = silentSinceMs;
-    return { servers, empty, silencesMs: Array.from(silentSinceMs.values(), (sinceMs) => startMs - sinceMs) };
+    const silencesMs = Array.from(silentSinceMs.values(), (sinceMs) => startMs - sinceMs);
+    const leftNames = new Set(pool.members().flatMap(({ name, status }) => (status === "left" ? name : [])));
+    const left = servers.filter(({ name }) => silentSinceMs.has(name) && leftNames.has(name));
+    return { servers, empty, silencesMs, left };
   }
 
   /** Resolves with `undefined` if another server does not respond. */
