@@ -74,6 +74,22 @@ test("-empty keeps a log that arrives during the checks, and one in etcd", async
   expect(await init(machine, { isEmpty: true })).toContain("-empty rebuilds only a Raft log");
 });
 
+test.each([{ isEmpty: true }, { restore: "backup" }])(
+  "%j beside a starting agent names that agent",
+  async (options) => {
+    await using world = await joined("server");
+    const { machine } = world;
+    machine.write("data/raft/peers.info", "");
+    machine.markRunning();
+    machine.respond = () => 500;
+
+    const refusal = await init(machine, options);
+    expect(refusal).toContain("may still be starting. Repeat the command once it responds, or stop it first");
+    expect(refusal).not.toContain("usable log");
+    expect(machine.has("data/raft/peers.info")).toBe(true);
+  },
+);
+
 test("a log without a matching record needs a cluster ID, and a server that confirms it", async () => {
   await using world = await joined("server");
   const { machine } = world;

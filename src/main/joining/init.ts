@@ -16,7 +16,15 @@ import { loadBackup, type Backup } from "./backup.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { initStep } from "./init-step.ts";
 import { httpAddress, startAgent, stopAgent } from "./local-agent.ts";
-import { asideName, foreignData, inspectLog, moveAsideCommand, type LocalLog } from "./local-log.ts";
+import {
+  asideName,
+  foreignData,
+  inspectLog,
+  isUnreported,
+  moveAsideCommand,
+  unreportedLog,
+  type LocalLog,
+} from "./local-log.ts";
 import {
   fileNames,
   inspectMachine,
@@ -317,6 +325,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
     case "verify-log":
       return keepUnrecorded(machine, log, hasOtherVoters);
     case "refuse-usable":
+      if (isUnreported(log)) throw unreportedLog(machine);
       if (await host.files.exists(markerPath(dataDir))) {
         throw new SetupError(
           `this server keeps its log in etcd, and -${flag} rebuilds only a Raft log. A running cluster takes a backup with "${host.programName} snapshot restore FILE"`,

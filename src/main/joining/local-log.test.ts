@@ -54,6 +54,9 @@ test("a running server that fails counts as having a log, and one without HTTP r
   await using server = await invited();
   machine.write("config/ports.hcl", `ports { http = -1, server = ${server.port} }`);
   expect(await inspect()).toMatchObject({ identity: { ClusterID: clusterId } });
+
+  server.script.replies = { LastIndex: 0 };
+  expect(await inspect()).toEqual({ kind: "none" });
 });
 
 test("missing files are not set aside", async () => {

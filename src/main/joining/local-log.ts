@@ -40,10 +40,8 @@ async function describeRunning({ host }: Machine, at: NetAddress): Promise<Local
     timeoutMs: statusTimeoutMs,
     signal: new AbortController().signal,
   };
-  return {
-    kind: "usable",
-    identity: await callOnce(await openJoinChannel(at, "unverified"), host.clock, call),
-  };
+  const identity = await callOnce(await openJoinChannel(at, "unverified"), host.clock, call);
+  return identity.LastIndex === 0 ? { kind: "none" } : { kind: "usable", identity };
 }
 
 /** An agent that does not respond counts as having a log. */
@@ -139,12 +137,21 @@ export function describeIdentities(local?: LogIdentity, inviting?: LogIdentity):
   );
 }
 
+/** Tests whether the log only counts as usable, because its running agent has not described it. */
+export function isUnreported({ kind, identity }: LocalLog): boolean {
+  return kind === "usable" && identity === undefined;
+}
+
+export function unreportedLog({ dataDir, hasUnit }: Machine): SetupError {
+  return new SetupError(
+    `an agent is running on ${dataDir}, but does not report whether it has a log. It may still be starting. ` +
+      `Repeat the command once it responds, or stop it first${hasUnit ? ' with "sudo systemctl stop proconsul"' : ""}`,
+  );
+}
+
 export function foreignData(machine: Machine, log: LocalLog, inviting?: LogIdentity): SetupError {
-  if (log.kind === "usable" && log.identity === undefined) {
-    return new SetupError(
-      `an agent is running on ${machine.dataDir}: stop it first, since it does not report its log`,
-    );
-  }
+  if (isUnreported(log)) return unreportedLog(machine);
+
   return new SetupError(
     [
       `${machine.dataDir} holds another cluster's data, which may be its only copy.`,

@@ -25,7 +25,14 @@ import {
   stopAgent,
   tryLocalRequests,
 } from "../local-agent.ts";
-import { describeIdentities, foreignData, inspectLog, moveAsideCommand, setDataAside } from "../local-log.ts";
+import {
+  describeIdentities,
+  foreignData,
+  inspectLog,
+  isUnreported,
+  moveAsideCommand,
+  setDataAside,
+} from "../local-log.ts";
 import {
   fileNames,
   inspectMachine,
@@ -201,7 +208,7 @@ async function prepare(machine: Machine, enrollment: Enrollment): Promise<Prepar
     (isMember && machine.hasUnit) ||
     (mayRun && (await tryLocalRequests(machine, [apiRoute("GET /v1/agent/self")])));
 
-  const isUnidentified = log.kind === "usable" && log.identity === undefined;
+  const isUnidentified = isUnreported(log);
   if (isUnidentified || !keepsRunning) await stopAgent(machine);
   // The agent may have received a log or a snapshot before it stopped.
   if (isUnidentified || (await inspectLog(machine)).kind !== log.kind) return undefined;

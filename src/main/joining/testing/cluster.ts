@@ -58,7 +58,11 @@ function serviceOf(script: Script) {
   return testService([
     testMethod(clusterDescribe, async () => {
       await script.onDescribe?.();
-      return { ...shared, TimeMs: Date.now() + script.skewMs };
+      return {
+        ...shared,
+        LastIndex: script.replies.LastIndex ?? shared.LastIndex,
+        TimeMs: Date.now() + script.skewMs,
+      };
     }),
     testMethod(clusterVerify, async () => ({ ...valid, ...shared, ...script.replies })),
     testMethod(clusterJoin, async ({ Role }) => {
