@@ -10,9 +10,8 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { hostPort } from "../../lib/net.ts";
-import { externalLogTag, type MemberEvent, type MemberPool } from "../../ports/members.ts";
-import { featureLevelOf, parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
-import { features } from "../../wire/gossip/features.ts";
+import type { MemberEvent, MemberPool } from "../../ports/members.ts";
+import { parseServer, supportsClusterId, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { gettingClientPrefix, RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import { freshnessOf } from "../../wire/rpc/freshness.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
@@ -214,8 +213,7 @@ export class ClusterGuard implements Disposable {
 
     const { name } = server;
     const known = this.#tracked.get(name);
-    const hasIds = featureLevelOf(member) >= features.clusterId.level && !(externalLogTag in member.tags);
-    if (hasIds && (kind === "join" || kind === "update")) {
+    if (supportsClusterId(member) && (kind === "join" || kind === "update")) {
       const tracked = known ?? { id: "", answeredMs: -Infinity, isExcluded: false };
       const gossipAddress = hostPort({ host: member.address, port: member.port });
       this.#tracked.set(name, Object.assign(tracked, { server, gossipAddress, isDue: true }));

@@ -31,7 +31,7 @@ export type CallServer = <Q, R>(
 /** Without a WAN pool, all RPCs fail. A secondary datacenter must not fall back to creating its own root. */
 export function remoteDatacenters(
   { clock, rng }: { readonly clock: Clock; readonly rng: Rng },
-  caller: ServerCaller & Pick<RemoteDatacentersDeps, "timeouts">,
+  caller: ServerCaller & Pick<RemoteDatacentersDeps, "timeouts" | "ids">,
   wan: Pick<GossipNode, "members" | "roundTripMs"> | undefined,
 ): RemoteDatacenters {
   const picks = rng.fork("datacenters");

@@ -5,12 +5,14 @@ import { must } from "../../lib/assert.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { NetTransport } from "../../raft/node/transport/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
+import { DatacenterIds } from "../../rpc/failover/datacenter-ids.ts";
 import type { RemoteDatacenters } from "../../rpc/failover/remote-datacenters.ts";
 import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
 import { LeaderForwarder, type LeaderForwarderDeps } from "../../rpc/leader-forwarder.ts";
 import type { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { pingFailedDatacenters, remoteDatacenters } from "./datacenter-rpc.ts";
+import { trackDatacenterIds } from "./federation/datacenter-ids.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
@@ -191,8 +193,13 @@ function openDatacenters(
   caller: Parameters<typeof remoteDatacenters>[1],
   { wan, opened }: Pick<Transports, "wan" | "opened">,
 ): RemoteDatacenters {
-  const datacenters = remoteDatacenters(deps, caller, wan);
-  if (wan !== undefined) opened.adopt(pingFailedDatacenters(deps.clock, wan, datacenters));
+  const { clock, log, config } = deps;
+  const ids = opened.adopt(new DatacenterIds({ clock, log: log.named("server.rpc"), pool: caller.pool }));
+  const datacenters = remoteDatacenters(deps, { ...caller, ids }, wan);
+  if (wan === undefined) return datacenters;
+
+  opened.adopt(trackDatacenterIds(wan, ids, config.datacenter));
+  opened.adopt(pingFailedDatacenters(clock, wan, datacenters));
   return datacenters;
 }
 

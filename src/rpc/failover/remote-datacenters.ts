@@ -7,6 +7,7 @@ import type { ServerCaller } from "../call-server.ts";
 import { withWaitSpent } from "../../domain/wait-spent.ts";
 import { ListServers, type ListRoute } from "../patches/list-servers.ts";
 import type { ReadRequest } from "../replica-reads.ts";
+import type { DatacenterIds } from "./datacenter-ids.ts";
 import { tickMs } from "./round-trip.ts";
 import { ServerMonitor, type Transfer } from "./server-monitor.ts";
 import { tryEach, type ServerChoice } from "./try-each.ts";
@@ -32,6 +33,8 @@ export interface RemoteDatacentersDeps extends ServerCaller {
   serversOf(datacenter: string): readonly RpcServer[];
   /** Returns the servers that have failed in the WAN pool. Their RPC port may still be reachable. */
   failedServersOf?(datacenter: string): readonly RpcServer[];
+  /** Without it, any failed server that responds is used. */
+  readonly ids?: Pick<DatacenterIds, "admit" | "isRefused" | "ping">;
   /** Reports whether the WAN pool has a server of the datacenter that has not left, even a failed one. */
   isKnown(datacenter: string): boolean;
   /** Returns the round trip of the WAN pool's recent probes of the server, if there were any. */
@@ -59,7 +62,13 @@ export class RemoteDatacenters {
       deps.gossipRoundTripMs(server) ??
       this.#roundTripMs(deps.serversOf(server.datacenter ?? "")) ??
       initialRoundTripMs;
-    this.#monitor = new ServerMonitor({ ...deps, alternatives, isGone, expectedRoundTripMs });
+    this.#monitor = new ServerMonitor({
+      ...deps,
+      alternatives,
+      isGone,
+      expectedRoundTripMs,
+      admit: (server, connection) => deps.ids?.admit(server, connection),
+    });
   }
 
   /**
@@ -115,17 +124,24 @@ export class RemoteDatacenters {
     if (this.#deps.serversOf(datacenter).length > 0) return false;
 
     const failed = this.#deps.failedServersOf?.(datacenter) ?? [];
-    for (const server of failed) this.#monitor.ping(server);
+    for (const server of failed) {
+      this.#monitor.ping(server);
+      this.#deps.ids?.ping(server);
+    }
     return failed.length > 0;
   }
 
-  /** Returns the live servers, or else the failed ones that respond. No call waits for a ping. */
+  /** Returns the live servers, or else the failed ones that respond and are not known to be of another cluster. */
   #serversOf(datacenter: string): readonly RpcServer[] {
     const alive = this.#deps.serversOf(datacenter);
     if (alive.length > 0) return alive;
 
     const failed = this.#deps.failedServersOf?.(datacenter) ?? [];
-    return failed.filter((server) => this.#monitor.isResponding(server, failedPingIntervalMs));
+    return failed.filter(
+      (server) =>
+        this.#monitor.isResponding(server, failedPingIntervalMs) &&
+        this.#deps.ids?.isRefused(server) !== true,
+    );
   }
 
   /** Returns the longest round trip that has been measured to the servers of one datacenter. */

@@ -57,7 +57,7 @@ export interface ServerMonitorDeps extends ServerCaller {
   /** Returns the servers that could take over this server's calls. May include the server itself. */
   alternatives?(server: RpcServer): readonly RpcServer[];
   /** Precedes each call. Returns `undefined` if it may be sent now, and rejects if it must not. */
-  admit?(server: RpcServer): Promise<void> | undefined;
+  admit?(server: RpcServer, connection: "pooled" | "separate"): Promise<void> | undefined;
   /** Overrides `alternatives` for a server that is not current. */
   successors?(): readonly RpcServer[];
   /** Reports whether gossip or an election has removed the server from its role. */
@@ -117,7 +117,7 @@ export class ServerMonitor {
 
     let reply: R;
     try {
-      const admitting = this.#deps.admit?.(server);
+      const admitting = this.#deps.admit?.(server, method.grpc === undefined ? "pooled" : "separate");
       if (admitting !== undefined) await orAbandoned(admitting, handle);
       reply = await callServer(this.#deps, server, {
         method,
@@ -202,7 +202,7 @@ export class ServerMonitor {
     const watch = this.#watchOf(server);
     const handle = watch.add(kind);
     try {
-      const admitting = this.#deps.admit?.(server);
+      const admitting = this.#deps.admit?.(server, "separate");
       if (admitting !== undefined) await orAbandoned(admitting, handle);
       return await send(server, handle);
     } catch (error) {

@@ -1,6 +1,7 @@
 /** Parses the Serf tags that agents advertise. Source: protocol reference, gossip-serf section 9. */
-import type { Member } from "../../ports/members.ts";
+import { externalLogTag, type Member } from "../../ports/members.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
+import { features } from "./features.ts";
 
 /** Marks a Proconsul agent. Consul treats `ft_` tags that it does not know as unknown features. */
 export const proconsulFeatureTag = "ft_proconsul";
@@ -76,6 +77,11 @@ export function parseServer({ name, address, tags }: Member): ServerInfo | undef
     useTls: tags["use_tls"] !== undefined,
     wanJoinPort: wanJoinPort === 0 ? undefined : wanJoinPort,
   };
+}
+
+/** Tests whether a server can report a cluster ID. A log in etcd has none. */
+export function supportsClusterId(member: Member): boolean {
+  return featureLevelOf(member) >= features.clusterId.level && !(externalLogTag in member.tags);
 }
 
 function integer(text: string | undefined): number | undefined {
