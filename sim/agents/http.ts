@@ -4,7 +4,7 @@ import { BodyTooLargeError } from "../../src/lib/errors.ts";
 import type { SimHost } from "../cluster/host.ts";
 
 export interface Sending {
-  /** An object is sent as JSON. */
+  /** An object other than a `Uint8Array` is sent as JSON. */
   readonly body?: string | object | undefined;
   /** Lower-case names. */
   readonly headers?: Readonly<Record<string, string>>;
@@ -78,12 +78,17 @@ function partsOf(body: HttpBody): AsyncIterable<Uint8Array | string> | Iterable<
   return typeof body === "string" || body instanceof Uint8Array ? [body] : body;
 }
 
+function bytesOf(body: string | object): Uint8Array {
+  if (body instanceof Uint8Array) return body;
+  return new TextEncoder().encode(typeof body === "string" ? body : JSON.stringify(body));
+}
+
 function requestOf(
   line: string,
   { body = "", headers, from = "127.0.0.1" }: Sending,
 ): Omit<HttpRequest, "signal"> {
   const [, method = "", path = "", search = ""] = /^(\S+) ([^?]*)\??(.*)$/u.exec(line) ?? [];
-  const bytes = new TextEncoder().encode(typeof body === "string" ? body : JSON.stringify(body));
+  const bytes = bytesOf(body);
   return {
     method,
     path,

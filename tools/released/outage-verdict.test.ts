@@ -4,7 +4,16 @@ import { needsSeed, outageProblems, renderOutage } from "./outage-verdict.ts";
 import { releases } from "./releases.ts";
 import { selectRuns } from "./suites.ts";
 
-const base = { writesMs: 5_000, watchesMs: 0, registrationsMs: 0, failedRequests: 10, lostLocks: 0 };
+const failingAgents = { reads: [], staleReads: [], writes: [], dns: [] };
+const base = {
+  writesMs: 5_000,
+  watchesMs: 0,
+  registrationsMs: 0,
+  failedRequests: 10,
+  lostLocks: 0,
+  failureTolerance: 1,
+  failingAgents,
+};
 const samples = (change: Partial<Figures>, length = 3) =>
   Array.from({ length }, () => ({ ...base, ...change }));
 const row = (change: Partial<Figures>, length = 3) => ({
@@ -23,6 +32,33 @@ test.each([
 ])("%s fails above %d", (figure, limit, text) => {
   expect(outageProblems(row({ [figure]: limit }), [])).toEqual([]);
   expect(outageProblems(row({ [figure]: limit + 1 }), [])).toEqual([`row: worse ${text}`]);
+});
+
+test.each([
+  ["reads", "no reads"],
+  ["staleReads", "no stale reads"],
+  ["writes", "no writes"],
+  ["dns", "no DNS"],
+])("one more agent that fails %s is worse", (probe, title) => {
+  const failing = (length: number) =>
+    samples({ failingAgents: { ...failingAgents, [probe]: Array.from({ length }, () => "agent") } });
+
+  expect(outageProblems({ name: "row", before: failing(6), after: failing(5) }, [])).toEqual([]);
+  expect(outageProblems({ name: "row", before: failing(6), after: failing(7) }, [])).toEqual([
+    `row: worse ${title}: 6 -> 7`,
+  ]);
+});
+
+test("a lower failure tolerance is worse, and a reason names its minimum", () => {
+  const lower = row({ failureTolerance: 0 });
+  expect(outageProblems(row({ failureTolerance: 2 }), [])).toEqual([]);
+  expect(outageProblems(lower, accepted)).toEqual(["row: worse failure tolerance: 1 -> 0"]);
+
+  const downTo = (failureTolerance: number) => [
+    { reason: "It is safer.", rows: { row: { failureTolerance } } },
+  ];
+  expect(outageProblems(lower, downTo(0))).toEqual([]);
+  expect(outageProblems(lower, downTo(1))).toHaveLength(1);
 });
 
 test("the median decides", () => {
@@ -46,7 +82,7 @@ test("a reason covers only its row, its figure and its limit", () => {
     expect(outageProblems(other, accepted)).toHaveLength(1);
 
   expect(renderOutage(slow, accepted).split(/ {2,}/u).join("|")).toBe(
-    "row|3|5.0s -> 9.0s|0.0s|0.0s|10|0|It is safer.",
+    "row|3|5.0s -> 9.0s|0.0s|0.0s|10|0|1|0|0|0|0|It is safer.",
   );
   expect(renderOutage(slow, [])).toEndWith("WORSE");
 });

@@ -1,12 +1,13 @@
 /** Compares an outage's figures in a release and in the working tree. Pure. */
-import { operatorMs, type Figures, type Sample } from "../../sim/agents/outages/table.ts";
+import { operatorMs, type Figures, type Probe, type Sample } from "../../sim/agents/outages/table.ts";
 
-type Figure = keyof Figures;
+/** A probe's figure is the number of agents that fail it. */
+type Figure = Exclude<keyof Figures, "failingAgents"> | Probe;
 
 export interface AcceptedOutage {
   readonly reason: string;
-  /** Maps each row's name to the highest medians that the reason explains. */
-  readonly rows: Readonly<Record<string, Partial<Figures>>>;
+  /** Maps each row's name to the worst medians that the reason explains. */
+  readonly rows: Readonly<Record<string, Partial<Record<Figure, number>>>>;
 }
 
 /** Both sides have the same seeds. */
@@ -16,41 +17,68 @@ export interface Comparison {
   readonly after: readonly Sample[];
 }
 
+interface Column {
+  readonly figure: Figure;
+  readonly title: string;
+  /** Without it, every change for the worse counts. */
+  readonly slack?: number;
+  readonly isHigherBetter?: boolean;
+}
+
 /** A median is clearly worse if it exceeds the other by this share plus the figure's slack. */
 const tolerance = 0.2;
-const columns = [
+const columns: readonly Column[] = [
   { figure: "writesMs", title: "writes", slack: 2_000 },
   { figure: "watchesMs", title: "watches", slack: 2_000 },
   { figure: "registrationsMs", title: "registrations", slack: 3_000 },
   { figure: "failedRequests", title: "failed requests", slack: 3 },
   { figure: "lostLocks", title: "lost locks", slack: 0 },
-] as const;
-type Column = (typeof columns)[number];
+  { figure: "failureTolerance", title: "failure tolerance", isHigherBetter: true },
+  { figure: "reads", title: "no reads" },
+  { figure: "staleReads", title: "no stale reads" },
+  { figure: "writes", title: "no writes" },
+  { figure: "dns", title: "no DNS" },
+];
 
 /** A row advances to the next number of seeds while it looks worse, so that chance rarely fails it. */
 const seedCounts = [3, 9, 21];
 /** A row looks worse from this share of its margin, because few seeds may also understate a regression. */
 const suspectShare = 0.6;
 
+function valueOf({ failingAgents, ...numbers }: Figures, figure: Figure): number {
+  const value = { ...numbers, ...failingAgents }[figure];
+  return typeof value === "number" ? value : value.length;
+}
+
+/** Returns the amount by which `value` is worse than `base`. */
+function loss({ isHigherBetter }: Column, base: number, value: number): number {
+  return isHigherBetter === true ? base - value : value - base;
+}
+
 /** Returns `NaN` if every run failed. */
 function median(samples: readonly Sample[], figure: Figure): number {
-  const values = samples.flatMap((sample) => (typeof sample === "string" ? [] : sample[figure]));
+  const values = samples.flatMap((sample) => (typeof sample === "string" ? [] : valueOf(sample, figure)));
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
 }
 
 function worseColumns({ before, after }: Comparison, marginShare = 1): readonly Column[] {
-  return columns.filter(({ figure, slack }) => {
+  return columns.filter((column) => {
+    const { figure, slack } = column;
     const [was, is] = [median(before, figure), median(after, figure)];
-    return is - was > marginShare * (was * tolerance + slack) || (is === operatorMs && was < operatorMs);
+    const margin = slack === undefined ? 0 : was * tolerance + slack;
+    return loss(column, was, is) > marginShare * margin || (is === operatorMs && was < operatorMs);
   });
 }
 
 function reasonFor(
   { name, after }: Comparison,
-  { figure }: Column,
+  column: Column,
   accepted: readonly AcceptedOutage[],
 ): string | undefined {
-  return accepted.find(({ rows }) => median(after, figure) <= (rows[name]?.[figure] ?? -1))?.reason;
+  return accepted.find(({ rows }) => {
+    const limit = rows[name]?.[column.figure];
+    return limit !== undefined && loss(column, limit, median(after, column.figure)) <= 0;
+  })?.reason;
 }
 
 function unexplainedColumns(
@@ -99,7 +127,13 @@ export function renderOutage(row: Comparison, accepted: readonly AcceptedOutage[
 }
 
 function renderLine(name: string, seeds: string, cells: readonly string[]): string {
-  return [name.padEnd(29), seeds.padEnd(6), ...cells.map((cell) => cell.padEnd(17))].join(" ").trimEnd();
+  const padded = cells.map((cell, at) => cell.padEnd(widthOf(columns[at])));
+  return [name.padEnd(46), seeds.padEnd(5), ...padded].join("  ").trimEnd();
+}
+
+function widthOf(column: Column | undefined): number {
+  if (column === undefined) return 0;
+  return column.figure.endsWith("Ms") ? 17 : column.title.length;
 }
 
 function renderCell({ before, after }: Comparison, { figure }: Column): string {

@@ -4,6 +4,7 @@ import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { outages, type Sample } from "../../sim/agents/outages/table.ts";
+import { backportHooks } from "./backports.ts";
 import { root, unpack } from "./checkout.ts";
 import { needsSeed, outageHeader, outageProblems, renderOutage } from "./outage-verdict.ts";
 import type { Release } from "./verdict.ts";
@@ -62,6 +63,7 @@ export async function compareOutages(
     return [];
   }
 
+  backportHooks(tree);
   cpSync(join(root, driver), join(tree, driver), { recursive: true });
   using released = startSimulator(tree);
   using current = startSimulator(root);

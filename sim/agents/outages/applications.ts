@@ -6,7 +6,7 @@ import type { SimCluster } from "../cluster.ts";
 import { http, type Reply } from "../http.ts";
 import { Progress } from "./progress.ts";
 
-export const tickMs = 1_000;
+const tickMs = 1_000;
 /** The default of Consul's lock library. */
 const sessionTtlMs = 15_000;
 
@@ -48,6 +48,10 @@ export class Applications {
 
     cluster.spawn(() => this.#inspectCatalog());
     cluster.pass(tickMs / 2);
+  }
+
+  runFor(durationMs: number): void {
+    for (let ms = 0; ms < durationMs; ms += tickMs) this.tick();
   }
 
   /** Counts the locks that their holder gave up, or that the servers do not confirm. */

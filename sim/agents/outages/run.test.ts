@@ -5,14 +5,14 @@ import { runOutage } from "./run.ts";
 import { outageNamed, outages } from "./table.ts";
 
 const run = (name: string) => runOutage(outageNamed(name), 1);
+const healthy = { failureTolerance: 1, failingAgents: { reads: [], staleReads: [], writes: [], dns: [] } };
 
 test("the table has each cluster size with each fault, and with each timing", () => {
   const count = (keys: readonly string[]) => new Set(keys).size;
-  expect(count(outages.map(({ name }) => name))).toBe(72);
-  expect(count(outages.map((one) => `${one.voterCount} ${one.fault}`))).toBe(4 * 3);
-  expect(count(outages.map((one) => `${one.voterCount} ${one.durationMs} ${one.raftMultiplier}`))).toBe(
-    4 * 4,
-  );
+  const faults = outages.filter((one) => "fault" in one);
+  expect(count(outages.map(({ name }) => name))).toBe(72 + 37);
+  expect(count(faults.map((one) => `${one.voterCount} ${one.fault}`))).toBe(4 * 3);
+  expect(count(faults.map((one) => `${one.voterCount} ${one.durationMs} ${one.raftMultiplier}`))).toBe(4 * 4);
 });
 
 test("an interruption ends when the changes have caught up", () => {
@@ -33,7 +33,14 @@ test("an interruption ends when the changes have caught up", () => {
 test(
   "a killed follower costs nothing, and a cut leader an election",
   () => {
-    expect(Object.values(run("1of3-followers/killed/6s/x5"))).toEqual([0, 0, 0, 0, 0]);
+    expect(run("1of3-followers/killed/6s/x5")).toEqual({
+      writesMs: 0,
+      watchesMs: 0,
+      registrationsMs: 0,
+      failedRequests: 0,
+      lostLocks: 0,
+      ...healthy,
+    });
     expect(run("1of3-leader/cut/6s/x5").writesMs).toBeWithin(2_000, 20_000);
   },
   timeoutMs,
@@ -42,10 +49,10 @@ test(
 test(
   "a long outage fails requests and outlasts the TTL, and its times count from the return",
   () => {
-    const { failedRequests, lostLocks, ...times } = run("1of1-all/killed/45s/x5");
+    const { failedRequests, lostLocks, writesMs, watchesMs, registrationsMs } = run("1of1-all/killed/45s/x5");
     expect(failedRequests).toBeGreaterThan(30);
     expect(lostLocks).toBe(1);
-    for (const ms of Object.values(times)) expect(ms).toBeWithin(1, 40_000);
+    for (const ms of [writesMs, watchesMs, registrationsMs]) expect(ms).toBeWithin(1, 40_000);
   },
   timeoutMs,
 );
@@ -61,3 +68,20 @@ test(
 );
 
 test("a cut server keeps its data", () => expect(run("1of1-all/cut/6s/x5").lostLocks).toBe(0), timeoutMs);
+
+test.each([
+  "peers-survivor/follower-behind/follower",
+  "force-leave/leader-ahead/leader",
+  "leave/follower-behind/leader",
+  "restore-restarted/leader-ahead/leader-last",
+])("%s ends with a healthy cluster", (name) => expect(run(name)).toMatchObject(healthy), timeoutMs);
+
+test(
+  "after peers.json, a late leader with an unacknowledged write adds no failure tolerance",
+  () => {
+    const { writesMs, failureTolerance } = run("peers-all/leader-ahead/leader-last");
+    expect(writesMs).toBeLessThan(20_000);
+    expect(failureTolerance).toBe(0);
+  },
+  timeoutMs,
+);

@@ -2,13 +2,14 @@
  * Runs one outage under applications.
  *
  * `npm run test:released` copies this folder into a release's checkout. It may therefore use only those parts of the
- * simulator that every release since 0.6 has.
+ * simulator that every release since 0.6 has, or that tools/released/backports.ts adds.
  */
 import type { StateMachine } from "../../../src/ports/consensus.ts";
-import type { SimHost } from "../../cluster/host.ts";
-import { SimFiles } from "../../cluster/process/files.ts";
 import { SimCluster } from "../cluster.ts";
-import { Applications, tickMs } from "./applications.ts";
+import { Applications } from "./applications.ts";
+import { playFault } from "./faults.ts";
+import { prepareProbes, probeAgents } from "./probes.ts";
+import { playProcedure } from "./procedures.ts";
 import type { Progress } from "./progress.ts";
 import { keepsQuorum, operatorMs, type Figures, type Outage } from "./table.ts";
 
@@ -18,6 +19,8 @@ const steadyMs = 8_000;
 const suspicionMs = 15_000;
 /** Lets the agents finish the syncs and the gossip of their start. */
 const settleMs = 5_000;
+/** Covers an attempt of gossip to reconnect, and autopilot's promotion of a new server. */
+const probingMsMax = 45_000;
 
 /** Throws if an agent fails, or breaks an invariant of the simulator. */
 export function runOutage(outage: Outage, seed: number, log?: (line: string) => void): Figures {
@@ -25,29 +28,23 @@ export function runOutage(outage: Outage, seed: number, log?: (line: string) => 
   const { scheduler } = cluster;
   const applications = new Applications(cluster);
   cluster.run(() => applications.start());
+  cluster.run(() => prepareProbes(cluster));
   applications.tick();
   cluster.pass(settleMs + cluster.rng.fork("phase").below(settleMs));
 
-  // The first tick coincides with the fault, so a surviving leader has a write in flight.
-  const faultMs = scheduler.nowMs;
-  const victims = selectVictims(cluster, outage);
-  for (const victim of victims) injectFault(cluster, victim, outage);
-  for (let ms = 0; ms < outage.durationMs; ms += tickMs) applications.tick();
-
-  const returnMs = scheduler.nowMs;
-  cluster.log("FAULT ends");
-  cluster.network.heal();
-  for (const victim of victims) if (!victim.isUp) victim.start();
+  const originMs =
+    "fault" in outage
+      ? playFault(cluster, applications, outage)
+      : playProcedure(cluster, applications, outage);
 
   const { writes, watches, registrations } = applications;
-  const originMs = keepsQuorum(outage) ? faultMs : returnMs;
   const resumedMs = (progress: Progress): number => progress.resumedMs(scheduler.nowMs);
-  const isRebuilt = outage.fault === "wiped" && outage.victimCount === outage.voterCount;
-  const calmMs = returnMs + (isRebuilt ? suspicionMs : 0);
+  const calmMs = scheduler.nowMs + (wipesAll(outage) ? suspicionMs : 0);
   const steadyAtMs = (): number =>
     Math.max(calmMs, ...[writes, watches, registrations].map(resumedMs)) + steadyMs;
   while (scheduler.nowMs < Math.min(steadyAtMs(), originMs + operatorMs)) applications.tick();
 
+  const probingMs = Math.min(probingMsMax, originMs + operatorMs - scheduler.nowMs);
   const recoveryMs = (progress: Progress): number =>
     Math.min(operatorMs, Math.max(0, resumedMs(progress) - originMs));
   return {
@@ -56,6 +53,7 @@ export function runOutage(outage: Outage, seed: number, log?: (line: string) => 
     registrationsMs: recoveryMs(registrations),
     failedRequests: applications.failedRequests,
     lostLocks: cluster.run(() => applications.countLostLocks()),
+    ...cluster.run(() => probeAgents(cluster, probingMs)),
   };
 }
 
@@ -64,6 +62,8 @@ function startCluster(outage: Outage, seed: number, log?: (line: string) => void
   const cluster = new SimCluster({
     seed,
     log,
+    // A server rejects a leader whose log conflicts with the one that `peers.json` has committed.
+    hostWorld: { peersAreCorrect: !usesPeersFile(outage) },
     plan: {
       serverCount,
       raftMultiplier,
@@ -74,32 +74,25 @@ function startCluster(outage: Outage, seed: number, log?: (line: string) => void
     },
   });
 
-  // A wiped quorum may start a second log. Releases before 0.8 lack `hasTwoClusters`.
-  if (outage.fault === "wiped" && !keepsQuorum(outage)) {
+  // Releases before 0.8 lack `hasTwoClusters`.
+  if (mayForkLog(outage)) {
     cluster.checkers.watch = (_host, machine): StateMachine => machine;
     cluster.checkers.becameLeader = (): void => undefined;
   }
   return cluster.start();
 }
 
-function selectVictims({ leader, servers }: SimCluster, outage: Outage): readonly SimHost[] {
-  const followers = servers.filter((server) => server !== leader);
-  return (outage.hitsLeader ? [leader, ...followers] : followers).slice(0, outage.victimCount);
+function usesPeersFile(outage: Outage): boolean {
+  return "procedure" in outage && outage.procedure.startsWith("peers-");
 }
 
-function injectFault({ hosts, network, rng, log }: SimCluster, victim: SimHost, { fault }: Outage): void {
-  log(`FAULT ${victim.name} is ${fault}`);
-  if (fault === "cut") {
-    for (const { address } of hosts.filter((host) => host !== victim)) {
-      network.cut(victim.address, address);
-      network.cut(address, victim.address);
-    }
-    return;
-  }
+function wipesAll(outage: Outage): boolean {
+  if ("procedure" in outage) return outage.procedure === "restore-wiped";
+  return outage.fault === "wiped" && outage.victimCount === outage.voterCount;
+}
 
-  victim.crash(false);
-  if (fault === "killed") return;
-
-  victim.disk.wipe();
-  Object.assign(victim, { id: `a${victim.id.slice(1)}`, files: new SimFiles(rng.fork(victim.name)) });
+/** A wiped quorum may start a second log, and `peers.json` commits each server's own log. */
+function mayForkLog(outage: Outage): boolean {
+  if ("procedure" in outage) return usesPeersFile(outage) || wipesAll(outage);
+  return outage.fault === "wiped" && !keepsQuorum(outage);
 }

@@ -1,16 +1,29 @@
 /** The outages that `npm run test:released` compares between two checkouts. */
 import { must } from "../../../src/lib/assert.ts";
 
-export interface Outage {
-  /** For example `2of3-followers/killed/6s/x5`. */
+export type Outage = FaultOutage | ProcedureOutage;
+
+interface Row {
+  /** For example `2of3-followers/killed/6s/x5` or `peers-all/leader-ahead/leader-last`. */
   readonly name: string;
   readonly voterCount: number;
+  readonly raftMultiplier: number;
+}
+
+export interface FaultOutage extends Row {
   readonly victimCount: number;
   readonly hitsLeader: boolean;
   /** A cut server reaches no other agent. A wiped one is killed, and returns with an empty disk and a new node ID. */
   readonly fault: "killed" | "cut" | "wiped";
   readonly durationMs: number;
-  readonly raftMultiplier: number;
+}
+
+export interface ProcedureOutage extends Row {
+  readonly procedure: (typeof procedures)[number][0] | "restore-wiped";
+  /** The leader alone has an unacknowledged write, or one follower lacks an acknowledged one. */
+  readonly logs: (typeof logStates)[number];
+  /** The procedure begins with the former leader, or applies only to it. */
+  readonly isLeaderFirst: boolean;
 }
 
 /** Victims, voters, and the role that the first victim has. */
@@ -39,7 +52,7 @@ const otherTimings = [
   { durationMs: 45_000, raftMultiplier: 1 },
 ];
 
-function* listOutages(): Generator<Outage> {
+function* listFaults(): Generator<FaultOutage> {
   for (const [row, [victimCount, voterCount, role]] of scopes.entries()) {
     for (const [column, fault] of faults.entries()) {
       const other = must(otherTimings[(row + column) % otherTimings.length], "the index is in range");
@@ -51,7 +64,38 @@ function* listOutages(): Generator<Outage> {
   }
 }
 
-export const outages: readonly Outage[] = [...listOutages()];
+/** Each procedure, and its rows' names with and without `isLeaderFirst`. */
+const procedures = [
+  ["peers-all", "leader-first", "leader-last"],
+  ["peers-survivor", "leader", "follower"],
+  ["force-leave", "leader", "follower"],
+  ["leave", "leader", "follower"],
+  ["restore", "leader", "follower"],
+  ["restore-restarted", "leader-first", "leader-last"],
+] as const;
+const logStates = ["equal", "leader-ahead", "follower-behind"] as const;
+
+function* listProcedures(): Generator<ProcedureOutage> {
+  const cluster = { voterCount: 3, raftMultiplier: commonTiming.raftMultiplier };
+  for (const [procedure, first, last] of procedures) {
+    for (const logs of logStates) {
+      for (const role of [first, last]) {
+        yield {
+          name: `${procedure}/${logs}/${role}`,
+          procedure,
+          logs,
+          isLeaderFirst: role === first,
+          ...cluster,
+        };
+      }
+    }
+  }
+
+  // Empty servers have neither logs nor a former leader.
+  yield { name: "restore-wiped", procedure: "restore-wiped", logs: "equal", isLeaderFirst: true, ...cluster };
+}
+
+export const outages: readonly Outage[] = [...listFaults(), ...listProcedures()];
 
 export function outageNamed(name: string): Outage {
   return must(
@@ -60,15 +104,24 @@ export function outageNamed(name: string): Outage {
   );
 }
 
-export function keepsQuorum({ victimCount, voterCount }: Outage): boolean {
+export function keepsQuorum({ victimCount, voterCount }: FaultOutage): boolean {
   return 2 * victimCount < voterCount;
 }
 
 /** Limit of the wait for a recovery. As a result, it means that the cluster needs an operator. */
 export const operatorMs = 150_000;
 
-/** Times count from the fault if a quorum remains, and otherwise from the servers' return. */
-export interface Figures {
+export type Probe = "reads" | "staleReads" | "writes" | "dns";
+
+/** The cluster's state after an outage. */
+export interface Availability {
+  readonly failureTolerance: number;
+  /** Names of the running agents that fail each probe. */
+  readonly failingAgents: Readonly<Record<Probe, readonly string[]>>;
+}
+
+/** Times count from the fault if a quorum remains, and otherwise from the return of a quorum. */
+export interface Figures extends Availability {
   readonly writesMs: number;
   readonly watchesMs: number;
   readonly registrationsMs: number;
