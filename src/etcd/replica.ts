@@ -13,12 +13,13 @@ import {
 } from "../wire/etcd/layout.ts";
 import { origin, rollbackError } from "./log-space.ts";
 import { ApplyQueue, type ApplyQueueDeps, type Waiter } from "./apply-queue.ts";
+import type { EncodedChunks } from "../lib/bytes/sized-chunks.ts";
 
 /** The state at one position. */
 export interface Capture {
   readonly position: Position;
   readonly configuration: Configuration;
-  readonly chunks: Iterable<Uint8Array>;
+  readonly chunks: EncodedChunks;
 }
 
 export class Replica {

@@ -36,6 +36,7 @@ import { handOverLocks } from "../state/locks/handover.ts";
 import { resumeLockDelays } from "../state/locks/lock-delays.ts";
 import { type SlicedWork, completeWork, isSliced, stepsPerYield } from "../lib/async/sliced-work.ts";
 import { StateDecoder } from "./state-decoder.ts";
+import type { EncodedChunks } from "../lib/bytes/sized-chunks.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;
@@ -176,7 +177,7 @@ export class Fsm implements StateMachine {
     this.#restoreListener = listener;
   }
 
-  snapshot(): Iterable<Uint8Array> {
+  snapshot(): EncodedChunks {
     return snapshotOf(this.#parts, this.#capture(), this.#appliedIndex);
   }
 
@@ -241,12 +242,14 @@ export class Fsm implements StateMachine {
   }
 }
 
-function snapshotOf(
-  parts: readonly SnapshotPart[],
-  view: StateStore,
-  lastIndex: number,
-): Iterable<Uint8Array> {
-  return { [Symbol.iterator]: () => snapshotStream(recordsOf(parts, view, lastIndex), lastIndex) };
+function snapshotOf(parts: readonly SnapshotPart[], view: StateStore, lastIndex: number): EncodedChunks {
+  const inPlace = (): Iterable<Uint8Array> => snapshotStream(recordsOf(parts, view, lastIndex), lastIndex);
+  return {
+    inPlace,
+    *[Symbol.iterator]() {
+      for (const chunk of inPlace()) yield chunk.slice();
+    },
+  };
 }
 
 function* recordsOf(
@@ -264,7 +267,7 @@ function* snapshotStream(records: Iterable<SnapshotRecord>, lastIndex: number): 
     writer.byte(kind.type);
     kind.codec.encode(writer, value as never);
     if (writer.length < chunkBytes) continue;
-    yield writer.view().slice();
+    yield writer.view();
     writer.rewind();
   }
 

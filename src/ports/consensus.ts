@@ -7,6 +7,7 @@ import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
+import type { EncodedChunks } from "../lib/bytes/sized-chunks.ts";
 
 /** There is no leader, or this server does not know it. */
 export class NoLeaderError extends ProconsulError {
@@ -197,7 +198,7 @@ export interface ConsensusSnapshot {
   readonly servers: readonly ConsensusServer[];
   readonly configurationIndex: number;
   /** As `StateMachine.snapshot` returns it. */
-  readonly state: Iterable<Uint8Array>;
+  readonly state: EncodedChunks;
 }
 
 /** A long command between two of its turns. Readers see the state before it, and no other command may begin. */
@@ -248,7 +249,7 @@ export interface StateMachine {
    * Captures the state at once, unaffected by later applies. Each iteration encodes the same chunks anew. No command
    * may be paused.
    */
-  snapshot(): Iterable<Uint8Array>;
+  snapshot(): EncodedChunks;
   /** Begins to decode a snapshot without touching the current state, which may change meanwhile. */
   load(): StateLoader;
 }
@@ -267,5 +268,5 @@ export interface LoadedState {
   /** Replaces the current state at once. */
   readonly install: () => void;
   /** Returns a snapshot of the loaded state, with the amendments of the check. */
-  readonly encode: () => Iterable<Uint8Array>;
+  readonly encode: () => EncodedChunks;
 }

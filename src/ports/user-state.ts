@@ -9,6 +9,7 @@ import type { Clock } from "../lib/clock.ts";
 import { MemoryGuard } from "../lib/scheduling/memory-guard.ts";
 import type { LoadedState, StateCheck, StateMachine } from "./consensus.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
+import { inPlace, type EncodedChunks } from "../lib/bytes/sized-chunks.ts";
 
 export interface UserStateHooks {
   readonly check?: StateCheck | undefined;
@@ -38,13 +39,15 @@ export async function loadUserState(
   }
   const loaded = await clock.slicer.run(interruptible(loader.end(check), requireAllowed));
 
-  return {
-    install: loaded.install,
-    *encode() {
-      for (const chunk of loaded.encode()) {
-        memory.requireRoom();
-        yield chunk;
-      }
-    },
-  };
+  return { install: loaded.install, encode: () => withGuard(loaded.encode(), memory) };
+}
+
+function withGuard(encoded: EncodedChunks, memory: MemoryGuard): EncodedChunks {
+  function* guard(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
+    for (const chunk of chunks) {
+      memory.requireRoom();
+      yield chunk;
+    }
+  }
+  return { [Symbol.iterator]: () => guard(encoded), inPlace: () => guard(inPlace(encoded)) };
 }

@@ -4,7 +4,7 @@ export interface Heap {
   readonly limitBytes: number;
   /** Returns the resident memory that the kernel cannot reclaim. Includes garbage. */
   usedBytes(): number;
-  /** Reports buffers that a stream has passed. Left alone, the collector lets them pile up in proportion to the heap. */
+  /** Reports buffers that a stream has passed. Left alone, the collector lets them grow with the heap. */
   recordGarbage(bytes: number): void;
   /** Frees all garbage. Blocks the thread for a time that grows with the number of live objects. */
   collect(): void;

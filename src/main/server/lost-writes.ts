@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { coalesce } from "../../lib/async/coalesce.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { asGarbage, countBytes } from "../../lib/bytes/sized-chunks.ts";
+import { asGarbage, countBytes, inPlace } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Consensus, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
@@ -53,7 +53,7 @@ export function withCommitWatch(
 
     const chunks = machine.snapshot();
     const sizeBytes = await clock.slicer.run(countBytes(chunks, clock.heap));
-    const state = { sizeBytes, chunks: asGarbage(chunks, clock.heap) };
+    const state = { sizeBytes, chunks: asGarbage(inPlace(chunks), clock.heap) };
     const archive = packArchive(archiveTools, state, {
       position: { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } },
       modifiedSeconds: Math.floor(clock.wallMs() / 1000),

@@ -21,6 +21,7 @@ import { configurationCodec } from "./configuration-codec.ts";
 import type { Pending, EntryWaiter } from "./pending.ts";
 import { AbortedByRestoreError, NothingToSnapshotError, RaftShutdownError } from "./refusal.ts";
 import type { BusyTime } from "./metrics/busy-time.ts";
+import type { EncodedChunks } from "../../lib/bytes/sized-chunks.ts";
 
 export interface ApplierDeps extends SliceBudgetDeps {
   readonly machine: StateMachine;
@@ -42,7 +43,7 @@ type Work =
 /** A point-in-time snapshot of the state machine: metadata and data. */
 export interface Capture {
   readonly metadata: SnapshotMetadata;
-  readonly chunks: Iterable<Uint8Array>;
+  readonly chunks: EncodedChunks;
 }
 
 /** A user's snapshot that is decoded and stored. `replace` swaps in its state. */

@@ -39,6 +39,7 @@ import { newClusterId } from "../../domain/joining/cluster-id.ts";
 import { loadUserState } from "../../ports/user-state.ts";
 import { captureForBackup } from "./compaction/backup-state.ts";
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { inPlace } from "../../lib/bytes/sized-chunks.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;
@@ -289,7 +290,7 @@ export class RaftNode implements Consensus {
 
     let committed: Promise<unknown> | undefined;
     try {
-      await this.#driver.snapshotter.storeUser(metadata, encode(), (sizeBytes) => {
+      await this.#driver.snapshotter.storeUser(metadata, inPlace(encode()), (sizeBytes) => {
         committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes });
       });
     } catch (error) {

@@ -28,6 +28,7 @@ import { RaftDataError } from "./refusal.ts";
 import { prepareNewest, prepareToStart } from "./restore-newest.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { entriesAfter, lastConfiguration, logStart } from "./stored-log.ts";
+import { inPlace } from "../../lib/bytes/sized-chunks.ts";
 
 /** Access to the `peers.json` file. */
 export interface PeersFile {
@@ -138,7 +139,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
   planned?.record(end.index, configuration);
   await snapshots.write(
     { ...end, configuration, configurationIndex: recoveredConfigurationIndex },
-    machine.snapshot(),
+    inPlace(machine.snapshot()),
   );
 
   // Also ends a repair, since the operator has chosen this log.

@@ -17,7 +17,7 @@ import type { ViolationReporter } from "./violation-reporter.ts";
 import { receiveState } from "./received-state.ts";
 import type { SnapshotMeta, SnapshotStore, Chunks } from "./snapshot-store.ts";
 import type { SnapshotTransfer } from "./transport/transport.ts";
-import { countBytes } from "../../lib/bytes/sized-chunks.ts";
+import { countBytes, inPlace } from "../../lib/bytes/sized-chunks.ts";
 
 export interface SnapshotterDeps {
   /** Size of the snapshot that the node started from, or 0. */
@@ -98,7 +98,7 @@ export class Snapshotter {
 
       log.info("starting snapshot up to", { index: metadata.index });
       const capturedMs = clock.monotonicMs();
-      const meta = await store.write(metadata, chunks);
+      const meta = await store.write(metadata, inPlace(chunks));
       for (const name of ["raft.snapshot.persist", "fsm.persist"]) {
         metrics.timer(name, clock.monotonicMs() - capturedMs);
       }

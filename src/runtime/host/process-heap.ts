@@ -2,7 +2,8 @@ import type { Heap } from "../../lib/scheduling/heap.ts";
 import { memoryLimitBytes } from "./memory-limit.ts";
 import { readTextOrEmpty } from "./read-text.ts";
 
-const garbageBytesMax = 4 * 1024 * 1024;
+/** Less is not better: each collection promotes the chunks in flight, and those wait for a full one. */
+const garbageBytesMax = 12 * 1024 * 1024;
 
 /** Requests no collections on Node, which does not expose its collector. */
 export class ProcessHeap implements Heap {

@@ -5,7 +5,7 @@
  *
  * The tar header needs the first count, and the response the second. A small archive is kept from the second pass.
  */
-import { asGarbage, countBytes, type SizedChunks } from "../../lib/bytes/sized-chunks.ts";
+import { asGarbage, countBytes, type SizedChunks, inPlace } from "../../lib/bytes/sized-chunks.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ConsensusSnapshot } from "../../ports/consensus.ts";
 import { packArchive, type ArchiveTools, type SnapshotPosition } from "../../wire/snapshot/archive.ts";
@@ -23,8 +23,8 @@ export async function measureArchive(
   const stateBytes = await slicer.run(countBytes(snapshot.state, heap));
   const header = { position: positionOf(snapshot), modifiedSeconds: Math.floor(clock.wallMs() / 1000) };
   const pack = (): AsyncIterable<Uint8Array> => {
-    const state = { sizeBytes: stateBytes, chunks: asGarbage(snapshot.state, heap) };
-    return asGarbage(packArchive(tools, state, header), heap);
+    const state = { sizeBytes: stateBytes, chunks: asGarbage(inPlace(snapshot.state), heap) };
+    return packArchive(tools, state, header);
   };
 
   let retained: Uint8Array[] | undefined = [];

@@ -38,7 +38,10 @@ const utf8 = new TextEncoder();
 
 /** Platform services for archives. States are large, so none may block the event loop for long. */
 export interface ArchiveTools {
-  /** Compresses the pieces as the result is read. Equal pieces give equal bytes. Propagates source errors. */
+  /**
+   * Compresses the pieces as the result is read, and is done with each before it requests the next. Equal pieces give
+   * equal bytes. Propagates source errors.
+   */
   gzip(pieces: ByteSource): AsyncIterable<Uint8Array>;
   /** Fails with `DecodeError` unless the input is a complete gzip stream. Propagates source errors. */
   gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
