@@ -25,6 +25,7 @@ import { testMethod, noSnapshots, startTestRpcServer, type TestRpcServer } from 
 import { asFollowUp, inNamespace } from "../wire/rpc/namespaces.ts";
 import type { SnapshotTarget } from "../ports/snapshots.ts";
 import { collectBytes, streamOfBytes } from "../lib/bytes/byte-stream.ts";
+import { staleRestore } from "../domain/errors/codes.ts";
 
 const key = (text: string): KeyRequest => KeyRequest.make({ Key: byteString(Buffer.from(text)) });
 const leader = testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"));
@@ -546,6 +547,27 @@ describe("snapshots", () => {
     expect(received).toEqual(["data", "data"]);
     clock.advance(60_000);
     await saving;
+  });
+
+  test("are authorized with a late half-close, which only some servers wait for", async () => {
+    const { network, pool, clock } = await startTestRpcServer({ methods: [] });
+    const rpc = { host: "10.0.0.3", port: 8300 };
+    const response = encodeMsgpack(SnapshotResponse, SnapshotResponse.make({ Error: staleRestore.text }));
+    await network
+      .host(rpc.host)
+      .listen(rpc, (connection) =>
+        connection.handle({
+          data: () => undefined,
+          ended: () => void connection.write(response),
+          closed: () => undefined,
+        }),
+      );
+
+    const startMs = clock.monotonicMs();
+    const client = new SnapshotClient({ pool, clock, silenceMs: 60_000 });
+    const tookMs = client.authorize({ name: "s3", rpc }, target).then(() => clock.monotonicMs() - startMs);
+    await clock.pass(1_000);
+    expect(await tookMs).toBe(250);
   });
 
   test("are not saved in part if the server stops while it sends them", async () => {

@@ -1,6 +1,8 @@
 /** Buffers the start of a forwarded archive, so that a failed attempt can be repeated. */
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { abortedError } from "../../lib/async/or-aborted.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { PromotedGarbage } from "./promoted-garbage.ts";
 
 const aheadBytesMax = 4 * 1024 * 1024;
 /** Once all transfers together hold this much, each further one reads only `aheadBytesMin`. */
@@ -16,11 +18,16 @@ export interface BufferedSource extends AsyncIterable<Uint8Array>, Disposable {
 }
 
 export class ReadAhead {
+  readonly #garbage: PromotedGarbage;
   #totalBytes = 0;
+
+  constructor(clock: Clock) {
+    this.#garbage = new PromotedGarbage(clock);
+  }
 
   /** Rejects as the source does. */
   async read(source: ByteSource): Promise<BufferedSource> {
-    const rest = iterate(source);
+    const rest = this.#iterate(source);
     const consumed = new AbortController();
     const buffer: Uint8Array[] = [];
     const free = (): void => {
@@ -65,8 +72,11 @@ export class ReadAhead {
     }
     return undefined;
   }
-}
 
-async function* iterate(source: ByteSource): AsyncGenerator<Uint8Array, void> {
-  yield* source;
+  async *#iterate(source: ByteSource): AsyncGenerator<Uint8Array, void> {
+    for await (const chunk of source) {
+      this.#garbage.record(chunk.length);
+      yield chunk;
+    }
+  }
 }

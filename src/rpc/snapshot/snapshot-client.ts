@@ -22,6 +22,11 @@ import { ReadAhead } from "./read-ahead.ts";
 
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
 const progressMs = 1_000;
+/**
+ * Delay of the half-close in `authorize`. Earlier releases wait for it. Consul does not, and its reset in response to
+ * an unread TLS close alert would overtake its response.
+ */
+const authorizeEndMs = 250;
 
 interface MonitoredTarget extends SnapshotTarget {
   readonly handle?: CallHandle;
@@ -45,10 +50,11 @@ export class CallerError extends RpcError {
 
 /** Saves and restores snapshots on a remote server. */
 export class SnapshotClient {
-  readonly readAhead = new ReadAhead();
+  readonly readAhead: ReadAhead;
   readonly #deps: SnapshotClientDeps;
 
   constructor(deps: SnapshotClientDeps) {
+    this.readAhead = new ReadAhead(deps.clock);
     this.#deps = deps;
   }
 
@@ -77,8 +83,13 @@ export class SnapshotClient {
    * The protocol has no such operation. Every server, also Consul's, authorizes a stale restore and then refuses it.
    */
   async authorize(server: RpcServer, target: MonitoredTarget): Promise<void> {
+    using exchange = await this.#open(server, { ...target, allowStale: true }, snapshotOp.restore);
+    const { peer } = exchange;
+    using _timer = this.#deps.clock.after(authorizeEndMs, () => peer.end());
+
     try {
-      await this.restore(server, [], { ...target, allowStale: true });
+      await readResponse(peer);
+      peer.close();
     } catch (error) {
       if (!(error instanceof RpcError && hasCode(error, codes.staleRestore))) throw error;
     }
