@@ -4,11 +4,13 @@ import type { ClusterFacts } from "../quorum/cluster-facts.ts";
 import { finding } from "../quorum/finding.ts";
 import { describeMismatch } from "./compare.ts";
 
-/** Returns one finding, which names each pair of servers once. */
+/** Returns one finding, which names each pair of servers once. A diverged server has a finding of its own. */
 export function mismatchFindings({ responding }: ClusterFacts): readonly QuorumFinding[] {
   const pairs = new Map<string, string>();
-  for (const { Name, Report } of responding) {
+  const diverged = new Set(responding.filter(({ Report }) => Report.Diverged).map(({ ID }) => ID));
+  for (const { ID, Name, Report } of responding) {
     for (const other of Report.Mismatches ?? []) {
+      if (diverged.has(ID) || diverged.has(other.ID)) continue;
       pairs.set([Name, other.Name].toSorted().join(" and "), describeMismatch(other));
     }
   }

@@ -51,7 +51,7 @@ export function voterProblem(
   if (Gossip === "leaving" || Gossip === "left") return "is leaving";
   if (Report.Disk !== "") return `has a ${Report.Disk} disk`;
   if (Report.Diverged) return "has a snapshot that contradicts the leader's log";
-  if (Report.Repairing) return "has lost its log, and is catching up";
+  if (Report.Repairing) return "is new or has lost its log, and is catching up";
   if (Report.Leader !== leader.Report.Leader) return "does not follow the leader";
   // Autopilot removes a voter that the leader's gossip does not list.
   if (!leader.Partial && !(leader.Report.Alive ?? []).includes(ID)) {

@@ -1,5 +1,6 @@
 /** Explains servers whose snapshot contradicts their leader's log. Pure. */
 import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { mismatchFindings } from "../checksums/mismatch-findings.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
@@ -16,10 +17,10 @@ export function divergedFindings(
     .filter(({ Report }) => Report.Diverged)
     .map((server) =>
       finding("critical", "diverged", {
-        fact: `${server.Name} rejects the leader's log, because its snapshot contradicts it, as after an interrupted restore.`,
+        fact: `${server.Name} rejects the leader's log, because its snapshot contradicts it, as after an interrupted restore, or peers.json with unequal logs.`,
         remedy: othersCommit
-          ? replacementRemedy(server)
-          : `Keep the data of ${server.Name} for now: the other voters do not commit without it. If it wins an election, the restore takes effect. ${quorumRemedy(facts)}`,
+          ? replacementRemedy(facts, server)
+          : `Keep the data of ${server.Name} for now: the other voters do not commit without it. If it wins an election, its data replaces theirs. ${quorumRemedy(facts)}`,
       }),
     );
 }
@@ -32,10 +33,16 @@ export function divergenceHint({ Report, Partial }: SurveyedServer, { leader }: 
   return ' If this lasts after a failed restore, it cannot catch up: follow "A restore that fails" in docs/operate/backups.md.';
 }
 
-function replacementRemedy({ Name }: RespondingServer): string {
+function replacementRemedy(facts: ClusterFacts, { Name }: RespondingServer): string {
+  if (mismatchFindings(facts).length > 0) {
+    return `Keep the data of ${Name} for now: the other servers differ too. Include it when you compare them.`;
+  }
+
   return (
-    `The other voters commit without it. Stop ${Name}, move its raft directory aside, and start it again. ` +
-    "If no restore has failed, it may have writes that the leader lacks: follow docs/operate/data-mismatch.md instead."
+    "The other voters commit without it, but it may have writes that they lack. " +
+    `First run "proconsul snapshot save -stale FILE" on ${Name}, with a management token of its own data if ACLs are on. ` +
+    `Stop ${Name}, move its raft directory aside, and start it again. Keep that directory if the save has failed. ` +
+    'Then "proconsul snapshot diff FILE" shows what differs, and docs/operate/data-mismatch.md how to restore keys.'
   );
 }
 

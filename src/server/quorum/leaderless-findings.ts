@@ -2,7 +2,7 @@
 import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { skippedBootstrapRemedy } from "../leader/absence.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
-import { namesOf, type ClusterFacts } from "./cluster-facts.ts";
+import { namesOf, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { pairRemedy, recoverySteps } from "./recovery-steps.ts";
 
@@ -128,6 +128,32 @@ function lostQuorumRemedy(facts: ClusterFacts, missing: readonly SurveyedServer[
   );
 }
 
+/** Tests whether a server has at most the configuration that a bootstrap writes, and shows no trace of a leader. */
+function predatesFirstElection({ Report }: RespondingServer): boolean {
+  return Report.LastIndex <= 1 && Report.ClusterID === "" && Report.Damage === "";
+}
+
+/** An empty server cannot tell whether it is new, and a silent one may have data. */
+function firstElectionFinding(
+  empty: readonly SurveyedServer[],
+  missing: readonly SurveyedServer[],
+): QuorumFinding {
+  const fact = `No responding server has more than the initial Raft configuration, and there is no log on ${namesOf(empty)}.`;
+  if (missing.length > 0) {
+    return finding("critical", "servers-unreachable", {
+      fact,
+      remedy: `Start or reconnect ${namesOf(missing)}, which the election needs, and which may have data. Only if no server has data any more, ${rebuildSteps}`,
+    });
+  }
+
+  return finding("critical", "election", {
+    fact,
+    remedy:
+      "A new cluster elects its first leader once all servers reach each other, so repeat this command in a minute. " +
+      `If this cluster has had data before, no server has it now: ${rebuildSteps}`,
+  });
+}
+
 function electionFinding(facts: ClusterFacts): QuorumFinding {
   const { servers, responding, voters } = facts;
   const followed = servers.find(
@@ -155,6 +181,8 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
   const emptied = present.filter(({ Report }) => Report.Repairing);
   if (voters.length - (present.length - emptied.length) >= quorum) {
     const missing = servers.filter(({ Report }) => Report === null);
+    if (responding.every(predatesFirstElection)) return firstElectionFinding(emptied, missing);
+
     return finding("critical", "logs-lost", {
       fact: `The log of ${namesOf(emptied)} is lost, and the other responding voters are no quorum.`,
       remedy:

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import type { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { DataComparison } from "../../wire/checksums/structs.ts";
 import { highestCommitIndex } from "./cluster-facts.ts";
 import { diagnose, leaderlessCause } from "./diagnosis.ts";
 import { judgeStop } from "./stop-rules.ts";
-import { down, fresh, idle, up, voters } from "./testing/surveyed.ts";
+import { addressOf, down, fresh, idle, up, voters } from "./testing/surveyed.ts";
 
 const findingsOf = (servers: readonly SurveyedServer[]) => diagnose(servers).Findings ?? [];
 const diverged = (id: string, report: Partial<ServerReport> = {}): SurveyedServer =>
@@ -49,6 +50,27 @@ describe("a diverged server", () => {
     expect(remedy?.includes("A restore that fails")).toBe(expected);
   });
 
+  const differsFrom = (...ids: string[]) => ({
+    Mismatches: ids.map((ID) => DataComparison.make({ ID, Name: ID, LogDiffersFrom: 25 })),
+  });
+
+  test("gets one remedy, although its log differs and it has no vote", () => {
+    const Configuration = [...(voters("ab") ?? []), { ID: "c", Address: addressOf("c"), Voter: false }];
+    const report = { Configuration, ...differsFrom("c") };
+    const findings = findingsOf([up("a", report), up("b", report), diverged("c", differsFrom("a", "b"))]);
+
+    expect(findings.map(({ Remedy }) => Remedy).filter(Boolean)).toEqual([
+      expect.stringMatching(/snapshot save -stale.*Stop c, move/u),
+    ]);
+  });
+
+  test("keeps its data while the others differ from each other", () => {
+    const findings = findingsOf([up("a", differsFrom("b", "c")), up("b"), diverged("c")]);
+
+    expect(findings.map(({ Kind }) => Kind)).toEqual(["diverged", "data-mismatch"]);
+    expect(JSON.stringify(findings)).not.toContain(move);
+  });
+
   test("may be replaced beside a second one, if three of five commit", () => {
     const servers = [up("a", five), up("b", five), up("c", five), diverged("d", five), diverged("e", five)];
     expect(findingsOf(servers).map(({ Remedy }) => Remedy.includes(move))).toEqual([true, true]);
@@ -79,6 +101,23 @@ describe("a diverged server", () => {
   test("does not count among the voters that a quorum still needs", () => {
     const servers = [idle("a", five), diverged("b", five), down("c"), down("d"), down("e")];
     expect(findingsOf(servers)[1]?.Remedy).toMatch(/^Start 2 of them.*newest log is on a/u);
+  });
+});
+
+describe("empty servers beside one with a configuration", () => {
+  const bootstrapped = (report: Partial<ServerReport> = {}) =>
+    idle("a", { LastIndex: 1, LastTerm: 1, ...report });
+  const empty = (id: string, report: Partial<ServerReport> = {}) =>
+    idle(id, { Configuration: [], LastIndex: 0, LastTerm: 0, Repairing: true, ...report });
+
+  test.each<[string, string, SurveyedServer[]]>([
+    ["a new cluster", "election", [bootstrapped(), empty("b"), empty("c")]],
+    ["a silent server", "servers-unreachable", [bootstrapped(), empty("b"), down("c")]],
+    ["a leader's entry", "logs-lost", [bootstrapped({ LastIndex: 2 }), empty("b"), empty("c")]],
+    ["a cluster ID", "logs-lost", [bootstrapped({ ClusterID: "5d0c" }), empty("b"), empty("c")]],
+    ["damage", "logs-lost", [bootstrapped(), empty("b", { Damage: "a bad checksum" }), empty("c")]],
+  ])("%s gives the finding %s", (_, kind, servers) => {
+    expect(findingsOf(servers)[0]?.Kind).toBe(kind);
   });
 });
 

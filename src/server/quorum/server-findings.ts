@@ -280,8 +280,12 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
 }
 
 /** A standby is normal, but below three voters autopilot promotes every server, and the cluster needs that. */
-function nonVoterFinding({ voters, leader }: ClusterFacts, { Name }: RespondingServer): QuorumFinding {
-  if (leader === undefined || voters.length >= tolerantVotersMin) {
+function nonVoterFinding(
+  { voters, leader }: ClusterFacts,
+  { Name, Report }: RespondingServer,
+): QuorumFinding {
+  // Waiting does not help a diverged server, whose own finding has the remedy.
+  if (leader === undefined || Report.Diverged || voters.length >= tolerantVotersMin) {
     return finding("info", "non-voter", { fact: `${Name} is not a voter.` });
   }
   return finding("warning", "non-voter", {
