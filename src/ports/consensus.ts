@@ -75,9 +75,11 @@ export interface ConsensusStatus {
   readonly isCutOff?: boolean;
   /**
    * True while this server rejects its latest leader, whose log contradicts this server's snapshot. An interrupted
-   * restore leaves such a snapshot. The server's indexes then say nothing about that leader's log.
+   * restore or `peers.json` leaves such a snapshot. The server's indexes then say nothing about that leader's log.
    */
   readonly isDiverged?: boolean;
+  /** The leader that a diverged server hears. Only forwarding may use it: see `forwardingTarget`. */
+  readonly unfollowedLeader?: { readonly id: string | undefined; readonly address: string } | undefined;
   /** True on a leader that was elected after a quorum of the voters had lost their logs, until it raises the index. */
   readonly mayLackWrites?: boolean;
   /** Address of the candidate that got this server's vote in `term`. */
@@ -137,9 +139,21 @@ export function serversFormQuorum(status: Pick<ConsensusStatus, "externalLog">):
   return status.externalLog === undefined;
 }
 
+/** Returns the leader that serves this server's callers, unless it is unknown or this server. */
+export function forwardingTarget(
+  status: ConsensusStatus,
+): Pick<ConsensusServer, "id" | "address"> | undefined {
+  const { role, leaderId, leaderAddress, unfollowedLeader } = status;
+  const id = leaderId ?? unfollowedLeader?.id;
+  const address = leaderAddress ?? unfollowedLeader?.address;
+  return role === "leader" || id === undefined || address === undefined ? undefined : { id, address };
+}
+
 /** A replicated log that applies to the local `StateMachine`. */
 export interface Consensus {
   status(): ConsensusStatus;
+  /** Returns `status().isDiverged` without building a status, since each token resolution asks. */
+  isDiverged?(): boolean;
   /**
    * Replicates a command and resolves with the state machine's result, once it is durable on a quorum and applied
    * locally. `decoded` may carry the command in memory, to skip decoding. Rejects with `NotLeaderError` or

@@ -21,7 +21,7 @@ export interface ServerAddress {
 export interface LeaderForwarderDeps extends ServerCaller {
   readonly timeouts: CallTimeouts;
   readonly clock: Clock;
-  status(): Pick<ConsensusStatus, "leaderId" | "leaderAddress">;
+  status(): Pick<ConsensusStatus, "leaderId" | "leaderAddress" | "unfollowedLeader">;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
 }
@@ -38,10 +38,14 @@ export class LeaderForwarder {
     this.#deps = deps;
     this.#monitor = new ServerMonitor({
       ...deps,
-      isGone: ({ name }) => (deps.status().leaderId ?? name) !== name,
+      isGone: ({ name }) => {
+        const { leaderId, unfollowedLeader } = deps.status();
+        return (leaderId ?? unfollowedLeader?.id ?? name) !== name;
+      },
       successors: () => {
-        const { leaderId: name = "", leaderAddress = "" } = deps.status();
-        const rpc = parseHostPort(leaderAddress);
+        const { leaderId, leaderAddress, unfollowedLeader } = deps.status();
+        const name = leaderId ?? unfollowedLeader?.id ?? "";
+        const rpc = parseHostPort(leaderAddress ?? unfollowedLeader?.address ?? "");
         return rpc === undefined ? [] : [{ name, rpc }];
       },
     });

@@ -112,6 +112,8 @@ export interface ServerContext extends RequestState {
 export interface RootContext extends ServerContext {
   /** The cluster's scope, which cannot commit, restore or roll back. */
   readonly store: Scope;
+  /** Resolves the tokens of `store`, which guard a snapshot of it. Differs from `access` only on a diverged server. */
+  readonly localAccess?: Access;
 }
 
 /** The arguments of an endpoint's helper that reads the state, but checks no permission. */

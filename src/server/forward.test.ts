@@ -68,6 +68,23 @@ describe("a follower", () => {
     expect(pool.connectionCount).toBe(1);
   });
 
+  test("forwards stale reads after its start, until the leader has continued its snapshot", async () => {
+    const cluster = new Cluster();
+    const unconfirmed = { term: 3, lastTerm: 2, commitIndex: 25, appliedIndex: 25, lastSnapshotIndex: 25 };
+    await cluster.add("10.0.0.1", leaderStatus);
+    const { server, consensus } = await cluster.add("10.0.0.2", { ...followerStatus, ...unconfirmed });
+    await server.call(kvsApply, write("one"));
+    const isForwarded = async (status: Partial<ConsensusStatus>): Promise<boolean> => {
+      consensus.become({ ...followerStatus, ...unconfirmed, ...status });
+      return (await server.call(kvsGet, read({ AllowStale: true }))).Entries !== null;
+    };
+
+    expect(await isForwarded({ lastContactMs: 60_000 })).toBe(false);
+    expect(await isForwarded({})).toBe(true);
+    expect(await isForwarded({ lastTerm: 3 })).toBe(false);
+    expect(await isForwarded({ lastTerm: 3, term: 4 })).toBe(false);
+  });
+
   test("cancels the forwarded request when the caller disconnects", async () => {
     const cluster = new Cluster();
     const leader = await cluster.add("10.0.0.1", leaderStatus);

@@ -52,6 +52,7 @@ export function withFeatureGate(consensus: Consensus, cluster: StoringCluster): 
 export function delegateConsensus(consensus: Consensus): Consensus {
   return {
     status: () => consensus.status(),
+    isDiverged: () => consensus.isDiverged?.() === true,
     propose: (command, decoded) => consensus.propose(command, decoded),
     lacksRoom: (bytes) => consensus.lacksRoom?.(bytes) === true,
     isReserveSpent: () => consensus.isReserveSpent?.() === true,

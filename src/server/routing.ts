@@ -1,6 +1,6 @@
 /** The stateless parts of a server's dispatch: reads a request's options, and classifies its failures. */
 import { isBlocking } from "../domain/wait-spent.ts";
-import type { ConsensusStatus } from "../ports/consensus.ts";
+import { forwardingTarget, type ConsensusStatus } from "../ports/consensus.ts";
 import type { WatchSet } from "../state/store/watch.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
 import type { WritePosition } from "../wire/rpc/writes/write-position.ts";
@@ -39,10 +39,9 @@ export function datacenterOf(request: unknown): string | undefined {
   return TargetDatacenter;
 }
 
-/** Returns the leader, unless it is unknown or this server. */
-export function otherLeader({ role, leaderId, leaderAddress }: ConsensusStatus): LeaderAddress | undefined {
-  if (role === "leader" || leaderId === undefined || leaderAddress === undefined) return undefined;
-  return { id: leaderId, address: leaderAddress };
+/** Returns the leader that this server follows. */
+export function otherLeader(status: ConsensusStatus): LeaderAddress | undefined {
+  return status.isDiverged === true ? undefined : forwardingTarget(status);
 }
 
 /** Agents check the `LastContact` of a reply, but some reads that cannot block have none. */

@@ -2,13 +2,13 @@
  * Dispatches RPCs to endpoints, locally or at the leader.
  *
  * In-process and network requests take the same path. Any server handles local requests, and stale reads once it has
- * had leader contact and caught up. Except with a `ReadIndex`, everything else is forwarded to the leader. While no
- * leader is reachable, requests without side effects are retried until `rpcHoldTimeoutMs`, then fail with
- * `No cluster leader`. Source: protocol reference, RPC section 5.
+ * had leader contact and caught up, unless it is diverged. Except with a `ReadIndex`, everything else is forwarded to
+ * the leader. While no leader is reachable, requests without side effects are retried until `rpcHoldTimeoutMs`, then
+ * fail with `No cluster leader`. Source: protocol reference, RPC section 5.
  */
 import { assert } from "../lib/assert.ts";
 import * as codes from "../domain/errors/codes.ts";
-import { NoLeaderError } from "../ports/consensus.ts";
+import { forwardingTarget, NoLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
 import { pause } from "../lib/async/pause.ts";
@@ -23,7 +23,7 @@ import { WatchSet } from "../state/store/watch.ts";
 import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
 import { contactMeta } from "./blocking.ts";
 import type { TokenCaller } from "./caller.ts";
-import { trackCatchUp } from "./catching-up.ts";
+import { trackCatchUp, trackUnconfirmedStart } from "./catching-up.ts";
 import { NamespaceDispatcher } from "./namespaces/dispatch.ts";
 import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type Forwarder, type LeaderAddress } from "./forward.ts";
@@ -37,7 +37,6 @@ import {
   callerOf,
   type CommonRequest,
   datacenterOf,
-  otherLeader,
   type RoutedCall,
   withinMaxStale,
   failureFacts,
@@ -45,10 +44,11 @@ import {
 } from "./routing.ts";
 import { HeldRequests, holdTimeoutError } from "./leader/held-requests.ts";
 import { ReadLease } from "./leader/read-lease.ts";
+import { sendDiverged } from "./freshness/diverged-query.ts";
 import { restOfCall, untilRestore } from "./freshness/moved-query.ts";
 import { ReadIndex } from "./freshness/read-index.ts";
 import { ReadRelay } from "./freshness/relay.ts";
-import { toRemoteCall } from "./federation/local-tokens.ts";
+import { callDatacenter } from "./federation/call-datacenter.ts";
 import { retryStep, type RetryFacts, type RetryStep } from "../wire/rpc/retries/retry-step.ts";
 import { heldCallRules, ownEndpointRules } from "../wire/rpc/retries/retry-rules.ts";
 
@@ -80,6 +80,7 @@ export class Server implements RpcService {
   readonly #relay: ReadRelay | undefined;
   readonly #readIndex: ReadIndex | undefined;
   readonly #hasCaughtUp: () => boolean;
+  readonly #mayHaveDiverged: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
   /** True from a snapshot restore at this leader until it is ready again. */
@@ -104,6 +105,7 @@ export class Server implements RpcService {
     this.#relay = forwarder && new ReadRelay(context, forwarder);
     this.#readIndex = forwarder && new ReadIndex(context, forwarder);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
+    this.#mayHaveDiverged = trackUnconfirmedStart(context.consensus, context.freshness);
 
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -202,13 +204,12 @@ export class Server implements RpcService {
     if (endpoint === undefined) throw new RpcError(`${codes.unknownMethod.text} ${method.name}`);
 
     const datacenter = datacenterOf(request);
-    const { settings, remoteDatacenter } = this.#context;
-    if (datacenter !== undefined && datacenter !== "" && datacenter !== settings.datacenter) {
-      if (remoteDatacenter === undefined) throw new RpcError(codes.noPathToDatacenter.text);
-      // The remote servers enforce ACLs and forward to their leader.
-      const remote = toRemoteCall({ server: this.#context, scope: this.#context.store }, { method, request });
-      const reply = remoteDatacenter(datacenter).call(remote.method, remote.request, signal);
-      return traceRemote(method.job?.trace, { method, request }, reply);
+    if (datacenter !== undefined && datacenter !== "" && datacenter !== this.#context.settings.datacenter) {
+      return callDatacenter(
+        this.#context,
+        { method, request },
+        { datacenter, forwarder: this.#forwarder, signal },
+      );
     }
 
     const call = {
@@ -419,7 +420,7 @@ export class Server implements RpcService {
     if (needsLeader(endpoint.method, request) || this.#relay?.takes(endpoint.method, request) === true) {
       return false;
     }
-    return this.#hasCompleteState();
+    return this.#hasCompleteState() && !this.#mayHaveDiverged();
   }
 
   #hasCompleteState(): boolean {
@@ -551,14 +552,18 @@ export class Server implements RpcService {
       return Promise.reject(new NoLeaderError());
     }
     refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
-    const reply = untilRestore({ server: this.#context, caller }, call, (signal) =>
-      forwarder.forward(leader, forOlderLeader(this.#context, call), signal),
-    );
+    const reply = untilRestore({ server: this.#context, caller }, call, (signal) => {
+      const adapted = forOlderLeader(this.#context, call);
+      if (this.#context.consensus.isDiverged?.() !== true) return forwarder.forward(leader, adapted, signal);
+      return sendDiverged(this.#context, { ...call, ...adapted }, (one) =>
+        forwarder.forward(leader, one, signal),
+      );
+    });
     setForwarded(caller.job, true);
     return traceRemote(caller.job.trace, call, reply);
   }
 
   #otherLeader(): LeaderAddress | undefined {
-    return otherLeader(this.#context.consensus.status());
+    return forwardingTarget(this.#context.consensus.status());
   }
 }

@@ -12,12 +12,11 @@ import { timeoutMs } from "../testing/suites.ts";
 const target = { datacenter: "dc1", allowStale: false };
 const holdMs = 7_000;
 
-function startCluster({ hasAcls = false, hasTwoClusters = false } = {}): SimCluster {
+function startCluster({ hasAcls = false } = {}): SimCluster {
   const disk = { syncMs: 20, slowSyncRate: 0, lies: false, servesDamage: false };
   const config = { performance: { rpc_hold_timeout: `${holdMs}ms` } };
   return new SimCluster({
     config,
-    hasTwoClusters,
     plan: { serverCount: 3, stepMs: 0, disk, hasAcls },
   }).start();
 }
@@ -87,39 +86,6 @@ test(
     cluster.pass(holdMs);
     expect(cluster.run(() => save(cluster.client))).toBe("saved");
     expect(spies.flatMap(({ mock }) => mock.calls)).toHaveLength(1);
-  },
-  timeoutMs,
-);
-
-test(
-  "a diverged server ends its stale watches and serves no stale read, but saves its own state",
-  () => {
-    const cluster = startCluster({ hasTwoClusters: true });
-    const { leader: old, network } = cluster;
-    const consensus = consensusOf(old);
-    const { state } = cluster.run(() => consensus.snapshot());
-    using _ = old.store?.watches.onReplaced(() => {
-      for (const { address } of cluster.servers) {
-        network.cut(old.address, address);
-        network.cut(address, old.address);
-      }
-    });
-    cluster.spawn(() => consensus.restore(state).catch(() => undefined));
-    cluster.until(() =>
-      cluster.servers.some((one) => one !== old && consensusOf(one).status().role === "leader")
-        ? undefined
-        : "no successor",
-    );
-
-    // Outlasts the short waits after a restore.
-    const read = (query: string) => http(old, `GET /v1/kv/a?stale${query}`);
-    const { index } = cluster.run(() => read("&index=1&wait=1ms"));
-    cluster.pass(2_500);
-    cluster.scheduler.after(500, undefined, () => network.heal());
-
-    expect(cluster.run(() => read(`&index=${index}`), "a watch", 60_000).text).toBe("No cluster leader");
-    expect(cluster.run(() => read("")).text).toBe("No cluster leader");
-    expect(cluster.run(() => http(old, "GET /v1/snapshot?stale")).status).toBe(200);
   },
   timeoutMs,
 );

@@ -52,6 +52,7 @@ import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
 import { startServer, type RunningServer } from "./server.ts";
 import { knownVotersOf, raftDataDir } from "./former-cluster.ts";
+import { storedTokenAccess } from "./server-access.ts";
 import { checkRejoin } from "./rejoin.ts";
 import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
@@ -280,7 +281,7 @@ function usersSnapshots(
     tools: host?.archiveTools ?? archiveTools,
     clock,
     datacenter: config.datacenter,
-    access: context.access,
+    access: storedTokenAccess(context),
     remote: routedSnapshots(
       client,
       (transfer, datacenter) => datacenters.transfer(transfer, datacenter),

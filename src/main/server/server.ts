@@ -91,11 +91,11 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, deps, index) });
   const timers = createSessionTimers({ clock, log, consensus, expire: (id) => expireSession(context, id) });
 
-  const remoteDatacenter = otherDatacentersOf(deps);
-  const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
+  const { remoteDatacenter, primary } = datacenterClients(deps);
+  const sources = { store, consensus: gated, primary, server: (): Rpc => server };
   const authority = openAuthority(deps, { consensus: gated, store, primary });
   const peering = openPeering(deps, store);
-  const accessible = withRecorder(serverAccess(deps, { store, consensus: gated, primary }), clock);
+  const accessible = withRecorder(serverAccess(deps, sources), clock);
 
   const context: RootContext = {
     ...requestPath(consensus, { pool, settings, store, clock }),
@@ -213,8 +213,15 @@ function mirrorSourcesOf({ host, clock }: ServerDeps): RootContext["mirrorSource
   return host === undefined ? httpMirrorSources({ transports: nodeTransports, clock }) : host.mirrorSources;
 }
 
-function isPrimary({ datacenter, primaryDatacenter }: Config): boolean {
-  return datacenter === primaryDatacenter;
+/** `primary` is absent in the primary datacenter. */
+function datacenterClients(deps: ServerDeps): {
+  readonly remoteDatacenter: RootContext["remoteDatacenter"];
+  readonly primary: Rpc | undefined;
+} {
+  const { datacenter, primaryDatacenter } = deps.config;
+  const remoteDatacenter = otherDatacentersOf(deps);
+  const primary = datacenter === primaryDatacenter ? undefined : remoteDatacenter?.(primaryDatacenter);
+  return { remoteDatacenter, primary };
 }
 
 /** Creates the service mesh CA. Returns `undefined` if the mesh is disabled. */

@@ -112,6 +112,10 @@ export class RaftCore {
     return this.#status;
   }
 
+  get isDiverged(): boolean {
+    return this.#state.isDiverged;
+  }
+
   /** Returns the metadata for a snapshot at the applied index, or undefined. See `nextSnapshotMetadata`. */
   snapshotMetadata(): SnapshotMetadata | undefined {
     return nextSnapshotMetadata(this.#state);
@@ -237,6 +241,7 @@ export class RaftCore {
     const divergence = findDivergence(state, message);
     if (divergence !== undefined) {
       state.divergence = divergence;
+      state.rejectedLeader = { id: this.#senderId(message), address: message.leader };
       this.#timer.recordRejectedLeader();
     }
 
@@ -290,11 +295,15 @@ export class RaftCore {
     if (state.rules.isNewerTerm(message.term, state.term)) this.#enterTerm(message.term);
     assert(this.#leading === undefined, "a term must not have two leaders");
     this.#stopCampaign();
-    const id = message.header.id ?? state.membership.findByAddress(message.leader)?.id;
+    const id = this.#senderId(message);
     if (state.leader?.id !== id || state.leader?.address !== message.leader) {
       state.leader = { id, address: message.leader };
     }
     this.#timer.recordContact(message.kind === "appendEntries" ? message.leaseMs : undefined);
+  }
+
+  #senderId({ header, leader }: LeaderRequest): ServerId | undefined {
+    return header.id ?? this.#state.membership.findByAddress(leader)?.id;
   }
 
   /** Dispatches a response. A higher term forces a step-down, except in a pre-vote, whose term is only proposed. */
@@ -373,7 +382,7 @@ export class RaftCore {
   /** Starts an election round. Only a real vote increments the term; a pre-vote changes no hard state (§9.6). */
   #campaign(kind: ElectionKind, leadershipTransfer: boolean): void {
     const state = this.#state;
-    state.leader = undefined;
+    state.forgetLeader();
     if (state.term >= termMax || hasShortLog(state)) {
       return this.#timer.restart(state.options.electionTimeoutMs);
     }
@@ -422,7 +431,7 @@ export class RaftCore {
     this.#leading = undefined;
     this.#stopCampaign();
     wasLeading?.end(true);
-    this.#state.leader = undefined;
+    this.#state.forgetLeader();
     this.#state.enterTerm(term);
     // A deposed leader's election timer is stale. Reset it, or it would campaign immediately.
     if (wasLeading !== undefined) this.#timer.recordContact();
@@ -433,7 +442,7 @@ export class RaftCore {
     const wasLeading = must(this.#leading, "only a leader steps down");
     this.#leading = undefined;
     wasLeading.end(false);
-    this.#state.leader = undefined;
+    this.#state.forgetLeader();
     this.#timer.recordStepDown(wasLeading.quorumContactMs());
   }
 

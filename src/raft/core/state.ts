@@ -62,6 +62,8 @@ export class RaftState {
   snapshot: SnapshotMetadata | undefined;
   /** Set from the rejection of a leader until this server leads, or a leader continues or replaces its snapshot. */
   divergence: Divergence | undefined;
+  /** The sender of the last request that `divergence` has rejected. It expires as `leader` does. */
+  rejectedLeader: Leader | undefined;
   /** True while writes fail for lack of space. */
   isDiskFull = false;
   /** The server lives on its reserve of disk space. */
@@ -123,6 +125,11 @@ export class RaftState {
     if (this.log.lastTerm > this.#term) this.enterTerm(this.log.lastTerm);
   }
 
+  forgetLeader(): void {
+    this.leader = undefined;
+    this.rejectedLeader = undefined;
+  }
+
   /** True if the disk accepts no writes. The server then neither votes, campaigns nor stores entries. */
   get isDiskStuck(): boolean {
     return this.isDiskFull || this.isDiskHung;
@@ -134,6 +141,10 @@ export class RaftState {
   /** The leader to report. A diverged server has none, but denies votes to others until the lease has ended (R22). */
   get followedLeader(): Leader | undefined {
     return this.isDiverged ? undefined : this.leader;
+  }
+  /** The leader that a diverged server hears. A new one's heartbeats pass until its entries show the contradiction. */
+  get unfollowedLeader(): Leader | undefined {
+    return this.isDiverged ? (this.rejectedLeader ?? this.leader) : undefined;
   }
   get header(): Header {
     return this.#header;

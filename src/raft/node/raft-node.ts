@@ -170,10 +170,15 @@ export class RaftNode implements Consensus {
       leaderCommitIndex: status.leaderCommitIndex,
       quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
       isDiverged: status.isDiverged,
+      unfollowedLeader: status.unfollowedLeader,
       mayLackWrites: this.#mayLackWrites,
       isCutOff: nowMs > status.cutOffAtMs,
       leaseMs: this.#driver.isStopped ? 0 : Math.max(0, status.leadsUntilMs - nowMs),
     };
+  }
+
+  isDiverged(): boolean {
+    return this.#core.isDiverged;
   }
 
   #startDamage({ repair }: RaftStatus): FoundDamage | undefined {

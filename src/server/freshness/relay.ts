@@ -138,7 +138,10 @@ export class ReadRelay implements Disposable {
     const freshness = tracker.assess(status, nowMs);
     metrics.gauge("server.current", freshness === "current" ? 1 : 0);
     if (freshness !== "current") this.#context.waitingQueries.move("follower");
-    if (status.isDiverged === true) this.#context.waitingQueries.move("stale");
+    if (status.isDiverged === true) {
+      this.#context.waitingQueries.move("stale");
+      this.#context.waitingQueries.move("leader");
+    }
 
     const hasReachedFloor = status.appliedIndex >= this.#floorIndex;
     // During an election, the destination still has the newer data.

@@ -121,7 +121,7 @@ export function hasContact(status: ConsensusStatus): boolean {
  * Tests whether the state is a snapshot that no entry of the current leader continues yet. It may be from an
  * interrupted restore, which heartbeats do not reveal.
  */
-function hasUnconfirmedSnapshot(status: ConsensusStatus): boolean {
+export function hasUnconfirmedSnapshot(status: ConsensusStatus): boolean {
   const { lastTerm, term, commitIndex, lastSnapshotIndex } = status;
   return lastTerm < term && commitIndex > 0 && commitIndex === lastSnapshotIndex && serversFormQuorum(status);
 }

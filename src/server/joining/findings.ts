@@ -8,9 +8,11 @@ import type { NodeFilter } from "../quorum/server-quorum.ts";
 
 /** Names the live members that lack an agent or DNS token, in a cluster that uses `cluster init` or `join`. */
 export async function findMissingTokens(
-  { store, settings, pool, clock }: RootContext,
+  { store, settings, pool, clock, consensus }: RootContext,
   readable?: NodeFilter,
 ): Promise<QuorumFinding | undefined> {
+  if (consensus.isDiverged?.() === true) return undefined;
+
   const tokens = await clock.slicer.run(listMachineTokens(store, settings));
   const held = new Set(tokens.map(({ purpose, node }) => `${purpose} ${node}`));
   // The tag shows a machine that got other tokens after a backup.

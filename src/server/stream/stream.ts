@@ -29,6 +29,7 @@ import {
   type ServerContext,
 } from "../context.ts";
 import { historyIdOf } from "../leader/history-id.ts";
+import { QueryMovedError } from "../waiting-queries.ts";
 import { firstPosition, versionOf } from "./frozen-state.ts";
 import { FrozenStates } from "./frozen-states.ts";
 import { SnapshotTransfers, type ChunkCall } from "./snapshot-transfers.ts";
@@ -104,11 +105,17 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
       leftMs,
       interrupt,
     });
+    moveIfDiverged(server);
     // A stream moves with its next request, whose index is then recent enough to resume from.
     if (end !== undefined) deadlineMs = 0;
     // Skips other topics' commits, which may have been evicted meanwhile.
     from = Math.max(from, unchangedThrough);
   }
+}
+
+/** Routes the request again, so that the leader replaces the rows that the subscriber has from a diverged state. */
+function moveIfDiverged({ consensus }: ServerContext): void {
+  if (consensus.isDiverged?.() === true) throw new QueryMovedError();
 }
 
 function epochOf({ scope, streams: { epochs } }: StreamContext, authorizer: Authorizer): string {

@@ -150,7 +150,7 @@ export class ElectionTimer {
   fire(): boolean {
     const { lastHeardMs } = this.#state;
     if (lastHeardMs < this.wakeAtMs) return false;
-    this.#state.leader = undefined;
+    this.#state.forgetLeader();
     this.#releaseMs = Infinity;
     return lastHeardMs >= this.#campaignMs;
   }

@@ -69,6 +69,32 @@ test.each([
   expect(restored().send(message)).toMatchObject({ success: true });
 });
 
+test("a rejected leader is named for forwarding, until a later one sends a heartbeat", () => {
+  const server = restored();
+  const named = (): string | undefined => server.core.status().unfollowedLeader?.id;
+
+  server.send(firstEntry);
+  expect(named()).toBe("n2");
+
+  server.send(appendFrom({ term: 6, from: "n3" }));
+  expect(named()).toBe("n3");
+
+  server.send(appendFrom({ term: 6, from: "n3", previous: [901, 3] }));
+  expect(named()).toBeUndefined();
+});
+
+test("a leader of another cluster is not named for forwarding", () => {
+  const snapshot = { index: logIndex(900), term: term(3), configuration, configurationIndex };
+  const server = new TestServer({ snapshot, hardState: { term: 3, clusterId: "a".repeat(16) } });
+  const namedAfter = (clusterId: string): string | undefined => {
+    server.send({ ...firstEntry, header: { ...firstEntry.header, clusterId } });
+    return server.core.status().unfollowedLeader?.id;
+  };
+
+  expect(namedAfter("b".repeat(16))).toBeUndefined();
+  expect(namedAfter("a".repeat(16))).toBe("n2");
+});
+
 test("a deposed leader only learns the term", () => {
   const server = restored();
   server.send(appendFrom({ term: 6, from: "n3" }));
