@@ -193,6 +193,7 @@ test.each(["extend-cache", "async-cache"])(
       "GET /v1/acl/token/self?stale": ["cluster"],
       "GET /v1/kv/origin?stale": ["cluster"],
       "PUT /v1/kv/a": ["cluster"],
+      "GET /v1/snapshot": ["cluster"],
       "GET /v1/snapshot?stale": ["backup"],
     };
     expect(accepted("GET /v1/health/service/db?stale&cached")).not.toContain("backup");

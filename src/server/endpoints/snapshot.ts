@@ -1,7 +1,7 @@
 /** Saves and restores snapshot archives for users. Source: Consul's snapshot endpoint. */
 import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
-import { NoLeaderError, type ConsensusStatus } from "../../ports/consensus.ts";
+import { NoLeaderError, type ConsensusStatus, forwardingTarget } from "../../ports/consensus.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { FreshnessTracker, knowsLeader } from "../freshness/tracker.ts";
 import type { LeaderAddress } from "../forward.ts";
@@ -125,7 +125,7 @@ export class Snapshots {
     const needsCheck = isLocal && stateCheck?.() !== undefined;
     if (leader !== undefined && !needsCheck) return leader.restore(archive, target, onReport);
 
-    const request = { archive, target, onReport, authorize: () => this.#authorize(target) };
+    const request = { archive, target, onReport, authorize: () => this.authorize(target) };
     await request.authorize();
     if (leader === undefined) return restoreOnLeader(this.#options, request);
     return leader.restore(await checkOnFollower(this.#options, request), target, onReport);
@@ -145,12 +145,13 @@ export class Snapshots {
       return remote;
     }
     if (allowStale) return undefined;
-    const { role, leaderId, leaderAddress } = consensus.status();
-    if (role === "leader") return undefined;
-    if (leaderId === undefined || leaderAddress === undefined || forwarder === undefined) {
-      throw new NoLeaderError();
-    }
-    return forwarder({ id: leaderId, address: leaderAddress });
+
+    const status = consensus.status();
+    if (status.role === "leader") return undefined;
+
+    const leader = forwardingTarget(status);
+    if (leader === undefined || forwarder === undefined) throw new NoLeaderError();
+    return forwarder(leader);
   }
 }
 
