@@ -553,15 +553,13 @@ describe("snapshots", () => {
     const { network, pool, clock } = await startTestRpcServer({ methods: [] });
     const rpc = { host: "10.0.0.3", port: 8300 };
     const response = encodeMsgpack(SnapshotResponse, SnapshotResponse.make({ Error: staleRestore.text }));
-    await network
-      .host(rpc.host)
-      .listen(rpc, (connection) =>
-        connection.handle({
-          data: () => undefined,
-          ended: () => void connection.write(response),
-          closed: () => undefined,
-        }),
-      );
+    await network.host(rpc.host).listen(rpc, (connection) =>
+      connection.handle({
+        data: () => undefined,
+        ended: () => void connection.write(response),
+        closed: () => undefined,
+      }),
+    );
 
     const startMs = clock.monotonicMs();
     const client = new SnapshotClient({ pool, clock, silenceMs: 60_000 });

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { PromotedGarbage } from "./promoted-garbage.ts";
+import type { MonotonicMs } from "../../lib/clock.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -17,7 +18,7 @@ test.each([
       recordGarbage: () => undefined,
       collect: () => void Object.assign(seen, { garbageBytes: 0, count: seen.count + 1 }),
     };
-    const garbage = new PromotedGarbage({ heap, monotonicMs: () => seen.count * pauseMs });
+    const garbage = new PromotedGarbage({ heap, monotonicMs: () => (seen.count * pauseMs) as MonotonicMs });
 
     for (let left = 800; left > 0; left -= 1) {
       seen.garbageBytes += promotedShare * mebibyte;

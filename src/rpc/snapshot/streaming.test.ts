@@ -76,6 +76,14 @@ async function startSaving(source: () => ByteSource, sizeBytes?: number) {
   return { seen, ...(await start({ save })) };
 }
 
+test("a malformed request closes its connection", async () => {
+  const { pool, server } = await startTestRpcServer({ methods: [] });
+  const peer = new ArchiveConnection(await pool.dial(server, rpcType.snapshot));
+
+  await peer.write(Uint8Array.of(7));
+  expect(await rejection(peer.header)).toThrow("EOF");
+});
+
 describe("a forwarded save", () => {
   test("reads ahead within one budget, which disposal returns with the server's archives", async () => {
     const { snapshots, seen, clock } = await startSaving(() => zeros(50), 50 * mebibyte);

@@ -152,8 +152,9 @@ export class Exchange implements RequestConnection {
       content.push(bytes);
       // A paused stream buffers one more window, which the budget does not see. Bun widens the window on each
       // resume, so a stream that paused before its buffer was empty would grow without bound.
-      if (content.isFull && content.receivedBytes >= windowBytes && stream.readableLength === 0)
+      if (content.isFull && content.receivedBytes >= windowBytes && stream.readableLength === 0) {
         stream.pause();
+      }
     });
     // A reset or a lost connection also emits `end`, and must not complete a truncated body.
     stream.on("end", () => {
