@@ -167,7 +167,13 @@ const snapshotCases: Readonly<Record<string, Case>> = {
     await cluster.settled(node.propose(text("a")));
     const snapshot = await cluster.settled(node.snapshot());
     const { appliedIndex: index, term, servers, configurationIndex } = node.status();
-    expect(snapshot).toMatchObject({ index, term, servers, configurationIndex, state: text('["a"]') });
+    expect(snapshot).toMatchObject({
+      index,
+      term,
+      servers,
+      configurationIndex,
+      state: ["[", '"a"', "]"].map(text),
+    });
   },
   "a server that missed truncated entries receives the snapshot": async (cluster, leader) => {
     cluster.isolate(followersOf(cluster, leader)[0]!);
@@ -309,7 +315,7 @@ const pausingCases: Readonly<Record<string, Case>> = {
     const second = node.propose(text("b"));
     await cluster.until(() => node.status().commitIndex > index);
     pause.held.delete("a");
-    expect(await cluster.settled(snapshot)).toMatchObject({ index, state: text('["a"]') });
+    expect(await cluster.settled(snapshot)).toMatchObject({ index, state: ["[", '"a"', "]"].map(text) });
     pause.held.clear();
     await cluster.settled(Promise.all([first, second]));
   },

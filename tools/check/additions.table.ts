@@ -9,6 +9,7 @@ export const additionImports: AdditionImports = {
   "fsm/namespaces/envelopes.ts": ["state/overrides/table.ts"],
   "fsm/namespaces/namespace-command.ts": ["state/overrides/table.ts", "state/queues/settings.ts"],
   "fsm/namespaces/txn-command.ts": ["state/queues/restore.ts"],
+  "fsm/state-decoder.ts": ["state/kv/revisions.ts"],
   "fsm/state-machine.ts": [
     "fsm/activity/leader-command.ts",
     "fsm/kv/history-commands.ts",

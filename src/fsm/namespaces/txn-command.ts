@@ -38,7 +38,7 @@ export const crossNamespaceTxnCommand = keyCommand<Body, TxnResponse | Namespace
     }
     const withinAllQuotas = stores.reduce<() => unknown>(
       (inner, store) => () => withinQuota(store, inner),
-      () => write(stores),
+      (): unknown => write(stores),
     );
     return withinAllQuotas() as MaybeSliced<TxnResponse | NamespaceRefusal>;
   },

@@ -50,7 +50,9 @@ export function streamOfBytes(bytes: Uint8Array): ByteStream {
 
 /** Reads the whole source into memory. */
 export async function collectBytes(source: ByteSource): Promise<Uint8Array> {
-  return joinBytes(await Array.fromAsync(source));
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of source) chunks.push(chunk);
+  return joinBytes(chunks);
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Ends work that builds up data before the kernel would kill the process for it. It measures, and estimates nothing. */
+/** Ends work that builds up data before the kernel would kill the process for it. */
 import type { Clock } from "../clock.ts";
 import { ProconsulError } from "../errors.ts";
 

@@ -39,8 +39,9 @@ export async function loadBackup(machine: Machine, path: string): Promise<Backup
   try {
     const { files, clock } = machine.host;
     const [first, archive] = await openTwice(files, path);
-    if (((await files.size(path)) ?? 0) > archiveBytesMax)
+    if (((await files.size(path)) ?? 0) > archiveBytesMax) {
       throw new SetupError(`it is larger than ${archiveBytesMax} bytes`);
+    }
     const { meta, store } = await decodeArchive(clock, first);
 
     const unknownIn = (settings: SettingTree): string[] =>

@@ -32,8 +32,8 @@ function* dropRows<Row, Group extends string>(
 export type Machines = Pick<RootContext, "store" | "settings" | "pool">;
 
 /**
- * Adds the tokens of the machines that joined after a backup. Returns the names of the backup's tokens that members have
- * replaced since, then its machines that are no members.
+ * Adds the tokens of the machines that joined after a backup. Returns the names of the backup's tokens that members
+ * have replaced since, then of its machines that are no members.
  */
 export function* addLaterMachines(
   { store, settings, pool }: Machines,

@@ -152,9 +152,16 @@ export class ServerQuorum implements QuorumService {
       Mismatches,
       Certificates: this.#deps.certificateProblems?.() ?? [],
       PausedObjects: pause?.Count ?? 0,
-      SnapshotBytes: this.#deps.consensus.status().lastSnapshotBytes ?? 0,
-      MemoryBytes: this.#deps.clock.heap?.usedBytes() ?? 0,
-      MemoryLimitBytes: this.#deps.clock.heap?.limitBytes ?? 0,
+      ...this.#sizes(),
+    };
+  }
+
+  #sizes(): Pick<ServerReport, "SnapshotBytes" | "MemoryBytes" | "MemoryLimitBytes"> {
+    const { consensus, clock } = this.#deps;
+    return {
+      SnapshotBytes: consensus.status().lastSnapshotBytes ?? 0,
+      MemoryBytes: clock.heap?.usedBytes() ?? 0,
+      MemoryLimitBytes: clock.heap?.limitBytes ?? 0,
     };
   }
 

@@ -207,8 +207,9 @@ async function* readFiles(
   for (let step = await next(); step.done !== true; step = await next()) {
     const { size, bytes } = step.value;
     totalBytes += size;
-    if (totalBytes > bytesMax)
+    if (totalBytes > bytesMax) {
       throw new DecodeError(`the unpacked snapshot is larger than ${bytesMax} bytes`);
+    }
 
     const name = baseName(step.value.name);
     const failure = failures.get(name);

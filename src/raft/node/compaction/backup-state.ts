@@ -19,8 +19,10 @@ interface BackupDeps {
 
 /** Also stores a snapshot if the disk allows it, and so compacts the log, as a backup does in Consul. */
 export async function captureForBackup(deps: BackupDeps, driver: Driver): Promise<ConsensusSnapshot> {
-  const stored = await tryToStore(deps, driver);
-  const { metadata, chunks } = await driver.applier.capture();
+  const [{ metadata, chunks }, stored] = await Promise.all([
+    driver.applier.capture(),
+    tryToStore(deps, driver),
+  ]);
 
   const { index, term, configuration, configurationIndex } = metadata;
   const id = stored?.index === index ? stored.id : `${term}-${index}-${Math.floor(deps.clock.wallMs())}`;

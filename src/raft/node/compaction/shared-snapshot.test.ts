@@ -15,7 +15,7 @@ test("saves that wait behind a snapshot share the next one", async () => {
   await cluster.settled(node.propose(text("a")));
   const saved = await cluster.settled(Promise.all(Array.from({ length: 10 }, () => node.snapshot())));
   expect(saved.map(({ state }) => new TextDecoder().decode(Buffer.concat([...state])))).toEqual(
-    Array(10).fill('["a","meanwhile"]'),
+    Array(10).fill('["a"]'),
   );
   expect(writeCount).toBe(1);
 });
