@@ -64,8 +64,6 @@ export interface HttpResponse {
 export interface Download {
   /** Sent as `Content-Length`. A body of another size aborts the response. */
   readonly sizeBytes: number | undefined;
-  /** A client that takes nothing for this long is disconnected. */
-  readonly stallMs: number;
   /** Idempotent. The listener calls it however the response ends, even if it never reads the body. */
   readonly release: () => void;
 }

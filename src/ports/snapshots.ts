@@ -5,7 +5,7 @@ import type { ByteSource, ByteStream } from "../lib/bytes/byte-stream.ts";
 
 /** Limit on an uploaded archive. Saves have none. */
 export const archiveBytesMax = 4 * 1024 * 1024 * 1024;
-/** A transfer fails when its caller has sent or taken nothing for this long. */
+/** A transfer fails when its sender has sent nothing for this long. */
 export const transferStallMs = 60_000;
 
 /** Holds one of a server's save slots until it is read or disposed. */

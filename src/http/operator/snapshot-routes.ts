@@ -53,6 +53,8 @@ async function restore(request: RoutedRequest, context: HttpContext): Promise<Ht
       if (upload.isStarted || request.header("expect") === undefined) await upload.drain();
       throw withStatus(cause, [codes.invalidIndexRaise]);
     });
+  // Padding may follow the archive.
+  await upload.drain();
 
   const response = plainResponse(200, "");
   if (raise !== undefined) {
@@ -83,7 +85,6 @@ async function save(request: RoutedRequest, context: HttpContext): Promise<HttpR
     body: archive,
     download: {
       sizeBytes: archive.sizeBytes,
-      stallMs: transferStallMs,
       release: () => archive[Symbol.dispose](),
     },
   };

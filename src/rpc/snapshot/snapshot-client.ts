@@ -120,10 +120,6 @@ export class SnapshotClient {
   async #open(server: RpcServer, target: MonitoredTarget, op: number): Promise<Exchange> {
     const { handle = { abandon: undefined }, signal } = target;
     const connection = await this.#dial(server, handle);
-    if (signal?.aborted === true) {
-      connection.destroy();
-      throw new CallerError();
-    }
 
     const exchange = new Exchange(connection, signal, this.#deps);
     handle.abandon = () => exchange.abandonIfStalled();
@@ -150,7 +146,11 @@ class Exchange implements Disposable {
   readonly peer: ArchiveConnection;
   readonly #deps: SnapshotClientDeps;
   readonly #signal: AbortSignal | undefined;
-  readonly #cancel = (): void => this.peer.abort(new CallerError());
+  /** A caller that has only half-closed its connection looks the same as one that has left, and still reads. */
+  readonly #cancel = (): void => {
+    this.#cancelTimer = this.#deps.clock.after(transferStallMs, () => this.peer.abort(new CallerError()));
+  };
+  #cancelTimer: Disposable | undefined;
   #lastProgressMs = -Infinity;
   #idleTimer: Disposable | undefined;
   #isDisposed = false;
@@ -163,7 +163,8 @@ class Exchange implements Disposable {
       this.#resetIdleTimer();
     });
 
-    signal?.addEventListener("abort", this.#cancel);
+    if (signal?.aborted === true) this.#cancel();
+    else signal?.addEventListener("abort", this.#cancel);
     this.#resetIdleTimer();
   }
 
@@ -188,6 +189,7 @@ class Exchange implements Disposable {
   [Symbol.dispose](): void {
     this.#isDisposed = true;
     this.#idleTimer?.[Symbol.dispose]();
+    this.#cancelTimer?.[Symbol.dispose]();
     this.#signal?.removeEventListener("abort", this.#cancel);
   }
 

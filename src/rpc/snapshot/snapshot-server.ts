@@ -22,11 +22,8 @@ import { piecesToSend } from "../../lib/bytes/byte-stream.ts";
 import { Upload } from "../../lib/bytes/upload.ts";
 import { pause } from "../../lib/async/pause.ts";
 
-/**
- * The agent next to the caller applies `transferStallMs`. A slow caller must first empty megabytes of buffers before
- * this server sees any progress.
- */
-const forwarderStallMs = 5 * transferStallMs;
+/** As HTTP's default write timeout. A slow caller must empty megabytes of buffers before its progress shows here. */
+const forwarderStallMs = 300_000;
 /** Time for a sender to read its refusal before the connection closes. */
 const lingerMs = 5_000;
 

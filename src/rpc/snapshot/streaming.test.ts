@@ -162,12 +162,13 @@ describe("a forwarded save", () => {
     void sendAsConsul(snapshotOp.save, []);
 
     caller.abort();
-    expect(await saving).toThrow("the caller has ended");
-    expect(await rejection(snapshots.save({ ...target, signal: caller.signal }))).toThrow(
-      "the caller has ended",
-    );
-    await clock.pass(1);
-    expect([signals.map((signal) => signal?.aborted), blamed]).toEqual([[true, false], []]);
+    const late = rejection(snapshots.save({ ...target, signal: caller.signal }));
+    await clock.pass(transferStallMs - 1);
+    expect(signals.map((signal) => signal?.aborted)).toEqual([false, false, false]);
+
+    await clock.pass(10);
+    for (const ended of [saving, late]) expect(await ended).toThrow("the caller has ended");
+    expect([signals.map((signal) => signal?.aborted), blamed]).toEqual([[true, false, true], []]);
   });
 });
 

@@ -5,7 +5,7 @@ import { readTextOrEmpty } from "./read-text.ts";
 /** Less is not better: each collection promotes the chunks in flight, and those wait for a full one. */
 const garbageBytesMax = 12 * 1024 * 1024;
 
-/** Requests no collections on Node, which does not expose its collector. */
+/** Requests no background collections on Node, whose collector counts buffers itself. */
 export class ProcessHeap implements Heap {
   readonly limitBytes: number = memoryLimitBytes();
   #garbageBytes = 0;
@@ -24,6 +24,10 @@ export class ProcessHeap implements Heap {
   }
 
   collect(): void {
-    if (typeof Bun !== "undefined") Bun.gc(true);
+    if (typeof Bun !== "undefined") return void Bun.gc(true);
+
+    // Node exposes its collector only to contexts that are created with this flag.
+    process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
+    process.getBuiltinModule("node:vm").runInNewContext("gc(); gc()");
   }
 }

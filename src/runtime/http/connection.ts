@@ -353,12 +353,10 @@ export class HttpConnection {
 
   #startWriteTimeout(): void {
     if (this.#unreadTimer !== undefined) return;
-    this.#unreadTimer = startBackgroundTimer(this.#options.unreadMs, () => this.#dropUnread());
-  }
-
-  #dropUnread(): void {
-    this.#options.refused("unread");
-    this.#socket.destroy();
+    this.#unreadTimer = startBackgroundTimer(this.#options.unreadMs, () => {
+      this.#options.refused("unread");
+      this.#socket.destroy();
+    });
   }
 
   #flushed(): void {
@@ -395,10 +393,7 @@ export class HttpConnection {
     this.#write(`${lines}${isChunked ? "Transfer-Encoding: chunked\r\n" : length}\r\n`);
     if (request.method === "HEAD") return true;
 
-    const parts =
-      download === undefined
-        ? body
-        : downloadPieces(body, download, { output: this.#socket, onStall: () => this.#dropUnread() });
+    const parts = download === undefined ? body : downloadPieces(body, download, this.#socket);
     return this.#writeParts(isGzip ? gzipParts(parts) : parts, isChunked);
   }
 

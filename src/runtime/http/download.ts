@@ -3,25 +3,19 @@ import type { EventEmitter } from "node:events";
 import type { Download } from "../../http/types.ts";
 import { piecesToSend } from "../../lib/bytes/byte-stream.ts";
 import { systemClock } from "../clock.ts";
-import { startBackgroundTimer } from "../timer.ts";
 
-interface Recipient {
-  /** The socket or stream. Its `close` releases the download, also while that waits for its source. */
-  readonly output: EventEmitter;
-  /** Must close `output`. */
-  readonly onStall: () => void;
-}
-
-/** Yields the pieces to write. Throws if the body's size is not the announced one. */
+/**
+ * Yields the pieces to write. Throws if the body's size is not the announced one. The `close` of `output` releases the
+ * download, also while that waits for its source.
+ */
 export async function* downloadPieces(
   parts: AsyncIterable<Uint8Array | string>,
-  { sizeBytes, stallMs, release }: Download,
-  { output, onStall }: Recipient,
+  { sizeBytes, release }: Download,
+  output: EventEmitter,
 ): AsyncGenerator<Uint8Array> {
   output.once("close", release);
   try {
     for await (const piece of piecesToSend(parts as AsyncIterable<Uint8Array>, sizeBytes)) {
-      using _timer = startBackgroundTimer(stallMs, onStall);
       yield piece;
       systemClock.heap?.recordGarbage(piece.length);
     }

@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { request, type IncomingHttpHeaders } from "node:http";
 import { connect } from "node:http2";
 import type { Readable, Writable } from "node:stream";
-import type { App } from "../../http/app.ts";
 import { snapshotRoutes } from "../../http/operator/snapshot-routes.ts";
 import { testApp } from "../../http/testing/app.ts";
 import { must } from "../../lib/assert.ts";
@@ -65,24 +64,20 @@ const openHttp2: Open = (port, method, fields) => {
   return { output, reply, hangUp: () => session.destroy() };
 };
 
-async function serve(open: Open, service: Partial<SnapshotService>, stallMs = transferStallMs) {
+async function serve(open: Open, service: Partial<SnapshotService>, unreadMs = 300_000) {
   const clock = new ManualClock();
   const context = { rpc: testService([]), clock, snapshots: { ...noSnapshots, ...service } };
-  const inner = testApp({
+  const app = testApp({
     routes: snapshotRoutes,
     context,
     responseHeaders: { "Content-Type": "application/json" },
   });
-  const app: App = async (received) => {
-    const { download, ...response } = await inner(received);
-    return { ...response, download: download && { ...download, stallMs } };
-  };
 
   const tls = { tls: async () => certificate, refused: () => undefined };
   const listener = await listenHttp(
     app,
     { kind: "tcp", host: "127.0.0.1", port: 0 },
-    open === openHttp2 ? { tls } : {},
+    open === openHttp2 ? { tls, unreadMs } : { unreadMs },
   );
   cleanups.push(() => listener.close());
 
@@ -178,6 +173,15 @@ describe.each(protocols)("a restore over %s", (_, open) => {
       output.end(sent);
       expect(await summarize(reply)).toBe("200 ");
     }
+  });
+
+  test("takes the padding after an archive before it responds", async () => {
+    const { output, reply } = (await serve(open, { restore: async () => undefined })).send("PUT");
+    for (let left = 5; left > 0; left -= 1) if (!output.write(bytes)) await once(output, "drain");
+    expect(Bun.peek.status(reply)).toBe("pending");
+
+    output.end();
+    expect(await summarize(reply)).toBe("200 ");
   });
 
   test("takes the rest of the upload before it refuses", async () => {

@@ -122,10 +122,7 @@ export class Exchange implements RequestConnection {
 
   /** Call once per write timeout. */
   resetIfUnread(): void {
-    if (this.#writer.checkStalled()) this.#resetUnread();
-  }
-
-  #resetUnread(): void {
+    if (!this.#writer.checkStalled()) return;
     this.#host.options.refused("unread");
     this.#reset(constants.NGHTTP2_CANCEL);
   }
@@ -218,10 +215,7 @@ export class Exchange implements RequestConnection {
     if (download?.sizeBytes !== undefined) fields["content-length"] = String(download.sizeBytes);
     if (!this.#writer.writeHead(fields, true)) return;
 
-    const parts =
-      download === undefined
-        ? body
-        : downloadPieces(body, download, { output: this.#stream, onStall: () => this.#resetUnread() });
+    const parts = download === undefined ? body : downloadPieces(body, download, this.#stream);
     for await (const part of isGzip ? gzipParts(parts) : parts) {
       if (!this.#holdResponse(request, Math.max(sourceBytes, part.length))) return;
       await this.#writer.write(typeof part === "string" ? Buffer.from(part) : part);

@@ -45,7 +45,7 @@ export class Forwarder {
 
       case "download":
         // The main thread releases the source when this channel closes.
-        this.#download = { sizeBytes: message[2], stallMs: message[3], release: () => undefined };
+        this.#download = { sizeBytes: message[2], release: () => undefined };
         return;
       case "permit":
         must(request.repeat, "a permit must be wanted").permit = message[2];

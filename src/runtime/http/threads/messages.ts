@@ -35,7 +35,7 @@ export type ToConnection =
   /** Like `read`, for `HttpRequest.readPart`. */
   | readonly [kind: "readPart", connection: number]
   /** Makes the following response a `Download`. */
-  | readonly [kind: "download", connection: number, sizeBytes: number | undefined, stallMs: number]
+  | readonly [kind: "download", connection: number, sizeBytes: number | undefined]
   | readonly [kind: "permit", connection: number, permit: RepeatPermit]
   /** Asks for `sent` once the following response is written. */
   | readonly [kind: "track", connection: number]

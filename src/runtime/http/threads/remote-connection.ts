@@ -152,7 +152,7 @@ export class RemoteConnection {
     this.#streaming = undefined;
     this.#download = download;
 
-    if (download !== undefined) send(["download", this.peer.id, download.sizeBytes, download.stallMs]);
+    if (download !== undefined) send(["download", this.peer.id, download.sizeBytes]);
     if (repeat?.permit !== undefined) send(["permit", this.peer.id, repeat.permit]);
     send(["response", this.peer.id, status, this.#deps.headers.json(headers), isBuffered ? body : undefined]);
   }
