@@ -222,18 +222,24 @@ test("stale reads return the cluster's data throughout a restart", () => {
   expect(new Set(served.map(({ text }) => text))).toEqual(new Set(["cluster"]));
 });
 
-test("without a leader, the backup's data and tokens are no fallback", () => {
-  const { site, old, others, reconnect } = interruptRestore();
-  reconnect();
+test.each(["extend-cache", "allow"])(
+  "without a leader, its own tokens only diagnose and save, with %s",
+  (downPolicy) => {
+    const { site, old, others, reconnect } = interruptRestore({ downPolicy });
+    reconnect();
 
-  for (const one of others) one.crash(false);
-  site.pass(5_000);
+    for (const one of others) one.crash(false);
+    site.pass(5_000);
 
-  expect(site.call(old, "GET /v1/kv/origin?stale").text).toBe("No cluster leader");
-  expect(site.call(old, "GET /v1/agent/self", as(secrets.backup)).status).toBe(403);
-  expect(site.call(old, "GET /v1/agent/diagnose", as(secrets.recovery)).text).toContain("diverged");
-  expect(site.call(old, "GET /v1/snapshot?stale", as(secrets.backup)).status).toBe(200);
-});
+    expect(site.call(old, "GET /v1/kv/origin?stale").text).toBe("No cluster leader");
+    expect(site.call(old, "GET /v1/agent/self", as(secrets.backup)).status).toBe(403);
+    expect(site.call(old, "GET /v1/agent/diagnose", as(secrets.recovery)).text).toContain("diverged");
+    expect(site.call(old, "GET /v1/agent/diagnose", as(secrets.backup)).text).toContain("diverged");
+    expect(site.call(old, "GET /v1/agent/diagnose", as("unknown")).status).not.toBe(200);
+    expect(site.call(old, "PUT /v1/agent/may-stop", as(secrets.backup)).status).toBe(403);
+    expect(site.call(old, "GET /v1/snapshot?stale", as(secrets.backup)).status).toBe(200);
+  },
+);
 
 test("another datacenter takes only the cluster's local tokens for the anonymous one", () => {
   const { site, old, reconnect } = interruptRestore({ hasSecondary: true });
@@ -245,4 +251,5 @@ test("another datacenter takes only the cluster's local tokens for the anonymous
   expect(list(managementSecret).text).toContain("consul");
   expect(list(secrets.cluster)).toMatchObject({ status: 200, text: "{}" });
   expect(list(secrets.backup).status).toBe(403);
+  expect(site.call(old, "GET /v1/snapshot?dc=dc2", as(secrets.cluster)).text).toContain("anonymous token");
 });

@@ -38,6 +38,8 @@ export interface Access {
   authorizer(secret: string): Promise<Authorizer>;
   /** Ends the cache TTL of a namespace's tokens, except one that the servers have just accepted. */
   expire?(namespace: string, validSecret: string): void;
+  /** Returns the resolver for a diagnosis, while this one depends on the leader whose absence that would explain. */
+  forDiagnosis?(): Access | undefined;
 }
 
 /** The setting `default_intention_policy`. If it is unset, the default ACL policy applies. */

@@ -27,6 +27,11 @@ export class RecordedAccess implements Access {
     this.#access.expire?.(namespace, validSecret);
   }
 
+  forDiagnosis(): Access | undefined {
+    const access = this.#access.forDiagnosis?.();
+    return access && new RecordedAccess(access, this.recorder);
+  }
+
   async authorizer(secret: string): Promise<Authorizer> {
     return this.recorder.watched(await this.#access.authorizer(secret));
   }

@@ -35,6 +35,11 @@ export class AgentAccess implements Access {
     this.#servers.expire?.(namespace, validSecret);
   }
 
+  forDiagnosis(): Access | undefined {
+    const access = this.#servers.forDiagnosis?.();
+    return access && new AgentAccess(access, this.#tokens);
+  }
+
   #isRecovery(secret: string): boolean {
     return secret !== "" && secret === this.#tokens.of("agent_recovery");
   }

@@ -13,7 +13,18 @@ export function requestAuthorizer(agent: Agent, request: RoutedRequest): Authori
   return tokenAuthorizer(agent, tokenOf(request));
 }
 
-export function tokenAuthorizer({ access }: Agent, secret: string): Authorizer | Promise<Authorizer> {
+/** Like `requestAuthorizer`, but needs no leader on any server. For reads of the quorum's state. */
+export function diagnosisAuthorizer(
+  { access }: Agent,
+  request: RoutedRequest,
+): Authorizer | Promise<Authorizer> {
+  return tokenAuthorizer({ access: access?.forDiagnosis?.() ?? access }, tokenOf(request));
+}
+
+export function tokenAuthorizer(
+  { access }: { readonly access?: Agent["access"] | undefined },
+  secret: string,
+): Authorizer | Promise<Authorizer> {
   if (access === undefined) return allowAll;
   return access.authorizerNow(secret) ?? access.authorizer(secret);
 }
@@ -41,12 +52,12 @@ export async function livePermissionCheck(
 }
 
 /** Enforces a route's permissions from the API table, except `node:read`, which filters lists instead. */
-export function agentGuard(agent: Agent): Guard {
+export function agentGuard(agent: Agent, authorizerOf = requestAuthorizer): Guard {
   return (permissions, handle) => {
     const agentWide = permissions.filter((permission) => permission !== "node:read");
     if (agentWide.length === 0 || agent.access === undefined) return handle;
     return async (request, context) => {
-      requireAll(await requestAuthorizer(agent, request), agentWide, agent.settings.nodeName);
+      requireAll(await authorizerOf(agent, request), agentWide, agent.settings.nodeName);
       return handle(request, context);
     };
   };

@@ -11,7 +11,7 @@ import {
   replicationPausedKind,
   StopVerdict,
 } from "../../wire/structs/quorum.ts";
-import { agentGuard, requestAuthorizer } from "../agent/agent-acl.ts";
+import { agentGuard, requestAuthorizer, diagnosisAuthorizer } from "../agent/agent-acl.ts";
 import { tokenOf } from "../read-params.ts";
 import { jsonResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -28,7 +28,7 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
   const diagnose = async (request: RoutedRequest, context: HttpContext): Promise<HttpResponse> => {
     const [found, callers] = await Promise.all([
       quorum.diagnose(async (names) => {
-        const authorizer = await requestAuthorizer(agent, request);
+        const authorizer = await diagnosisAuthorizer(agent, request);
         return names.filter((name) => authorizer.may("node:read", name));
       }),
       findDominantCallers(request, context, agent.clock),
@@ -36,10 +36,10 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
 
     const proxies = agent.staleProxies.list();
     const stale =
-      proxies.length === 0 ? [] : findStaleProxies(proxies, await requestAuthorizer(agent, request));
+      proxies.length === 0 ? [] : findStaleProxies(proxies, await diagnosisAuthorizer(agent, request));
     const withCallers = [...callers, ...stale].reduce((all, finding) => withWarning(all, finding), found);
     const diagnosis = await withDeniedRegistrations(withCallers, agent.members(), () =>
-      requestAuthorizer(agent, request),
+      diagnosisAuthorizer(agent, request),
     );
 
     const paused = diagnosis.Findings?.find(({ Kind }) => Kind === replicationPausedKind);
@@ -75,7 +75,9 @@ export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonl
         PUT: (request) => mayStop(request, "reserve"),
       },
     },
-    agentGuard(agent),
+    agentGuard(agent, (_, request) =>
+      (request.method === "GET" ? diagnosisAuthorizer : requestAuthorizer)(agent, request),
+    ),
   );
 }
 

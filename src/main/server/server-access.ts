@@ -118,6 +118,15 @@ function leaderAccess(
     },
   };
 
-  const remote = new RemoteAccess({ rpc, clock, log: log.named("acl"), settings, metrics, role: "server" });
+  // Losing the leader must not open a server that resolves its tokens itself when it is healthy.
+  const downPolicy = settings.downPolicy === "allow" ? "extend-cache" : settings.downPolicy;
+  const remote = new RemoteAccess({
+    rpc,
+    clock,
+    log: log.named("acl"),
+    settings: { ...settings, downPolicy },
+    metrics,
+    role: "server",
+  });
   return new AgentAccess(remote, tokens);
 }

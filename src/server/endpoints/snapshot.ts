@@ -140,18 +140,20 @@ export class Snapshots {
   /** Returns the service to forward to, or `undefined` to serve locally. */
   #leaderFor({ datacenter, allowStale }: SnapshotTarget): SnapshotService | undefined {
     const { consensus, forwarder, datacenter: localDatacenter, remote } = this.#options;
+    const status = consensus.status();
+    const address = forwardingTarget(status);
+    const leader = (): SnapshotService | undefined => address && forwarder?.(address);
+
     if (datacenter !== localDatacenter) {
       if (remote === undefined) throw new RpcError(codes.noPathToDatacenter.text);
-      return remote;
+      // A diverged server cannot tell the local tokens, whose secrets must stay in this datacenter.
+      return (status.isDiverged === true ? leader() : undefined) ?? remote;
     }
-    if (allowStale) return undefined;
+    if (allowStale || status.role === "leader") return undefined;
 
-    const status = consensus.status();
-    if (status.role === "leader") return undefined;
-
-    const leader = forwardingTarget(status);
-    if (leader === undefined || forwarder === undefined) throw new NoLeaderError();
-    return forwarder(leader);
+    const service = leader();
+    if (service === undefined) throw new NoLeaderError();
+    return service;
   }
 }
 

@@ -1,15 +1,15 @@
 /**
  * Resolves a server's tokens as its cluster knows them: from its state, or at the leader while it is diverged.
  *
- * A diverged state may have revoked tokens, or those of another cluster. It is no fallback while the leader is
- * unreachable: `down_policy` applies, as on a client agent.
+ * A diverged state may have revoked tokens, or those of another cluster. Without a leader, only the diagnosis falls
+ * back to it.
  */
 import type { Access, AccessSettings, Urgency } from "../../acl/access.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
-import type { Consensus } from "../../ports/consensus.ts";
+import { type Consensus, forwardingTarget } from "../../ports/consensus.ts";
 
 export interface ClusterAccessDeps {
-  readonly consensus: Pick<Consensus, "isDiverged">;
+  readonly consensus: Pick<Consensus, "isDiverged" | "status">;
   readonly local: Access;
   /** Called once for each divergence, so that no cached token outlasts it. */
   openLeaderAccess(): Access;
@@ -37,6 +37,11 @@ export class ClusterAccess implements Access {
 
   expire(namespace: string, validSecret: string): void {
     this.#select().expire?.(namespace, validSecret);
+  }
+
+  forDiagnosis(): Access | undefined {
+    const { consensus, local } = this.#deps;
+    return forwardingTarget(consensus.status()) === undefined ? local : undefined;
   }
 
   #select(): Access {
