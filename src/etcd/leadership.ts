@@ -22,7 +22,7 @@ import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts"
 import type { Meta } from "./log-space.ts";
 import { retryMs, type EngineDeps } from "./deps.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
-import { loadUserState } from "../ports/user-state.ts";
+import { readUserState } from "../ports/user-state.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 
 const renewalsPerTtl = 5;
@@ -144,20 +144,21 @@ export class Leadership {
     });
   }
 
-  /** Decodes a user's state while writes continue. Takes one at a time, since each costs the memory of a state. */
+  /** Decodes a user's state while writes continue. Checks one at a time. */
   async #decode(state: ByteSource, check: StateCheck | undefined): Promise<LoadedState> {
     const { clock, replica } = this.#deps;
+    const complete = await readUserState({ clock, machine: replica.machine }, state);
     const refusal = this.#isDecoding ? restoringText : this.#exclusion;
     if (refusal !== undefined) throw new EtcdRefusedError(refusal);
+
+    const wasLeading = !this.#isOver;
     const requireLeadership = (): void => {
-      if (this.#isOver) throw new LeadershipLostError();
+      if (wasLeading && this.#isOver) throw new LeadershipLostError();
     };
+
     this.#isDecoding = true;
     try {
-      return await loadUserState({ clock, machine: replica.machine }, state, {
-        check,
-        requireWanted: requireLeadership,
-      });
+      return await complete(check, requireLeadership);
     } finally {
       this.#isDecoding = false;
     }

@@ -216,9 +216,9 @@ export class Fsm implements StateMachine {
     return {
       write: (chunk) => decoder.write(chunk),
       *end(check) {
-        const lastIndex = yield* decoder.end();
-        if (check !== undefined) yield* check(fresh);
-        return loadedAt(lastIndex);
+        const loaded = loadedAt(yield* decoder.end());
+        if (check !== undefined) yield* check(fresh, loaded.encode);
+        return loaded;
       },
     };
   }

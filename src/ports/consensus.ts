@@ -194,7 +194,7 @@ export interface Consensus {
    * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
    * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted. A state that
    * is corrupt, fails `check` or does not fit in memory changes nothing. A function for `lastIndex` is called after
-   * `check`, and that after the last chunk.
+   * `check`, and that after the last chunk, even if the leadership has ended while the chunks arrived.
    */
   restore(state: ByteSource, lastIndex?: RestoredIndex, check?: StateCheck): Promise<void>;
   close(): Promise<void>;
@@ -203,7 +203,7 @@ export interface Consensus {
 export type RestoredIndex = number | (() => number);
 
 /** Inspects or amends a snapshot in the form to which the state machine has decoded it. Throws to refuse it. */
-export type StateCheck = (decoded: unknown) => SlicedWork<void>;
+export type StateCheck = (decoded: unknown, encode: LoadedState["encode"]) => SlicedWork<void>;
 
 export interface ConsensusSnapshot {
   readonly id: string;

@@ -11,35 +11,32 @@ import type { LoadedState, StateCheck, StateMachine } from "./consensus.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 import { inPlace, type EncodedChunks } from "../lib/bytes/sized-chunks.ts";
 
-export interface UserStateHooks {
-  readonly check?: StateCheck | undefined;
-  /** Called at each step. Throws to abandon the work. */
-  readonly requireWanted?: () => void;
-}
-
 /**
- * Rejects with `DecodeError`, `MemoryLimitError`, or the error of `chunks` or a hook. Encoding the result may throw
- * `MemoryLimitError` too, since a store may keep it in memory.
+ * Completes and checks a state whose chunks have all arrived. Rejects with `DecodeError`, `MemoryLimitError`, or the
+ * error of an argument. `requireWanted` is called at each step. Encoding the result may throw `MemoryLimitError` too,
+ * since a store may keep it in memory.
  */
-export async function loadUserState(
+export type CompleteState = (check?: StateCheck, requireWanted?: () => void) => Promise<LoadedState>;
+
+/** Runs at the sender's pace, so the caller must hold no lock. Rejects with `MemoryLimitError`, or as `chunks` does. */
+export async function readUserState(
   { clock, machine }: { readonly clock: Clock; readonly machine: StateMachine },
   chunks: ByteSource,
-  { check, requireWanted }: UserStateHooks,
-): Promise<LoadedState> {
+): Promise<CompleteState> {
   const memory = new MemoryGuard(clock);
-  const requireAllowed = (): void => {
-    requireWanted?.();
-    memory.requireRoom();
-  };
+  const requireRoom = (): void => memory.requireRoom();
 
   const loader = machine.load();
   for await (const chunk of chunks) {
     memory.recordBytes(chunk.length);
-    await clock.slicer.run(interruptible(loader.write(chunk), requireAllowed));
+    await clock.slicer.run(interruptible(loader.write(chunk), requireRoom));
   }
-  const loaded = await clock.slicer.run(interruptible(loader.end(check), requireAllowed));
 
-  return { install: loaded.install, encode: () => withGuard(loaded.encode(), memory) };
+  return async (check, requireWanted = () => undefined) => {
+    const work = interruptible(loader.end(check), requireRoom);
+    const { install, encode } = await clock.slicer.run(interruptible(work, requireWanted));
+    return { install, encode: () => withGuard(encode(), memory) };
+  };
 }
 
 function withGuard(encoded: EncodedChunks, memory: MemoryGuard): EncodedChunks {

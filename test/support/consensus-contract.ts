@@ -236,6 +236,7 @@ const decodingCases: Readonly<Record<string, Case>> = {
   "a leader that steps down stops decoding a restore": async (cluster, leader) => {
     using _slow = slowDown(cluster, leader);
     const failure = rejection(leader.node.restore([text('["x"]')]));
+    await cluster.until(() => leader.machine.prepareCount > 0);
     await cluster.settled(leader.node.transferLeadership());
     expect(await cluster.settled(failure)).toThrow(LeadershipLostError);
     await cluster.settled((await leaderOf(cluster, leader)).node.propose(text("a")));
@@ -263,6 +264,7 @@ const decodingCases: Readonly<Record<string, Case>> = {
     await cluster.until(() => follower.machine.prepareCount > 0);
     using _slowLeader = slowDown(cluster, leader);
     const failure = rejection(leader.node.restore([text('["y"]')]));
+    await cluster.until(() => leader.machine.prepareCount > 1);
     await cluster.settled(Promise.all([follower.node.close(), leader.node.close()]));
     expect(await cluster.settled(failure)).toThrow();
     expect([follower.machine.items, leader.machine.items]).toEqual([[], ["x"]]);
@@ -304,6 +306,34 @@ const pausingCases: Readonly<Record<string, Case>> = {
     pause.held.clear();
     expect(await cluster.settled(results)).toEqual([1, 2]);
     expect(await cluster.settled(seen)).toEqual(["a", "b"]);
+  },
+  "a slow upload blocks no other restore, and is checked although its leader has changed": async (
+    cluster,
+    leader,
+  ) => {
+    const { node, machine } = leader;
+    const rest = Promise.withResolvers<Uint8Array>();
+    async function* upload(): AsyncGenerator<Uint8Array> {
+      yield text('["sl');
+      yield await rest.promise;
+    }
+    let isChecked = false;
+    const slow = node
+      .restore(upload(), 0, function* () {
+        isChecked = true;
+        yield;
+      })
+      .then(
+        () => "restored",
+        () => "refused",
+      );
+
+    await cluster.settled(node.restore([text('["quick"]')]));
+    await cluster.settled(node.transferLeadership());
+    await cluster.until(() => node.status().role !== "leader");
+
+    rest.resolve(text('ow"]'));
+    expect([await cluster.settled(slow), isChecked, machine.items]).toEqual(["refused", true, ["quick"]]);
   },
   "a snapshot waits for a paused command, but not for later ones": async (cluster, leader) => {
     const { node } = leader;

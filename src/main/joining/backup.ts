@@ -12,7 +12,7 @@ import { isPermanentManagement } from "../../server/joining/tokens.ts";
 import { archiveBytesMax } from "../../ports/snapshots.ts";
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { loadUserState } from "../../ports/user-state.ts";
+import { readUserState } from "../../ports/user-state.ts";
 import { MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
 import { openTwice } from "../../cli/commands/snapshot/two-passes.ts";
 import { getService, nodes } from "../../state/catalog/tables.ts";
@@ -85,8 +85,8 @@ async function decodeArchive(
   }
 
   const store = new StateStore();
-  const loaded = await loadUserState({ clock, machine: stateMachine(store) }, state(), {});
-  loaded.install();
+  const complete = await readUserState({ clock, machine: stateMachine(store) }, state());
+  (await complete()).install();
   return { meta, store };
 }
 

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { coalesce } from "../../lib/async/coalesce.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { asGarbage, countBytes, inPlace } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Consensus, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
@@ -14,9 +13,9 @@ import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime
 import { historyIdOf } from "../../server/leader/history-id.ts";
 import { recordTermStarts } from "../../server/quorum/term-starts.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { packArchive } from "../../wire/snapshot/archive.ts";
 import type { ServerDeps } from "./server-deps.ts";
 import { withSnapshotWatch } from "./snapshot-watch.ts";
+import { preparePacking } from "../../server/snapshot/saved-archive.ts";
 
 /** A diagnosis must not wait for a stalled disk. */
 const listTimeoutMs = 500;
@@ -51,15 +50,10 @@ export function withCommitWatch(
     const ID = `entries-${from}-to-${Index}-term-${Term}`;
     if (historyId !== undefined && historyId !== historyIdOf(scratch)) return;
 
-    const chunks = machine.snapshot();
-    const sizeBytes = await clock.slicer.run(countBytes(chunks, clock.heap));
-    const state = { sizeBytes, chunks: asGarbage(inPlace(chunks), clock.heap) };
-    const archive = packArchive(archiveTools, state, {
-      position: { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } },
-      modifiedSeconds: Math.floor(clock.wallMs() / 1000),
-    });
+    const position = { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } };
+    const pack = await preparePacking({ tools: archiveTools, clock }, machine.snapshot(), position);
 
-    const path = await storeLostWrites(raft, ID, archive);
+    const path = await storeLostWrites(raft, ID, pack());
     log.error("the leader has lost committed entries: this server saved them in a snapshot", {
       from,
       through: Index,

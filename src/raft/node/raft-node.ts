@@ -36,7 +36,7 @@ import { prepareToStart } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { fromServers, CurrentServers } from "./status/servers.ts";
 import { newClusterId } from "../../domain/joining/cluster-id.ts";
-import { loadUserState } from "../../ports/user-state.ts";
+import { readUserState } from "../../ports/user-state.ts";
 import { captureForBackup } from "./compaction/backup-state.ts";
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { inPlace } from "../../lib/bytes/sized-chunks.ts";
@@ -352,21 +352,24 @@ export class RaftNode implements Consensus {
     return toChunks(data, { opNum }).map((piece) => ({ type: entryType.command, ...piece }));
   }
 
-  /** Decodes a user snapshot while writes continue. Takes one at a time, since each costs the memory of a state. */
+  /** Decodes a user snapshot while writes continue. Checks one at a time. */
   async #decode(state: ByteSource, check: StateCheck | undefined): Promise<LoadedState> {
     if (this.#driver.isStopped) throw new RaftShutdownError();
     if (!this.#leading) throw new NotLeaderError();
+
+    const complete = await readUserState(this.#deps, state);
     if (this.#isDecoding) throw refusalError("restoreInProgress");
 
+    const wasLeading = this.#leading;
     const startTerm = this.#term;
     const requireLeadership = (): void => {
       if (this.#driver.isStopped) throw new RaftShutdownError();
-      if (!this.#leading || this.#term !== startTerm) throw new LeadershipLostError();
+      if (wasLeading && (!this.#leading || this.#term !== startTerm)) throw new LeadershipLostError();
     };
 
     this.#isDecoding = true;
     try {
-      return await loadUserState(this.#deps, state, { check, requireWanted: requireLeadership });
+      return await complete(check, requireLeadership);
     } finally {
       this.#isDecoding = false;
     }

@@ -11,7 +11,12 @@ import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
 import { forwardedSaveRules } from "../../wire/rpc/retries/retry-rules.ts";
 import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../ports/snapshots.ts";
 import { type ByteSource, byteStream } from "../../lib/bytes/byte-stream.ts";
-import { checkOnFollower, restoreOnLeader, type RestoreDeps } from "../snapshot/restore.ts";
+import {
+  checkOnFollower,
+  restoreOnLeader,
+  type RestoreDeps,
+  type RestoreRequest,
+} from "../snapshot/restore.ts";
 import { SaveSlots } from "../snapshot/save-slots.ts";
 import { measureArchive } from "../snapshot/saved-archive.ts";
 
@@ -125,10 +130,19 @@ export class Snapshots {
     const needsCheck = isLocal && stateCheck?.() !== undefined;
     if (leader !== undefined && !needsCheck) return leader.restore(archive, target, onReport);
 
-    const request = { archive, target, onReport, authorize: () => this.authorize(target) };
+    const request: RestoreRequest = {
+      archive,
+      target,
+      onReport,
+      authorize: () => this.authorize(target),
+      restart: (again) => this.restore(again, target, onReport),
+    };
     await request.authorize();
     if (leader === undefined) return restoreOnLeader(this.#options, request);
-    return leader.restore(await checkOnFollower(this.#options, request), target, onReport);
+
+    // The leader may change during the upload.
+    const checked = await checkOnFollower(this.#options, request);
+    return (this.#leaderFor(target) ?? this).restore(checked, target, onReport);
   }
 
   /** A snapshot contains all tokens, so both save and restore require `acl:write`. */

@@ -3,7 +3,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { collectBytes } from "../../lib/bytes/byte-stream.ts";
 import type { Consensus } from "../../ports/consensus.ts";
-import { loadUserState } from "../../ports/user-state.ts";
+import { readUserState } from "../../ports/user-state.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { snapshotsOf, asRoot, worldWithKeys, revokeRoot } from "./testing/kit.ts";
 
@@ -44,6 +44,24 @@ test("a token that is revoked during the upload restores nothing", async () => {
   expect(kvs.all(world.store)).toEqual([]);
 });
 
+test.each([
+  { change: { role: "follower" }, keys: [0, 3] },
+  { change: { term: 99 }, keys: [3, 0] },
+] as const)("after $change during the upload, the present leader restores", async ({ change, keys }) => {
+  const [world, successor] = [await worldWithKeys(0), await worldWithKeys(0)];
+  const archive = await archiveWithKeys(3);
+  let status = world.context.consensus.status();
+  function* upload() {
+    yield archive.subarray(0, 150_000);
+    status = { ...status, ...change };
+    yield archive.subarray(150_000);
+  }
+
+  const consensus = { ...world.context.consensus, status: () => status };
+  await snapshotsOf(world, { consensus, forwarder: () => snapshotsOf(successor) }).restore(upload(), asRoot);
+  expect([world, successor].map(({ store }) => kvs.all(store).length)).toEqual([...keys]);
+});
+
 describe.each(["leader", "follower"] as const)("a %s beside an older server, with 100 MiB,", (role) => {
   test.each([
     { name: "has room", keys: 15, used: 94, live: 94, pauses: 0, fits: true },
@@ -64,7 +82,9 @@ describe.each(["leader", "follower"] as const)("a %s beside an older server, wit
       ...world.context.consensus,
       status: () => status,
       restore: (state, _index, check) =>
-        loadUserState({ clock, machine: stateMachine(world.store) }, state, { check }).then(restored),
+        readUserState({ clock, machine: stateMachine(world.store) }, state)
+          .then((complete) => complete(check))
+          .then(restored),
     };
     const snapshots = snapshotsOf(world, {
       consensus,

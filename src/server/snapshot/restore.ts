@@ -2,6 +2,8 @@
  * Restores an archive in one pass, without a file or a large buffer.
  *
  *     unpack and decode on the side ─▶ verify the checksums ─▶ adapt and check ─▶ encode for the log ─▶ swap
+ *
+ * If the leadership ends during the upload, the decoded state is packed again for the successor.
  */
 import { overflowWarning, type IndexRaise } from "../../domain/index-raise.ts";
 import type { RestoreListener } from "../../domain/joining/restore-report.ts";
@@ -14,7 +16,7 @@ import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { collectIfShort, MemoryGuard, MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
 import type { SnapshotTarget } from "../../ports/snapshots.ts";
-import { loadUserState } from "../../ports/user-state.ts";
+import { readUserState } from "../../ports/user-state.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -26,6 +28,9 @@ import {
 } from "../../wire/snapshot/archive.ts";
 import { dropInvitations } from "../joining/restore.ts";
 import { planRestore, type RestorePlan, type RestorePlanDeps } from "./restore-plan.ts";
+import { preparePacking } from "./saved-archive.ts";
+import { NotLeaderError } from "../../ports/consensus.ts";
+import type { EncodedChunks } from "../../lib/bytes/sized-chunks.ts";
 
 /** Bounds an HTTP header. */
 const namesShownMax = 50;
@@ -46,6 +51,8 @@ export interface RestoreRequest {
   /** Repeated after the upload, during which the token may be revoked. */
   readonly authorize: () => Promise<void>;
   readonly onReport: RestoreListener | undefined;
+  /** Repeats the request with this archive, at whichever server leads now. */
+  readonly restart: (archive: ByteSource) => Promise<IndexRaise | undefined>;
 }
 
 /** Replaces the state on the leader. Rejects with `RpcError` if the archive is corrupt or too large. */
@@ -55,16 +62,24 @@ export async function restoreOnLeader(
 ): Promise<IndexRaise | undefined> {
   const { consensus, clock, log, metrics } = deps;
   const target = { ...request.target, hasSetupRecord: (await deps.hasSetupRecord?.()) ?? false };
-  const progress: { meta?: SnapshotMeta; plan?: RestorePlan } = {};
+  const { term } = consensus.status();
+  const progress: { meta?: SnapshotMeta; plan?: RestorePlan; forSuccessor?: EncodedChunks } = {};
+  const meta = (): SnapshotMeta => must(progress.meta, "the archive is verified before its state is checked");
   const plan = (): RestorePlan => must(progress.plan, "a restore checks its state first");
 
   async function* state(): AsyncGenerator<Uint8Array> {
     progress.meta = yield* verifiedState(deps, request);
   }
-  function* adapt(decoded: unknown): SlicedWork<void> {
+
+  function* adapt(decoded: unknown, encode: () => EncodedChunks): SlicedWork<void> {
+    const status = consensus.status();
+    if (status.role !== "leader" || status.term !== term) {
+      progress.forSuccessor = encode();
+      throw new NotLeaderError();
+    }
+
     const restored = asStore(decoded);
-    const index = must(progress.meta, "the archive is verified before its state is checked").Index;
-    const planned = yield* planRestore(deps, { restored, index }, target);
+    const planned = yield* planRestore(deps, { restored, index: meta().Index }, target);
     yield* deps.stateCheck?.()?.(restored) ?? [];
     progress.plan = planned;
     metrics?.count("raft.restore");
@@ -74,6 +89,11 @@ export async function restoreOnLeader(
   try {
     await consensus.restore(state(), () => plan().index, adapt);
   } catch (error) {
+    if (progress.forSuccessor !== undefined) {
+      const pack = await preparePacking(deps, progress.forSuccessor, meta());
+      return await request.restart(pack());
+    }
+
     for (const warning of progress.plan?.warnings ?? []) {
       log?.warn("the restore has failed, but may still take effect", { warning });
     }
@@ -110,7 +130,8 @@ export async function checkOnFollower(deps: RestoreDeps, request: RestoreRequest
     }
 
     const state = verifiedState(deps, { ...request, archive: retained });
-    await loadUserState({ clock, machine: stateMachine(new StateStore()) }, state, { check });
+    const complete = await readUserState({ clock, machine: stateMachine(new StateStore()) }, state);
+    await complete(check);
     return retained;
   } catch (error) {
     throw toRefusal(error);

@@ -5,7 +5,13 @@
  *
  * The tar header needs the first count, and the response the second. A small archive is kept from the second pass.
  */
-import { asGarbage, countBytes, type SizedChunks, inPlace } from "../../lib/bytes/sized-chunks.ts";
+import {
+  asGarbage,
+  countBytes,
+  type SizedChunks,
+  inPlace,
+  type EncodedChunks,
+} from "../../lib/bytes/sized-chunks.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ConsensusSnapshot } from "../../ports/consensus.ts";
 import { packArchive, type ArchiveTools, type SnapshotPosition } from "../../wire/snapshot/archive.ts";
@@ -14,18 +20,25 @@ const retainedBytesMax = 4 * 1024 * 1024;
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
 
+interface PackDeps {
+  readonly tools: ArchiveTools;
+  readonly clock: Clock;
+}
+
+/** Counts the state's bytes. Each call of the result packs the same archive anew. */
+export async function preparePacking(
+  { tools, clock }: PackDeps,
+  state: EncodedChunks,
+  position: SnapshotPosition,
+): Promise<() => AsyncIterable<Uint8Array>> {
+  const sizeBytes = await clock.slicer.run(countBytes(state, clock.heap));
+  const header = { position, modifiedSeconds: Math.floor(clock.wallMs() / 1000) };
+  return () => packArchive(tools, { sizeBytes, chunks: asGarbage(inPlace(state), clock.heap) }, header);
+}
+
 /** Runs the counting passes. */
-export async function measureArchive(
-  { tools, clock }: { readonly tools: ArchiveTools; readonly clock: Clock },
-  snapshot: ConsensusSnapshot,
-): Promise<SizedChunks> {
-  const { slicer, heap } = clock;
-  const stateBytes = await slicer.run(countBytes(snapshot.state, heap));
-  const header = { position: positionOf(snapshot), modifiedSeconds: Math.floor(clock.wallMs() / 1000) };
-  const pack = (): AsyncIterable<Uint8Array> => {
-    const state = { sizeBytes: stateBytes, chunks: asGarbage(inPlace(snapshot.state), heap) };
-    return packArchive(tools, state, header);
-  };
+export async function measureArchive(deps: PackDeps, snapshot: ConsensusSnapshot): Promise<SizedChunks> {
+  const pack = await preparePacking(deps, snapshot.state, positionOf(snapshot));
 
   let retained: Uint8Array[] | undefined = [];
   let sizeBytes = 0;

@@ -93,7 +93,7 @@ export class ListMachine implements StateMachine {
   *prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void> {
     this.prepareCount += 1;
     while (this.isSlow?.() === true) yield;
-    if (check !== undefined) yield* check(state);
+    if (check !== undefined) yield* check(state, () => [state]);
     try {
       const items = JSON.parse(fromUtf8.decode(state)) as string[];
       return () => void (this.items = items);
