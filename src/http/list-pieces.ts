@@ -18,6 +18,7 @@ import { isSameValue } from "../lib/collections/same-value.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 import { indentSliced } from "../wire/schema/indent-sliced.ts";
 import { JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
+import { gzipEnd, gzipHeader } from "../lib/bytes/gzip-frame.ts";
 
 const utf8 = new TextEncoder();
 
@@ -35,9 +36,6 @@ const defaultLimits: PieceLimits = {
   lengthMin: 16 * 1024,
   listBytesMax: 48 * 1024 * 1024,
 };
-
-/** RFC 1952 section 2.3: DEFLATE, without name or time, from an unknown system. */
-const gzipHeader = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff);
 
 export interface PiecedList<T> {
   /** Names the list, its rendering and its encoding, across changes. `undefined` retains no piece. */
@@ -213,17 +211,4 @@ function reusable(piece: Piece | undefined, rows: readonly unknown[], at: number
 /** A piece also holds its rows. A server shares most of them with its tables. */
 function costOf({ bytes, plainSize }: Piece): number {
   return bytes.length + Math.ceil(plainSize / 8);
-}
-
-/** Ends a gzip stream with `closing`. `crc` and `size` cover the text before it. */
-function gzipEnd(closing: Uint8Array, crc: number, size: number): Uint8Array {
-  // RFC 1951 section 3.2.4: a final stored block, with its length and the complement of that.
-  const [low, high] = [closing.length & 0xff, closing.length >> 8];
-  const closingBlock = [1, low, high, 0xff - low, 0xff - high, ...closing];
-  const end = new Uint8Array(closingBlock.length + 8);
-  const trailer = new DataView(end.buffer, closingBlock.length);
-  end.set(closingBlock);
-  trailer.setUint32(0, crc32(closing, crc), true);
-  trailer.setUint32(4, (size + closing.length) % 2 ** 32, true);
-  return end;
 }

@@ -61,6 +61,7 @@ test.skipIf(!mounts)(
       expect(await get(follower, "colour", "&stale")).toBe("blue");
       // This route needs a free thread of the pool.
       expect((await follower.send("/v1/agent/host")).status).toBe(200);
+      expect((await follower.send("/v1/snapshot?stale", { timeoutMs: 60_000 })).status).toBe(200);
 
       daemon.kill("SIGCONT");
       for (const result of await waiting) expect(result).toMatchObject({ value: { status: 200 } });

@@ -34,11 +34,11 @@ test.each([
 
     const restored = new StateStore();
     stateMachine(restored).restore((await readFullArchive(tools, bytes)).state);
-    expect([archive.sizeBytes, kvs.all(restored).length, gzip.mock.calls.length]).toEqual([
-      bytes.length,
-      count,
-      passes,
-    ]);
+    expect([
+      archive.sizeBytes,
+      kvs.all(restored).length,
+      gzip.mock.calls.filter(([pieces]) => !Array.isArray(pieces)).length,
+    ]).toEqual([bytes.length, count, passes]);
   },
 );
 
@@ -77,4 +77,16 @@ test("a token that is revoked while its save waits gets nothing", async () => {
   await revokeRoot(world);
   archive[Symbol.dispose]();
   expect(await waiting).toContain("ACL not found");
+});
+
+test("a save does without a compressor whose threads hang", async () => {
+  const world = await worldWithKeys(3);
+  const gzip = async function* () {
+    yield await new Promise<Uint8Array>(() => undefined);
+  };
+  const saving = snapshotsOf(world, { tools: { ...archiveTools, gzip } }).save(asRoot);
+  await world.clock.pass(6_000);
+
+  const { state } = await readFullArchive(archiveTools, await collectBytes((await saving).archive));
+  expect(Buffer.concat([...(await world.context.consensus.snapshot()).state]).equals(state)).toBe(true);
 });

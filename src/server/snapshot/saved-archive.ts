@@ -15,6 +15,7 @@ import {
 import type { Clock } from "../../lib/clock.ts";
 import type { ConsensusSnapshot } from "../../ports/consensus.ts";
 import { packArchive, type ArchiveTools, type SnapshotPosition } from "../../wire/snapshot/archive.ts";
+import { withWorkingGzip } from "./stored-gzip.ts";
 
 const retainedBytesMax = 4 * 1024 * 1024;
 const voterSuffrage = 0;
@@ -38,7 +39,8 @@ export async function preparePacking(
 
 /** Runs the counting passes. */
 export async function measureArchive(deps: PackDeps, snapshot: ConsensusSnapshot): Promise<SizedChunks> {
-  const pack = await preparePacking(deps, snapshot.state, positionOf(snapshot));
+  const tools = await withWorkingGzip(deps.tools, deps.clock);
+  const pack = await preparePacking({ ...deps, tools }, snapshot.state, positionOf(snapshot));
 
   let retained: Uint8Array[] | undefined = [];
   let sizeBytes = 0;

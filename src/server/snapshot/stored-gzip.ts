@@ -1,0 +1,45 @@
+/**
+ * Packs an archive without compression if the compressor does not respond. It shares a thread pool with file I/O, which
+ * a hung disk can exhaust.
+ */
+import { pause } from "../../lib/async/pause.ts";
+import { collectBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { crc32 } from "../../lib/bytes/native-crc32.ts";
+import type { Clock } from "../../lib/clock.ts";
+import type { ArchiveTools } from "../../wire/snapshot/archive.ts";
+import { gzipEnd, gzipHeader, storedBlock, storedBytesMax } from "../../lib/bytes/gzip-frame.ts";
+
+const probeTimeoutMs = 5_000;
+/** Bun compresses a small input without the pool. */
+const probeBytes = 256 * 1024;
+
+export async function withWorkingGzip(tools: ArchiveTools, clock: Clock): Promise<ArchiveTools> {
+  const done = new AbortController();
+  try {
+    const probe = await Promise.race([
+      collectBytes(tools.gzip([new Uint8Array(probeBytes)])),
+      pause(clock, probeTimeoutMs, done.signal),
+    ]);
+    return probe instanceof Uint8Array ? tools : { ...tools, gzip: (pieces) => storedGzip(pieces, clock) };
+  } finally {
+    done.abort();
+  }
+}
+
+async function* storedGzip(pieces: ByteSource, { slicer }: Clock): AsyncGenerator<Uint8Array> {
+  yield gzipHeader;
+
+  let checksum = 0;
+  let sizeBytes = 0;
+  for await (const piece of pieces) {
+    for (let at = 0; at < piece.length; at += storedBytesMax) {
+      const part = piece.subarray(at, at + storedBytesMax);
+      checksum = crc32(part, checksum);
+      sizeBytes += part.length;
+      yield storedBlock(part, { isFinal: false });
+      await slicer.checkpoint();
+    }
+  }
+
+  yield gzipEnd(new Uint8Array(0), checksum, sizeBytes);
+}
