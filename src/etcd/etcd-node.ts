@@ -99,6 +99,7 @@ export class EtcdNode implements Consensus {
       appliedIndex: replica.commands.appliedIndex,
       lastSnapshotIndex: manifest?.position.index ?? 0,
       lastSnapshotBytes: replica.manifest?.sizeBytes ?? 0,
+      newLogBytes: replica.logBytes,
       lastSnapshotTerm: manifest?.position.term ?? 0,
       compactedIndex: manifest?.position.index ?? 0,
       leaderId: leader?.id,

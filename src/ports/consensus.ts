@@ -56,6 +56,8 @@ export interface ConsensusStatus {
   readonly lastSnapshotTerm: number;
   /** Size of the state in the last snapshot. */
   readonly lastSnapshotBytes?: number;
+  /** Size of the entries that were applied since. */
+  readonly newLogBytes?: number;
   /** Index through which a new server gets a snapshot instead of the entries of this log. */
   readonly compactedIndex?: number;
   readonly leaderId: string | undefined;

@@ -20,7 +20,7 @@ export class MemoryLimitError extends ProconsulError {
   }: Record<"beforeBytes" | "usedBytes" | "limitBytes", number>) {
     const mib = (bytes: number): number => Math.round(bytes / 2 ** 20);
     super(
-      `memory use rose from ${mib(beforeBytes)} to ${mib(usedBytes)} MiB, and the limit is ${mib(limitBytes)} MiB`,
+      `memory use rose from ${mib(beforeBytes)} to ${mib(usedBytes)} MiB, over ${100 * liveShareMax}% of the limit of ${mib(limitBytes)} MiB`,
     );
   }
 }

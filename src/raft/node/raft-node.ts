@@ -155,6 +155,7 @@ export class RaftNode implements Consensus {
       appliedIndex: this.#driver.applier.appliedIndex,
       lastSnapshotIndex: status.snapshotIndex,
       lastSnapshotBytes: this.#driver.snapshotter.last.sizeBytes,
+      newLogBytes: this.#driver.applier.appliedBytes - this.#driver.snapshotter.last.appliedBytes,
       lastSnapshotTerm: status.snapshotTerm,
       compactedIndex: this.#driver.isStopped ? 0 : this.#deps.store.firstIndex - 1,
       leaderId: status.leader?.id,

@@ -80,9 +80,9 @@ describe("diagnose", () => {
       "warning",
       "restore-memory",
       [
-        up("a"),
-        up("b", { SnapshotBytes: 30, MemoryBytes: 43, MemoryLimitBytes: 100 }),
-        up("c", { SnapshotBytes: 30, MemoryBytes: 41, MemoryLimitBytes: 100 }),
+        up("a", { SnapshotBytes: 1, MemoryBytes: 80, MemoryLimitBytes: 100 }),
+        up("b", { SnapshotBytes: 8, NewLogBytes: 8, MemoryBytes: 46, MemoryLimitBytes: 100 }),
+        up("c", { SnapshotBytes: 30, MemoryBytes: 45, MemoryLimitBytes: 100 }),
       ],
     ],
     ["warning", "disk-short", [up("a"), up("b", { DiskShort: true }), up("c")]],

@@ -156,10 +156,12 @@ export class ServerQuorum implements QuorumService {
     };
   }
 
-  #sizes(): Pick<ServerReport, "SnapshotBytes" | "MemoryBytes" | "MemoryLimitBytes"> {
+  #sizes(): Pick<ServerReport, "SnapshotBytes" | "NewLogBytes" | "MemoryBytes" | "MemoryLimitBytes"> {
     const { consensus, clock } = this.#deps;
+    const { lastSnapshotBytes = 0, newLogBytes = 0 } = consensus.status();
     return {
-      SnapshotBytes: consensus.status().lastSnapshotBytes ?? 0,
+      SnapshotBytes: lastSnapshotBytes,
+      NewLogBytes: newLogBytes,
       MemoryBytes: clock.heap?.usedBytes() ?? 0,
       MemoryLimitBytes: clock.heap?.limitBytes ?? 0,
     };

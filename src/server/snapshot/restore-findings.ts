@@ -8,6 +8,8 @@ import { finding } from "../quorum/finding.ts";
 /** Data that does not compress meets both limits. */
 const snapshotBytesMax = Math.min(archiveBytesMax, unpackedBytesMax);
 const warningShare = 0.8;
+/** Small keys take about this many times their encoded size in memory. */
+const decodedFactor = 3;
 
 export function restoreFindings({
   Name,
@@ -16,7 +18,7 @@ export function restoreFindings({
   readonly Name: string;
   readonly Report: ServerReport;
 }): readonly QuorumFinding[] {
-  const { SnapshotBytes, MemoryBytes, MemoryLimitBytes } = Report;
+  const { SnapshotBytes, NewLogBytes, MemoryBytes, MemoryLimitBytes } = Report;
   const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
   const findings: QuorumFinding[] = [];
 
@@ -29,14 +31,14 @@ export function restoreFindings({
     );
   }
 
-  if (MemoryLimitBytes > 0 && MemoryBytes + SnapshotBytes > warningShare * liveShareMax * MemoryLimitBytes) {
+  const neededBytes = MemoryBytes + Math.min(MemoryBytes, decodedFactor * (SnapshotBytes + NewLogBytes));
+  if (neededBytes > liveShareMax * MemoryLimitBytes) {
     findings.push(
       finding("warning", "restore-memory", {
         fact:
           `${Name} uses ${mib(MemoryBytes)} of its ${mib(MemoryLimitBytes)} of memory. ` +
           "A restore, or a snapshot from the leader, holds the data twice, and may not fit.",
-        remedy:
-          "Give the servers more memory, or delete data. Until then, a backup may restore only into empty servers.",
+        remedy: `Give the servers over ${mib(neededBytes / liveShareMax)}, or delete data. Until then, a backup may restore only into empty servers.`,
       }),
     );
   }

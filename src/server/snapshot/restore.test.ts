@@ -99,7 +99,7 @@ describe.each(["leader", "follower"] as const)("a %s beside an older server, wit
       .restore([await archiveWithKeys(keys)], asRoot)
       .then(() => "restored", String);
     expect(outcome).toMatch(
-      fits ? /^restored$/u : /91 MiB, and the limit is 100 MiB\. Give every server more memory/u,
+      fits ? /^restored$/u : /91 MiB, over 90% of the limit of 100 MiB\. Give every server more memory/u,
     );
     expect([restored.mock.calls.length, collect.mock.calls.length]).toEqual([Number(fits), pauses]);
 

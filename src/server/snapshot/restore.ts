@@ -160,8 +160,8 @@ function toRefusal(cause: unknown): unknown {
   if (cause instanceof DecodeError) return new RpcError(cause.message, { cause });
   if (!(cause instanceof MemoryLimitError)) return cause;
   return new RpcError(
-    `the snapshot does not fit in the server's memory beside the present data: ${cause.message}. ` +
-      "Give every server more memory, or restore into empty servers as large as the one that saved it. Nothing was restored",
+    `the snapshot does not fit in the server's memory: ${cause.message}. ` +
+      "Give every server more memory. If they hold much data, restoring into empty servers needs less. Nothing was restored",
     { cause },
   );
 }

@@ -17,6 +17,7 @@ import { Chunks } from "./chunks.ts";
 import { readTar, type TarEntry } from "./read-tar.ts";
 import { tarFrame, tarPieces } from "./tar.ts";
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { notAnArchive, unreadableArchive } from "../../domain/errors/codes.ts";
 
 const metaName = "meta.json";
 const stateName = "state.bin";
@@ -147,15 +148,13 @@ export async function* unpackState(
   archive: ByteSource,
   options: UnpackOptions = {},
 ): AsyncGenerator<Uint8Array, SnapshotMeta> {
-  const packed = await withErrorPrefix("failed to decompress snapshot", () =>
-    gzipStream(new Chunks(archive)),
-  );
+  const packed = await withErrorPrefix(notAnArchive.text, () => gzipStream(new Chunks(archive)));
 
   const plain = tools.gunzip(packed)[Symbol.asyncIterator]();
   try {
     return yield* readFiles(tools, { [Symbol.asyncIterator]: () => plain }, options);
   } catch (error) {
-    throw prefixed("failed to read snapshot file", error);
+    throw prefixed(unreadableArchive.text, error);
   } finally {
     await plain.return?.();
   }

@@ -75,6 +75,7 @@ export const ServerReport = struct("ServerReport", {
   Leaves: bool,
   PausedObjects: uint,
   SnapshotBytes: uint,
+  NewLogBytes: uint,
   MemoryBytes: uint,
   MemoryLimitBytes: uint,
   ExternalLog: str,

@@ -111,6 +111,8 @@ describe("snapshot restore", () => {
     [500, "rpc error making call: EOF", true],
     [502, "Bad Gateway", true],
     [500, "No cluster leader", false],
+    [500, "failed to read snapshot file: failed reading snapshot: unexpected EOF", false],
+    [500, "failed to decompress snapshot: EOF", false],
     [429, "too many connections", false],
   ])("after %d (%s), says that the restore may take effect: %p", async (status, body, isUnknown) => {
     const { exit, stderr } = await runFake(["snapshot", "restore", "f"], {

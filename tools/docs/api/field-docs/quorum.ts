@@ -61,6 +61,7 @@ Leaves: True if the announced stop also gives up the vote.
 Overruled: Node IDs of up to 64 members that answered this server's pings in the last five minutes, although gossip had declared them failed.
 OverruledSpanMs: Milliseconds from the first such answer to the latest. Five minutes without one reset it.
 SnapshotBytes: Unpacked size of the last snapshot that the server has stored.
+NewLogBytes: Size of the entries since that snapshot.
 MemoryBytes: Resident memory of the server, without the pages of files on Linux.
 MemoryLimitBytes: Memory that the server may use; 0 if it does not report it.
 PausedObjects: Number of objects for which replication is paused; 0 except on the leader of a secondary datacenter.
