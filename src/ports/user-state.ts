@@ -30,6 +30,7 @@ export async function readUserState(
   for await (const chunk of chunks) {
     memory.recordBytes(chunk.length);
     await clock.slicer.run(interruptible(loader.write(chunk), requireRoom));
+    await clock.slicer.checkpoint();
   }
 
   return async (check, requireWanted = () => undefined) => {

@@ -10,7 +10,6 @@ import { createAgent } from "../../src/agent/agent.ts";
 import { noFiles } from "../../src/agent/files.ts";
 import { MetricsRegistry } from "../../src/agent/metrics/registry.ts";
 import { testHost, testSettings } from "../../src/agent/testing/kit.ts";
-import { archiveTools } from "../../src/client/operator/archive-tools.ts";
 import { testLoad } from "../../src/config/testing/kit.ts";
 import { allRoutes } from "../../src/http/all-routes.ts";
 import { createApp, type App } from "../../src/http/app.ts";
@@ -29,6 +28,7 @@ import type { Scope } from "../../src/state/store/scope.ts";
 import type { RpcMethod } from "../../src/wire/rpc/method.ts";
 import type { StepLoop } from "./step-loop.ts";
 import type { Scheduler } from "../../src/lib/scheduling/scheduler.ts";
+import { simArchiveTools } from "../../sim/cluster/process/archives.ts";
 
 export const secret = "5ec2e700-0000-4000-8000-000000000001";
 const settings = { acl: { enabled: true, default_policy: "deny", tokens: { initial_management: secret } } };
@@ -207,7 +207,7 @@ export class World {
       store,
       clock,
       access,
-      tools: archiveTools,
+      tools: simArchiveTools,
       datacenter: "dc1",
     });
     const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };

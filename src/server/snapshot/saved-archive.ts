@@ -5,13 +5,7 @@
  *
  * The tar header needs the first count, and the response the second. A small archive is kept from the second pass.
  */
-import {
-  asGarbage,
-  countBytes,
-  type SizedChunks,
-  inPlace,
-  type EncodedChunks,
-} from "../../lib/bytes/sized-chunks.ts";
+import { countBytes, type SizedChunks, inPlace, type EncodedChunks } from "../../lib/bytes/sized-chunks.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ConsensusSnapshot } from "../../ports/consensus.ts";
 import { packArchive, type ArchiveTools, type SnapshotPosition } from "../../wire/snapshot/archive.ts";
@@ -34,7 +28,16 @@ export async function preparePacking(
 ): Promise<() => AsyncIterable<Uint8Array>> {
   const sizeBytes = await clock.slicer.run(countBytes(state, clock.heap));
   const header = { position, modifiedSeconds: Math.floor(clock.wallMs() / 1000) };
-  return () => packArchive(tools, { sizeBytes, chunks: asGarbage(inPlace(state), clock.heap) }, header);
+
+  async function* encodeInTurns(): AsyncGenerator<Uint8Array> {
+    await clock.slicer.checkpoint();
+    for (const chunk of inPlace(state)) {
+      clock.heap?.recordGarbage(chunk.length);
+      yield chunk;
+      await clock.slicer.checkpoint();
+    }
+  }
+  return () => packArchive(tools, { sizeBytes, chunks: encodeInTurns() }, header);
 }
 
 /** Runs the counting passes. */

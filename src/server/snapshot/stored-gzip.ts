@@ -20,13 +20,13 @@ export async function withWorkingGzip(tools: ArchiveTools, clock: Clock): Promis
       collectBytes(tools.gzip([new Uint8Array(probeBytes)])),
       pause(clock, probeTimeoutMs, done.signal),
     ]);
-    return probe instanceof Uint8Array ? tools : { ...tools, gzip: (pieces) => storedGzip(pieces, clock) };
+    return probe instanceof Uint8Array ? tools : { ...tools, gzip: storedGzip };
   } finally {
     done.abort();
   }
 }
 
-async function* storedGzip(pieces: ByteSource, { slicer }: Clock): AsyncGenerator<Uint8Array> {
+async function* storedGzip(pieces: ByteSource): AsyncGenerator<Uint8Array> {
   yield gzipHeader;
 
   let checksum = 0;
@@ -37,7 +37,6 @@ async function* storedGzip(pieces: ByteSource, { slicer }: Clock): AsyncGenerato
       checksum = crc32(part, checksum);
       sizeBytes += part.length;
       yield storedBlock(part, { isFinal: false });
-      await slicer.checkpoint();
     }
   }
 

@@ -6,7 +6,7 @@ import type { Log } from "../../../lib/log.ts";
 import type { ConsensusSnapshot } from "../../../ports/consensus.ts";
 import type { Driver } from "../driver.ts";
 import { NothingToSnapshotError, RaftShutdownError } from "../refusal.ts";
-import type { SnapshotMeta } from "../snapshot-store.ts";
+import type { SnapshotMeta, SnapshotStore } from "../snapshot-store.ts";
 import { toServers } from "../status/servers.ts";
 
 /** A slower snapshot is stored in the background. */
@@ -15,6 +15,7 @@ const storeWaitMs = 5_000;
 interface BackupDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly snapshots: SnapshotStore;
 }
 
 /** Also stores a snapshot if the disk allows it, and so compacts the log, as a backup does in Consul. */
@@ -29,8 +30,11 @@ export async function captureForBackup(deps: BackupDeps, driver: Driver): Promis
   return { id, index, term, servers: toServers(configuration), configurationIndex, state: chunks };
 }
 
-async function tryToStore({ clock, log }: BackupDeps, driver: Driver): Promise<SnapshotMeta | undefined> {
-  const storing = driver.snapshotter.take().catch((error: unknown) => {
+async function tryToStore(
+  { clock, log, snapshots }: BackupDeps,
+  driver: Driver,
+): Promise<SnapshotMeta | undefined> {
+  const storing = storeVerified(snapshots, driver).catch((error: unknown) => {
     if (error instanceof NothingToSnapshotError || error instanceof RaftShutdownError) throw error;
     log.error("failed to take snapshot", { error: messageOf(error) });
     return undefined;
@@ -42,4 +46,12 @@ async function tryToStore({ clock, log }: BackupDeps, driver: Driver): Promise<S
   } finally {
     done.abort();
   }
+}
+
+/** The snapshot may be an earlier one at the same index. Reading it reports any damage, which starts its repair. */
+async function storeVerified(snapshots: SnapshotStore, driver: Driver): Promise<SnapshotMeta> {
+  const meta = await driver.snapshotter.take();
+  await using stored = await snapshots.open(meta);
+  for await (const chunk of stored?.chunks ?? []) void chunk;
+  return meta;
 }
