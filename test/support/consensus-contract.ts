@@ -218,7 +218,9 @@ const decodingCases: Readonly<Record<string, Case>> = {
     using slow = slowDown(cluster, leader);
     const restoring = node.restore([text('["x"]')]);
     expect(await cluster.settled(node.propose(text("a")))).toBe(1);
-    expect(await rejection(node.restore([text('["y"]')]))).toThrow("a snapshot is being restored");
+    expect(await cluster.settled(rejection(node.restore([text('["y"]')])))).toThrow(
+      "a snapshot is being restored",
+    );
     slow[Symbol.dispose]();
     await cluster.settled(restoring);
     await expectEverywhere(cluster, ["x"]);
