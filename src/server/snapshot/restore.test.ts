@@ -6,6 +6,8 @@ import type { Consensus } from "../../ports/consensus.ts";
 import { readUserState } from "../../ports/user-state.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { snapshotsOf, asRoot, worldWithKeys, revokeRoot } from "./testing/kit.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 
 const mib = 2 ** 20;
 
@@ -27,7 +29,9 @@ test.each<[string, (archive: Uint8Array) => Uint8Array, string]>([
   const world = await worldWithKeys(1);
   const archive = damage(await archiveWithKeys(3));
 
-  expect(await snapshotsOf(world).restore([archive], asRoot).catch(String)).toContain(message);
+  const refusal = await rejection(snapshotsOf(world).restore([archive], asRoot));
+  expect(refusal).toThrow(RpcError);
+  expect(refusal).toThrow(message);
   expect(kvs.all(world.store)).toHaveLength(1);
 });
 
@@ -40,7 +44,7 @@ test("a token that is revoked during the upload restores nothing", async () => {
     yield archive.subarray(150_000);
   }
 
-  expect(await snapshotsOf(world).restore(upload(), asRoot).catch(String)).toContain("ACL not found");
+  expect(await snapshotsOf(world).restore(upload(), asRoot).catch(String)).toEndWith("ACL not found");
   expect(kvs.all(world.store)).toEqual([]);
 });
 
