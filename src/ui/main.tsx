@@ -10,6 +10,9 @@ import { Frame } from "./frame/frame.tsx";
 import { closeMenus, watchMenus } from "./frame/menus.ts";
 import { pageEntries } from "./frame/pages.ts";
 import { openShortcuts } from "./frame/shortcuts.ts";
+import { text } from "./frame/text.ts";
+import { createDialogs } from "./parts/dialogs.ts";
+import { createDrafts } from "./parts/drafts.ts";
 import { createNotices } from "./parts/notices.ts";
 import { createRouter } from "./parts/router.ts";
 import { UiContext, type Ui } from "./parts/ui.ts";
@@ -17,7 +20,9 @@ import { preferredLanguage } from "./text/language.ts";
 
 function createUi(): Ui {
   const config = readPageConfig(document);
-  const router = createRouter(config);
+  const language = preferredLanguage([document.documentElement.lang]);
+  const drafts = createDrafts(text[language].discardDraft);
+  const router = createRouter(config, () => drafts.confirmLeaving());
   const nowMs = signal(Date.now());
   setInterval(() => void (nowMs.value = Date.now()), 1_000);
 
@@ -39,9 +44,11 @@ function createUi(): Ui {
     access,
     isLoginShown: signal(false),
     hiddenSections: signal<readonly string[]>([]),
-    language: signal(preferredLanguage([document.documentElement.lang])),
+    language: signal(language),
     nowMs,
     notices: createNotices(),
+    dialogs: createDialogs(),
+    drafts,
   };
 }
 
@@ -49,6 +56,7 @@ openShortcuts(document);
 watchMenus(document);
 const ui = createUi();
 ui.router.address.subscribe(() => closeMenus(document));
+ui.router.entry.subscribe(() => ui.dialogs.close());
 // Starts loading the page before the frame renders. The frame retries and handles failures.
 void pageEntries[ui.router.address.peek().route.page].load().catch(() => undefined);
 render(

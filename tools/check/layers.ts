@@ -158,13 +158,18 @@ export const seedModule = "test/support/seed.ts";
 export const forbiddenWithinArea: readonly (readonly [from: string, to: string])[] = [
   // The cluster's endpoints call leader code, never the reverse.
   ["src/server/leader/", "src/server/endpoints/"],
-  // Web UI layers from the bottom: text, model, data, parts, pages.
+  // Web UI layers from the bottom: text, model, data, parts, writes, writers, pages.
   ["src/ui/model/", "src/ui/data/"],
   ["src/ui/data/", "src/ui/parts/"],
   ["src/ui/data/", "src/ui/pages/"],
   ["src/ui/model/", "src/ui/parts/"],
   ["src/ui/model/", "src/ui/pages/"],
   ["src/ui/parts/", "src/ui/pages/"],
+  ["src/ui/parts/", "src/ui/writes/"],
+  ["src/ui/writes/", "src/ui/writers/"],
+  ["src/ui/writes/", "src/ui/pages/"],
+  ["src/ui/writers/", "src/ui/parts/"],
+  ["src/ui/writers/", "src/ui/pages/"],
   ["src/ui/text/", "src/ui/parts/"],
   ["src/ui/text/", "src/ui/pages/"],
 ];

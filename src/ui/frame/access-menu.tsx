@@ -72,7 +72,7 @@ function LoggedOut(): JSX.Element {
 }
 
 function LoggedIn(): JSX.Element {
-  const { access, live, router, isLoginShown } = useUi();
+  const { access, dialogs, drafts, live, router, isLoginShown } = useUi();
   const words = useText(text);
   const self = useLive(login).value.value ?? undefined;
   const isRejected = isTokenRejection(live.connection.value.problem);
@@ -85,6 +85,8 @@ function LoggedIn(): JSX.Element {
     // Only tokens from an auth method are destroyed on logout. Others may be in use elsewhere.
     if (self !== undefined && self.AuthMethod !== "") logOut(live.agent).catch(() => undefined);
     access.logOut();
+    dialogs.close();
+    drafts.discardAll();
   };
 
   return (

@@ -2,7 +2,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { catalogDatacenters } from "../../client/catalog/catalog.ts";
-import { NoticeList } from "../parts/confirm.tsx";
 import { EnvironmentLabel } from "../parts/environment-label.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.ts";
@@ -12,6 +11,7 @@ import style from "../style/main.css" with { type: "text" };
 import { ConnectionState, DisconnectedBanner } from "./connection.tsx";
 import { itemOf, items } from "./navigation-items.ts";
 import { Navigation } from "./navigation.tsx";
+import { NoticeList } from "./notice-list.tsx";
 import { Overlays } from "./overlays.tsx";
 import { PageOutlet } from "./page-outlet.tsx";
 import { SettingsMenu } from "./settings-menu.tsx";
@@ -56,10 +56,15 @@ export function Frame(): JSX.Element {
         <ClusterBanner />
         {config.aclsEnabled ? <AccessNotice /> : null}
         <PageOutlet />
+        <DialogOutlet />
       </main>
       <NoticeList />
     </div>
   );
+}
+
+function DialogOutlet(): JSX.Element | null {
+  return useUi().dialogs.current.value ?? null;
 }
 
 /** Shows the favicon, a Roman gate with a node in it, which the document already contains. */

@@ -2,6 +2,7 @@ import { messages } from "../text/language.ts";
 
 export const text = messages({
   en: {
+    discardDraft: "Discard your unsaved changes?",
     skip: "Skip to content",
     pages: "Main navigation",
     overview: "Overview",
@@ -54,6 +55,7 @@ export const text = messages({
     unavailableWhy: "This page loads as soon as the agent responds.",
   },
   zh: {
+    discardDraft: "放弃未保存的修改？",
     skip: "跳到页面内容",
     pages: "主导航",
     overview: "概览",

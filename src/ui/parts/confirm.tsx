@@ -5,9 +5,7 @@ import { problemOf } from "../../client/http/problem.ts";
 import { messages } from "../text/language.ts";
 import { ErrorMessage } from "./error-message.tsx";
 import { useProblemText } from "./loaded.tsx";
-import { MissingRule } from "./missing-rule.tsx";
 import { useText, useUi } from "./ui.ts";
-import { cleanServerMessage } from "../text/server-message.ts";
 import { EnvironmentLabel } from "./environment-label.tsx";
 
 const text = messages({
@@ -88,41 +86,5 @@ export function ConfirmDialog({
         </button>
       </div>
     </dialog>
-  );
-}
-
-/** Renders the toasts and the live region for screen readers. */
-export function NoticeList(): JSX.Element {
-  const { notices } = useUi();
-  return (
-    <>
-      <div class="notices" role="status">
-        {notices.shown.value.map(({ id, text: message, isError, act }) => (
-          <div key={id} class={isError ? "notice is-error" : "notice"}>
-            <div>
-              <span>{isError ? cleanServerMessage(message) : message}</span>
-              {isError ? <MissingRule text={message} /> : null}
-            </div>
-            {act === undefined ? null : (
-              <button
-                type="button"
-                onClick={() => {
-                  notices.dismiss(id);
-                  act.run();
-                }}
-              >
-                {act.label}
-              </button>
-            )}
-            <button type="button" class="quiet-button" aria-label="×" onClick={() => notices.dismiss(id)}>
-              ×
-            </button>
-          </div>
-        ))}
-      </div>
-      <div class="sr-only" aria-live="polite">
-        {notices.announced.value}
-      </div>
-    </>
   );
 }

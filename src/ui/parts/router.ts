@@ -41,8 +41,8 @@ export interface RouterOptions {
   readonly datacenter: string;
 }
 
-/** Tracks the browser's location and intercepts clicks on internal links. */
-export function createRouter(options: RouterOptions): Router {
+/** Tracks the browser's location and intercepts clicks on internal links. `mayLeave` can refuse another page. */
+export function createRouter(options: RouterOptions, mayLeave: () => boolean): Router {
   const namespace =
     /^~([a-z\d-]+)(?:\/|$)/u.exec(location.pathname.slice(options.contentPath.length))?.[1] ?? "";
   const basePath = (name: string): string => options.contentPath + (name && `~${name}/`);
@@ -75,6 +75,7 @@ export function createRouter(options: RouterOptions): Router {
   const href = (route: Route, wanted?: Query): string =>
     hrefIn(address.value.datacenter, route) + (wanted ? renderQuery(new URLSearchParams(), wanted) : "");
   const visit = (url: string): void => {
+    if (new URL(url, location.href).pathname !== location.pathname && !mayLeave()) return;
     history.pushState(null, "", url);
     depth += 1;
     follow();

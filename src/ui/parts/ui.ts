@@ -9,6 +9,8 @@ import type { TokenStore } from "../data/token.ts";
 import type { Language, Messages } from "../text/language.ts";
 import type { Notices } from "./notices.ts";
 import type { Router } from "./router.ts";
+import type { Dialogs } from "./dialogs.ts";
+import type { Drafts } from "./drafts.ts";
 
 export interface Ui {
   readonly config: UiPageConfig;
@@ -25,6 +27,8 @@ export interface Ui {
   /** Browser time, updated every second to drive relative times. */
   readonly nowMs: ReadonlySignal<number>;
   readonly notices: Notices;
+  readonly dialogs: Dialogs;
+  readonly drafts: Drafts;
 }
 
 export const UiContext = createContext<Ui | undefined>(undefined);

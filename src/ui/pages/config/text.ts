@@ -13,7 +13,6 @@ export const text = messages({
     edit: "Edit",
     deleteWhy:
       "Proxies and gateways apply the change within a second. The servers refuse it if another entry depends on this one.",
-    changedMeanwhile: "Not deleted: someone else changed this entry. Cancel and review it first.",
   },
   zh: {
     entries: "配置条目",
@@ -26,6 +25,5 @@ export const text = messages({
     create: "新建配置条目",
     edit: "编辑",
     deleteWhy: "代理和网关会在一秒内应用此更改。如果其他条目依赖此条目，服务器会拒绝删除。",
-    changedMeanwhile: "未删除：其他人已修改了此条目。请取消并先查看。",
   },
 });

@@ -1,14 +1,14 @@
 /** Edit and delete buttons of a config entry. */
 import type { JSX } from "preact";
-import { useRef } from "preact/hooks";
-import { ClientUseError } from "../../../client/http/errors.ts";
-import { numberField, type JsonRecord } from "../../../client/json/shape.ts";
-import { deleteEntry, type EntryKey } from "../../../client/mesh/config-entries.ts";
+import type { JsonRecord } from "../../../client/json/shape.ts";
+import type { EntryKey } from "../../../client/mesh/config-entries.ts";
 import { writePermission } from "../../model/mesh/entry-text.ts";
-import { DeleteButton } from "../../parts/rows/delete-button.tsx";
+import { DeleteButton } from "../../writes/delete-button.tsx";
 import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./text.ts";
+import { deletionOf } from "../../writes/resource.ts";
+import { configEntry } from "../../writers/config-entries.ts";
 
 export function EntryTools({
   entryKey,
@@ -18,16 +18,9 @@ export function EntryTools({
   readonly entry: JsonRecord;
 }): JSX.Element {
   const words = useText(text);
-  const { router, live } = useUi();
+  const { router } = useUi();
   const right = writePermission(entryKey);
   const disabledReason = useDisabledReason(right);
-
-  // The version that the user saw when the dialog opened.
-  const seen = useRef(entry);
-  const remove = async (): Promise<void> => {
-    const isDeleted = await deleteEntry(live.agent, entryKey, numberField(seen.current, "ModifyIndex"));
-    if (!isDeleted) throw new ClientUseError(words.changedMeanwhile);
-  };
 
   return (
     <>
@@ -41,10 +34,9 @@ export function EntryTools({
         {words.edit}
       </button>
       <DeleteButton
-        name={`${entryKey.kind}/${entryKey.name}`}
+        writer={deletionOf(configEntry)}
+        target={entry}
         permission={right}
-        onAsk={() => (seen.current = entry)}
-        remove={remove}
         next={{ page: "config" }}
       >
         {words.deleteWhy}

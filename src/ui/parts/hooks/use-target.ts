@@ -2,7 +2,7 @@
 import { thisAgent } from "../../data/sources/agent.ts";
 import type { CommandTarget, DnsListener } from "../../model/commands.ts";
 import { useLive } from "./use-live.ts";
-import { useUi } from "../ui.ts";
+import { useUi, usePeer } from "../ui.ts";
 
 /** Returns the agent that serves this page as a command target. */
 export function useTarget(): CommandTarget {
@@ -26,8 +26,15 @@ export function useDns(): DnsListener {
   };
 }
 
-/** Reports if the serving agent runs on `node`. Some operations work only on the local agent. */
+/** Reports if the page shows the serving agent's datacenter. Only then may it offer a writer of reach `agent`. */
+export function useIsOwnDatacenter(): boolean {
+  const { config, router } = useUi();
+  return router.address.value.datacenter === config.datacenter;
+}
+
+/** Reports if the serving agent runs on the page's `node`, and not on a namesake in another datacenter or a peer. */
 export function useIsOwnNode(node: string): boolean {
   const name = useLive(thisAgent).value.value?.Config.NodeName;
-  return name?.toLowerCase() === node.toLowerCase();
+  const peer = usePeer();
+  return useIsOwnDatacenter() && peer === "" && name?.toLowerCase() === node.toLowerCase();
 }

@@ -8,8 +8,8 @@ import { useText, useUi } from "../ui.ts";
 import { text } from "./text.ts";
 
 /** Returns the reason why the token lacks `right`; undefined if it has it or the check is pending. */
-export function useDisabledReason(permission: Permission): string | undefined {
-  return useDisabledReasons([permission])[0];
+export function useDisabledReason(permission: Permission | undefined): string | undefined {
+  return useDisabledReasons(permission === undefined ? [] : [permission])[0];
 }
 
 /** Checks several permissions in one request. */

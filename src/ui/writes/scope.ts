@@ -1,0 +1,71 @@
+/** Addresses a write to its target's datacenter and namespace. */
+import { call } from "../../client/http/api.ts";
+import { isTransient, problemOf } from "../../client/http/problem.ts";
+import { openWebClient } from "../../client/http/web-client.ts";
+import { pickOf } from "../../client/json/derive.ts";
+import * as wireAcl from "../../wire/structs/acl-requests.ts";
+import * as wireOperator from "../../wire/structs/operator.ts";
+import type { AgentApi } from "../data/live.ts";
+import { readLogin } from "../data/sources/login.ts";
+import { RefusedWrite, type Identity, type WriteAgent } from "./writer.ts";
+
+export interface PageScope {
+  /** Base URL of the serving agent. */
+  readonly address: string;
+  readonly token: string;
+  readonly aclsEnabled: boolean;
+  readonly agentDatacenter: string;
+  readonly datacenter: string;
+  /** "" if the page's address names none. */
+  readonly namespace: string;
+}
+
+/** Returns the namespace that a write names; "" for none. */
+export function namespaceOf({ namespace }: Identity, pageNamespace: string): string {
+  return namespace === null ? "" : namespace || pageNamespace;
+}
+
+/** Returns the client for a target. Rejects with `RefusedWrite` if the write would reach a namesake instead. */
+export async function openScope(page: PageScope, identity: Identity): Promise<WriteAgent> {
+  const { address, token, aclsEnabled, datacenter } = page;
+  if (identity.peer) throw new RefusedWrite("imported");
+  if (identity.reach === "agent" && datacenter !== page.agentDatacenter)
+    throw new RefusedWrite("otherDatacenter");
+
+  // A request without a namespace uses the token's, which a login may have changed under a draft.
+  const unscoped = openWebClient({ address, token, datacenter });
+  const namespace = namespaceOf(identity, page.namespace);
+  if (namespace === "" && identity.namespace !== null && aclsEnabled && token !== "") {
+    const { value: login } = await readLogin(unscoped);
+    if ((login?.Namespace || "default") !== "default") throw new RefusedWrite("otherNamespace");
+  }
+
+  // A secondary datacenter's replicas lag, and have indexes of their own.
+  const primary = identity.reach === "global" ? await readPrimary(unscoped, aclsEnabled) : "";
+  return openWebClient({
+    address,
+    token,
+    datacenter: primary || datacenter,
+    namespace: namespace || undefined,
+  }) as WriteAgent;
+}
+
+const toAclSource = pickOf(wireAcl.AclReplicationStatus, { SourceDatacenter: true });
+const toPrimary = pickOf(wireOperator.ReplicationPause, { PrimaryDatacenter: true });
+
+/**
+ * Asks the client's datacenter for its primary, which need not be that of the serving agent. Returns "" if it names
+ * none; its servers then forward the write themselves.
+ */
+async function readPrimary(agent: AgentApi, aclsEnabled: boolean): Promise<string> {
+  try {
+    // The first route needs ACLs but no permission. The second would need operator:read.
+    return aclsEnabled
+      ? (await call(agent, "GET /v1/acl/replication", { to: toAclSource })).SourceDatacenter
+      : (await call(agent, "GET /v1/operator/replication", { to: toPrimary })).PrimaryDatacenter;
+  } catch (error) {
+    const problem = problemOf(error);
+    if (problem === undefined || isTransient(problem)) throw error;
+    return "";
+  }
+}

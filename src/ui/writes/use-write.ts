@@ -1,0 +1,87 @@
+/** Runs a writer. Every write of the UI passes through here. */
+import { useEffect, useRef, useState } from "preact/hooks";
+import { problemOf } from "../../client/http/problem.ts";
+import { useServerErrorText } from "../parts/rows/use-disabled-reason.ts";
+import { useText, useUi, type Ui } from "../parts/ui.ts";
+import { openScope, type PageScope } from "./scope.ts";
+import { text } from "./text.ts";
+import { RefusedWrite, type Writer } from "./writer.ts";
+
+/** Writes one target. Rejects like the writer. */
+export type Perform = <Target, Input, Result>(
+  writer: Writer<Target, Input, Result>,
+  target: Target,
+  input: Input,
+) => Promise<Result>;
+
+export interface WriteRunner {
+  readonly isBusy: boolean;
+  /** Message of the last run's failure; "" if none. */
+  readonly error: string;
+  /**
+   * Runs the steps of one click, unless those of another still run. Resolves to true if they succeeded; a failure
+   * becomes `error`. The signal aborts when the component unmounts.
+   */
+  readonly run: (steps: (perform: Perform, signal: AbortSignal) => Promise<unknown>) => Promise<boolean>;
+  readonly clearError: () => void;
+}
+
+/** With `errors: "toast"`, a failure appears as a toast, for a button that has no place for `error`. */
+export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteRunner {
+  const ui = useUi();
+  const errorText = useErrorText();
+  const [state, setState] = useState({ isBusy: false, error: "" });
+  // State changes only with the next render, which a second click can precede.
+  const isRunning = useRef(false);
+  const [mounted] = useState(() => new AbortController());
+  useEffect(() => () => mounted.abort(), []);
+
+  const run: WriteRunner["run"] = async (steps) => {
+    if (isRunning.current) return false;
+    isRunning.current = true;
+    setState({ isBusy: true, error: "" });
+
+    let targetName = "";
+    const perform: Perform = async (writer, target, input) => {
+      const identity = writer.identify(target);
+      targetName = identity.name;
+      return writer.write(await openScope(pageScopeOf(ui), identity), target, input);
+    };
+
+    try {
+      await steps(perform, mounted.signal);
+      setState({ isBusy: false, error: "" });
+      return true;
+    } catch (thrown) {
+      const error = errorText(thrown, targetName);
+      if (errors === "toast" || mounted.signal.aborted) ui.notices.fail(error);
+      setState({ isBusy: false, error });
+      return false;
+    } finally {
+      isRunning.current = false;
+    }
+  };
+
+  return { ...state, run, clearError: () => setState({ isBusy: isRunning.current, error: "" }) };
+}
+
+function pageScopeOf({ access, config, router }: Ui): PageScope {
+  return {
+    address: location.origin,
+    token: access.token.peek(),
+    aclsEnabled: config.aclsEnabled,
+    agentDatacenter: config.datacenter,
+    datacenter: router.address.peek().datacenter,
+    namespace: router.namespace,
+  };
+}
+
+function useErrorText(): (error: unknown, targetName: string) => string {
+  const words = useText(text);
+  const serverErrorText = useServerErrorText();
+  return (error, targetName) => {
+    if (error instanceof RefusedWrite) return words[error.reason](targetName);
+    if (problemOf(error) !== undefined) return serverErrorText(error);
+    return error instanceof Error ? error.message : String(error);
+  };
+}

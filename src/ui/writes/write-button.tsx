@@ -1,0 +1,15 @@
+import type { ComponentProps, JSX } from "preact";
+
+/** Button that starts a write. Ignores the second click of a double click, which can follow the finished write. */
+export function WriteButton({
+  onClick,
+  ...rest
+}: Omit<ComponentProps<"button">, "onClick"> & { readonly onClick?: () => void }): JSX.Element {
+  return (
+    <button
+      type="button"
+      {...rest}
+      onClick={(event) => (event.detail > 1 ? event.preventDefault() : onClick?.())}
+    />
+  );
+}
