@@ -112,9 +112,13 @@ async function openSharedProfile(): Promise<SharedProfile> {
   return { context, devtools };
 }
 
-/** Opens `url` with empty storage. The page is closed after the test. */
-export async function openPage(url: string): Promise<WatchedPage> {
+/** Opens `url` with empty storage, logged in if given a token. The page is closed after the test. */
+export async function openPage(
+  url: string,
+  { token }: { readonly token?: string } = {},
+): Promise<WatchedPage> {
   const page = await openTab(url);
+  if (token !== undefined) await page.addInitScript(`sessionStorage["proconsul-token"] ??= "${token}"`);
   opened.push(page);
   return load(page, url);
 }
