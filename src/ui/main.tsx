@@ -37,17 +37,18 @@ function createUi(): Ui {
   });
   effect(() => live.move({ token: access.token.value, datacenter: datacenter.value }));
 
+  const isLoginShown = signal(false);
   return {
     config,
     router,
     live,
     access,
-    isLoginShown: signal(false),
+    isLoginShown,
     hiddenSections: signal<readonly string[]>([]),
     language: signal(language),
     nowMs,
     notices: createNotices(),
-    dialogs: createDialogs(),
+    dialogs: createDialogs(isLoginShown),
     drafts,
   };
 }

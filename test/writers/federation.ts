@@ -41,7 +41,7 @@ export interface Federation {
 const token = "6f0c1c52-5d0e-4d3b-9a55-0d6a5c1f7e11";
 const tokens = `tokens { initial_management = "${token}", agent = "${token}", replication = "${token}" }`;
 const commonFlags = [
-  `-hcl=acl { enabled = true, default_policy = "deny", enable_token_replication = true, ${tokens} }`,
+  `-hcl=acl { enabled = true, default_policy = "deny", enable_token_replication = true, token_ttl = "1ms", ${tokens} }`,
   '-hcl=primary_datacenter = "dc1"',
   '-hcl=gossip_lan { probe_interval = "5s", probe_timeout = "3s" }',
   productionWanGossip,

@@ -2,22 +2,25 @@
  * Holds the open confirmation, which the frame renders. Its props stay as they were at the click, whatever live data
  * does to the page that opened it.
  */
-import { signal, type ReadonlySignal } from "@preact/signals";
+import { signal, type ReadonlySignal, type Signal } from "@preact/signals";
 import { Fragment, h, type JSX } from "preact";
 
 export interface Dialogs {
   readonly current: ReadonlySignal<JSX.Element | undefined>;
-  /** Replaces any open dialog. */
+  /** Replaces any open dialog, and the login form. */
   open(dialog: JSX.Element): void;
   close(): void;
 }
 
-export function createDialogs(): Dialogs {
+export function createDialogs(isLoginShown: Signal<boolean>): Dialogs {
   const current = signal<JSX.Element>();
   return {
     current,
-    // The key keeps a dialog from inheriting the state of the one that it replaces.
-    open: (dialog) => void (current.value = h(Fragment, { key: dialog }, dialog)),
+    open: (dialog) => {
+      isLoginShown.value = false;
+      // The key keeps a dialog from inheriting the state of the one that it replaces.
+      current.value = h(Fragment, { key: dialog }, dialog);
+    },
     close: () => void (current.value = undefined),
   };
 }

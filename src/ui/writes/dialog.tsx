@@ -1,7 +1,6 @@
 /** Modal dialog around an action. A page opens it with `dialogs.open`, which fixes its props. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { isTokenRejection } from "../data/token.ts";
 import { EnvironmentLabel } from "../parts/environment-label.tsx";
 import { ErrorMessage } from "../parts/error-message.tsx";
 import { useText, useUi } from "../parts/ui.ts";
@@ -44,12 +43,12 @@ export function Dialog(props: DialogProps): JSX.Element {
     children,
   } = props;
   const words = useText(text);
-  const { dialogs, live, isLoginShown } = useUi();
+  const { dialogs, isLoginShown } = useUi();
   const element = useRef<HTMLDialogElement>(null);
   const [opened] = useState(dialogs.current.peek());
 
   // Steps aside for the login form, which a modal dialog would block, and returns with its state.
-  const isSuspended = isLoginShown.value && isTokenRejection(live.connection.value.problem);
+  const isSuspended = isLoginShown.value;
   useEffect(() => (isSuspended ? element.current?.close() : element.current?.showModal()), [isSuspended]);
 
   // Closes through the native dialog, which restores focus.

@@ -6,6 +6,7 @@ import { useText, useUi, type Ui } from "../parts/ui.ts";
 import { openScope, type PageScope } from "./scope.ts";
 import { text } from "./text.ts";
 import { RefusedWrite, type Writer } from "./writer.ts";
+import { isTokenRejection } from "../data/token.ts";
 
 /** Writes one target. Rejects like the writer. */
 export type Perform = <Target, Input, Result>(
@@ -55,6 +56,7 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
     } catch (thrown) {
       const error = errorText(thrown, targetName);
       if (errors === "toast" || mounted.signal.aborted) ui.notices.fail(error);
+      if (isTokenRejection(problemOf(thrown))) ui.isLoginShown.value = true;
       setState({ isBusy: false, error });
       return false;
     } finally {

@@ -168,11 +168,14 @@ async function checkDraft(row: UiRow, fieldOf: (page: Page) => Locator): Promise
   await followLink(page, `${baseUrl(context)}/services`);
   expect(questions).toEqual(["Discard your unsaved changes?"]);
 
+  const submit = await lastButton(page, row).elementHandle();
   await federation.call(primary, `DELETE /v1/acl/token/${own.AccessorID}`);
+  const changes = await trackChanges(context);
+  // The rejected write opens the login form, unless a poll has done so.
+  await submit?.dispatchEvent("click");
   await logInAgain(page, federation.token);
   expect(await fieldOf(page).inputValue()).toBe(typed);
 
-  const changes = await trackChanges(context);
   await lastButton(page, row).click();
   await waitForSuccess(page, row);
   expect(await changes()).toEqual(row.changes(context));

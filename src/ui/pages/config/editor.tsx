@@ -1,7 +1,7 @@
 /** Text editor for config entries. The servers validate, and every write is a compare-and-set. */
 import type { JSX } from "preact";
 import { ClientUseError } from "../../../client/http/errors.ts";
-import type { JsonRecord } from "../../../client/json/shape.ts";
+import { type JsonRecord, toRecord } from "../../../client/json/shape.ts";
 import { entryKeyOf } from "../../../client/mesh/config-entries.ts";
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
@@ -15,6 +15,7 @@ import type { Route } from "../../model/address.ts";
 import { configEntry } from "../../writers/config-entries.ts";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit, type Edit } from "../../writes/use-edit.ts";
+import { ManagedWarning } from "../../parts/external-source.tsx";
 
 const text = messages({
   en: {
@@ -134,6 +135,7 @@ function Form({
   return (
     <div class="entry-form">
       <EditForm edit={edit} permission={undefined} tools={cancel}>
+        <ManagedWarning meta={toRecord(edit.base["Meta"])} />
         <label class="field">
           {words.entry}
           <textarea

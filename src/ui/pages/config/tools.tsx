@@ -1,6 +1,6 @@
 /** Edit and delete buttons of a config entry. */
 import type { JSX } from "preact";
-import type { JsonRecord } from "../../../client/json/shape.ts";
+import { type JsonRecord, toRecord } from "../../../client/json/shape.ts";
 import type { EntryKey } from "../../../client/mesh/config-entries.ts";
 import { writePermission } from "../../model/mesh/entry-text.ts";
 import { DeleteButton } from "../../writes/delete-button.tsx";
@@ -9,6 +9,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./text.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { configEntry } from "../../writers/config-entries.ts";
+import { ManagedWarning } from "../../parts/external-source.tsx";
 
 export function EntryTools({
   entryKey,
@@ -39,7 +40,8 @@ export function EntryTools({
         permission={right}
         next={{ page: "config" }}
       >
-        {words.deleteWhy}
+        <p>{words.deleteWhy}</p>
+        <ManagedWarning meta={toRecord(entry["Meta"])} />
       </DeleteButton>
     </>
   );

@@ -1,0 +1,18 @@
+/** Reads from an object's metadata which system registered it. */
+
+export type Metadata = Readonly<Record<string, unknown>> | undefined;
+
+/** Returns a source such as `kubernetes`, `nomad` or `terraform`; "" for none. */
+export function externalSourceOf(meta: Metadata): string {
+  const source = meta?.["external-source"];
+  return typeof source === "string" ? source : "";
+}
+
+/** Catalog sync and custom resources set the source. The injector's controller marks its instances and nodes instead. */
+export function isManagedByKubernetes(meta: Metadata): boolean {
+  return (
+    externalSourceOf(meta) === "kubernetes" ||
+    meta?.["managed-by"] === "consul-k8s-endpoints-controller" ||
+    meta?.["synthetic-node"] === "true"
+  );
+}
