@@ -1,4 +1,4 @@
-/** Permanent deregistration of services from the catalog. */
+/** Permanent deregistration from the catalog. The route ignores `?dc`, and reads the datacenter from the body. */
 import * as wireResponses from "../../wire/api/responses.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
@@ -32,11 +32,11 @@ export function removeService(
     isSticky,
   }: { readonly node: string; readonly serviceId: string; readonly isSticky: boolean },
 ): Promise<void> {
-  const json = { Node: node, ServiceID: serviceId };
+  const json = { Datacenter: client.datacenter, Node: node, ServiceID: serviceId };
   return send(client, "PUT /v1/catalog/deregister", { query: { sticky: isSticky }, json });
 }
 
 /** Removes a node with its services and checks from the catalog. A running agent registers its node again. */
 export function removeNode(client: HttpClient, node: string): Promise<void> {
-  return send(client, "PUT /v1/catalog/deregister", { json: { Node: node } });
+  return send(client, "PUT /v1/catalog/deregister", { json: { Datacenter: client.datacenter, Node: node } });
 }
