@@ -40,7 +40,11 @@ export function readState(federation: Federation): Promise<State> {
     ]);
 
     const lag = changesBetween(replicasOf(dc2), replicasOf(dc1));
-    if (Object.keys(lag).length > 0) throw new Error(`dc2 has not replicated ${JSON.stringify(lag)}`);
+    if (Object.keys(lag).length > 0) {
+      // Nothing is paused, but this starts the next round at once instead of within a second.
+      await federation.call({ datacenter: "dc2", namespace: "default" }, "PUT /v1/operator/replication");
+      throw new Error(`dc2 has not replicated ${JSON.stringify(lag)}`);
+    }
 
     const own = dc2.filter((object) => !isReplicated(object));
     return new Map([...stateOf("dc1", dc1), ...stateOf("dc2", own)]);
@@ -79,7 +83,7 @@ function stateOf(datacenter: Datacenter, objects: readonly StoredObject[]): Stat
 }
 
 /** Each datacenter keeps its own status of a gateway or route, and its own names in links. */
-const unreplicatedFields = /^(?:Status\.|(?:Policies|Roles)\.\d+\.)/u;
+const unreplicatedFields = /^(?:Status\.|(?:Policies|Roles|ACLs\.\w+)\.\d+\.)/u;
 
 function replicasOf(objects: readonly StoredObject[]): State {
   const replicas = objects.filter(isReplicated).map((object) => {
