@@ -14,6 +14,11 @@ export interface DialogContent {
   readonly title: string;
   /** Label of the confirm button. */
   readonly act: string;
+  /** Label of the other button, if not "Cancel". */
+  readonly cancel?: string | undefined;
+  /** Button that gets the focus. With `act`, Ctrl S also confirms. */
+  readonly focus?: "act" | "cancel";
+  readonly class?: string;
   readonly isDangerous?: boolean;
   /** False disables the confirm button, while details load or if the action is impossible. */
   readonly isPossible?: boolean;
@@ -64,17 +69,19 @@ export function Dialog(props: DialogProps): JSX.Element {
   };
 
   return (
-    <dialog ref={element} onClose={closed} aria-labelledby="dialog-title">
+    <dialog class={props.class} ref={element} onClose={closed} aria-labelledby="dialog-title">
       <EnvironmentLabel />
       <ScopeTags identities={identities} />
       <h2 id="dialog-title">{title}</h2>
       <div class="dialog-body">{children}</div>
       <ErrorMessage text={state.error} />
       <div class="buttons">
-        <button type="button" onClick={close}>
-          {words.cancel}
+        <button type="button" autofocus={props.focus === "cancel"} onClick={close}>
+          {props.cancel ?? words.cancel}
         </button>
         <WriteButton
+          autofocus={props.focus === "act"}
+          data-keys={props.focus === "act" ? "ctrl+s" : undefined}
           class={isDangerous ? "danger" : "main"}
           disabled={state.isBusy || !isPossible}
           onClick={() => void confirm()}
