@@ -10,21 +10,7 @@ import { toList } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf, readerOf } from "../json/derive.ts";
 
-export const toQuery = readerOf(wirePreparedQuery.PreparedQuery, {
-  Service: {
-    Service: true,
-    SamenessGroup: true,
-    Failover: { NearestN: true, Datacenters: true, Targets: { Peer: true, Datacenter: true } },
-    OnlyPassing: true,
-    IgnoreCheckIDs: true,
-    Near: true,
-    Tags: true,
-    NodeMeta: true,
-    ServiceMeta: true,
-    Connect: true,
-    Peer: true,
-  },
-});
+export const toQuery = readerOf(wirePreparedQuery.PreparedQuery);
 /** A stored service lookup. */
 export type PreparedQuery = Read<typeof toQuery>;
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { listCommands, readCommands } from "./kv/commands.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
-import { cliCommand, curlCommand, digCommand, dnsNameOf } from "./commands.ts";
+import { cliCommand, curlCommand, digCommand, dnsNameOf, lookupNameOf } from "./commands.ts";
 
 const defaults = { origin: "http://127.0.0.1:8500", datacenter: "", hasTokens: false };
 const other = { origin: "https://agent.example", datacenter: "dc2", hasTokens: true };
@@ -68,4 +68,12 @@ test("a service has a DNS name only if its name is a valid label", () => {
     "web.service.east.peer.consul",
   );
   expect(dnsNameOf("web shop", { domain: "consul", datacenter: "" })).toBeUndefined();
+});
+
+test("the DNS name of a node or a query has the agent's domain, and the page's datacenter or peer", () => {
+  expect(lookupNameOf("n1", "node", { domain: "corp", datacenter: "" })).toBe("n1.node.corp");
+  expect(lookupNameOf("n1", "node", { domain: "corp", datacenter: "", peer: "east" })).toBe(
+    "n1.node.east.peer.corp",
+  );
+  expect(lookupNameOf("db", "query", { domain: "corp", datacenter: "dc2" })).toBe("db.query.dc2.corp");
 });

@@ -91,8 +91,18 @@ export function dnsNameOf(
   return [service, "service", tenant, cluster, domain].filter((part) => part !== "").join(".");
 }
 
-/** An agent's DNS listener with the default settings. */
-export const defaultDns: DnsListener = { host: "127.0.0.1", port: 8600, domain: "consul" };
+/** Returns the DNS name of a node or a prepared query. Neither has a namespace. */
+export function lookupNameOf(
+  name: string,
+  kind: "node" | "query",
+  {
+    domain,
+    datacenter,
+    peer,
+  }: { readonly domain: string; readonly datacenter: string; readonly peer?: string },
+): string {
+  return [name, kind, peer ? `${peer}.peer` : datacenter, domain].filter((part) => part !== "").join(".");
+}
 
 /** Builds a `dig` command. `dig` has no `--`, so a name that looks like an option or a server is passed with `-q`. */
 export function digCommand({ host, port }: DnsListener, name: string, type: "SRV" | "A" = "SRV"): string {

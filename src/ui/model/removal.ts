@@ -1,6 +1,8 @@
 /** Predicts if an instance reappears after it is deregistered from the catalog. */
 import type { Explanation } from "../../client/catalog/removal.ts";
-import type { Instance } from "../../client/catalog/rows.ts";
+import type { Instance, NodeInfo } from "../../client/catalog/rows.ts";
+import { isManagedByKubernetes, type Metadata } from "./external-source.ts";
+import { isGossipCheck } from "./health/health.ts";
 
 /** Cause of re-registration; `unknowable` if the agent cannot be queried. */
 export type Reregistration =
@@ -27,6 +29,26 @@ export function reregistrationOf(explanation: Explanation | undefined): Reregist
   if (Agent === "failed") return "unreachable";
   if (Source === "none") return "going";
   return Source === "configuration" ? "configuration" : "agent";
+}
+
+/** Classifies an instance of another datacenter by its checks. An explanation knows only the serving agent's members. */
+export function remoteReregistrationOf({ Service, Checks }: Instance): Reregistration {
+  const gossip = Checks.find(isGossipCheck);
+  if (gossip === undefined) return "nobody";
+  if (Service.ID === "consul" && (Service.Namespace || "default") === "default") return "server";
+  return gossip.Status === "critical" ? "unreachable" : "agent";
+}
+
+/** Returns the metadata by which Kubernetes marks one of the instances or its node, if any. */
+export function managedMetaOf(rows: readonly { readonly instance: Instance }[]): Metadata {
+  return rows
+    .flatMap(({ instance }) => [instance.Service.Meta, instance.Node.Meta])
+    .find(isManagedByKubernetes);
+}
+
+/** As `managedMetaOf`, for a node. A synthetic node does not name its platform, but its instances do. */
+export function managedMetaOfNode({ Meta, Services }: NodeInfo): Metadata {
+  return [Meta, ...Services.map((service) => service.Meta)].find(isManagedByKubernetes);
 }
 
 /** Reports if the instance must also be deregistered from its agent. */

@@ -65,10 +65,10 @@ describeInBrowser("node, session and tool pages", () => {
     const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/queries/create`);
     const editor = page.getByLabel("Definition (JSON)");
     await editor.fill('{"Name": "all",');
-    await page.getByRole("button", { name: "Save" }).click();
+    await page.getByRole("button", { name: "Create" }).click();
     await page.getByText("Invalid JSON").waitFor();
     await editor.fill('{"Name": "all", "Service": {"Service": "consul"}}');
-    await page.getByRole("button", { name: "Save" }).click();
+    await page.getByRole("button", { name: "Create" }).click();
     await page.getByRole("heading", { name: "all" }).waitFor();
     await page.getByRole("button", { name: "Run" }).click();
     await page.getByText("1 healthy instance in dc1").waitFor();

@@ -82,6 +82,7 @@ export const serviceFields: SearchFields<ServiceRow> = {
   port: ({ summary }) => summary.Ports.map(String),
   peer: ({ summary }) => [summary.PeerName],
   kind: kindsOf,
+  source: ({ summary }) => summary.ExternalSources,
   status: ({ health, worst }) => [health, worst].flatMap(statusTerms),
   output: ({ gist }) => [gist],
 };

@@ -1,6 +1,5 @@
 /** Page for one service instance: checks, metadata and actions. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import { instancesOf } from "../../data/sources/health.ts";
 import type { Route } from "../../model/address.ts";
 import { curlCommand, cliCommand } from "../../model/commands.ts";
@@ -13,7 +12,7 @@ import { CopyCommands } from "../../parts/copy.tsx";
 import { DeletedBanner } from "../../parts/deleted-banner.tsx";
 import { Facts } from "../../parts/facts.tsx";
 import { Fact, HeadFacts } from "../../parts/head-facts.tsx";
-import { lazy, useLazyModule } from "../../parts/lazy.ts";
+import { lazy } from "../../parts/lazy.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";
@@ -32,6 +31,8 @@ const InstanceButtons = lazy(async () => (await import("../overrides/buttons.tsx
 const InstanceOverrides = lazy(
   async () => (await import("../overrides/override-list.tsx")).InstanceOverrides,
 );
+const SourceFact = lazy(async () => (await import("../service/source-fact.tsx")).SourceFact);
+const Removal = lazy(async () => (await import("./removal.tsx")).Removal);
 const FloorBanner = lazy(async () => (await import("../../parts/health/floor-banner.tsx")).FloorBanner);
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {
@@ -167,6 +168,7 @@ function Head({ row }: { readonly row: InstanceRow }): JSX.Element {
           </span>
         </Fact>
       )}
+      <SourceFact rows={[row]} />
     </HeadFacts>
   );
 }
@@ -237,20 +239,15 @@ interface RemoveProps {
 /** Deregister button. */
 function Remove({ row, service }: RemoveProps): JSX.Element {
   const words = useText(text);
-  const [isOpen, setOpen] = useState(false);
+  const { dialogs } = useUi();
   return (
-    <>
-      <button type="button" class="danger" data-keys="r" onClick={() => setOpen(true)}>
-        {words.remove}
-      </button>
-      {isOpen ? <LazyRemoval row={row} service={service} onClose={() => setOpen(false)} /> : null}
-    </>
+    <button
+      type="button"
+      class="danger"
+      data-keys="r"
+      onClick={() => dialogs.open(<Removal rows={[row]} service={service} />)}
+    >
+      {words.remove}
+    </button>
   );
-}
-
-const loadRemoval = async (): Promise<typeof import("./removal.tsx")> => import("./removal.tsx");
-
-function LazyRemoval({ row, ...props }: RemoveProps & { readonly onClose: () => void }): JSX.Element | null {
-  const part = useLazyModule(loadRemoval);
-  return part === undefined ? null : <part.Removal rows={[row]} {...props} />;
 }

@@ -1,4 +1,4 @@
-import { messages } from "../../text/language.ts";
+import { messages, plural } from "../../text/language.ts";
 
 export const text = messages({
   en: {
@@ -20,10 +20,11 @@ export const text = messages({
       "The instance will also be deregistered from its agent, which would otherwise register it again within a minute.",
     unknowable:
       "The source of this registration is unknown. If an agent manages the instance, it returns within a minute.",
-    instances: (count: number) => `${count} instances`,
+    instances: (count: number) => plural(count, "instance", "instances"),
     each: (count: number) => `For ${count} of them:`,
     sidecars: (names: string) => `Also deregister the sidecar proxy ${names}`,
     sidecarsStay: "A sidecar that stays registered keeps receiving traffic from the mesh.",
+    nestedSidecars: "An agent still removes a sidecar that is part of the instance's own definition.",
   },
   zh: {
     removeTitle: (id: string) => `注销 ${id}？`,
@@ -43,5 +44,6 @@ export const text = messages({
     each: (count: number) => `其中 ${count} 个：`,
     sidecars: (names: string) => `同时注销 sidecar 代理 ${names}`,
     sidecarsStay: "未注销的 sidecar 会继续接收来自网格的流量。",
+    nestedSidecars: "如果 sidecar 写在实例自身的定义中，Agent 仍会将其一并注销。",
   },
 });

@@ -1,17 +1,14 @@
 /** Page for one node: checks, services, sessions, metadata and latency. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { agentForceLeave } from "../../../client/agent/agent.ts";
 import type { Check, NodeInfo, Service } from "../../../client/catalog/rows.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { coordinates } from "../../data/sources/coordinates.ts";
 import { checksOf, nodeOf } from "../../data/sources/health.ts";
 import { roundTripsFrom, type RoundTrip } from "../../model/round-trips.ts";
 import type { Route } from "../../model/address.ts";
-import { curlCommand, digCommand, defaultDns } from "../../model/commands.ts";
+import { curlCommand, digCommand, lookupNameOf } from "../../model/commands.ts";
 import { isGossipCheck } from "../../model/health/health.ts";
 import { CheckList } from "../../parts/check-list.tsx";
-import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { CopyCommands } from "../../parts/copy.tsx";
 import { DataTable } from "../../parts/data-table.tsx";
 import { Facts } from "../../parts/facts.tsx";
@@ -21,12 +18,13 @@ import { Tabs, type Tab } from "../../parts/tabs.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { lazy, useLazyModule } from "../../parts/lazy.ts";
-import { useTarget } from "../../parts/hooks/use-target.ts";
+import { useDns, useIsOwnDatacenter, useTarget } from "../../parts/hooks/use-target.ts";
 import { text } from "./text.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
 import barsStyle from "../../style/bars.css" with { type: "text" };
 
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
+const RemovalDialog = lazy(async () => (await import("./removal.tsx")).RemovalDialog);
 const NodeButton = lazy(async () => (await import("../overrides/buttons.tsx")).NodeButton);
 const NodeOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).NodeOverrides);
 
@@ -48,6 +46,7 @@ function tabsOf(peer: string): readonly TabName[] {
 export function Page({ route }: { readonly route: Route }): JSX.Element {
   usePageStyle(barsStyle);
   const target = useTarget();
+  const dns = useDns();
   const name = "node" in route ? route.node : "";
   const wanted = "tab" in route ? route.tab : "";
   const peer = usePeer();
@@ -66,14 +65,14 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
         {peer === "" ? null : <a href={router.href({ page: "peer", peer })}>{words.from(peer)}</a>}
         <span class="quiet">{known?.Address}</span>
         <span class="gap" />
-        {peer === "" && known !== undefined ? <NodeButton node={name} /> : null}
+        {peer === "" && known !== undefined ? <NodeButton node={known} /> : null}
         {peer === "" && known !== undefined && knownChecks !== undefined ? (
           <Removal found={known} checks={knownChecks} />
         ) : null}
         <CopyCommands
           commands={{
             curl: curlCommand(target, peer === "" ? path : `${path}?peer=${encodeURIComponent(peer)}`),
-            DNS: digCommand(defaultDns, `${name}.node.${peer === "" ? "" : `${peer}.peer.`}consul`, "A"),
+            DNS: digCommand(dns, lookupNameOf(name, "node", { ...dns, ...target, peer }), "A"),
           }}
         />
       </PageTitle>
@@ -256,46 +255,24 @@ function Removal({
   readonly checks: readonly Check[];
 }): JSX.Element | null {
   const words = useText(text);
-  const { live, notices, router } = useUi();
-  const [isConfirming, setConfirming] = useState(false);
-  const { Node: node, Services: services } = found;
+  const { dialogs } = useUi();
+  const isOwnDatacenter = useIsOwnDatacenter();
+
   const gossip = checks.find(isGossipCheck);
   if (gossip !== undefined && gossip.Status !== "critical") return null;
+  if (gossip !== undefined && !isOwnDatacenter) return <span class="quiet">{words.forceLeaveElsewhere}</span>;
 
-  const way = gossip === undefined ? "deregister" : "forceLeave";
-  const remove = async (): Promise<void> => {
-    const { removeNode } = await import("../../../client/catalog/removal.ts");
-    await (way === "deregister" ? removeNode : agentForceLeave)(live.agent, node);
-    notices.notify(words[`${way}Done`](node));
-    if (way === "deregister") router.go({ page: "nodes" });
-  };
-
+  const action = gossip === undefined ? "deregister" : "forceLeave";
   return (
-    <>
-      <button type="button" class="danger" onClick={() => setConfirming(true)}>
-        {words[way]}
-      </button>
-      {isConfirming ? (
-        <ConfirmDialog
-          title={words[`${way}Title`](node)}
-          act={words[`${way}Act`]}
-          isDangerous
-          onClose={() => setConfirming(false)}
-          onAct={remove}
-        >
-          <p>
-            {way === "deregister" ? words.deregisterWhy(services.length, checks.length) : words.forceLeaveWhy}
-          </p>
-          <OnlyOnNodeWarning node={node} />
-        </ConfirmDialog>
-      ) : null}
-    </>
+    <button
+      type="button"
+      class="danger"
+      onClick={() => dialogs.open(<RemovalDialog node={{ ...found, Checks: checks }} action={action} />)}
+    >
+      {words[action]}
+    </button>
   );
 }
-
-const OnlyOnNodeWarning = lazy(
-  async () => (await import("../../parts/health/last-instance.tsx")).OnlyOnNodeWarning,
-);
 
 const loadSessionTable = async (): Promise<typeof import("../sessions/session-table.tsx")> =>
   import("../sessions/session-table.tsx");

@@ -30,19 +30,10 @@ export const text = messages({
     tags: "Tags",
     from: (peer: string) => `from ${peer}`,
     deregister: "Deregister…",
-    deregisterTitle: (node: string) => `Deregister ${node}?`,
-    deregisterAct: "Deregister",
-    deregisterWhy: (services: number, checks: number) =>
-      `The node, its ${plural(services, "service instance", "service instances")} and ${plural(checks, "check", "checks")} will be removed from the catalog, and its sessions end. It has no agent, so it returns only if it is registered again.`,
-    deregisterDone: (node: string) => `Deregistered ${node}.`,
     forceLeave: "Force leave…",
-    forceLeaveTitle: (node: string) => `Remove ${node} from the cluster?`,
-    forceLeaveAct: "Force leave",
-    forceLeaveWhy:
-      "This node is unreachable. It will be marked as left, and its services and checks will be deregistered. If its agent is still running and can reach the cluster, it rejoins automatically.",
-    forceLeaveDone: (node: string) => `Force leave requested for ${node}.`,
     ms: (value: string) => `${value} ms`,
     hour: "Last hour",
+    forceLeaveElsewhere: "To force this node to leave, open the UI of an agent in its datacenter.",
   },
   zh: {
     nodes: "节点",
@@ -73,18 +64,9 @@ export const text = messages({
     tags: "标签",
     from: (peer: string) => `来自 ${peer}`,
     deregister: "注销…",
-    deregisterTitle: (node: string) => `注销 ${node}？`,
-    deregisterAct: "注销",
-    deregisterWhy: (services: number, checks: number) =>
-      `此节点及其 ${services} 个服务实例和 ${checks} 项检查将从目录中移除，其会话将结束。它没有 Agent，只有重新注册才会再次出现。`,
-    deregisterDone: (node: string) => `已注销 ${node}。`,
     forceLeave: "强制离开…",
-    forceLeaveTitle: (node: string) => `将 ${node} 从集群中移除？`,
-    forceLeaveAct: "强制离开",
-    forceLeaveWhy:
-      "此节点不可达。它将被标记为已离开，其服务和检查会被注销。如果其 Agent 仍在运行并能连接集群，会自动重新加入。",
-    forceLeaveDone: (node: string) => `已请求 ${node} 强制离开。`,
     ms: (value: string) => `${value} 毫秒`,
     hour: "最近一小时",
+    forceLeaveElsewhere: "要强制此节点离开，请打开其数据中心内某个 Agent 的界面。",
   },
 });

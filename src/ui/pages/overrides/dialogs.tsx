@@ -2,60 +2,41 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { StatusError } from "../../../client/http/errors.ts";
-import {
-  drain,
-  resetWeight,
-  setWeight,
-  undrain,
-  type OverrideTarget,
-} from "../../../client/overrides/overrides.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
-import type { InstanceRow } from "../../model/health/instances.ts";
 import {
+  findEntry,
   invalidField,
-  selectionFilter,
   type Draft,
   type Entry,
   type SettingKind,
   type Subject,
 } from "../../model/overrides.ts";
-import { ConfirmDialog } from "../../parts/confirm.tsx";
+import { managedMetaOf, managedMetaOfNode } from "../../model/removal.ts";
+import { ManagedWarning } from "../../parts/external-source.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/overrides.css" with { type: "text" };
 import { cleanServerMessage } from "../../text/server-message.ts";
+import { overrideEnd, overrideStart } from "../../writers/overrides.ts";
+import { Dialog } from "../../writes/dialog.tsx";
+import { text as writeText } from "../../writes/text.ts";
+import { useWrite, type Perform } from "../../writes/use-write.ts";
+import { WriteDialog } from "../../writes/write-dialog.tsx";
+import { useActionName, type Action } from "./action.ts";
 import { MaintenanceCommand } from "./maintenance.tsx";
-import { Terms, useSubjectName } from "./terms.tsx";
+import { Terms } from "./terms.tsx";
 import { invalidText, settingText, text } from "./text.ts";
-
-/** Captured at the click, so that a live update cannot turn an open dialog into its opposite. */
-export interface Action {
-  readonly verb: "set" | "end";
-  readonly kind: SettingKind;
-  readonly subject: Subject;
-  /** Replaces `subject` with several instances of its service. */
-  readonly selection?: readonly Subject[] | undefined;
-  readonly current: Entry | undefined;
-  readonly row?: InstanceRow | undefined;
-}
 
 interface DialogProps {
   readonly action: Action;
-  readonly onClose: () => void;
-  /** Called after an override has ended. */
-  readonly onEnded?: () => void;
+  /** Called after an override has ended and the dialog has closed. */
+  readonly onEnded?: (() => void) | undefined;
 }
 
 export function OverrideDialog(props: DialogProps): JSX.Element {
   usePageStyle(style);
   return props.action.verb === "set" ? <SetDialog {...props} /> : <EndDialog {...props} />;
-}
-
-export function useActionName({ subject, selection }: Action): string {
-  const words = useText(text);
-  const name = useSubjectName(subject);
-  return selection === undefined ? name : words.selected(selection.length);
 }
 
 function Selection({ action: { selection } }: { readonly action: Action }): JSX.Element | null {
@@ -65,24 +46,44 @@ function Selection({ action: { selection } }: { readonly action: Action }): JSX.
   );
 }
 
-function targetOf({ subject, selection }: Action): OverrideTarget {
-  const { Node: node, ServiceID: serviceId, ServiceName: service } = subject;
-  if (selection !== undefined) return { service, filter: selectionFilter(selection) };
-  return serviceId === "" ? { node, all: true } : { node, serviceId, service };
+function currentOf({ seen, subject, selection, kind }: Action): Entry | undefined {
+  return selection === undefined ? findEntry(seen, subject, kind) : undefined;
 }
 
-function EndDialog({ action, onClose, onEnded }: DialogProps): JSX.Element {
-  const { kind, current } = action;
-  const words = useText(settingText[kind]);
-  const { live, notices } = useUi();
+/** Returns a formatter of the toast, given the selected instances that were gone. */
+function useSuccessText(action: Action): (gone: readonly Subject[]) => string {
+  const words = useText(text);
+  const done = useText(settingText[action.kind])[`${action.verb}Done`];
+  const writeWords = useText(writeText);
   const name = useActionName(action);
-  const end = async (): Promise<void> => {
-    await (kind === "Drain" ? undrain : resetWeight)(live.agent, targetOf(action));
-    notices.notify(words.endDone(name));
-    onEnded?.();
+
+  return (gone) => {
+    if (action.selection === undefined || gone.length === 0) return done(name);
+    const names = gone.map(({ ServiceID, Node }) => words.instance(ServiceID, Node)).join(", ");
+    return `${done(words.selected(action.selection.length - gone.length))} ${writeWords.gone(names)}`;
   };
+}
+
+function EndDialog({ action, onEnded }: DialogProps): JSX.Element {
+  const words = useText(settingText[action.kind]);
+  const name = useActionName(action);
+  const successText = useSuccessText(action);
+  const hasEnded = useRef(false);
+  const current = currentOf(action);
+
   return (
-    <ConfirmDialog title={words.endTitle(name)} act={words.end} onAct={end} onClose={onClose}>
+    <WriteDialog
+      writer={overrideEnd}
+      targets={[action]}
+      input={undefined}
+      title={words.endTitle(name)}
+      act={words.end}
+      success={(gone) => successText(gone.flat())}
+      onDone={() => void (hasEnded.current = true)}
+      onClose={() => {
+        if (hasEnded.current) onEnded?.();
+      }}
+    >
       <Selection action={action} />
       <p>{words.endWhat}</p>
       {current === undefined ? null : (
@@ -90,60 +91,60 @@ function EndDialog({ action, onClose, onEnded }: DialogProps): JSX.Element {
           <Terms entry={current} />
         </div>
       )}
-    </ConfirmDialog>
+    </WriteDialog>
   );
 }
 
-function draftOf({ row, current }: Action): Draft {
-  const weight = String(row?.instance.Service.Weights.Passing ?? 1);
-  return { weight, reason: current?.setting.Reason ?? "", duration: "" };
+function draftOf(action: Action): Draft {
+  const weight = String(action.rows?.[0]?.instance.Service.Weights.Passing ?? 1);
+  return { weight, reason: currentOf(action)?.setting.Reason ?? "", duration: "" };
 }
 
-function SetDialog({ action, onClose }: DialogProps): JSX.Element {
-  const { kind, subject, current, row } = action;
+function SetDialog({ action }: DialogProps): JSX.Element {
+  const { kind, subject, selection, rows = [], node } = action;
   const words = useText(text);
   const labels = useText(settingText[kind]);
   const problems = useText(invalidText);
-  const { live, notices } = useUi();
+  const { dialogs, notices } = useUi();
   const name = useActionName(action);
+  const successText = useSuccessText(action);
+  const runner = useWrite();
   const [draft, setDraft] = useState(draftOf(action));
   const [hasOlderServer, setOlderServer] = useState(false);
-  const [isForcing, setForcing] = useState(false);
-  const refusal = useRef("");
+  const nextDialog = useRef<JSX.Element>(undefined);
 
-  const write = async (force: boolean): Promise<void> => {
-    const terms = { reason: draft.reason || undefined, duration: draft.duration.trim() || undefined };
-    if (kind === "Drain") await drain(live.agent, targetOf(action), { ...terms, force });
-    else await setWeight(live.agent, targetOf(action), { ...terms, weight: Number(draft.weight) });
-    notices.notify(labels.setDone(name));
-  };
-
-  const submit = async (): Promise<void> => {
+  const submit = async (perform: Perform): Promise<void> => {
     const field = invalidField(draft, kind);
     if (field !== undefined) throw new Error(problems[field]);
-    await write(false).catch((error: unknown) => {
+
+    try {
+      notices.notify(successText(await perform(overrideStart, action, { ...draft, force: false })));
+    } catch (error) {
       const body = error instanceof StatusError ? error.body : "";
       setOlderServer(hasCode(body, codes.olderServer));
       if (!hasCode(body, codes.lastPassingInstance)) throw error;
-      refusal.current = body;
-    });
+      // A new dialog has the focus on Cancel, so a repeated Enter does not force the drain.
+      nextDialog.current = <ForceDialog action={action} draft={draft} refusal={body} />;
+    }
   };
 
-  // The second confirmation is a new dialog with the focus on Cancel, so a repeated Enter does not force the drain.
-  if (isForcing) {
-    return <ForceDialog name={name} refusal={refusal.current} onAct={() => write(true)} onClose={onClose} />;
-  }
-
+  const current = currentOf(action);
+  const row = selection === undefined ? rows[0] : undefined;
   return (
-    <ConfirmDialog
+    <Dialog
       title={labels.setTitle(name)}
       act={labels.set}
-      onAct={submit}
-      onClose={() => (refusal.current === "" ? onClose() : setForcing(true))}
+      identities={[overrideStart.identify(action)]}
+      state={runner}
+      onAct={() => runner.run(submit)}
+      onClose={() => {
+        if (nextDialog.current !== undefined) dialogs.open(nextDialog.current);
+      }}
     >
       <Selection action={action} />
       <p>{labels.setWhat}</p>
       {subject.ServiceID === "" ? <p>{words.wholeNode}</p> : null}
+      <ManagedWarning meta={node === undefined ? managedMetaOf(rows) : managedMetaOfNode(node)} />
       {current === undefined ? null : (
         <div class="banner">
           {words.replaces}
@@ -154,27 +155,37 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
       {hasOlderServer && kind === "Drain" && row !== undefined ? (
         <MaintenanceCommand row={row} isOn={false} />
       ) : null}
-    </ConfirmDialog>
+    </Dialog>
   );
 }
 
 function ForceDialog({
-  name,
+  action,
+  draft,
   refusal,
-  ...handlers
 }: {
-  readonly name: string;
+  readonly action: Action;
+  readonly draft: Draft;
   /** The server's message, which names the services. */
   readonly refusal: string;
-  readonly onAct: () => Promise<void>;
-  readonly onClose: () => void;
 }): JSX.Element {
   const words = useText(text);
+  const name = useActionName(action);
+  const successText = useSuccessText(action);
+
   return (
-    <ConfirmDialog title={words.forceTitle} act={words.force} isDangerous {...handlers}>
+    <WriteDialog
+      writer={overrideStart}
+      targets={[action]}
+      input={{ ...draft, force: true }}
+      title={words.forceTitle}
+      act={words.force}
+      isDangerous
+      success={(gone) => successText(gone.flat())}
+    >
       <p class="page-alert is-critical">{cleanServerMessage(refusal)}</p>
       <p>{words.forceWhat(name)}</p>
-    </ConfirmDialog>
+    </WriteDialog>
   );
 }
 

@@ -1,21 +1,15 @@
 /** Toggles an instance's maintenance mode, which only its own agent can do. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { agentMaintenance } from "../../../client/agent/agent.ts";
 import { cliCommand } from "../../model/commands.ts";
 import { isGossipCheck, healthOfCheck } from "../../model/health/health.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
-import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { useIsOwnNode } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./maintenance-text.ts";
 import { lazy } from "../../parts/lazy.ts";
-import { useProblemText } from "../../parts/loaded.tsx";
 
-const LastInstanceWarning = lazy(
-  async () => (await import("../../parts/health/last-instance.tsx")).LastInstanceWarning,
-);
+const MaintenanceButton = lazy(async () => (await import("./maintenance-button.tsx")).MaintenanceButton);
 
 /** Renders nothing for instances that have no agent. */
 export function Maintenance({
@@ -26,12 +20,8 @@ export function Maintenance({
   /** True if a drain replaces the command that starts maintenance on another agent. */
   readonly canDrain: boolean;
 }): JSX.Element | null {
-  const words = useText(text);
-  const { live, notices } = useUi();
-  const [isOpen, setOpen] = useState(false);
-  const { id, node, instance } = row;
+  const { node, instance } = row;
   const isOwn = useIsOwnNode(node);
-  const problemText = useProblemText();
 
   if (!instance.Checks.some(isGossipCheck)) return null;
   const isOn = instance.Checks.some(
@@ -39,50 +29,7 @@ export function Maintenance({
   );
   if (!isOwn) return canDrain && !isOn ? null : <RemoteCommand row={row} isOn={isOn} />;
 
-  const resume = (): void => {
-    agentMaintenance(live.agent, { enable: false, serviceId: id }).then(
-      () => notices.notify(words.resumed(id)),
-      (error: unknown) => notices.fail(problemText(error)),
-    );
-  };
-
-  return (
-    <>
-      <button type="button" data-keys="m" onClick={isOn ? resume : () => setOpen(true)}>
-        {isOn ? words.resume : words.maintain}
-      </button>
-      {isOpen ? <MaintenanceDialog row={row} onClose={() => setOpen(false)} /> : null}
-    </>
-  );
-}
-
-function MaintenanceDialog({
-  row,
-  onClose,
-}: {
-  readonly row: InstanceRow;
-  readonly onClose: () => void;
-}): JSX.Element {
-  const words = useText(text);
-  const { live, notices } = useUi();
-  const { id } = row;
-  const [reason, setReason] = useState("");
-
-  const start = async (): Promise<void> => {
-    await agentMaintenance(live.agent, { enable: true, reason, serviceId: id });
-    notices.notify(words.maintained(id));
-  };
-
-  return (
-    <ConfirmDialog title={words.maintainTitle(id)} act={words.maintainNow} onAct={start} onClose={onClose}>
-      <p>{words.maintainWhat}</p>
-      <LastInstanceWarning service={row.instance.Service.Service} leaving={[row]} staysRegistered />
-      <label class="field">
-        {words.reason}
-        <input value={reason} onInput={(event) => setReason(event.currentTarget.value)} />
-      </label>
-    </ConfirmDialog>
-  );
+  return <MaintenanceButton row={row} isOn={isOn} />;
 }
 
 interface CommandProps {

@@ -1,6 +1,6 @@
 /** Lists the drains and weights of a service, an instance or a node, even if it is not registered. */
 import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Instance } from "../../../client/catalog/rows.ts";
 import type { Override } from "../../../client/overrides/overrides.ts";
 import type { Live } from "../../data/live.ts";
@@ -21,7 +21,6 @@ import { usePageStyle } from "../../parts/page-style.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/overrides.css" with { type: "text" };
 import { ActionButton } from "./buttons.tsx";
-import { OverrideDialog, type Action } from "./dialogs.tsx";
 import { Terms, useSubjectName } from "./terms.tsx";
 import { text } from "./text.ts";
 
@@ -67,57 +66,41 @@ function OverrideList({
 }: {
   readonly live: Live<unknown>;
   readonly records: readonly Override[];
-}): JSX.Element {
+}): JSX.Element | null {
   usePageStyle(style);
   const words = useText(text);
-  const [action, setAction] = useState<Action>();
   const [limit, setLimit] = useState<number>(entryCounts.first);
-  const hasEnded = useRef(false);
   const entries = entriesOf(records);
-
-  const close = (): void => {
-    setAction(undefined);
-    // The next poll removes the button that has the focus.
-    if (hasEnded.current) document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
-    hasEnded.current = false;
-  };
+  if (entries.length === 0) return null;
 
   return (
-    <>
-      {entries.length === 0 ? null : (
-        <section class="card overrides" aria-label={words.title}>
-          <h2>{words.title}</h2>
-          {live.freshness.value.problem === undefined ? null : <p class="quiet">{words.stale}</p>}
-          <ul>
-            {entries.slice(0, limit).map((entry) => (
-              <Row key={entry.kind + subjectKey(entry.record)} entry={entry} onOpen={setAction} />
-            ))}
-          </ul>
-          {entries.length > limit ? (
-            <button type="button" class="quiet-button" onClick={() => setLimit(limit + entryCounts.more)}>
-              {words.more(entries.length - limit)}
-            </button>
-          ) : null}
-        </section>
-      )}
-      {action === undefined ? null : (
-        <OverrideDialog action={action} onClose={close} onEnded={() => void (hasEnded.current = true)} />
-      )}
-    </>
+    <section class="card overrides" aria-label={words.title}>
+      <h2>{words.title}</h2>
+      {live.freshness.value.problem === undefined ? null : <p class="quiet">{words.stale}</p>}
+      <ul>
+        {entries.slice(0, limit).map((entry) => (
+          <Row key={entry.kind + subjectKey(entry.record)} entry={entry} />
+        ))}
+      </ul>
+      {entries.length > limit ? (
+        <button type="button" class="quiet-button" onClick={() => setLimit(limit + entryCounts.more)}>
+          {words.more(entries.length - limit)}
+        </button>
+      ) : null}
+    </section>
   );
+}
+
+/** The next poll removes the button that has the focus. */
+function focusTitle(): void {
+  document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
 }
 
 function routeOf({ Node: node, ServiceID: id, ServiceName: service }: Subject): Route {
   return id === "" ? { page: "node", node } : { page: "instance", service, node, id };
 }
 
-function Row({
-  entry,
-  onOpen,
-}: {
-  readonly entry: Entry;
-  readonly onOpen: (action: Action) => void;
-}): JSX.Element {
+function Row({ entry }: { readonly entry: Entry }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
   const { record, kind, setting } = entry;
@@ -129,7 +112,7 @@ function Row({
         <a href={router.href(routeOf(record))}>{name}</a>
         <Terms entry={entry} />
       </div>
-      <ActionButton action={{ verb: "end", kind, subject: record, current: entry }} onOpen={onOpen} />
+      <ActionButton action={{ verb: "end", kind, subject: record, seen: [record] }} onEnded={focusTitle} />
     </li>
   );
 }

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { thisAgent } from "../../data/sources/agent.ts";
-import { curlCommand, digCommand } from "../../model/commands.ts";
+import { curlCommand, digCommand, dnsNameOf } from "../../model/commands.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
@@ -95,7 +95,7 @@ export function FirstSteps(): JSX.Element | null {
           <li>
             <h3>{words.query}</h3>
             <p class="quiet">{words.queryWhy}</p>
-            <CommandLine command={digCommand(dns, `hello.service.${dns.domain}`)} />
+            <CommandLine command={digCommand(dns, dnsNameOf("hello", { ...dns, ...target }) ?? "")} />
           </li>
         ) : null}
       </ol>

@@ -9,7 +9,7 @@ import { PageTitle } from "../../parts/page-title.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
-import { newQueryId } from "./query-draft.ts";
+import { newQueryId } from "./new-query.ts";
 import { text } from "./text.ts";
 
 const fields: SearchFields<PreparedQuery> = {

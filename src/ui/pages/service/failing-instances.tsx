@@ -6,7 +6,6 @@ import type { InstanceRow } from "../../model/health/instances.ts";
 import { useText } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { lazy } from "../../parts/lazy.ts";
-import type { Action } from "../overrides/dialogs.tsx";
 
 const SelectionButtons = lazy(async () => (await import("../overrides/buttons.tsx")).SelectionButtons);
 
@@ -45,7 +44,6 @@ export function FailingInstances({
   selected,
   onSelect,
   onRemove,
-  onDrain,
 }: {
   readonly rows: readonly InstanceRow[];
   /** Instances that match the filters. Hidden ones are never removed or drained. */
@@ -53,7 +51,6 @@ export function FailingInstances({
   readonly selected: readonly InstanceRow[];
   readonly onSelect: (rows: readonly InstanceRow[]) => void;
   readonly onRemove: (rows: readonly InstanceRow[]) => void;
-  readonly onDrain: (action: Action) => void;
 }): JSX.Element {
   const words = useText(text);
   const failingCount = rows.filter(({ health }) => isFailing(health)).length;
@@ -85,7 +82,7 @@ export function FailingInstances({
       >
         {selected.length === 0 ? words.selectAll(shown.length) : words.clear}
       </button>
-      {service === undefined ? null : <SelectionButtons service={service} rows={selected} onOpen={onDrain} />}
+      {service === undefined ? null : <SelectionButtons service={service} rows={selected} />}
       {selected.length === 0 ? null : (
         <button type="button" class="danger" onClick={() => onRemove(selected)}>
           {words.remove(selected.length)}

@@ -23,13 +23,11 @@ import { NothingFound, SearchField, useSearch } from "../../parts/search-field.t
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { renderCount, type Language } from "../../text/language.ts";
-import type { Action } from "../overrides/dialogs.tsx";
 import { text } from "./text.ts";
 
 const GroupList = lazy(async () => (await import("./group-list.tsx")).GroupList);
 const Removal = lazy(async () => (await import("../instance/removal.tsx")).Removal);
 const RowButton = lazy(async () => (await import("../overrides/buttons.tsx")).RowButton);
-const OverrideDialog = lazy(async () => (await import("../overrides/dialogs.tsx")).OverrideDialog);
 const FailingInstances = lazy(async () => (await import("./failing-instances.tsx")).FailingInstances);
 
 const idOf = ({ node, id }: InstanceRow): string => `${node}\u0000${id}`;
@@ -44,16 +42,16 @@ export function InstanceList({
   readonly rows: readonly InstanceRow[];
 }): JSX.Element {
   const words = useText(text);
-  const { router } = useUi();
+  const { dialogs, router } = useUi();
   const search = useSearch(instanceFields);
   const peer = usePeer();
-  const [removed, setRemoved] = useState<readonly InstanceRow[]>();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
-  const [action, setAction] = useState<Action>();
 
+  const remove = (some: readonly InstanceRow[]): void =>
+    dialogs.open(<Removal rows={some} service={service} />);
   const maySelect = peer === "" && rows.length > 1;
   const columns = [...useColumns()];
-  if (peer === "") columns.push(actionColumn(words, (row) => setRemoved([row]), setAction));
+  if (peer === "") columns.push(actionColumn(words, (row) => remove([row])));
   if (maySelect) columns.push(selectionColumn(words, selected, setSelected));
 
   const query = router.query.value;
@@ -80,9 +78,8 @@ export function InstanceList({
           rows={rows}
           selected={shown.filter((row) => selected.has(idOf(row)))}
           shown={shown}
-          onDrain={setAction}
           onSelect={(some) => setSelected(new Set(some.map(idOf)))}
-          onRemove={setRemoved}
+          onRemove={remove}
         />
       ) : null}
       {grouping === undefined ? (
@@ -101,10 +98,6 @@ export function InstanceList({
         />
       ) : (
         <GroupList service={service} groups={groupInstances(shown, grouping)} by={grouping} />
-      )}
-      {action === undefined ? null : <OverrideDialog action={action} onClose={() => setAction(undefined)} />}
-      {removed === undefined ? null : (
-        <Removal rows={removed} service={service} onClose={() => setRemoved(undefined)} />
       )}
     </>
   );
@@ -134,7 +127,6 @@ const isDead = ({ health }: InstanceRow): boolean => health === "critical" || he
 function actionColumn(
   words: (typeof text)[Language],
   onRemove: (row: InstanceRow) => void,
-  onDrain: (action: Action) => void,
 ): Column<InstanceRow> {
   return {
     name: "action",
@@ -151,7 +143,7 @@ function actionColumn(
           {words.deregister}
         </button>
       ) : (
-        <RowButton row={row} onOpen={onDrain} />
+        <RowButton row={row} />
       ),
   };
 }

@@ -34,6 +34,7 @@ import { text } from "./text.ts";
 import { hasPrometheus } from "../../model/metrics-provider.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
+const SourceFact = lazy(async () => (await import("./source-fact.tsx")).SourceFact);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const ServiceOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).ServiceOverrides);
@@ -157,6 +158,7 @@ function Head({
             <a href={router.href({ page: "service", service: destination }, { peer })}>{destination}</a>
           </Fact>
         )}
+        <SourceFact rows={rows} />
       </HeadFacts>
       {peer === "" && faults.length > 0 ? (
         <FloorBanner

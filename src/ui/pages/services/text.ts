@@ -20,6 +20,7 @@ export const text = messages({
     from: (peer: string) => `from ${peer}`,
     ofAll: (shown: string, all: string) => `${shown} of ${all}`,
     hour: "Last hour",
+    source: "Registered via",
   },
   zh: {
     services: "服务",
@@ -40,5 +41,6 @@ export const text = messages({
     from: (peer: string) => `来自 ${peer}`,
     ofAll: (shown: string, all: string) => `${all} 个中的 ${shown} 个`,
     hour: "最近一小时",
+    source: "注册来源",
   },
 });

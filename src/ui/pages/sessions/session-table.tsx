@@ -1,12 +1,9 @@
 /** Session table for all nodes or for one. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { sessionDestroy } from "../../../client/sessions/session.ts";
 import type { Session } from "../../../client/sessions/session-list.ts";
 import { sessions } from "../../data/sources/sessions.ts";
 import { locks } from "../../data/sources/locks.ts";
 import type { SearchFields } from "../../model/search-words.ts";
-import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { EmptyHint } from "../../parts/empty-hint.tsx";
 import { Loaded } from "../../parts/loaded.tsx";
@@ -16,6 +13,9 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./text.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { cliCommand } from "../../model/commands.ts";
+import { lazy } from "../../parts/lazy.ts";
+
+const EndSession = lazy(async () => (await import("./end-session.tsx")).EndSession);
 
 /** A session and its locked keys. */
 interface Row extends Session {
@@ -38,8 +38,7 @@ export function SessionTable({ node }: { readonly node?: string }): JSX.Element 
   const all = useLive(sessions);
   const held = useLive(locks).value.value ?? [];
   const search = useSearch(fields);
-  const [ending, setEnding] = useState<Row>();
-  const columns = useColumns(setEnding, node === undefined);
+  const columns = useColumns(node === undefined);
 
   const keysOf = Map.groupBy(held, ({ Session }) => Session);
   const toRow = (session: Session): Row => ({
@@ -74,14 +73,13 @@ export function SessionTable({ node }: { readonly node?: string }): JSX.Element 
           />
         )}
       </Loaded>
-      {ending === undefined ? null : <EndSession session={ending} onClose={() => setEnding(undefined)} />}
     </>
   );
 }
 
-function useColumns(onEnd: (row: Row) => void, hasNode: boolean): readonly Column<Row>[] {
+function useColumns(hasNode: boolean): readonly Column<Row>[] {
   const words = useText(text);
-  const { router } = useUi();
+  const { dialogs, router } = useUi();
   const nodeColumn: Column<Row> = {
     name: "node",
     title: words.node,
@@ -132,41 +130,14 @@ function useColumns(onEnd: (row: Row) => void, hasNode: boolean): readonly Colum
       title: "",
       width: "90px",
       cell: (row) => (
-        <button type="button" class="quiet-button" onClick={() => onEnd(row)}>
+        <button
+          type="button"
+          class="quiet-button"
+          onClick={() => dialogs.open(<EndSession session={row} keyCount={row.keys.length} />)}
+        >
           {words.end}
         </button>
       ),
     },
   ];
-}
-
-function EndSession({
-  session,
-  onClose,
-}: {
-  readonly session: Row;
-  readonly onClose: () => void;
-}): JSX.Element {
-  const words = useText(text);
-  const { live, notices } = useUi();
-  const { keys, ID, Behavior } = session;
-  const extent = Behavior === "delete" ? words.endDelete(keys.length) : words.endRelease(keys.length);
-
-  return (
-    <ConfirmDialog
-      title={words.endTitle}
-      act={words.endAct}
-      isDangerous
-      onClose={onClose}
-      onAct={async () => {
-        await sessionDestroy(live.agent, ID);
-        notices.notify(words.ended);
-      }}
-    >
-      <p>
-        <code>{session.Name === "" ? ID : session.Name}</code>
-      </p>
-      <p>{keys.length === 0 ? words.endNone : extent}</p>
-    </ConfirmDialog>
-  );
 }

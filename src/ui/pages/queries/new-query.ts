@@ -1,0 +1,2 @@
+/** Placeholder ID of a new query. Real IDs are UUIDs. */
+export const newQueryId = "create";
