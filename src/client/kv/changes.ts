@@ -8,7 +8,7 @@ import { StatusError } from "../http/errors.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { markCounters } from "./counter-marks.ts";
-import { kvDelete, kvPut, toPair, type KvPair, type WithheldItem } from "./kv.ts";
+import { exactKey, kvDelete, kvPut, toPair, type KvPair, type WithheldItem } from "./kv.ts";
 import { toList, toRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
@@ -100,8 +100,8 @@ function needsPlainWrite(change: KvChange): boolean {
 }
 
 /**
- * Applies all changes in one transaction, or none. Returns the reasons for a rollback; empty on success. Transactions
- * cannot set a TTL, and the agent rejects one that exceeds its limits.
+ * Applies all changes in one transaction, or none. Returns the reasons for a rollback; empty on success. Consul's
+ * transactions cannot set a TTL, and the agent rejects one that exceeds its limits.
  */
 export async function kvCommit(client: HttpClient, changes: readonly KvChange[]): Promise<readonly string[]> {
   const steps = changes.map((change): KvStep => [change]);
@@ -163,14 +163,17 @@ function operation(change: KvChange): string {
   }
   const { item, ttlMs } = change;
   const [always, checked] = item === undefined ? ["set", "cas"] : ["restore", "restore-cas"];
-  const state = item === undefined ? "" : restoreMembers(item, ttlMs);
+  const state = item === undefined ? ttlMember(ttlMs) : restoreMembers(item, ttlMs);
   return `{"KV":{"Verb":"${expects === undefined ? always : checked}",${named}${state},"Flags":${change.flags},"Value":"${toBase64(change.value)}"}}`;
 }
 
 /** Returns the members of a transaction's operation that carry the state, each after a comma. */
 export function restoreMembers(item: WithheldItem, ttlMs: number | undefined): string {
-  const ttl = ttlMs === undefined ? "" : `,"TTL":"${Math.max(1, Math.ceil(ttlMs))}ms"`;
-  return `,"Item":${JSON.stringify(item)}${ttl}`;
+  return `,"Item":${JSON.stringify(item)}${ttlMember(ttlMs)}`;
+}
+
+function ttlMember(ttlMs: number | undefined): string {
+  return ttlMs === undefined ? "" : `,"TTL":"${Math.max(1, Math.ceil(ttlMs))}ms"`;
 }
 
 const refusedText = "it was modified concurrently";
@@ -186,7 +189,8 @@ function asRefusal(step: KvStep, error: unknown): KvOutcome {
 /** Applies changes individually. Transactions support neither TTLs nor oversized values. */
 async function changeSingly(client: HttpClient, step: KvStep): Promise<KvOutcome> {
   for (const change of step) {
-    if (change.kind === "put" && change.item !== undefined) {
+    // A plain write takes neither an item nor a leading slash.
+    if (change.kind === "put" && (change.item !== undefined || change.key.startsWith("/"))) {
       const [refusal] = await kvCommit(client, [change]);
       if (refusal !== undefined) return { step, refusal };
       continue;
@@ -201,7 +205,9 @@ async function changeSingly(client: HttpClient, step: KvStep): Promise<KvOutcome
           })
         : await kvDelete(
             client,
-            modifyIndex === undefined ? { kind: "key", key } : { kind: "cas", key, modifyIndex },
+            modifyIndex === undefined
+              ? { kind: "key", key: exactKey(key) }
+              : { kind: "cas", key: exactKey(key), modifyIndex },
           );
     // A move copies first, so a failed copy deletes nothing.
     if (!isDone) return { step, refusal: refusedText };

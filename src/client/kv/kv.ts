@@ -113,6 +113,11 @@ export interface KvListing<Item> extends KvReading<readonly Item[]> {
 
 export type KeyReadOptions = ReadOptions & { readonly query: Readonly<Record<string, string | undefined>> };
 
+/** Protects the name of a stored key from reads and deletes, which drop one leading slash as Consul's client does. */
+export function exactKey(key: string): string {
+  return `/${key}`;
+}
+
 /** Sends a read of a key or prefix. A missing key gives a reply with status 404, not an error. */
 export function requestKey(
   client: HttpClient,

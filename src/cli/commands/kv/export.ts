@@ -1,7 +1,6 @@
 /** Writes a tree of keys as JSON, for `kv import`. */
-import type { KvPair } from "../../../client/kv/kv.ts";
+import { renderKeyFile } from "../../../client/kv/key-file.ts";
 import { kvReadItems } from "../../../client/kv/withheld-item.ts";
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
@@ -9,21 +8,6 @@ import { longWork } from "../../output/long-work.ts";
 import { isJsonWanted, jsonOnlyFormatFlag } from "../../output/format.ts";
 import { countOmitted, countWithheld, describeWithheld } from "../../../client/queues/item-copies.ts";
 import { messageOf } from "../../../lib/errors.ts";
-
-/** Renders one entry by hand, since JSON.stringify would round flags beyond 53 bits. */
-function renderEntry(pair: KvPair): string {
-  const fields = [
-    `"key": ${JSON.stringify(pair.Key)}`,
-    `"flags": ${pair.Flags}`,
-    `"value": "${toBase64(pair.Value)}"`,
-    ...(pair.ExpiresAt === undefined ? [] : [`"expiresAt": "${new Date(pair.ExpiresAt).toISOString()}"`]),
-    ...(pair.Item ? [`"item": ${JSON.stringify(pair.Item)}`] : []),
-    ...(pair.IsCounter === true ? ['"isCounter": true'] : []),
-    ...(pair.Namespace === "" ? [] : [`"namespace": ${JSON.stringify(pair.Namespace)}`]),
-    ...(pair.Partition === "" ? [] : [`"partition": ${JSON.stringify(pair.Partition)}`]),
-  ];
-  return `\t{\n\t\t${fields.join(",\n\t\t")}\n\t}`;
-}
 
 export const kvExportCommand = defineCommand({
   usage: "kv export [KEY_OR_PREFIX]",
@@ -74,7 +58,7 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
       );
     }
 
-    context.out(pairs.length === 0 ? "[]" : `[\n${pairs.map(renderEntry).join(",\n")}\n]`);
+    context.out(renderKeyFile(pairs));
     return 0;
   },
 });

@@ -9,7 +9,7 @@ import { boolFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { parseKvEntries } from "./entries.ts";
 import { longWork } from "../../output/long-work.ts";
 import { requireSameNamespace, type TenancyContext } from "../../file-flags.ts";
-import { foldNamespace } from "../../../domain/namespaces.ts";
+import { isExpired, withoutNamespace } from "../../../client/kv/key-file.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { canRestoreItems, countWithheld, describeWithheld } from "../../../client/queues/item-copies.ts";
 
@@ -56,9 +56,9 @@ nothing is imported without -as-ready.`,
     const data = await loadDataSource(host, source, "Error! ");
     const given = parseKvEntries(textOfSource(source, data, "Error! "), { source, prefix: flags.prefix });
     const wallMs = (): number => host.clock.wallMs();
-    const live = applyNamespaceFlag(context, given).filter(({ key, expiresAtMs = Infinity }) => {
-      const isLive = expiresAtMs > wallMs();
-      if (!isLive) context.err(`Skipped ${escapeInline(key)}: its TTL has passed`);
+    const live = applyNamespaceFlag(context, given).filter((entry) => {
+      const isLive = !isExpired(entry, wallMs());
+      if (!isLive) context.err(`Skipped ${escapeInline(entry.key)}: its TTL has passed`);
       return isLive;
     });
 
@@ -127,11 +127,13 @@ async function admitItems(
 
 /** Moves the keys of one namespace to that of `-namespace`. Refuses to merge several, whose keys could collide. */
 function applyNamespaceFlag(context: TenancyContext, entries: readonly KvEntry[]): readonly KvEntry[] {
-  const named = entries.map(({ namespace }) => namespace);
-  if (context.flags.namespace && new Set(named.map((name) => foldNamespace(name))).size === 1) {
-    return entries.map(({ namespace: _namespace, ...entry }) => entry);
-  }
-  requireSameNamespace(context, named);
+  const moved = context.flags.namespace ? withoutNamespace(entries) : undefined;
+  if (moved !== undefined) return moved;
+
+  requireSameNamespace(
+    context,
+    entries.map(({ namespace }) => namespace),
+  );
   return entries;
 }
 

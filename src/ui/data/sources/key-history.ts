@@ -12,7 +12,7 @@ import {
   type KvHistoryReading,
   type KvVersion,
 } from "../../../client/kv/history.ts";
-import type { KvPair } from "../../../client/kv/kv.ts";
+import { exactKey, type KvPair } from "../../../client/kv/kv.ts";
 import type { Source } from "../live.ts";
 
 /** `recording` is also `unsupported`, with a Consul agent or server. */
@@ -37,7 +37,7 @@ export function versionsOf(key: string, revision: number): Source<History<KvVers
   return {
     key: `versions:${revision}:${key}`,
     topics: [`key:${key}`],
-    read: (agent, options) => orUnsupported(kvVersions(agent, key, options)),
+    read: (agent, options) => orUnsupported(kvVersions(agent, exactKey(key), options)),
   };
 }
 
@@ -54,7 +54,9 @@ export function versionValues(
     topics: [],
     pollIntervalMs: rarelyMs,
     read: async (agent, options) => ({
-      value: await Promise.all(versions.map((Version) => kvVersion(agent, { Key, Version }, options))),
+      value: await Promise.all(
+        versions.map((Version) => kvVersion(agent, { Key: exactKey(Key), Version }, options)),
+      ),
       index: "0",
     }),
   };
@@ -72,7 +74,7 @@ export function deletedBelow(
     topics: [`kv:${prefix}`],
     concerns: ({ op, key }, { found }) => op === "delete" || found.some(({ Key }) => Key === key),
     read: (agent, options) =>
-      orUnsupported(kvDeletedKeys(agent, prefix, { ...options, after, limit: deletedPageRows })),
+      orUnsupported(kvDeletedKeys(agent, exactKey(prefix), { ...options, after, limit: deletedPageRows })),
   };
 }
 
@@ -86,7 +88,7 @@ export function lastChangeOf({
     topics: [],
     pollIntervalMs: rarelyMs,
     read: async (agent, options) => {
-      const { value } = await orUnsupported(kvVersions(agent, Key, options));
+      const { value } = await orUnsupported(kvVersions(agent, exactKey(Key), options));
       return { value: value.recording === "on" ? (value.found[0] ?? null) : null, index: "0" };
     },
   };
@@ -101,13 +103,15 @@ export function keyChange(
     key: `key change ${version} ${Key}`,
     topics: [],
     read: async (agent, options) => {
-      const { found, index } = await kvVersions(agent, Key, options);
+      const { found, index } = await kvVersions(agent, exactKey(Key), options);
       const wanted = [
         found.find(({ Version }) => Version < version),
         found.find(({ Version }) => Version === version),
       ];
       const [before, after] = await Promise.all(
-        wanted.map(async (one) => one && kvVersion(agent, { Key, Version: one.Version }, options)),
+        wanted.map(
+          async (one) => one && kvVersion(agent, { Key: exactKey(Key), Version: one.Version }, options),
+        ),
       );
       return { value: { before, after }, index };
     },

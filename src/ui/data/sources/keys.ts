@@ -1,6 +1,6 @@
 /** Sources for the KV store. */
 import * as wireSession from "../../../wire/sessions/structs.ts";
-import { kvRead, toPair, type KvPair } from "../../../client/kv/kv.ts";
+import { exactKey, kvRead, toPair, type KvPair } from "../../../client/kv/kv.ts";
 import { kvChildren, kvCount } from "../../../client/kv/pages.ts";
 import { listOf, type Read } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";
@@ -36,7 +36,7 @@ export function oneKey(key: string): Source<KeyState> {
     key: `key:${key}`,
     topics: [`key:${key}`],
     read: async (agent, options) => {
-      const { found: pair, index } = await kvRead(agent, key, options);
+      const { found: pair, index } = await kvRead(agent, exactKey(key), options);
       return { value: { pair }, index };
     },
     apply: (state, changes) => {

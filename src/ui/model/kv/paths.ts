@@ -11,7 +11,7 @@ export function isFolder(path: string): boolean {
 
 /** Returns the parent folder of a key or folder. */
 export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
+  return path.slice(0, path.slice(0, -1).lastIndexOf("/") + 1);
 }
 
 /** Returns the last segment, including a folder's trailing slash. */
@@ -43,9 +43,9 @@ export function pathOf(route: Route): string {
   return route.page === "folder" || route.page === "newKey" ? route.prefix : "";
 }
 
-/** Normalizes user input: trims whitespace and leading slashes, which no key has. */
-export function typedPath(text: string): string {
-  return text.trim().replace(/^\/+/u, "");
+/** Trims user input. Drops leading slashes, unless the path that the field started from has one. */
+export function typedPath(text: string, origin = ""): string {
+  return origin.startsWith("/") ? text.trim() : text.trim().replace(/^\/+/u, "");
 }
 
 /** Suggests a name for a duplicate: `a/b.json` gives `a/b-copy.json`, and `a/b/` gives `a/b-copy/`. */

@@ -1,6 +1,7 @@
 /** Plans bulk KV operations without executing them. */
-import type { KvPair, WithheldItem } from "../../../client/kv/kv.ts";
-import type { KvStep } from "../../../client/kv/changes.ts";
+import type { KvChange } from "../../../client/kv/changes.ts";
+import type { KvEntry } from "../../../client/kv/import.ts";
+import type { KvPair } from "../../../client/kv/kv.ts";
 import { sameBytes } from "../bytes.ts";
 import { isFolder, nameOf, parentOf } from "./paths.ts";
 import { parentOfSequenceKey } from "../../../domain/sequence-keys.ts";
@@ -35,30 +36,34 @@ export function outermost(paths: Iterable<string>): readonly string[] {
   return chosen.filter((path) => !isInside(path));
 }
 
-/** Returns a key's remaining TTL; `undefined` if it does not expire. */
-function ttlOf({ ExpiresAt }: KvPair, nowMs: number): number | undefined {
-  return ExpiresAt === undefined ? undefined : Math.max(1, ExpiresAt - nowMs);
+/** Change whose expiry time becomes a TTL only when it is written. */
+export type PlannedChange = KvChange & Pick<KvEntry, "expiresAtMs">;
+
+/** Changes of one key, such as the put and the delete of a move. */
+export type PlannedStep = readonly [PlannedChange, ...PlannedChange[]];
+
+function planCopy(pair: KvPair, key: string, expects: number): PlannedChange {
+  return {
+    kind: "put",
+    key,
+    value: pair.Value,
+    flags: pair.Flags,
+    expects,
+    expiresAtMs: pair.ExpiresAt,
+    // Under another kind of name, the key leaves its queue.
+    item: (parentOfSequenceKey(key) === undefined ? undefined : pair.Item) ?? undefined,
+    isCounter: pair.IsCounter,
+  };
 }
 
 /** Plans check-and-set deletes, which skip keys modified since they were read. */
-export function planDelete(pairs: readonly KvPair[]): readonly KvStep[] {
+export function planDelete(pairs: readonly KvPair[]): readonly PlannedStep[] {
   return pairs.map(({ Key, ModifyIndex }) => [{ kind: "delete", key: Key, expects: ModifyIndex }]);
 }
 
 /** Plans to restore deleted keys unless they have been created again. */
-export function planRestore(pairs: readonly KvPair[], nowMs: number): readonly KvStep[] {
-  return pairs.map((pair) => [
-    {
-      kind: "put",
-      key: pair.Key,
-      value: pair.Value,
-      flags: pair.Flags,
-      expects: 0,
-      ttlMs: ttlOf(pair, nowMs),
-      item: pair.Item ?? undefined,
-      isCounter: pair.IsCounter,
-    },
-  ]);
+export function planRestore(pairs: readonly KvPair[]): readonly PlannedStep[] {
+  return pairs.map((pair) => [planCopy(pair, pair.Key, 0)]);
 }
 
 /** A key and its destination. */
@@ -73,50 +78,43 @@ export interface TransferOptions {
   readonly present: ReadonlyMap<string, KvPair>;
   /** True to overwrite existing keys; otherwise their sources are skipped. */
   readonly replaces: boolean;
-  readonly nowMs: number;
 }
 
-/** Plans a copy or move. A move writes the new key and deletes the old one atomically. */
+/**
+ * Plans a copy or move. A destination that is also a source is transferred first. A move then requires it to be absent,
+ * so that it never overwrites a key that failed to move.
+ */
 export function planTransfer(
   transfers: readonly Transfer[],
-  { isMove, present, replaces, nowMs }: TransferOptions,
-): readonly KvStep[] {
-  return transfers
-    .filter(({ pair, to }) => pair.Key !== to && (replaces || !present.has(to)))
-    .map(({ pair, to }): KvStep => {
-      const { Key, Value, Flags, ModifyIndex } = pair;
-      const expects = present.get(to)?.ModifyIndex ?? 0;
-      const ttlMs = ttlOf(pair, nowMs);
-      // Under another kind of name, the key leaves its queue.
-      const item = (parentOfSequenceKey(to) === undefined ? undefined : pair.Item) ?? undefined;
+  { isMove, present, replaces }: TransferOptions,
+): readonly PlannedStep[] {
+  const pending = new Map(transfers.map((transfer) => [transfer.pair.Key, transfer]));
+  const vacated = new Set<string>();
+  const steps: PlannedStep[] = [];
 
-      const copy = {
-        kind: "put",
-        key: to,
-        value: Value,
-        flags: Flags,
-        expects,
-        ttlMs,
-        item,
-        isCounter: pair.IsCounter,
-      } as const;
-      return isMove ? [copy, { kind: "delete", key: Key, expects: ModifyIndex }] : [copy];
-    });
-}
+  const plan = (key: string): void => {
+    const transfer = pending.get(key);
+    if (transfer === undefined || transfer.to === key) return;
+    const { pair, to } = transfer;
+    pending.delete(key);
+    plan(to);
 
-/** A key in an import or export file. */
-export interface Entry {
-  readonly key: string;
-  readonly value: Uint8Array;
-  readonly flags: bigint;
-  readonly item?: WithheldItem | undefined;
-  readonly isCounter?: boolean | undefined;
+    const existing = vacated.has(to) ? undefined : present.get(to);
+    if (existing !== undefined && !replaces) return;
+
+    const copy = planCopy(pair, to, existing?.ModifyIndex ?? 0);
+    steps.push(isMove ? [copy, { kind: "delete", key, expects: pair.ModifyIndex }] : [copy]);
+    if (isMove) vacated.add(key);
+  };
+
+  for (const { pair } of transfers) plan(pair.Key);
+  return steps;
 }
 
 /** An imported entry and the existing key that it would replace. */
 export interface ImportRow {
-  readonly entry: Entry;
-  readonly kind: "new" | "changed" | "equal";
+  readonly entry: KvEntry;
+  readonly kind: "new" | "changed" | "equal" | "expired";
   readonly present: KvPair | undefined;
 }
 
@@ -125,7 +123,7 @@ export interface ImportRow {
  * queue item or the mark of a counter is always written, since `present` shows neither.
  */
 export function compareEntries(
-  entries: readonly Entry[],
+  entries: readonly KvEntry[],
   present: ReadonlyMap<string, KvPair>,
 ): readonly ImportRow[] {
   const last = new Map(entries.map((entry) => [entry.key, entry]));
@@ -136,14 +134,23 @@ export function compareEntries(
       entry.isCounter !== true &&
       there !== undefined &&
       there.Flags === entry.flags &&
+      isSameExpiry(there.ExpiresAt, entry.expiresAtMs) &&
       sameBytes(there.Value, entry.value);
     return { entry, present: there, kind: there === undefined ? "new" : isEqual ? "equal" : "changed" };
   });
 }
 
+/** An expiry time is written as a TTL, so an import does not reproduce it exactly. */
+const expiryToleranceMs = 2_000;
+
+function isSameExpiry(one: number | undefined, other: number | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other;
+  return Math.abs(one - other) <= expiryToleranceMs;
+}
+
 /** Plans check-and-set writes of the new and changed entries. */
-export function planImport(rows: readonly ImportRow[]): readonly KvStep[] {
+export function planImport(rows: readonly ImportRow[]): readonly PlannedStep[] {
   return rows
-    .filter(({ kind }) => kind !== "equal")
+    .filter(({ kind }) => kind === "new" || kind === "changed")
     .map(({ entry, present }) => [{ kind: "put", ...entry, expects: present?.ModifyIndex ?? 0 }]);
 }

@@ -1,176 +1,174 @@
 /** Dialog for bulk KV operations: preview, progress, cancellation and report. */
-import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { kvChange, type KvOutcome, type KvStep } from "../../../../client/kv/changes.ts";
-import { ErrorMessage } from "../../../parts/error-message.tsx";
-import { useProblemText } from "../../../parts/loaded.tsx";
+import type { ComponentChildren, JSX, Ref } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { PlannedStep } from "../../../model/kv/plans.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
+import { keyBatch, type KeyBatch, type StepOutcome } from "../../../writers/keys-batch.ts";
+import { Dialog } from "../../../writes/dialog.tsx";
+import { useWrite, type Perform, type WriteRunner } from "../../../writes/use-write.ts";
 import { text } from "./text.ts";
-import { EnvironmentLabel } from "../../../parts/environment-label.tsx";
 
 export interface BatchProps {
   readonly title: string;
   /** Label of the confirm button. */
   readonly act: string;
   readonly isDangerous?: boolean;
-  /** Planned steps; `undefined` while the keys are being counted. */
-  readonly steps: readonly KvStep[] | undefined;
-  /** True if the preview offers a choice that the user must see before starting. */
-  readonly hasChoice?: boolean;
+  /** Steps by namespace, fixed by the first attempt; `undefined` while the keys are being counted. */
+  readonly batches: readonly KeyBatch[] | undefined;
+  /** True if the preview has a choice or a warning that the user must see before starting. */
+  readonly needsReview?: boolean;
   /** Called after the dialog closes if any step succeeded, even if the run was stopped. */
-  readonly onDone?: (done: readonly KvStep[]) => void;
-  readonly onClose: () => void;
+  readonly onDone: (done: readonly PlannedStep[]) => void;
   /** Preview and options. */
   readonly children: ComponentChildren;
 }
 
-interface Run {
-  readonly outcomes: readonly KvOutcome[];
-  readonly isOver: boolean;
-  readonly error: string;
-}
-
 export function Batch(props: BatchProps): JSX.Element {
-  const { title, steps, isDangerous, act, children, onClose } = props;
+  const { title, isDangerous = false, act, children } = props;
   const words = useText(text);
-  const dialog = useRef<HTMLDialogElement>(null);
-  const { run, start, stop } = useRun(props);
-  const submit = useSubmit(props, start);
+  const { runner, started, outcomes, start } = useRun(props);
+  const batches = started ?? props.batches;
+  const count = countSteps(batches ?? []);
+  const { form, submit } = useSubmit(props);
 
-  const close = (): void => dialog.current?.close();
-  const isComplete = run?.isOver === true && doneSteps(run).length === steps?.length;
-  // Closes without a report if every step succeeded.
-  useEffect(() => {
-    if (isComplete) close();
-  }, [isComplete]);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
-
+  const identities = (batches?.length ? batches : [{ steps: [] }]).map((batch) => keyBatch.identify(batch));
   return (
-    <dialog
-      ref={dialog}
+    <Dialog
       class="batch"
-      aria-labelledby="batch-title"
-      onCancel={(event) => {
-        // Esc first stops the run: the in-flight result must be known for the report and for undo.
-        if (run === undefined || run.isOver) return;
-        event.preventDefault();
-        stop();
-      }}
-      onClose={() => {
-        onClose();
-        const done = doneSteps(run);
-        if (done.length > 0) props.onDone?.(done);
-      }}
+      title={title}
+      act={batches === undefined ? words.counting : act}
+      cancel={started && (runner.isBusy ? words.stop : words.close)}
+      isDangerous={isDangerous}
+      isPossible={outcomes.size < count}
+      identities={identities}
+      state={runner}
+      onAct={start}
     >
-      <form onSubmit={submit}>
-        <EnvironmentLabel />
-        <h2 id="batch-title">{title}</h2>
-        <div class="dialog-body">
-          {run === undefined ? children : <Report run={run} count={steps?.length ?? 0} />}
-        </div>
-        <div class="buttons">
-          {run === undefined ? (
-            <>
-              <button type="button" onClick={close}>
-                {words.cancel}
-              </button>
-              <button
-                type="submit"
-                class={isDangerous === true ? "danger" : "main"}
-                disabled={steps === undefined ? isDangerous : steps.length === 0}
-              >
-                {steps === undefined ? words.counting : act}
-              </button>
-            </>
-          ) : (
-            <button type="button" onClick={run.isOver ? close : stop}>
-              {run.isOver ? words.close : words.stop}
-            </button>
-          )}
-        </div>
-      </form>
-    </dialog>
+      {started === undefined ? (
+        <form ref={form} onSubmit={submit}>
+          {children}
+        </form>
+      ) : (
+        <Report outcomes={outcomes} settledCount={outcomes.size} count={count} />
+      )}
+      {runner.error === "" ? null : <p class="quiet">{words.lastUnknown}</p>}
+    </Dialog>
   );
 }
 
-/** Handles the form's submission. Enter right after typing precedes the plan, so it waits for that. */
-function useSubmit({ steps, hasChoice }: BatchProps, start: () => void): (event: Event) => void {
-  const isWaiting = useRef(false);
-  useEffect(() => {
-    if (steps === undefined || !isWaiting.current) return;
-    isWaiting.current = false;
-    if (steps.length > 0 && hasChoice !== true) start();
-  });
-  return (event) => {
-    event.preventDefault();
-    isWaiting.current = steps === undefined;
-    if (steps !== undefined) start();
-    // Further typing withdraws the request.
-    event.currentTarget?.addEventListener("input", () => void (isWaiting.current = false), { once: true });
-  };
+export function countSteps(batches: readonly KeyBatch[]): number {
+  return batches.reduce((sum, { steps }) => sum + steps.length, 0);
 }
 
-function doneSteps(run: Run | undefined): readonly KvStep[] {
-  return (run?.outcomes ?? []).filter(({ refusal }) => refusal === undefined).map(({ step }) => step);
-}
-
-function useRun({ steps = [] }: BatchProps): {
-  readonly run: Run | undefined;
-  readonly start: () => void;
-  readonly stop: () => void;
+/** Makes Enter press the confirm button. Enter right after typing precedes the plan, so it waits for that. */
+function useSubmit({ batches, needsReview }: BatchProps): {
+  readonly form: Ref<HTMLFormElement>;
+  readonly submit: (event: Event) => void;
 } {
-  const { live } = useUi();
-  const problemText = useProblemText();
-  const [run, setRun] = useState<Run>();
-  const isStopped = useRef(false);
+  const form = useRef<HTMLFormElement>(null);
+  const isWaiting = useRef(false);
+  const press = (): void =>
+    form.current?.closest("dialog")?.querySelector<HTMLElement>(".buttons .main")?.click();
 
-  const change = async (): Promise<void> => {
-    const outcomes: KvOutcome[] = [];
-    let error = "";
-    setRun({ outcomes, isOver: false, error });
-    try {
-      for await (const part of kvChange(live.agent, steps)) {
-        outcomes.push(...part);
-        setRun({ outcomes, isOver: false, error });
-        if (isStopped.current) break;
-      }
-    } catch (thrown) {
-      error = problemText(thrown);
+  useEffect(() => {
+    if (batches === undefined || !isWaiting.current) return;
+    isWaiting.current = false;
+    if (needsReview !== true) press();
+  });
+
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    isWaiting.current = batches === undefined;
+    press();
+    // Further typing withdraws the request.
+    form.current?.addEventListener("input", () => void (isWaiting.current = false), { once: true });
+  };
+  return { form, submit };
+}
+
+type Outcomes = ReadonlyMap<PlannedStep, StepOutcome>;
+
+export function doneSteps(outcomes: Outcomes): readonly PlannedStep[] {
+  return [...outcomes].filter(([, { kind }]) => kind === "done").map(([step]) => step);
+}
+
+interface Run {
+  readonly runner: WriteRunner;
+  readonly started: readonly KeyBatch[] | undefined;
+  readonly outcomes: Outcomes;
+  /** Starts or resumes. Resolves to true if every step succeeded, so that no report is needed. */
+  readonly start: () => Promise<boolean>;
+}
+
+function useRun({ batches = [], onDone }: BatchProps): Run {
+  const runner = useWrite();
+  const [started, setStarted] = useState<readonly KeyBatch[]>();
+  const [outcomes] = useState(() => new Map<PlannedStep, StepOutcome>());
+  const [, setProgress] = useState(0);
+  const finish = useRef<() => Promise<void>>(undefined);
+  useEffect(() => () => void finish.current?.(), []);
+
+  const write = async (perform: Perform, signal: AbortSignal): Promise<void> => {
+    setStarted(started ?? batches);
+    for (const batch of started ?? batches) {
+      await perform(keyBatch, batch, { outcomes, signal, onProgress: () => setProgress(outcomes.size) });
     }
-    setRun({ outcomes, isOver: true, error });
   };
 
-  return { run, start: () => void change(), stop: () => void (isStopped.current = true) };
+  const start = async (): Promise<boolean> => {
+    const isOver = await runner.run((perform, signal) => {
+      const writing = write(perform, signal);
+      // Closing stops the run, but the toast and its undo must include the request in flight.
+      finish.current = async () => {
+        await Promise.allSettled([writing]);
+        const done = doneSteps(outcomes);
+        if (done.length > 0) onDone(done);
+      };
+      return writing;
+    });
+    return isOver && doneSteps(outcomes).length === outcomes.size;
+  };
+
+  return { runner, started, outcomes, start };
 }
 
 /** Maximum number of skipped keys listed. */
-const refusalsMax = 50;
+const skippedMax = 50;
 
-function Report({ run, count }: { readonly run: Run; readonly count: number }): JSX.Element {
+interface ReportProps {
+  readonly outcomes: Outcomes;
+  /** Size of `outcomes`, which grows in place and so would not cause a render. */
+  readonly settledCount: number;
+  readonly count: number;
+}
+
+function Report({ outcomes, settledCount, count }: ReportProps): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
-  const { outcomes, isOver, error } = run;
-  const refused = outcomes.filter(({ refusal }) => refusal !== undefined);
   const number = (value: number): string => renderCount(value, language.value);
+
+  const skipped: string[] = [];
+  for (const [step, outcome] of outcomes) {
+    if (outcome.kind === "done") continue;
+    const reason = outcome.kind === "refused" ? outcome.reason : words[`skipped_${outcome.kind}`];
+    skipped.push(`${step.at(-1)?.key}: ${reason}`);
+  }
 
   return (
     <>
-      <progress value={outcomes.length} max={count} aria-label={words.progress} />
-      <p role="status">{words.doneOf(number(outcomes.length - refused.length), number(count))}</p>
-      <ErrorMessage text={error === "" ? "" : `${error} ${words.lastUnknown}`} />
-      {isOver && refused.length > 0 ? (
+      <progress value={settledCount} max={count} aria-label={words.progress} />
+      <p role="status">{words.doneOf(number(settledCount - skipped.length), number(count))}</p>
+      {skipped.length === 0 ? null : (
         <>
-          <p>{words.refused(number(refused.length))}</p>
+          <p>{words.refused(number(skipped.length))}</p>
           <ul class="mono refusals">
-            {refused.slice(0, refusalsMax).map(({ step, refusal }) => (
-              <li key={step[0].key}>
-                {step[0].key}: {refusal}
-              </li>
+            {skipped.slice(0, skippedMax).map((line, at) => (
+              <li key={at}>{line}</li>
             ))}
           </ul>
         </>
-      ) : null}
+      )}
     </>
   );
 }

@@ -1,40 +1,37 @@
 /** Bulk delete dialog. */
 import type { JSX } from "preact";
-import { useMemo } from "preact/hooks";
-import { kvChange, type KvStep } from "../../../../client/kv/changes.ts";
-import type { AgentApi } from "../../../data/live.ts";
-import { planDelete, planRestore } from "../../../model/kv/plans.ts";
-import { useProblemText } from "../../../parts/loaded.tsx";
+import { planDelete, planRestore, type PlannedStep } from "../../../model/kv/plans.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
-import { Batch } from "./batch.tsx";
-import { Extent, useGathered } from "./gather.tsx";
+import { keyBatch, type StepOutcome } from "../../../writers/keys-batch.ts";
+import { useWrite } from "../../../writes/use-write.ts";
+import { usePlan } from "../use-plan.ts";
+import { Batch, doneSteps } from "./batch.tsx";
+import { Extent, gather } from "./gather.tsx";
 import { text } from "./text.ts";
 
 /** Deletes the keys after confirmation, and offers to write them back for ten seconds. */
-export function DeleteDialog({
-  paths,
-  onClose,
-}: {
-  readonly paths: readonly string[];
-  readonly onClose: () => void;
-}): JSX.Element {
+export function DeleteDialog({ paths }: { readonly paths: readonly string[] }): JSX.Element {
   const words = useText(text);
-  const { live, notices, language } = useUi();
-  const problemText = useProblemText();
-  const { found, error } = useGathered(paths);
-  const pairs = useMemo(() => found?.map(({ pair }) => pair), [found]);
-  const steps = useMemo(() => pairs && planDelete(pairs), [pairs]);
+  const { notices, language } = useUi();
+  const undo = useWrite({ errors: "toast" });
+  const gathered = usePlan(paths, gather);
+  const pairs = gathered.value?.found.map(({ pair }) => pair);
+  const number = (count: number): string => renderCount(count, language.value);
 
-  const restore = async (done: readonly KvStep[]): Promise<void> => {
-    const gone = new Set(done.map(([{ key }]) => key));
-    const wanted = planRestore(
-      (pairs ?? []).filter(({ Key }) => gone.has(Key)),
-      Date.now(),
-    );
-    const backCount = await changeAll(live.agent, wanted);
-    const number = (count: number): string => renderCount(count, language.value);
-    notices.notify(words.manyRestored(number(backCount), number(wanted.length)));
+  const offerUndo = (done: readonly PlannedStep[]): void => {
+    const deleted = new Set(done.map(([{ key }]) => key));
+    const steps = planRestore((pairs ?? []).filter(({ Key }) => deleted.has(Key)));
+    const outcomes = new Map<PlannedStep, StepOutcome>();
+    const offer = { label: words.restore, run: (): void => void restore() };
+
+    const restore = async (): Promise<void> => {
+      const isOver = await undo.run((perform) => perform(keyBatch, { steps }, { outcomes }));
+      const report = words.manyRestored(number(doneSteps(outcomes).length), number(steps.length));
+      notices.notify(report, isOver ? undefined : offer);
+    };
+
+    notices.notify(words.manyDeleted(number(done.length), done.length), offer);
   };
 
   return (
@@ -42,26 +39,11 @@ export function DeleteDialog({
       title={words.deleteMany}
       act={words.delete}
       isDangerous
-      steps={steps}
-      onClose={onClose}
-      onDone={(done) =>
-        notices.notify(words.manyDeleted(renderCount(done.length, language.value), done.length), {
-          label: words.restore,
-          run: () => void restore(done).catch((thrown: unknown) => notices.fail(problemText(thrown))),
-        })
-      }
+      batches={pairs && [{ steps: planDelete(pairs) }]}
+      onDone={offerUndo}
     >
-      <Extent found={found} error={error} />
+      <Extent {...gathered} />
       <p class="quiet destination">{words.deleteWhy}</p>
     </Batch>
   );
-}
-
-/** Executes steps without a dialog. Returns the number that succeeded. */
-async function changeAll(agent: AgentApi, steps: readonly KvStep[]): Promise<number> {
-  let doneCount = 0;
-  for await (const part of kvChange(agent, steps)) {
-    doneCount += part.filter(({ refusal }) => refusal === undefined).length;
-  }
-  return doneCount;
 }

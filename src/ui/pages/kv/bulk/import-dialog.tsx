@@ -1,62 +1,50 @@
 /** Import dialog: previews the changes in a file, then applies them. */
 import type { JSX } from "preact";
-import { useMemo, useState } from "preact/hooks";
-import { kvGetMany } from "../../../../client/kv/changes.ts";
-import { DecodeError } from "../../../../lib/errors.ts";
-import type { AgentApi } from "../../../data/live.ts";
-import { readKeyFile } from "../../../model/kv/key-file.ts";
-import { compareEntries, planImport, type ImportRow } from "../../../model/kv/plans.ts";
+import { useRef, useState } from "preact/hooks";
+import { openWebClient } from "../../../../client/http/web-client.ts";
+import { planImport, type ImportRow } from "../../../model/kv/plans.ts";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
-import { useProblemText } from "../../../parts/loaded.tsx";
+import { lazy } from "../../../parts/lazy.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
-import { Batch } from "./batch.tsx";
-import { ValueComparison } from "../edit/comparison.tsx";
+import { Batch, countSteps } from "./batch.tsx";
+import { usePlan } from "../use-plan.ts";
+import { Checkbox } from "./checkbox.tsx";
+import { readImportPlan, type ImportChoice } from "./import-plan.ts";
 import { text } from "./text.ts";
 
-async function readRows(agent: AgentApi, file: File, prefix: string): Promise<readonly ImportRow[]> {
-  const entries = await readKeyFile(new Uint8Array(await file.arrayBuffer()));
-  const placed = entries.map((entry) => ({ ...entry, key: prefix + entry.key }));
-  return compareEntries(placed, await kvGetMany(agent, [...new Set(placed.map(({ key }) => key))]));
-}
+const ValueComparison = lazy(async () => (await import("../edit/comparison.tsx")).ValueComparison);
 
 /** Maximum rows listed per category. */
 const rowsMax = 100;
 
 /** Imports keys at the paths in the file, or optionally under `prefix`. */
-export function ImportDialog({
-  prefix,
-  onClose,
-}: {
-  readonly prefix: string;
-  readonly onClose: () => void;
-}): JSX.Element {
+export function ImportDialog({ prefix }: { readonly prefix: string }): JSX.Element {
   const words = useText(text);
-  const { live, notices, language } = useUi();
-  const problemText = useProblemText();
-  const [file, setFile] = useState<File>();
-  const [isBelow, setBelow] = useState(false);
-  const [rows, setRows] = useState<readonly ImportRow[]>();
-  const [error, setError] = useState("");
-  const steps = useMemo(() => (rows === undefined ? [] : planImport(rows)), [rows]);
+  const { access, notices, language, router } = useUi();
+  const [choice, setChoice] = useState<ImportChoice>({ file: undefined, prefix: "", keepsNamespace: false });
+  const { value: plan, error } = usePlan(choice, (agent) => {
+    const page = { address: location.origin, token: access.token.peek(), datacenter: agent.datacenter };
+    return readImportPlan(agent, choice, (namespace) => openWebClient({ ...page, namespace }));
+  });
 
-  const read = (chosen: File | undefined, below: boolean): void => {
-    setFile(chosen);
-    setBelow(below);
-    setRows(undefined);
-    setError("");
-    if (chosen === undefined) return;
-    readRows(live.agent, chosen, below ? prefix : "").then(setRows, (thrown: unknown) => {
-      setError(thrown instanceof DecodeError ? thrown.message : problemText(thrown));
-    });
-  };
+  // Keeps the checkbox while its own change reloads the plan, or fails to.
+  const lastPlan = useRef(plan);
+  lastPlan.current = plan ?? lastPlan.current;
+  const fileNamespace = lastPlan.current?.fileNamespace;
+
+  const groups = plan?.groups ?? [];
+  const batches = groups
+    .map(({ namespace, rows }) => ({ namespace, steps: planImport(rows) }))
+    .filter(({ steps }) => steps.length > 0);
+  const count = countSteps(batches);
+  const namesNamespaces = fileNamespace !== undefined || groups.length > 1;
 
   return (
     <Batch
       title={words.importKeys}
-      act={words.write(renderCount(steps.length, language.value), steps.length)}
-      steps={steps}
-      onClose={onClose}
+      act={words.write(renderCount(count, language.value), count)}
+      batches={batches}
       onDone={(done) =>
         notices.notify(words.manyWritten(renderCount(done.length, language.value), done.length))
       }
@@ -66,34 +54,50 @@ export function ImportDialog({
           type="file"
           accept=".json,.yaml,.yml,.txt,application/json"
           aria-label={words.file}
-          onChange={(event) => read(event.currentTarget.files?.[0], isBelow)}
+          onChange={(event) =>
+            setChoice({ ...choice, file: event.currentTarget.files?.[0], keepsNamespace: false })
+          }
         />
       </p>
       <p class="quiet">{words.fileWhy}</p>
       {prefix === "" ? null : (
-        <label>
-          <input
-            type="checkbox"
-            checked={isBelow}
-            onChange={(event) => read(file, event.currentTarget.checked)}
-          />{" "}
-          {words.importBelow(prefix)}
-        </label>
+        <Checkbox
+          label={words.importBelow(prefix)}
+          checked={choice.prefix !== ""}
+          onChange={(isBelow) => setChoice({ ...choice, prefix: isBelow ? prefix : "" })}
+        />
+      )}
+      {fileNamespace === undefined ? null : (
+        <Checkbox
+          label={words.importInto(fileNamespace)}
+          checked={choice.keepsNamespace}
+          onChange={(keepsNamespace) => setChoice({ ...choice, keepsNamespace })}
+        />
       )}
       <ErrorMessage text={error} />
-      {rows === undefined ? null : <Preview rows={rows} />}
+      {groups.map(({ namespace, rows }) => (
+        <section key={namespace}>
+          {namesNamespaces ? <h3>{words.inNamespace(namespace || router.namespace || "default")}</h3> : null}
+          <Preview rows={rows} />
+        </section>
+      ))}
     </Batch>
   );
 }
 
-/** Lists the new, changed and unchanged keys. */
+/** Lists the new, changed, expired and unchanged keys. */
 function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
 
+  const describe = ({ key, expiresAtMs }: ImportRow["entry"], present: ImportRow["present"]): string => {
+    if (expiresAtMs !== undefined) return `${key} · ${words.expires(new Date(expiresAtMs).toISOString())}`;
+    return present?.ExpiresAt === undefined ? key : `${key} · ${words.losesTtl}`;
+  };
+
   return (
     <div role="status">
-      {(["new", "changed", "equal"] as const).map((kind) => {
+      {(["new", "changed", "expired", "equal"] as const).map((kind) => {
         const some = rows.filter((row) => row.kind === kind);
         const rest = some.length - rowsMax;
         if (some.length === 0) return null;
@@ -104,9 +108,9 @@ function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element
               {some.slice(0, rowsMax).map(({ entry, present }) => (
                 <li key={entry.key}>
                   {kind === "changed" ? (
-                    <Change name={entry.key} before={present?.Value} after={entry.value} />
+                    <Change name={describe(entry, present)} before={present?.Value} after={entry.value} />
                   ) : (
-                    entry.key
+                    describe(entry, present)
                   )}
                 </li>
               ))}

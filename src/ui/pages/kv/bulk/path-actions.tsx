@@ -1,12 +1,11 @@
 /** Actions on keys and folders: rename, duplicate, copy, export and delete. */
 import type { ComponentChildren, JSX } from "preact";
-import { useState } from "preact/hooks";
 import { Icon } from "../../../parts/icon.tsx";
 import { lazy } from "../../../parts/lazy.ts";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { messages } from "../../../text/language.ts";
-import type { BulkAction } from "./bulk-dialog.tsx";
+import type { TransferAction } from "./transfer-dialog.tsx";
 
 const text = messages({
   en: {
@@ -18,6 +17,8 @@ const text = messages({
     import: "Import…",
     export_json: "Export JSON",
     export_yaml: "Export YAML",
+    incomplete: (folders: string) =>
+      `The export may be incomplete: ACLs may hide keys under ${folders} from you.`,
   },
   zh: {
     rename: "重命名…",
@@ -28,35 +29,43 @@ const text = messages({
     import: "导入…",
     export_json: "导出 JSON",
     export_yaml: "导出 YAML",
+    incomplete: (folders: string) => `导出可能不完整：ACL 可能对您隐藏了 ${folders} 下的部分键。`,
   },
 });
 
-export type PathAction = BulkAction | "export_json" | "export_yaml";
+export type PathAction = TransferAction | "delete" | "import" | "export_json" | "export_yaml";
 
 export interface PathActions {
   readonly run: (act: PathAction, paths: readonly string[]) => void;
-  /** The open dialog. Render it outside of rows, which a rename or deletion removes while it runs. */
-  readonly dialog: JSX.Element | null;
 }
 
-const BulkDialog = lazy(async () => (await import("./bulk-dialog.tsx")).BulkDialog);
+const DeleteDialog = lazy(async () => (await import("./delete-dialog.tsx")).DeleteDialog);
+const ImportDialog = lazy(async () => (await import("./import-dialog.tsx")).ImportDialog);
+const TransferDialog = lazy(async () => (await import("./transfer-dialog.tsx")).TransferDialog);
 
 export function usePathActions(): PathActions {
-  const { live, notices } = useUi();
+  const { dialogs, live, notices } = useUi();
+  const words = useText(text);
   const problemText = useProblemText();
-  const [open, setOpen] = useState<{ readonly act: BulkAction; readonly paths: readonly string[] }>();
+
   const download = async (paths: readonly string[], format: "json" | "yaml"): Promise<void> => {
     const { exportKeys } = await import("./export-keys.ts");
-    await exportKeys(live.agent, { paths, format });
+    const filtered = await exportKeys(live.agent, { paths, format });
+    if (filtered.length > 0) notices.fail(words.incomplete(filtered.join(", ")));
   };
+
   return {
     run: (act, paths) => {
-      if (act !== "export_json" && act !== "export_yaml") return setOpen({ act, paths });
+      if (act === "import") return dialogs.open(<ImportDialog prefix={paths[0] ?? ""} />);
+      if (act === "delete") return dialogs.open(<DeleteDialog paths={paths} />);
+      if (act !== "export_json" && act !== "export_yaml") {
+        return dialogs.open(<TransferDialog act={act} paths={paths} />);
+      }
+
       download(paths, act === "export_json" ? "json" : "yaml").catch((error: unknown) =>
         notices.fail(problemText(error)),
       );
     },
-    dialog: open === undefined ? null : <BulkDialog {...open} onClose={() => setOpen(undefined)} />,
   };
 }
 

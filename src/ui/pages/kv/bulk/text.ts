@@ -2,7 +2,6 @@ import { messages, plural } from "../../../text/language.ts";
 
 export const text = messages({
   en: {
-    cancel: "Cancel",
     close: "Close",
     restore: "Restore",
     delete: "Delete",
@@ -15,6 +14,16 @@ export const text = messages({
     extent: (_: string, count: number) => plural(count, "key", "keys"),
     andMore: (count: string) => `and ${count} more`,
     someLocked: (count: number) => `${plural(count, "key is", "keys are")} locked by a session.`,
+    someHidden: (folders: string) =>
+      `ACLs may hide keys under ${folders} from you. Hidden keys are not included and stay where they are.`,
+    skipped_gone: "Already gone",
+    skipped_changed: "Someone else changed it",
+    skipped_expired: "Its TTL has passed",
+    import_expired: (count: string) => `${count} expired, skipped`,
+    importInto: (namespace: string) => `Import into the file’s namespace, ${namespace}`,
+    inNamespace: (namespace: string) => `Into the namespace ${namespace}:`,
+    expires: (time: string) => `until ${time}`,
+    losesTtl: "loses its TTL",
     deleteMany: "Delete these keys?",
     manyDeleted: (_: string, count: number) => `Deleted ${plural(count, "key", "keys")}.`,
     manyRestored: (back: string, count: string) => `Restored ${back} of ${count} keys.`,
@@ -47,7 +56,6 @@ export const text = messages({
     deleteWhy: "Applications that watch them see the deletion at once.",
   },
   zh: {
-    cancel: "取消",
     close: "关闭",
     restore: "恢复",
     delete: "删除",
@@ -60,6 +68,16 @@ export const text = messages({
     extent: (count: string) => `${count} 个键`,
     andMore: (count: string) => `另有 ${count} 个`,
     someLocked: (count: number) => `其中 ${count} 个键被会话锁定。`,
+    someHidden: (folders: string) =>
+      `ACL 可能对您隐藏了 ${folders} 下的部分键。隐藏的键不包含在内，将保留在原处。`,
+    skipped_gone: "已不存在",
+    skipped_changed: "已被其他人修改",
+    skipped_expired: "TTL 已过期",
+    import_expired: (count: string) => `${count} 个已过期，将跳过`,
+    importInto: (namespace: string) => `导入到文件中的命名空间 ${namespace}`,
+    inNamespace: (namespace: string) => `导入到命名空间 ${namespace}：`,
+    expires: (time: string) => `${time} 过期`,
+    losesTtl: "将失去 TTL",
     deleteMany: "删除这些键？",
     manyDeleted: (count: string) => `已删除 ${count} 个键。`,
     manyRestored: (back: string, count: string) => `已恢复 ${back} / ${count} 个键。`,

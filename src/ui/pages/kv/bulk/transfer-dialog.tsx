@@ -4,12 +4,14 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { kvGetMany } from "../../../../client/kv/changes.ts";
 import { duplicateOf, parentOf, pathOf, routeOf, typedPath } from "../../../model/kv/paths.ts";
-import { outermost, cursorOf, planTransfer } from "../../../model/kv/plans.ts";
+import { outermost, cursorOf, planTransfer, type PlannedStep } from "../../../model/kv/plans.ts";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
+import { usePlan } from "../use-plan.ts";
 import { Batch } from "./batch.tsx";
-import { Extent, useGathered } from "./gather.tsx";
+import { Checkbox } from "./checkbox.tsx";
+import { Extent, gather } from "./gather.tsx";
 import { text } from "./text.ts";
 
 /** Rename is a move, and duplicate a copy, that starts from the item's own name. */
@@ -19,15 +21,14 @@ export type TransferAction = "copy" | "move" | "rename" | "duplicate";
 export function TransferDialog({
   paths,
   act,
-  onClose,
 }: {
   readonly paths: readonly string[];
   readonly act: TransferAction;
-  readonly onClose: () => void;
 }): JSX.Element {
   const words = useText(text);
   const { notices, language, router } = useUi();
-  const { found, error } = useGathered(paths);
+  const gathered = usePlan(paths, gather);
+  const { found, filtered = [] } = gathered.value ?? {};
   const isMove = act === "move" || act === "rename";
   const [first = "", ...others] = outermost(paths);
   const isAlone = others.length === 0;
@@ -41,30 +42,29 @@ export function TransferDialog({
       found
         ?.map(({ pair, chosen: from }) => ({
           pair,
-          to: cursorOf(typedPath(typed), { chosen: from, key: pair.Key, isAlone }),
+          to: cursorOf(typedPath(typed, first), { chosen: from, key: pair.Key, isAlone }),
         }))
         .filter(({ pair, to }) => pair.Key !== to && to !== ""),
     [found, typed],
   );
   const present = usePresent(transfers?.map(({ to }) => to));
-  const steps = useMemo(
-    () => transfers && present && planTransfer(transfers, { isMove, present, replaces, nowMs: Date.now() }),
-    [transfers, present, replaces],
-  );
+  const plan = (overwrites: boolean): readonly PlannedStep[] | undefined =>
+    transfers && present && planTransfer(transfers, { isMove, present, replaces: overwrites });
+  const steps = plan(replaces);
+  const takenCount = plan(true)?.filter(([{ expects }]) => expects !== 0).length ?? 0;
 
   return (
     <Batch
       title={words[`${act}Title`]}
       act={words[act]}
-      steps={steps}
-      hasChoice={present !== undefined && present.size > 0}
-      onClose={onClose}
+      batches={steps && [{ steps }]}
+      needsReview={takenCount > 0 || filtered.length > 0}
       onDone={(done) => {
         const count = renderCount(done.length, language.value);
         notices.notify(isMove ? words.manyMoved(count, done.length) : words.manyCopied(count, done.length));
         // Follows the open key or folder to its new place.
         if (isAlone && act !== "copy" && pathOf(router.address.peek().route) === first) {
-          router.go(routeOf(cursorOf(typedPath(typed), { chosen: first, key: first, isAlone })));
+          router.go(routeOf(cursorOf(typedPath(typed, first), { chosen: first, key: first, isAlone })));
         }
       }}
     >
@@ -76,29 +76,11 @@ export function TransferDialog({
       <p class="quiet destination">
         {transfers?.length === 0 ? words.sameTarget : `→ ${transfers?.[0]?.to ?? ""}`}
       </p>
-      <Extent found={found} error={error} />
-      {present === undefined || present.size === 0 ? null : (
-        <ReplaceChoice count={present.size} checked={replaces} onChange={setReplaces} />
+      <Extent {...gathered} />
+      {takenCount === 0 ? null : (
+        <Checkbox label={words.replace(takenCount)} checked={replaces} onChange={setReplaces} />
       )}
     </Batch>
-  );
-}
-
-function ReplaceChoice({
-  count,
-  checked,
-  onChange,
-}: {
-  readonly count: number;
-  readonly checked: boolean;
-  readonly onChange: (checked: boolean) => void;
-}): JSX.Element {
-  const words = useText(text);
-  return (
-    <label>
-      <input type="checkbox" checked={checked} onChange={(event) => onChange(event.currentTarget.checked)} />{" "}
-      {words.replace(count)}
-    </label>
   );
 }
 

@@ -17,15 +17,7 @@ export function EditPane({ name, pair, onClose }: EditPaneProps): JSX.Element {
   const words = useText(text);
   const editing = useEditing(name, pair);
   const [keepsExpiry, setKeepsExpiry] = useState(true);
-
-  const expiresAtMs = keepsExpiry ? pair?.ExpiresAt : undefined;
-  const target = {
-    key: name,
-    // Computed at save time, not at render time.
-    get ttlMs(): number | undefined {
-      return expiresAtMs === undefined ? undefined : expiresAtMs - Date.now();
-    },
-  };
+  const target = { key: name, ttlMs: keepsExpiry ? ("keep" as const) : undefined };
 
   return (
     <Editor editing={editing} target={target} onClose={onClose} takesFocus>

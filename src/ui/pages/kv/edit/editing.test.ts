@@ -4,6 +4,8 @@ import { kvPut, kvRead, type KvPair } from "../../../../client/kv/kv.ts";
 import { rejection } from "../../../../lib/testing/rejection.ts";
 import { ManualClock } from "../../../../lib/testing/manual-clock.ts";
 import { openDrafts, type DraftStorage } from "../../../model/kv/stored-draft.ts";
+import type { Perform } from "../../../writes/use-write.ts";
+import type { WriteAgent } from "../../../writes/writer.ts";
 import { Editing } from "./editing.ts";
 
 const target = { key: "a", ttlMs: undefined };
@@ -13,6 +15,7 @@ const names = { mine: "mine", theirs: "theirs" };
 class Fixture {
   readonly agent = new FakeAgent(new ManualClock());
   readonly client = this.agent.client();
+  readonly perform: Perform = (writer, seen, input) => writer.write(this.client as WriteAgent, seen, input);
   readonly #items = new Map<string, string>();
   readonly #storage: DraftStorage = {
     getItem: (name) => this.#items.get(name) ?? null,
@@ -33,7 +36,7 @@ class Fixture {
 
   open(pair: KvPair | undefined): Editing {
     const drafts = openDrafts(this.#storage, "dc1");
-    return new Editing({ agent: this.client, drafts, slot: "a", pair });
+    return new Editing({ drafts, slot: "a", pair });
   }
 }
 
@@ -42,7 +45,7 @@ test("a save preserves the flags, and editing continues from the saved value", a
   const editing = fixture.open(await fixture.write("one"));
   for (const text of ["two", "three"]) {
     editing.type(text);
-    expect(await editing.save(target)).toBe("saved");
+    expect(await editing.save(fixture.perform, target)).toBe("saved");
     expect(editing.editState.value).toBe("saved");
     const before = editing.writing.value;
     editing.receive((await kvRead(fixture.client, "a")).found);
@@ -58,7 +61,7 @@ test("a lock acquired concurrently is not a conflict", async () => {
   fixture.agent.sessions.set("s", { name: "", ttl: "", deletes: false });
   const value = new TextEncoder().encode("one");
   await kvPut(fixture.client, { key: "a", value, flags: 7n, condition: { kind: "acquire", session: "s" } });
-  expect(await editing.save(target)).toBe("saved");
+  expect(await editing.save(fixture.perform, target)).toBe("saved");
   expect(await fixture.stored()).toBe("two 7");
 });
 
@@ -67,10 +70,10 @@ test("a concurrent write is not overwritten, even before its change arrives", as
   const editing = fixture.open(await fixture.write("1\n2\n3"));
   await fixture.write("1\n2\nTHREE");
   editing.type("ONE\n2\n3");
-  expect(await editing.save(target)).toBe("clash");
+  expect(await editing.save(fixture.perform, target)).toBe("clash");
   expect(editing.editState.value).toBe("both");
   expect(editing.join(names)).toBe(0);
-  expect(await editing.save(target)).toBe("saved");
+  expect(await editing.save(fixture.perform, target)).toBe("saved");
   expect(await fixture.stored()).toBe("ONE\n2\nTHREE 7");
 });
 
@@ -87,7 +90,7 @@ test("live updates replace the editor's content only if it is unedited", async (
   undo();
   expect([editing.writing.value.text, editing.editState.value]).toEqual(["mine", "both"]);
   editing.keepMine();
-  expect(await editing.save(target)).toBe("saved");
+  expect(await editing.save(fixture.perform, target)).toBe("saved");
 });
 
 test("a draft survives a reload with its base version", async () => {
@@ -110,12 +113,12 @@ test("losing the agent after a successful write is not a conflict", async () => 
     fixture.agent.fault = "refused";
     return Promise.resolve(reply);
   };
-  expect(await editing.save(target)).toBe("saved");
+  expect(await editing.save(fixture.perform, target)).toBe("saved");
   expect(editing.editState.value).toBe("saved");
   fixture.agent.fault = "none";
   fixture.agent.deliver = (reply) => Promise.resolve(reply);
   editing.type("three");
-  expect(await editing.save(target)).toBe("saved");
+  expect(await editing.save(fixture.perform, target)).toBe("saved");
   expect(await fixture.stored()).toBe("three 7");
 });
 
@@ -124,7 +127,7 @@ test("a save without a response keeps the draft", async () => {
   const editing = fixture.open(await fixture.write("one"));
   editing.type("two");
   fixture.agent.fault = "refused";
-  expect(await rejection(editing.save(target))).toThrow("connection refused");
+  expect(await rejection(editing.save(fixture.perform, target))).toThrow("connection refused");
   expect(editing.writing.value.text).toBe("two");
   // If the write succeeded after all, the live update resolves the state.
   fixture.agent.fault = "none";

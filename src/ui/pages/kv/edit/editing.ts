@@ -1,8 +1,6 @@
 /** Edit session of one key: reconciles the draft with concurrent changes on the agent. */
 import { computed, signal, type ReadonlySignal } from "@preact/signals";
-import { kvPut, kvRead, type KvPair } from "../../../../client/kv/kv.ts";
-import { problemOf } from "../../../../client/http/problem.ts";
-import type { AgentApi } from "../../../data/live.ts";
+import type { KvPair } from "../../../../client/kv/kv.ts";
 import {
   toEditorContent,
   encodeEditorContent,
@@ -15,18 +13,17 @@ import {
 import { mergeTexts, type MergeNames } from "../../../model/kv/merge.ts";
 import type { Drafts } from "../../../model/kv/stored-draft.ts";
 import { formOf } from "../../../model/kv/value.ts";
+import { keySave, type KeyContent } from "../../../writers/keys.ts";
+import type { Perform } from "../../../writes/use-write.ts";
 
 /** Result of a save. `clash` means a concurrent write; both versions are preserved. */
 export type Saved = "saved" | "clash";
 
-export interface SaveTarget {
+export interface SaveTarget extends Pick<KeyContent, "ttlMs"> {
   readonly key: string;
-  /** TTL of the key; `undefined` for no expiration. */
-  readonly ttlMs: number | undefined;
 }
 
 export interface EditingParts {
-  readonly agent: AgentApi;
   readonly drafts: Drafts;
   /** Storage key of the draft: the key itself, or a placeholder for a new key. */
   readonly slot: string;
@@ -127,32 +124,23 @@ export class Editing {
     if (next !== undefined && isUntouched && this.editState.peek() !== "saved") this.#take(contentOf(next));
   }
 
-  /** Saves with check-and-set. Rejects as `kvPut` does, keeping the draft. */
-  async save(target: SaveTarget): Promise<Saved> {
+  /** Saves with check-and-set. Rejects like a request, keeping the draft. */
+  async save(perform: Perform, target: SaveTarget): Promise<Saved> {
     for (let tries = 0; tries < triesMax; tries += 1) {
       const wanted = this.mine.peek();
       if (wanted === undefined || this.editState.peek() !== "mine") return "clash";
-      if (await this.#write(target, wanted)) return "saved";
+      if (await this.#write(perform, target, wanted)) return "saved";
     }
     return "clash";
   }
 
-  async #write(target: SaveTarget, wanted: Content): Promise<boolean> {
-    const { agent } = this.#parts;
-    const held = this.#now.peek();
-    const modifyIndex = BigInt(held?.ModifyIndex ?? 0);
-    const isDone = await kvPut(agent, { ...target, ...wanted, condition: { kind: "cas", modifyIndex } });
-    if (isDone) {
-      this.#base.value = wanted;
-      this.#now.value = pairWith(wanted, target.key, held);
-    }
-    try {
-      this.#now.value = (await kvRead(agent, target.key)).found;
-    } catch (error) {
-      // The write succeeded; only its index is unknown.
-      if (!isDone || problemOf(error) === undefined) throw error;
-    }
-    return isDone;
+  async #write(perform: Perform, { key, ttlMs }: SaveTarget, wanted: Content): Promise<boolean> {
+    const seen = this.#now.peek();
+    const { isSaved, current } = await perform(keySave, { key, seen }, { ...wanted, ttlMs });
+
+    if (isSaved) this.#base.value = wanted;
+    this.#now.value = current === "unknown" ? pairWith(wanted, key, seen) : current;
+    return isSaved;
   }
 
   /** Loads the agent's version into the editor. Returns an undo function. */

@@ -97,11 +97,11 @@ const keepEveryMs = 300;
 
 /** Creates an edit session that receives live updates and persists its draft. */
 export function useEditing(slot: string, pair: KvPair | undefined): Editing {
-  const { live, router } = useUi();
+  const { router } = useUi();
   const { scope } = router;
   const editing = useMemo(
-    () => new Editing({ agent: live.agent, drafts: openDrafts(sessionStorage, scope), slot, pair }),
-    [live, scope, slot],
+    () => new Editing({ drafts: openDrafts(sessionStorage, scope), slot, pair }),
+    [scope, slot],
   );
   useEffect(() => editing.receive(pair), [editing, pair]);
   const { value: writing } = editing.writing;

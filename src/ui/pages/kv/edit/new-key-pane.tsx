@@ -17,7 +17,7 @@ export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element
 
   const typed = router.query.value.get("key") ?? prefix;
   const ttl = router.query.value.get("ttl") ?? "";
-  const key = typedPath(typed);
+  const key = typedPath(typed, prefix);
   const ttlMs = readTtl(ttl);
   const isNamed = key !== "" && key !== prefix;
   const target = isNamed && ttlMs !== "bad" ? { key, ttlMs } : undefined;

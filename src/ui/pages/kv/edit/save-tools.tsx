@@ -4,10 +4,12 @@ import { useEffect, useState } from "preact/hooks";
 import { findSyntaxProblem, type SyntaxProblem } from "../../../model/kv/validate.ts";
 import type { Syntax } from "../../../model/kv/value.ts";
 import { reloadWhenServed } from "../../../parts/lazy.ts";
-import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderMoment } from "../../../text/age.ts";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
+import { keySave } from "../../../writers/keys.ts";
+import { useWrite, type Perform } from "../../../writes/use-write.ts";
+import { WriteButton } from "../../../writes/write-button.tsx";
 import { ValueComparison } from "./comparison.tsx";
 import type { Editing, SaveTarget } from "./editing.ts";
 import { ReviewDialog, SyntaxNotice } from "./review.tsx";
@@ -24,13 +26,10 @@ export interface SaveProps {
 export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: Syntax }): JSX.Element {
   const { editing, target, onClose } = props;
   const words = useText(text);
-  const { notices } = useUi();
+  const { dialogs, notices } = useUi();
   const editState = editing.editState.value;
-  const { save, isBusy, ...state } = useSave(props);
-  const [review, setReview] = useState<{ readonly problem: SyntaxProblem | undefined }>();
+  const { save, saveAtOnce, isBusy, caption } = useSave(props);
 
-  // The response was lost, but the write succeeded.
-  const caption = state.hasFailed && editState === "saved" ? words.saveSucceeded : state.caption;
   const disabledReason = useReadOnlyReason(target?.key ?? "");
   const isReady =
     disabledReason === undefined &&
@@ -44,14 +43,13 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
     // The user has typed on while the parser loaded.
     if (writing !== editing.writing.peek()) return check();
     // A new key has no difference to show.
-    if (problem === undefined && editing.now.peek() === undefined) save();
-    else setReview({ problem });
+    if (problem === undefined && editing.now.peek() === undefined) saveAtOnce();
+    else dialogs.open(<Review {...props} problem={problem} onSave={save} />);
   };
 
   return (
     <>
-      <button
-        type="button"
+      <WriteButton
         class="main"
         data-keys="ctrl+s"
         title="Ctrl S"
@@ -59,7 +57,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
         onClick={() => void check().catch(reloadWhenServed)}
       >
         {words.save}
-      </button>
+      </WriteButton>
       <button type="button" onClick={onClose}>
         {words.close}
       </button>
@@ -75,9 +73,6 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
       <span class="quiet" role="status">
         {caption === "" && !editing.isIdle ? (disabledReason ?? words.unsaved) : caption}
       </span>
-      {review === undefined ? null : (
-        <Review {...props} {...review} onSave={save} onClose={() => setReview(undefined)} />
-      )}
     </>
   );
 }
@@ -87,8 +82,7 @@ function Review({
   target,
   problem,
   onSave,
-  onClose,
-}: SaveProps & { readonly problem: SyntaxProblem | undefined; readonly onSave: () => void }): JSX.Element {
+}: SaveProps & { readonly problem: SyntaxProblem | undefined; readonly onSave: Save["save"] }): JSX.Element {
   const words = useText(text);
   const [now, mine] = [editing.now.value, editing.mine.value];
   const hasConflict = editing.editState.value === "both";
@@ -97,11 +91,8 @@ function Review({
     <ReviewDialog
       title={words.saveKey(target?.key ?? "")}
       state={hasConflict ? "blocked" : problem === undefined ? "valid" : "invalid"}
-      onSave={() => {
-        onSave();
-        return Promise.resolve(true);
-      }}
-      onClose={onClose}
+      identity={keySave.identify({ key: target?.key ?? "", seen: now })}
+      onSave={onSave}
     >
       {hasConflict ? (
         <p class="banner">{now === undefined ? words.deletedMeanwhile : words.savedMeanwhile}</p>
@@ -117,39 +108,38 @@ function Review({
 }
 
 interface Save {
-  readonly save: () => void;
+  readonly save: (perform: Perform, signal: AbortSignal) => Promise<void>;
+  /** Saves without a review. */
+  readonly saveAtOnce: () => void;
   /** Status message of the last save. */
   readonly caption: string;
-  readonly hasFailed: boolean;
   readonly isBusy: boolean;
 }
 
-const quiet = { caption: "", hasFailed: false, isBusy: false };
-
 function useSave({ editing, target, onSaved }: SaveProps): Save {
   const words = useText(text);
-  const problemText = useProblemText();
   const { language } = useUi();
-  const [state, setState] = useState(quiet);
-  const { value: writing } = editing.writing;
-  // Clears the save status on the next edit.
-  useEffect(() => setState((known) => (known.isBusy ? known : quiet)), [writing]);
+  const { run, isBusy, error, clearError } = useWrite();
+  const [savedAt, setSavedAt] = useState("");
 
-  const save = (): void => {
+  // Clears the save status on the next edit.
+  useEffect(() => {
+    setSavedAt("");
+    clearError();
+  }, [editing.writing.value, editing.flags.value]);
+
+  const save: Save["save"] = async (perform, signal) => {
     if (target === undefined) return;
-    setState({ ...quiet, caption: words.saving, isBusy: true });
-    editing.save(target).then(
-      (outcome) => {
-        editing.keep();
-        const nowMs = Date.now();
-        const at = renderMoment(nowMs, { nowMs, language: language.value });
-        setState({ ...quiet, caption: outcome === "saved" ? words.savedAt(at) : "" });
-        if (outcome === "saved") onSaved?.(target.key);
-      },
-      (error: unknown) =>
-        setState({ ...quiet, caption: `${words.notSaved} ${problemText(error)}`, hasFailed: true }),
-    );
+    // An earlier attempt may have succeeded without a response.
+    const outcome = editing.editState.peek() === "saved" ? "saved" : await editing.save(perform, target);
+    editing.keep();
+    if (outcome !== "saved") return;
+
+    const nowMs = Date.now();
+    setSavedAt(words.savedAt(renderMoment(nowMs, { nowMs, language: language.value })));
+    if (!signal.aborted) onSaved?.(target.key);
   };
 
-  return { save, ...state };
+  const result = error === "" ? savedAt : `${words.notSaved} ${error}`;
+  return { save, saveAtOnce: () => void run(save), isBusy, caption: isBusy ? words.saving : result };
 }

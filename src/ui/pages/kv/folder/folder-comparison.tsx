@@ -1,7 +1,7 @@
 /** Compares a folder with another, such as `staging/` with `production/`. The other is in the URL, as `with`. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { kvList, type KvPair } from "../../../../client/kv/kv.ts";
+import { exactKey, kvList, type KvPair } from "../../../../client/kv/kv.ts";
 import type { Source } from "../../../data/live.ts";
 import { compareFolders, type KeyDifference } from "../../../model/kv/folders.ts";
 import { looksSecret } from "../../../../domain/secret-names.ts";
@@ -39,7 +39,7 @@ function pairsBelow(prefix: string): Source<readonly KvPair[]> {
     key: `pairs:${prefix}`,
     topics: [`kv:${prefix}`],
     pollIntervalMs: 30_000,
-    read: async (agent, options) => ({ value: await kvList(agent, prefix, options), index: "0" }),
+    read: async (agent, options) => ({ value: await kvList(agent, exactKey(prefix), options), index: "0" }),
   };
 }
 

@@ -89,7 +89,6 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
           <FolderTable prefix={prefix} actions={actions} disabledReason={disabledReason} />
         </>
       )}
-      {actions.dialog}
     </>
   );
 }
@@ -138,7 +137,6 @@ export function SelectionPane({ selection }: { readonly selection: Selection }):
           <li key={path}>{path}</li>
         ))}
       </ul>
-      {actions.dialog}
     </>
   );
 }

@@ -40,14 +40,20 @@ export function FolderTable({
   const { total, from, paths, span } = useFolderPage(prefix);
   const editing = useInlineEdits(prefix);
   const [revision, setRevision] = useState(0);
-  const [isReviewing, setReviewing] = useState(false);
+  const { dialogs } = useUi();
 
   const live = useLive(valuesOn({ prefix, span, paths, valueBytesMax: inlineBytesMax }, revision));
   // Keeps the fields mounted while a new or deleted key reloads the page.
   const { value: values } = useLastKnown(prefix, live.value.value);
   const { problem } = live.freshness.value;
   const reasons = useReadOnlyReasons(paths);
-  const review = (): void => setReviewing(editing.edits.peek().size > 0);
+
+  const review = (): void => {
+    if (editing.edits.peek().size === 0) return;
+    dialogs.open(
+      <InlineReview prefix={prefix} editing={editing} onSaved={() => setRevision(revision + 1)} />,
+    );
+  };
 
   return (
     <div class={problem === undefined ? "" : "is-old"}>
@@ -70,14 +76,6 @@ export function FolderTable({
       )}
       <Pager total={total} from={from} />
       <SaveBar editing={editing} onReview={review} />
-      {isReviewing ? (
-        <InlineReview
-          prefix={prefix}
-          editing={editing}
-          onSaved={() => setRevision(revision + 1)}
-          onClose={() => setReviewing(false)}
-        />
-      ) : null}
     </div>
   );
 }

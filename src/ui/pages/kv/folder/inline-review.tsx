@@ -1,7 +1,7 @@
 /** Reviews the edits of a folder's table, and saves all of them or none. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { kvCommit } from "../../../../client/kv/changes.ts";
+import { ClientUseError } from "../../../../client/http/errors.ts";
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { valuesOf } from "../../../data/sources/key-values.ts";
 import {
@@ -15,11 +15,12 @@ import { labelOf } from "../../../model/kv/paths.ts";
 import { bytesOfText } from "../../../model/kv/text-bytes.ts";
 import { findSyntaxProblem, type SyntaxProblem } from "../../../model/kv/validate.ts";
 import { syntaxOfEdit } from "../../../model/kv/value.ts";
-import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { reloadWhenServed } from "../../../parts/lazy.ts";
-import { ProblemPanel, useProblemText } from "../../../parts/loaded.tsx";
+import { ProblemPanel } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
+import { folderSave } from "../../../writers/keys.ts";
+import type { Perform } from "../../../writes/use-write.ts";
 import type { InlineEditing } from "./use-inline-edits.ts";
 import { ValueComparison } from "../edit/comparison.tsx";
 import { ReviewDialog, SyntaxNotice } from "../edit/review.tsx";
@@ -35,48 +36,33 @@ export function InlineReview({
   prefix,
   editing,
   onSaved,
-  onClose,
 }: {
   readonly prefix: string;
   readonly editing: InlineEditing;
   readonly onSaved: () => void;
-  readonly onClose: () => void;
 }): JSX.Element | null {
   const words = useText(text);
-  const { live, notices } = useUi();
-  const problemText = useProblemText();
+  const { notices } = useUi();
   const [opened] = useState(editing.edits.peek());
   const problems = useSyntaxProblems(opened);
   const current = useLive(valuesOf(prefix, [...opened.keys()]));
-  const [{ isBusy, error }, setState] = useState({ isBusy: false, error: "" });
 
   const pairs = current.value.value?.pairs;
   const { problem } = current.freshness.value;
   if (problems === undefined || (pairs === undefined && problem === undefined)) return null;
 
   const rows = [...editing.edits.value].map(([name, edit]) => ({ name, edit, now: pairs?.get(name) }));
-  const save = async (): Promise<boolean> => {
-    setState({ isBusy: true, error: "" });
-    try {
-      const changes = rows.flatMap(({ edit, now }) =>
-        now ? planInlineEdit(now, encodeEdit(edit, now)) : [],
-      );
-      const [refusal] = await kvCommit(live.agent, changes);
-      if (refusal === undefined) {
-        editing.clear();
-        notices.notify(words.savedValues(changes.length));
-        onSaved();
-        return true;
-      }
-      setState({ isBusy: false, error: `${words.nothingSaved} ${refusal}` });
-    } catch (thrown) {
-      setState({ isBusy: false, error: `${words.notSaved} ${problemText(thrown)}` });
-    }
-    return false;
+  const save = async (perform: Perform): Promise<void> => {
+    const changes = rows.flatMap(({ edit, now }) => (now ? planInlineEdit(now, encodeEdit(edit, now)) : []));
+    const [refusal] = await perform(folderSave, prefix, changes);
+    if (refusal !== undefined) throw new ClientUseError(`${words.nothingSaved} ${refusal}`);
+
+    editing.clear();
+    notices.notify(words.savedValues(changes.length));
+    onSaved();
   };
 
-  const isBlocked =
-    isBusy || rows.length === 0 || rows.some(({ edit, now }) => conflictOf(edit, now) !== undefined);
+  const isBlocked = rows.length === 0 || rows.some(({ edit, now }) => conflictOf(edit, now) !== undefined);
   const isValid = rows.every(({ name }) => problems.get(name) === undefined);
 
   return (
@@ -84,9 +70,8 @@ export function InlineReview({
       title={words.saveValues(rows.length)}
       state={isBlocked ? "blocked" : isValid ? "valid" : "invalid"}
       onSave={save}
-      onClose={onClose}
+      identity={folderSave.identify(prefix)}
     >
-      <ErrorMessage text={error} />
       {rows.length > 1 ? <p class="quiet">{words.atomic}</p> : null}
       {pairs === undefined && problem !== undefined ? (
         <ProblemPanel problem={problem} />

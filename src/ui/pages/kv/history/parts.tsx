@@ -1,12 +1,12 @@
 /** Parts shared by a key's history and a folder's deleted keys. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { kvPurge, type KvChange } from "../../../../client/kv/history.ts";
+import type { KvChange } from "../../../../client/kv/history.ts";
 import { mirrorOfAccessor } from "../../../../domain/mirrors.ts";
 import { Age } from "../../../parts/age.tsx";
-import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { Icon } from "../../../parts/icon.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
+import { historyPurge } from "../../../writers/keys.ts";
+import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { authorOf } from "../last-change.tsx";
 import { text } from "./text.ts";
 
@@ -77,39 +77,35 @@ export function PurgeButton({
   readonly onPurged: () => void;
 }): JSX.Element {
   const words = useText(text);
-  const { live, notices } = useUi();
-  const [isOpen, setOpen] = useState(false);
+  const { dialogs } = useUi();
 
-  const purge = async (): Promise<void> => {
-    await kvPurge(live.agent, target);
-    notices.notify(words.purged);
-    onPurged();
-  };
+  const open = (): void =>
+    dialogs.open(
+      <WriteDialog
+        writer={historyPurge}
+        targets={[target]}
+        input={undefined}
+        title={words.purgeTitle}
+        act={words.purgeAct}
+        isDangerous
+        success={() => words.purged}
+        onDone={onPurged}
+      >
+        <p>{extent}</p>
+        <p class="banner mono">{target.key === "" ? "/" : target.key}</p>
+        <p class="quiet">{words.purgeWhy}</p>
+      </WriteDialog>,
+    );
 
   return (
-    <>
-      <button
-        type="button"
-        class="danger"
-        disabled={disabledReason !== undefined}
-        title={disabledReason}
-        onClick={() => setOpen(true)}
-      >
-        {words.purge}
-      </button>
-      {isOpen ? (
-        <ConfirmDialog
-          title={words.purgeTitle}
-          act={words.purgeAct}
-          isDangerous
-          onAct={purge}
-          onClose={() => setOpen(false)}
-        >
-          <p>{extent}</p>
-          <p class="banner mono">{target.key === "" ? "/" : target.key}</p>
-          <p class="quiet">{words.purgeWhy}</p>
-        </ConfirmDialog>
-      ) : null}
-    </>
+    <button
+      type="button"
+      class="danger"
+      disabled={disabledReason !== undefined}
+      title={disabledReason}
+      onClick={open}
+    >
+      {words.purge}
+    </button>
   );
 }

@@ -1,104 +1,84 @@
 /** Restores an earlier version of a key, after showing how the value changes. */
-import { createPortal, type JSX } from "preact";
-import { useState } from "preact/hooks";
-import { kvRevert } from "../../../../client/kv/history.ts";
-import { versionValues } from "../../../data/sources/key-history.ts";
-import { oneKey } from "../../../data/sources/keys.ts";
-import { ConfirmDialog } from "../../../parts/confirm.tsx";
-import { useLive } from "../../../parts/hooks/use-live.ts";
-import { Loaded } from "../../../parts/loaded.tsx";
+import type { JSX } from "preact";
+import { kvVersion, type KvVersion } from "../../../../client/kv/history.ts";
+import { exactKey, kvGet, type KvPair } from "../../../../client/kv/kv.ts";
+import type { AgentApi } from "../../../data/live.ts";
+import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
+import { keyRestore, type KeyVersion } from "../../../writers/keys.ts";
+import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { ValueComparison } from "../edit/comparison.tsx";
 import { Masked } from "../masked.tsx";
+import { usePlan } from "../use-plan.ts";
 import { text } from "./text.ts";
 import { parentOfSequenceKey } from "../../../../domain/sequence-keys.ts";
-
-interface Target {
-  readonly key: string;
-  readonly version: number;
-}
 
 export function RestoreButton({
   target,
   label,
   disabledReason,
 }: {
-  readonly target: Target;
+  readonly target: KeyVersion;
   readonly label: string;
   readonly disabledReason: string | undefined;
 }): JSX.Element {
   const words = useText(text);
-  const [isOpen, setOpen] = useState(false);
+  const { dialogs } = useUi();
 
   return (
-    <>
-      <button
-        type="button"
-        aria-label={label}
-        disabled={disabledReason !== undefined}
-        title={disabledReason}
-        onClick={() => setOpen(true)}
-      >
-        {words.restore}
-      </button>
-      {/* Outside the table, whose styles the dialog would inherit. */}
-      {isOpen
-        ? createPortal(<RestoreDialog target={target} onClose={() => setOpen(false)} />, document.body)
-        : null}
-    </>
+    <button
+      type="button"
+      aria-label={label}
+      disabled={disabledReason !== undefined}
+      title={disabledReason}
+      onClick={() => dialogs.open(<RestoreDialog target={target} />)}
+    >
+      {words.restore}
+    </button>
   );
 }
 
-/** Check-and-set protects a change that the dialog does not show yet. */
-function RestoreDialog({
-  target,
-  onClose,
-}: {
-  readonly target: Target;
-  readonly onClose: () => void;
-}): JSX.Element {
+function readVersions(
+  agent: AgentApi,
+  { key, version }: KeyVersion,
+): Promise<readonly [current: KvPair | undefined, earlier: KvVersion | undefined]> {
+  const Key = exactKey(key);
+  return Promise.all([kvGet(agent, Key), kvVersion(agent, { Key, Version: version })]);
+}
+
+function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element {
   const { key, version } = target;
   const words = useText(text);
-  const { live, notices } = useUi();
-  const current = useLive(oneKey(key)).value.value;
-  const earlier = useLive(versionValues(key, [version]));
-  const pair = current?.pair;
-
-  const restore = async (): Promise<void> => {
-    if (!(await kvRevert(live.agent, { ...target, cas: pair?.ModifyIndex ?? 0 }))) {
-      throw new Error(words.notRestored(key));
-    }
-    notices.notify(words.restored(key));
-  };
+  const { value: versions, error } = usePlan(target, readVersions);
+  const [pair, earlier] = versions ?? [];
+  const isDeleted = versions !== undefined && pair === undefined;
 
   return (
-    <ConfirmDialog
+    <WriteDialog
+      writer={keyRestore}
+      targets={[target]}
+      input={pair}
       title={words.restoreTitle(key)}
       act={words.restore}
-      isPossible={current !== undefined && earlier.value.value?.[0] !== undefined}
-      onAct={restore}
-      onClose={onClose}
+      isPossible={earlier !== undefined}
+      success={() => words.restored(key)}
     >
-      <Loaded live={earlier}>
-        {([found]) =>
-          found === undefined ? (
-            <p>{words.notRetained}</p>
-          ) : (
-            <Masked name={key}>
-              <ValueComparison
-                titles={[pair === undefined ? words.delete : words.currentValue, words.versionTitle(version)]}
-                left={pair?.Value}
-                right={found.Value}
-              />
-            </Masked>
-          )
-        }
-      </Loaded>
+      <ErrorMessage text={error} />
+      {earlier === undefined ? (
+        versions && <p>{words.notRetained}</p>
+      ) : (
+        <Masked name={key}>
+          <ValueComparison
+            titles={[pair === undefined ? words.delete : words.currentValue, words.versionTitle(version)]}
+            left={pair?.Value}
+            right={earlier.Value}
+          />
+        </Masked>
+      )}
       <p class="quiet">{words.restoreWhy}</p>
       {pair?.ExpiresAt === undefined ? null : <p class="page-alert">{words.losesTtl}</p>}
-      {current !== undefined && pair === undefined && parentOfSequenceKey(key) !== undefined ? (
-        <p class="quiet">{words.keepsState}</p>
-      ) : null}
-    </ConfirmDialog>
+      {isDeleted ? <p>{words.isPermanent}</p> : null}
+      {isDeleted && parentOfSequenceKey(key) !== undefined ? <p class="quiet">{words.keepsState}</p> : null}
+    </WriteDialog>
   );
 }

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
+import { clockOffset } from "../../../data/sources/key-clock.ts";
 import { oneKey, holderOf, type KeyState } from "../../../data/sources/keys.ts";
 import { readCommands } from "../../../model/kv/commands.ts";
 import { isFolder, labelOf } from "../../../model/kv/paths.ts";
@@ -25,7 +26,6 @@ import { renderAgo, renderSpan } from "../../../text/age.ts";
 import { renderSize } from "../../../text/size.ts";
 import { ActionButtons, usePathActions, type PathActions } from "../bulk/path-actions.tsx";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
-import { DeleteKey } from "./delete-key.tsx";
 import { text } from "./text.ts";
 import { ValueView } from "./value-view.tsx";
 import { LastChange } from "../last-change.tsx";
@@ -85,7 +85,6 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
           return <Known state={state} name={name} onWrite={() => write(true)} />;
         }}
       </Loaded>
-      {actions.dialog}
     </>
   );
 }
@@ -102,6 +101,8 @@ function KeyActions({
   readonly onWrite: () => void;
 }): JSX.Element {
   const words = useText(text);
+  const { dialogs } = useUi();
+
   return (
     <div class="toolbar">
       <button
@@ -124,7 +125,15 @@ function KeyActions({
           disabledReason={disabledReason}
         />
       )}
-      <DeleteKey pair={pair} disabledReason={disabledReason} />
+      <button
+        type="button"
+        class="danger"
+        disabled={disabledReason !== undefined}
+        title={disabledReason}
+        onClick={() => dialogs.open(<DeleteKeyDialog pair={pair} />)}
+      >
+        {words.delete}…
+      </button>
     </div>
   );
 }
@@ -149,6 +158,7 @@ function ReadOnlyNotice({
   );
 }
 
+const DeleteKeyDialog = lazy(async () => (await import("./delete-key.tsx")).DeleteKeyDialog);
 const EditPane = lazy(async () => (await import("../edit/edit-pane.tsx")).EditPane);
 const KeyHistory = lazy(async () => (await import("../history/key-history.tsx")).KeyHistory);
 const KeyLock = lazy(async () => (await import("../../locks/locks.tsx")).KeyLock);
@@ -243,10 +253,11 @@ function Summary({ pair }: { readonly pair: KvPair }): JSX.Element {
 function Countdown({ atMs }: { readonly atMs: number }): JSX.Element {
   const words = useText(text);
   const { nowMs, language } = useUi();
+  const offsetMs = useLive(clockOffset).value.value ?? 0;
   return (
     <span title={new Date(atMs).toLocaleString()}>
       {" · "}
-      {words.expiresIn(renderSpan(atMs - nowMs.value, language.value))}
+      {words.expiresIn(renderSpan(atMs - offsetMs - nowMs.value, language.value))}
     </span>
   );
 }

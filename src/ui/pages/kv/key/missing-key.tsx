@@ -32,7 +32,9 @@ export function MissingKey({ name }: { readonly name: string }): JSX.Element {
         {words.noKey} <code>{name}</code>
       </p>
       <p>
-        <a href={router.href({ page: "newKey", prefix: "" }, { key: name })}>{words.createKey}</a>
+        <a href={router.href({ page: "newKey", prefix: name.startsWith("/") ? "/" : "" }, { key: name })}>
+          {words.createKey}
+        </a>
         {" · "}
         <a href={router.href({ page: "folder", prefix: folder })}>
           {words.goTo(folder === "" ? words.keys : folder)}

@@ -45,7 +45,7 @@ function PathField({ path, onClose }: { readonly path: string; readonly onClose:
       onSubmit={(event) => {
         event.preventDefault();
         onClose();
-        router.go(routeOf(typedPath(typed)));
+        router.go(routeOf(typedPath(typed, path)));
       }}
     >
       <input

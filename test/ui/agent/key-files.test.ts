@@ -1,0 +1,66 @@
+/** Browser tests of what the Key/Value page keeps when it rewrites, exports and imports keys. */
+import { expect, test } from "bun:test";
+import { readFile } from "node:fs/promises";
+import type { Page } from "playwright-core";
+import { describeInBrowser, followLink, openPage } from "../../support/browser.ts";
+import { sharedAgent } from "../../support/shared-agent.ts";
+
+const click = (page: Page, name: string): Promise<void> =>
+  page.getByRole("button", { name, exact: true }).first().click();
+
+async function chooseAction(page: Page, name: string): Promise<void> {
+  await page.getByText("Folder actions").click();
+  await click(page, name);
+}
+
+describeInBrowser("files of keys", () => {
+  test("a save, an export and an import keep the expiry time, although the browser's clock is past it", async () => {
+    const { httpUrl } = await sharedAgent();
+    const url = `${httpUrl}/v1/kv/skew/a`;
+    const readExpiry = async (): Promise<number> =>
+      Date.parse(JSON.parse(await (await fetch(url)).text())[0].ExpiresAt);
+    await fetch(`${url}?ttl=1h`, { method: "PUT", body: "old" });
+    const expiresAtMs = await readExpiry();
+
+    const { page, problems } = await openPage(`${httpUrl}/ui/dc1/kv/skew/a/edit?do=write`);
+    await page.locator(".cm-content").fill("new");
+    await page.evaluate("{ const now = Date.now; Date.now = () => now() + 7200000; } undefined");
+    await click(page, "Save");
+    await click(page, "Save changes");
+    await page.getByText("Saved at").waitFor();
+
+    await followLink(page, `${httpUrl}/ui/dc1/kv/skew/`);
+    const [download] = await Promise.all([page.waitForEvent("download"), chooseAction(page, "Export JSON")]);
+    const buffer = await readFile(await download.path());
+    await fetch(url, { method: "DELETE" });
+
+    await chooseAction(page, "Import…");
+    await page
+      .locator("dialog [type=file]")
+      .setInputFiles({ name: "a.json", mimeType: "application/json", buffer });
+    await click(page, "Import 1 key");
+    await page.getByText("Imported 1 key").waitFor();
+
+    expect(Math.abs((await readExpiry()) - expiresAtMs)).toBeLessThan(30_000);
+    expect(problems).toEqual([]);
+  });
+
+  test("an export and a rename name the folder in which ACLs hide keys", async () => {
+    const { httpUrl } = await sharedAgent();
+    await fetch(`${httpUrl}/v1/kv/partly/a`, { method: "PUT", body: "a" });
+    const { page, problems } = await openPage(`${httpUrl}/ui/dc1/kv/partly/`);
+    await page.route(/[?&]items/u, async (route) =>
+      route.fulfill({
+        body: await (await fetch(route.request().url())).text(),
+        headers: { "X-Consul-Results-Filtered-By-ACLs": "true" },
+      }),
+    );
+
+    await chooseAction(page, "Export JSON");
+    await page.getByText("The export may be incomplete: ACLs may hide keys under partly/").waitFor();
+
+    await click(page, "Rename…");
+    await page.getByRole("dialog").getByText("ACLs may hide keys under partly/").waitFor();
+    expect(problems).toEqual([]);
+  });
+});
