@@ -69,6 +69,12 @@ export function spelledNamespace(qualified: QualifiedName): string {
   return namespacePart(qualified) || "default";
 }
 
+/** Parses a service's name as peers exchange it: `web` or `default/team/web`. */
+export function parseResourceName(name: string): QualifiedName {
+  const [, namespace = "", local = name] = /^default\/([a-z0-9-]+)\/(.+)$/su.exec(name) ?? [];
+  return qualify(namespace, local);
+}
+
 export function isWildcardName(qualified: QualifiedName): boolean {
   return localName(qualified) === wildcard;
 }

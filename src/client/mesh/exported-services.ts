@@ -1,8 +1,9 @@
 /** Edits the exported-services config entry. Unknown fields are preserved. */
 import * as wireGateways from "../../wire/structs/config/gateways.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
-import { toList, toRecord, type JsonRecord } from "../json/shape.ts";
+import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
 import { pickOf } from "../json/derive.ts";
+import { joinName, splitQualified } from "../../domain/qualified-name.ts";
 
 /** The cluster's single entry. */
 export const exportsEntryKey = { kind: "exported-services", name: "default" } as const;
@@ -19,14 +20,16 @@ const toExport = pickOf(wireGateways.ServiceExport, {
 const servicesOf = (entry: JsonRecord): readonly JsonRecord[] =>
   toList(entry["Services"] ?? []).map((row) => toRecord(row));
 
-const isFor = (row: JsonRecord, peer: string): boolean =>
-  toExport(row).Consumers.some(({ Peer }) => Peer === peer);
+const isSamePeer = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
 
-/** Returns the service names exported to a peer, possibly including `*`. */
+const isFor = (row: JsonRecord, peer: string): boolean =>
+  toExport(row).Consumers.some(({ Peer }) => isSamePeer(Peer, peer));
+
+/** Returns the qualified names exported to a peer, such as `web`, `team/web` or `*`. */
 export function exportsTo(entry: JsonRecord, peer: string): readonly string[] {
   return servicesOf(entry)
     .filter((row) => isFor(row, peer))
-    .map((row) => toExport(row).Name);
+    .map((row) => joinName(toExport(row)));
 }
 
 /** Consumer of a service: a peer, or a Consul Enterprise partition. */
@@ -59,9 +62,10 @@ export function withConsumers(
   return { Kind: exportsEntryKey.kind, Name: exportsEntryKey.name, ...entry, Services };
 }
 
-/** The entry with one more export. */
+/** The entry with one more export. `service` is a qualified name, here and below. */
 export function withExport(entry: JsonRecord | undefined, peer: string, service: string): JsonRecord {
-  return withConsumers(entry, { service, consumers: [{ Peer: peer }] });
+  const { Name, Namespace = "" } = splitQualified(service);
+  return withConsumers(entry, { service: Name, namespace: Namespace, consumers: [{ Peer: peer }] });
 }
 
 /** The entry without an export; undefined if nothing is left in it. */
@@ -71,8 +75,10 @@ export function withoutExport(
   service: string,
 ): JsonRecord | undefined {
   const Services = servicesOf(entry ?? {}).flatMap((row) => {
-    if (toExport(row).Name !== service || !isFor(row, peer)) return [row];
-    const Consumers = toList(row["Consumers"] ?? []).filter((one) => toRecord(one)["Peer"] !== peer);
+    if (joinName(toExport(row)) !== service || !isFor(row, peer)) return [row];
+    const Consumers = toList(row["Consumers"] ?? []).filter(
+      (one) => !isSamePeer(textField(toRecord(one), "Peer"), peer),
+    );
     return Consumers.length === 0 ? [] : [{ ...row, Consumers }];
   });
   return Services.length === 0 ? undefined : { ...entry, Services };

@@ -31,6 +31,8 @@ export const toIntention = pickOf(wireIntention.Intention, {
   Permissions: listOf(toPermission),
   /** The matching intention with the highest precedence decides. */
   Precedence: true,
+  /** That of the config entry, unless the intention has an ID. */
+  Meta: true,
   CreateIndex: true,
   ModifyIndex: true,
 });

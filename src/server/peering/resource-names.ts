@@ -3,7 +3,7 @@
  * partition, in another. Its instances carry that prefix too, so a peer without namespaces imports a service with an
  * unusual name instead of merging it with its `web`.
  */
-import { type QualifiedName, localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, namespacePart } from "../../domain/qualified-name.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 
 export function resourcePrefix(namespace: string): string {
@@ -12,12 +12,6 @@ export function resourcePrefix(namespace: string): string {
 
 export function resourceName(qualified: QualifiedName): string {
   return resourcePrefix(namespacePart(qualified)) + localName(qualified);
-}
-
-/** Returns the qualified name. */
-export function parseResourceName(name: string): QualifiedName {
-  const [, namespace = "", local = name] = /^default\/([a-z0-9-]+)\/(.+)$/su.exec(name) ?? [];
-  return qualify(namespace, local);
 }
 
 /** Changes the service names and IDs of an instance and of its checks. */

@@ -156,7 +156,7 @@ describeInBrowser("service mesh pages", () => {
 
     const page = await open("intentions/create?source=guest%20&destination=vault&action=allow");
     await page.getByRole("button", { name: "Create" }).click();
-    await page.getByRole("alert").getByText("The intention guest → vault already exists.").waitFor();
+    await page.getByRole("alert").getByText("Not created: guest → vault already exists.").waitFor();
 
     const stored = await fetch(agent.httpUrl + path);
     expect(await stored.json()).toMatchObject({ Action: "deny", Description: "audited" });
@@ -191,6 +191,41 @@ describeInBrowser("service mesh pages", () => {
     await theirs.getByRole("article").filter({ hasText: "api" }).getByText("allowed").waitFor();
     const stored = await fetch(agent.httpUrl + path);
     expect(await stored.json()).toMatchObject({ Action: "allow", Description: "for orders" });
+  });
+
+  test("the default namespace lists and edits intentions whose destination is in another, or in all", async () => {
+    await put(agent, "/v1/namespace", { Name: "team" });
+
+    for (const destination of ["team/db", "*/*"]) {
+      const path = `/v1/connect/intentions/exact?source=clerk&destination=${destination}`;
+      await put(agent, path, { Action: "allow" });
+
+      const page = await open("intentions");
+      await page.getByRole("link", { name: `clerk → ${destination}` }).click();
+      await page.getByRole("radio", { name: "Deny" }).check();
+      await page.getByRole("button", { name: "Save" }).click();
+      await page.getByText(`Saved clerk → ${destination}.`).waitFor();
+      expect(await (await fetch(agent.httpUrl + path)).json()).toMatchObject({ Action: "deny" });
+
+      await page.getByRole("button", { name: "Delete…" }).click();
+      await page.getByRole("button", { name: "Delete", exact: true }).click();
+      await page.getByText(`Deleted clerk → ${destination}.`).waitFor();
+      expect((await fetch(agent.httpUrl + path)).status).toBe(404);
+    }
+  });
+
+  test("the topology tells a wildcard intention from the default policy", async () => {
+    const Connect = { SidecarService: { Proxy: { Mode: "transparent" } } };
+    await put(agent, "/v1/agent/service/register", { Name: "till", Port: 82, Connect });
+    await put(agent, "/v1/connect/intentions/exact?source=*&destination=shop", { Action: "allow" });
+
+    const page = await open("services/till/topology");
+    const group = page.locator(".topology-called details", { hasText: "allowed by a wildcard intention" });
+    await group.waitFor();
+    expect(await group.locator("a").allTextContents()).toEqual(["shop"]);
+
+    await put(agent, "/v1/agent/service/deregister/till", {});
+    await fetch(`${agent.httpUrl}/v1/config/service-intentions/shop`, { method: "DELETE" });
   });
 
   test("a dashboard link carries the service's metadata", async () => {
@@ -265,7 +300,7 @@ describeInBrowser("service mesh pages", () => {
     await page.getByRole("dialog").getByText("no healthy instance").first().waitFor();
     await put(agent, "/v1/config", { ...splitter, Meta: { owner: "other" } });
     await realClick(page.getByRole("button", { name: "Apply", exact: true }));
-    await page.getByRole("alert").getByText("Someone else changed this split").waitFor();
+    await page.getByRole("alert").getByText("Nothing was written").waitFor();
     await realClick(page.getByRole("button", { name: "Cancel" }));
     // The refusal may come before the page has read the other change.
     await page.getByRole("status").getByText("Someone else changed this split").waitFor();

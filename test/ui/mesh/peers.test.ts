@@ -116,6 +116,21 @@ describeInBrowser("cluster peering pages", () => {
     expect(peers.writes).toEqual([{ path: "POST /v1/peering/establish", body }]);
   });
 
+  test("an existing peering is established again only on request, and keeps its metadata", async () => {
+    const page = await open("peers?add=link");
+    await page.getByRole("textbox", { name: "Peer name" }).fill("east");
+    await page.getByRole("textbox", { name: "Peering token", exact: true }).fill("dG9rZW4=");
+    await page.getByRole("button", { name: "Establish peering" }).click();
+    await page.getByRole("alert").getByText("east already exists").waitFor();
+
+    await page.getByRole("checkbox", { name: "Renew the existing peering east" }).check();
+    await page.getByRole("button", { name: "Establish peering" }).click();
+    await page.getByRole("heading", { name: "east" }).waitFor();
+
+    const body = { PeerName: "east", PeeringToken: "dG9rZW4=", Meta: { note: hostile } };
+    expect(peers.writes).toEqual([{ path: "POST /v1/peering/establish", body }]);
+  });
+
   test("deleting a peering first shows the affected services", async () => {
     const page = await open("peers/east/addresses");
     await page.getByText(hostile).waitFor();
@@ -173,7 +188,7 @@ describeInBrowser("cluster peering pages", () => {
     expect(await entry("service-intentions/db")).toMatchObject({ Sources: [{ ...source, Action: "allow" }] });
     await page.getByRole("radio", { name: "Deny" }).check();
     await page.getByRole("button", { name: "Save" }).click();
-    await page.getByText("Saved.").waitFor();
+    await page.locator(".page-title").getByText("denied").waitFor();
     expect(await entry("service-intentions/db")).toMatchObject({ Sources: [{ ...source, Action: "deny" }] });
     await page.getByRole("button", { name: "Delete…" }).click();
     await page.getByRole("button", { name: "Delete", exact: true }).click();

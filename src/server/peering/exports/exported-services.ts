@@ -22,6 +22,7 @@ import {
 } from "../../../lib/async/sliced-work.ts";
 import { anyNamespace, withNamespace } from "../../../domain/namespaces.ts";
 import {
+  parseResourceName,
   type QualifiedName,
   isWildcardName,
   joinName,
@@ -56,7 +57,7 @@ import { leadingTo } from "../../mesh/mesh-links.ts";
 import { readCaConfig } from "../../../state/mesh/ca.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { parseResourceName, resourceName } from "../resource-names.ts";
+import { resourceName } from "../resource-names.ts";
 
 export interface ExportedService {
   readonly name: string;

@@ -12,7 +12,7 @@ import {
   type MaybeSliced,
   type SlicedWork,
 } from "../../../lib/async/sliced-work.ts";
-import { localName, namespacePart } from "../../../domain/qualified-name.ts";
+import { parseResourceName, localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { peeringWrite, trustBundleWrite } from "../../../fsm/peering/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { isPeeringLive } from "../../../domain/peering-state.ts";
@@ -32,7 +32,6 @@ import type { TxnOp } from "../../../wire/txn/structs.ts";
 import type { RootContext } from "../../context.ts";
 import { consensusIn } from "../../namespaces/binding.ts";
 import type { PeerImports, PeerResource } from "../deps.ts";
-import { parseResourceName } from "../resource-names.ts";
 import { readServerAddresses } from "./address-update.ts";
 import { namespaceProblem, namespaces, namespaceScopes } from "../../../state/namespaces/table.ts";
 import { WorkOrder } from "./work-order.ts";

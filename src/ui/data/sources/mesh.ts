@@ -45,18 +45,18 @@ export function sourceOf<T>(key: string, { topics, to, implied, ...request }: Me
   };
 }
 
-const isHere = (name: string): boolean => (splitRelativeName(name).namespace ?? "*") === "*";
-
 /** The intentions with an end in the page's namespace, highest precedence first. */
 export const intentions: Source<readonly IntentionRow[]> = {
   key: "intentions",
   topics: entryTopics,
   read: (agent, options) => {
-    // A namespace's own list lacks the intentions that apply to all namespaces.
+    // A namespace's own list lacks the intentions whose destination is in another, or in all.
     const request = {
       ...apiRoute("GET /v1/connect/intentions"),
-      query: { ns: agent.namespace === undefined ? undefined : "*" },
+      query: { ns: "*" },
     };
+    const here = new Set([undefined, "*", agent.namespace ?? "default"]);
+    const isHere = (name: string): boolean => here.has(splitRelativeName(name).namespace);
     const to = (json: unknown): IntentionRow[] =>
       listOf(toIntention)(withRelativeNames(json, { own: agent.namespace ?? "", implied: "" })).filter(
         (row) => (row.SourcePeer === "" && isHere(row.SourceName)) || isHere(row.DestinationName),
@@ -64,27 +64,6 @@ export const intentions: Source<readonly IntentionRow[]> = {
     return read(agent, request, { ...options, to });
   },
 };
-
-/** Intention with its raw JSON, so that fields unknown to the UI are written back. */
-export interface RawIntention extends IntentionRow {
-  readonly raw: JsonRecord;
-}
-
-export const toRawIntention = (value: unknown, own = ""): RawIntention => ({
-  ...toIntention(withRelativeNames(value, { own, implied: "" })),
-  raw: anyObject(value),
-});
-
-export function intentionOf({ source, destination, peer = "" }: Endpoints): Source<RawIntention> {
-  const from = peer === "" ? source : `peer:${peer}/${source}`;
-  const request = { ...apiRoute("GET /v1/connect/intentions/exact"), query: { source: from, destination } };
-  return {
-    key: `intention:${JSON.stringify([from, destination])}`,
-    topics: entryTopics,
-    read: (agent, options) =>
-      read(agent, request, { ...options, to: (json) => toRawIntention(json, agent.namespace) }),
-  };
-}
 
 const toDecision = pickOf(wireIntention.IntentionQueryCheckResponse, { Allowed: true });
 

@@ -18,7 +18,7 @@ import {
   type ServiceTarget,
   type RoutingEntry,
 } from "./routes.ts";
-import { relativeName, splitRelativeName } from "../mesh/relative-names.ts";
+import { relativeName, resolveName, splitRelativeName, unambiguousName } from "../mesh/relative-names.ts";
 
 export interface MapService extends ServiceTarget {
   /** The name, followed by the peer or datacenter if the service is remote. */
@@ -140,6 +140,7 @@ const targetOf = ({ destination: name, peer, datacenter }: Sample): ServiceTarge
 /** Lists the evidence of calls, strongest first. */
 function linksOf({ rows, entries, intentions = [], rates, namespace = "" }: MeshFacts): readonly Link[] {
   const targetsOf = targetResolver(entries);
+  const mapName = (name: string): string => relativeName(namespace, ...resolveName(namespace, name));
   const declared = [
     ...rows.flatMap(({ summary }) =>
       summary.Upstreams.map(
@@ -169,18 +170,22 @@ function linksOf({ rows, entries, intentions = [], rates, namespace = "" }: Mesh
     ...intentions
       .filter(({ SourceName, DestinationName }) => !isWildcard(SourceName) && !isWildcard(DestinationName))
       .map(({ SourceName, SourcePeer: peer, DestinationName }): Link => {
-        const source = { ...localTarget(SourceName), peer };
-        return { source, target: localTarget(DestinationName), origin: "intention", via: "" };
+        const source = { ...localTarget(peer === "" ? mapName(SourceName) : SourceName), peer };
+        return { source, target: localTarget(mapName(DestinationName)), origin: "intention", via: "" };
       }),
   ];
 }
 
 function decider(
-  { intentions, isPartial }: MeshFacts,
+  { intentions, isPartial, namespace = "" }: MeshFacts,
   rows: ReadonlyMap<string, ServiceHealth>,
 ): (ends: Endpoints) => Call["decidedBy"] {
   const byDestination = Map.groupBy(intentions ?? [], ({ DestinationName }) => DestinationName);
-  return (ends) => {
+  const inIntentions = (name: string): string =>
+    rows.has(name) ? unambiguousName(namespace, "", name) : name;
+
+  return (call) => {
+    const ends = { ...call, source: inIntentions(call.source), destination: inIntentions(call.destination) };
     const found = matchingIntention(
       patternsFor(ends.destination).flatMap((name) => byDestination.get(name) ?? []),
       ends,
@@ -189,7 +194,7 @@ function decider(
     // An intention of a hidden destination may take precedence over any but an exact one.
     const mayBeHidden = isPartial || splitRelativeName(ends.destination).namespace !== undefined;
     const mayBeOverruled =
-      intentions === undefined || (mayBeHidden && !isExact && !rows.has(ends.destination));
+      intentions === undefined || (mayBeHidden && !isExact && !rows.has(call.destination));
     return mayBeOverruled ? undefined : (found ?? "default");
   };
 }

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { toIntention, type IntentionRow } from "../../../client/mesh/rows.ts";
 import { parseAddress, renderAddress } from "../address.ts";
-import { withoutSource, withSource } from "./intentions-from-peers.ts";
 import {
   compareIntentions,
   matchingIntention,
@@ -56,29 +55,4 @@ test("intentions are sorted by destination, exact names first", () => {
 test("permissions take precedence over the action", () => {
   expect(actionOf(toIntention({ Permissions: [{ Action: "allow" }] }))).toBe("requests");
   expect(actionOf(toIntention({ Action: "allow" }))).toBe("allow");
-});
-
-test("peer intentions are written to the destination's config entry, preserving other fields", () => {
-  const ends = { source: "web", destination: "db", peer: "east" };
-  const first = withSource(undefined, ends, { Action: "allow", Description: "" });
-  expect(first).toEqual({
-    Kind: "service-intentions",
-    Name: "db",
-    Sources: [{ Name: "web", Peer: "east", Action: "allow", Description: "" }],
-  });
-  const local = { Name: "web", Action: "deny", Precedence: 9 };
-  const entry = {
-    ...first,
-    Meta: { a: "b" },
-    Sources: [local, { ...ends, Name: "web", Peer: "east", Action: "deny" }],
-  };
-  const Permissions = [{ Action: "allow" }];
-  const changed = withSource(entry, ends, { Permissions, Description: "x" });
-  expect(changed["Meta"]).toEqual({ a: "b" });
-  expect(changed["Sources"]).toEqual([
-    local,
-    { ...ends, Name: "web", Peer: "east", Description: "x", Permissions },
-  ]);
-  expect(withoutSource(changed, ends)).toEqual({ ...changed, Sources: [local] });
-  expect(withoutSource(first, ends)).toBeUndefined();
 });

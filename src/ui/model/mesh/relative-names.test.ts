@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { withoutSource, withSource } from "./intentions-from-peers.ts";
-import { matchesName } from "./intentions.ts";
+import { toIntention } from "../../../client/mesh/rows.ts";
+import { endpointsOf, intentionKeyOf, matchesName } from "./intentions.ts";
 import { withRelativeNames } from "./relative-names.ts";
 
 test.each([
@@ -33,14 +33,26 @@ test("a wildcard covers one namespace, unless that is a wildcard too", () => {
   ]);
 });
 
-test("a peer's services of the same name in two namespaces have separate intentions", () => {
-  const ends = { source: "web", destination: "db", peer: "east" };
-  const both = withSource(
-    withSource(undefined, ends, { Action: "allow" }),
-    { ...ends, source: "team/web" },
-    { Action: "deny" },
-  );
-  expect(withoutSource(both, ends)?.["Sources"]).toEqual([
-    { Name: "web", Namespace: "team", Peer: "east", Action: "deny" },
-  ]);
+test.each(["", "default", "team"])("the names on a page of namespace %j identify their intention", (own) => {
+  const services = [
+    ["default", "web"],
+    ["team", "web"],
+    ["default", "team/web"],
+    ["team", "a/b"],
+    ["*", "*"],
+  ] as const;
+
+  for (const [namespace, name] of services) {
+    for (const SourcePeer of ["", "east"]) {
+      const key = {
+        SourcePeer,
+        SourceNS: namespace,
+        SourceName: name,
+        DestinationNS: namespace,
+        DestinationName: name,
+      };
+      const shown = endpointsOf(toIntention(withRelativeNames(key, { own, implied: "" })));
+      expect(intentionKeyOf(shown, own)).toEqual(key);
+    }
+  }
 });

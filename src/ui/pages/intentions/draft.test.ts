@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toRawIntention } from "../../data/sources/mesh.ts";
+import { toRawIntention } from "../../data/sources/intention.ts";
 import { intentionDraftOf, intentionRequest } from "./draft.ts";
 
 const permission = {

@@ -1,7 +1,7 @@
 /** Form state of an intention. */
 import type { IntentionPermission } from "../../../client/mesh/rows.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
-import type { RawIntention } from "../../data/sources/mesh.ts";
+import type { RawIntention } from "../../data/sources/intention.ts";
 import { actionOf, type IntentionOutcome } from "../../model/mesh/intentions.ts";
 
 export const pathKinds = ["PathExact", "PathPrefix", "PathRegex"] as const;
@@ -106,11 +106,11 @@ function permissionRequest({ action, pathKind, path, methods, headers, raw }: Pe
     .filter((name) => name !== "");
   const HTTP = {
     ...(pathKind === "" ? {} : { [pathKind]: path }),
-    ...(Methods.length === 0 ? {} : { Methods }),
     ...(headers.length === 0 ? {} : { Header: headers.map(headerRequest) }),
+    ...(Methods.length === 0 ? {} : { Methods }),
   };
-  const { HTTP: _, ...rest } = raw;
-  return { ...rest, Action: action, ...(Object.keys(HTTP).length === 0 ? {} : { HTTP }) };
+  const { Action: _, HTTP: __, ...rest } = raw;
+  return { Action: action, ...(Object.keys(HTTP).length === 0 ? {} : { HTTP }), ...rest };
 }
 
 function headerRequest({ name, kind, value, isInverted, ignoresCase }: HeaderDraft): JsonRecord {

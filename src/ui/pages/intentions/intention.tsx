@@ -1,7 +1,7 @@
 /** Page to view, edit or create an intention. */
 import type { JSX } from "preact";
 import type { Permission } from "../../../client/acl/acl.ts";
-import { intentionOf, toRawIntention, type RawIntention } from "../../data/sources/mesh.ts";
+import { intentionOf, toRawIntention, type RawIntention } from "../../data/sources/intention.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { peerings } from "../../data/sources/peers.ts";
@@ -9,7 +9,9 @@ import { cliCommand, curlCommand } from "../../model/commands.ts";
 import {
   anyService,
   endpointsOf,
+  hasSlash,
   intentionId,
+  intentionKeyOf,
   renderEndpoints,
   actionOf,
   type Endpoints,
@@ -19,19 +21,22 @@ import { CopyCommands } from "../../parts/copy.tsx";
 import { useMeshStyle } from "../../parts/mesh-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { ActionBadge } from "../../parts/action-badge.tsx";
-import { DeleteButton } from "../../parts/rows/delete-button.tsx";
-import { RowForm, type RowStore } from "../../parts/rows/row-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import { useDraft } from "../../parts/rows/use-draft.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { ManagedWarning } from "../../parts/external-source.tsx";
+import { intention } from "../../writers/intentions.ts";
+import { DeleteButton } from "../../writes/delete-button.tsx";
+import { EditForm } from "../../writes/edit-form.tsx";
+import { deletionOf } from "../../writes/resource.ts";
+import { useEdit } from "../../writes/use-edit.ts";
+import { DestinationWarning } from "./destination-warning.tsx";
 import { firstPermission, intentionDraftOf, intentionRequest, type IntentionDraft } from "./draft.ts";
 import { PermissionFields } from "./permission-fields.tsx";
 import { ServiceNames, serviceNamesId } from "./service-names.tsx";
 import { text } from "./text.ts";
-import { findIntention, removeIntention, writeIntention } from "./write.ts";
 
 export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }): JSX.Element {
   useMeshStyle();
@@ -70,7 +75,6 @@ export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }
 
 function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
   const words = useText(text);
-  const { live: data } = useUi();
   const live = useLive(intentionOf(ends));
   const target = useTarget();
 
@@ -87,25 +91,33 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
       missing={words.missing}
       state={row === undefined ? null : <ActionBadge outcome={actionOf(row)} />}
       tools={
-        <>
-          <CopyCommands
-            commands={{
-              curl: curlCommand(target, `${apiHref("GET /v1/connect/intentions/exact")}?${query.toString()}`),
-              // The CLI command does not support peered sources.
-              ...(peer === ""
-                ? { CLI: cliCommand(target, "intention get", { names: [source, destination] }) }
-                : {}),
-            }}
-          />
-          <DeleteButton
-            name={name}
-            permission={permissionTo(destination)}
-            remove={() => removeIntention(data.agent, ends)}
-            next={{ page: "intentions" }}
-          >
-            {words.deleteWhy}
-          </DeleteButton>
-        </>
+        row === undefined ? null : (
+          <>
+            {hasSlash(row.key) ? null : (
+              <CopyCommands
+                commands={{
+                  curl: curlCommand(
+                    target,
+                    `${apiHref("GET /v1/connect/intentions/exact")}?${query.toString()}`,
+                  ),
+                  // The CLI command does not support peered sources.
+                  ...(peer === ""
+                    ? { CLI: cliCommand(target, "intention get", { names: [source, destination] }) }
+                    : {}),
+                }}
+              />
+            )}
+            <DeleteButton
+              writer={deletionOf(intention)}
+              target={row}
+              permission={permissionTo(destination)}
+              next={{ page: "intentions" }}
+            >
+              <ManagedWarning meta={row.Meta} />
+              <p>{words.deleteWhy}</p>
+            </DeleteButton>
+          </>
+        )
       }
     >
       {(found) => <IntentionForm ends={ends} row={found} />}
@@ -129,60 +141,53 @@ function IntentionForm({
   readonly row: RawIntention;
 }): JSX.Element {
   const words = useText(text);
-  const { live, router } = useUi();
-  const draft = useDraft(row, intentionDraftOf);
-  const { destination, description, outcome, permissions } = draft.value;
+  const { router } = useUi();
+  const isNew = ends === undefined;
 
-  const store: RowStore<RawIntention, IntentionDraft> = {
-    create: async (value) => {
-      const existing = await findIntention(live.agent, value);
-      if (existing !== undefined) throw new ClientUseError(words.exists(renderEndpoints(value)));
-      return write(value);
+  const apply = (current: RawIntention, fields: IntentionDraft): RawIntention => {
+    if (fields.outcome === "requests") {
+      if (fields.permissions.length === 0) throw new ClientUseError(words.noPermission);
+      if (current.raw["ID"] && Object.keys(current.Meta).length > 0) throw new ClientUseError(words.hasMeta);
+    }
+
+    const typed = { peer: fields.peer, source: fields.source.trim(), destination: fields.destination.trim() };
+    const key = isNew ? intentionKeyOf(typed, router.namespace) : current.key;
+    return toRawIntention({ ...intentionRequest(fields, current), ...key }, router.namespace);
+  };
+  const edit = useEdit({
+    resource: intention,
+    row,
+    isNew,
+    toFields: intentionDraftOf,
+    apply,
+    onSaved: (saved) => {
+      if (isNew) router.go({ page: "intention", id: intentionId(endpointsOf(saved)) });
     },
-    read: () => readNow(ends ?? draft.value),
-    update: (value) => write(value),
-  };
-  const readNow = async (at: Endpoints): Promise<RawIntention> =>
-    (await intentionOf(at).read(live.agent, {})).value;
-  const write = async (value: IntentionDraft): Promise<RawIntention> => {
-    await writeIntention(live.agent, value, intentionRequest(value, row));
-    return readNow(value);
-  };
+  });
+  const { destination, description, outcome, permissions } = edit.value;
 
   return (
-    <RowForm
-      store={store}
-      permission={permissionTo(destination.trim() || anyService)}
-      isNew={ends === undefined}
-      row={row}
-      draft={draft}
-      toRequest={(value) => {
-        if (value.outcome === "requests" && value.permissions.length === 0) {
-          throw new ClientUseError(words.noPermission);
-        }
-        return { ...value, source: value.source.trim(), destination: value.destination.trim() };
-      }}
-      onCreated={(written) => router.go({ page: "intention", id: intentionId(endpointsOf(written)) })}
-    >
-      {ends === undefined ? <EndFields value={draft.value} onChange={draft.change} /> : null}
-      <ActionField value={draft.value} onChange={draft.change} />
+    <EditForm edit={edit} permission={permissionTo(destination.trim() || anyService)}>
+      {isNew ? <EndFields value={edit.value} onChange={edit.change} /> : null}
+      {isNew ? <DestinationWarning destination={destination.trim()} /> : <ManagedWarning meta={row.Meta} />}
+      <ActionField value={edit.value} onChange={edit.change} />
       {outcome === "requests" ? (
         <PermissionFields
           permissions={permissions}
-          onChange={(changed) => draft.change({ permissions: changed })}
+          onChange={(changed) => edit.change({ permissions: changed })}
         />
       ) : null}
       <TextField
         label={words.description}
         value={description}
-        onChange={(value) => draft.change({ description: value })}
+        onChange={(value) => edit.change({ description: value })}
       />
-      {ends === undefined || outcome === intentionDraftOf(row).outcome ? null : (
+      {ends === undefined || outcome === actionOf(edit.base) ? null : (
         <p class="page-alert" role="status">
           {words[`saving_${outcome}`](renderEndpoints(ends))}
         </p>
       )}
-    </RowForm>
+    </EditForm>
   );
 }
 
@@ -194,7 +199,11 @@ interface FieldsProps {
 function EndFields({ value, onChange }: FieldsProps): JSX.Element {
   const words = useText(text);
   // Empty on agents without peering support.
-  const clusters = useLive(peerings).value.value ?? [];
+  const listed = useLive(peerings).value.value ?? [];
+  // The chosen peer stays visible if it is deleted, or if only the address names it.
+  const clusters = [...new Set([...listed.map(({ Name }) => Name), value.peer])].filter(
+    (name) => name !== "",
+  );
 
   return (
     <>
@@ -206,9 +215,9 @@ function EndFields({ value, onChange }: FieldsProps): JSX.Element {
             onChange={({ currentTarget }) => onChange({ peer: currentTarget.value })}
           >
             <option value="">{words.here}</option>
-            {clusters.map(({ Name }) => (
-              <option key={Name} value={Name}>
-                {Name}
+            {clusters.map((name) => (
+              <option key={name} value={name}>
+                {name}
               </option>
             ))}
           </select>

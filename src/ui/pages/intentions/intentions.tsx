@@ -2,13 +2,14 @@
 import type { JSX } from "preact";
 import { intentions } from "../../data/sources/mesh.ts";
 import type { Route } from "../../model/address.ts";
-import { matchesName, parseIntentionId } from "../../model/mesh/intentions.ts";
+import { anyService, matchesName, parseIntentionId } from "../../model/mesh/intentions.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { useMeshStyle } from "../../parts/mesh-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { lazy } from "../../parts/lazy.ts";
+import { unambiguousName } from "../../model/mesh/relative-names.ts";
 import { IntentionList, listText } from "./intention-list.tsx";
 
 const Intention = lazy(async () => (await import("./intention.tsx")).IntentionPage);
@@ -44,16 +45,13 @@ export function ServiceIntentions({ service }: { readonly service: string }): JS
   const words = useText(listText);
   const { router } = useUi();
   const live = useLive(intentions);
-  const isAbout = (name: string): boolean => matchesName(name, service);
+  const own = unambiguousName(router.namespace, "", service);
+  const isAbout = (name: string): boolean => name === anyService || matchesName(name, own);
 
   return (
     <>
       <div class="toolbar">
-        <a
-          class="button"
-          data-keys="n"
-          href={router.href({ page: "newIntention" }, { destination: service })}
-        >
+        <a class="button" data-keys="n" href={router.href({ page: "newIntention" }, { destination: own })}>
           {words.create}
         </a>
         <a class="button" href={router.href({ page: "intentions" }, { to: service })}>
@@ -64,7 +62,7 @@ export function ServiceIntentions({ service }: { readonly service: string }): JS
         {(rows) => (
           <IntentionList
             rows={rows.filter(
-              ({ SourceName, DestinationName }) => isAbout(SourceName) || isAbout(DestinationName),
+              (row) => (row.SourcePeer === "" && isAbout(row.SourceName)) || isAbout(row.DestinationName),
             )}
           />
         )}

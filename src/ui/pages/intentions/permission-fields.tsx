@@ -1,5 +1,5 @@
 /** Form fields for an intention's L7 permissions. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useText } from "../../parts/ui.ts";
 import {
   canIgnoreCase,
@@ -36,30 +36,31 @@ export function PermissionFields({
               name={words.permission(String(at + 1))}
               permission={permission}
               onChange={(changed) => onChange(replaced(permissions, at, changed))}
-            />
-            {at === 0 ? null : (
+            >
+              {at === 0 ? null : (
+                <button
+                  type="button"
+                  class="quiet-button"
+                  onClick={() =>
+                    onChange([
+                      ...permissions.slice(0, at - 1),
+                      permission,
+                      ...permissions.slice(at - 1, at),
+                      ...permissions.slice(at + 1),
+                    ])
+                  }
+                >
+                  {words.earlier}
+                </button>
+              )}
               <button
                 type="button"
                 class="quiet-button"
-                onClick={() =>
-                  onChange([
-                    ...permissions.slice(0, at - 1),
-                    permission,
-                    ...permissions.slice(at - 1, at),
-                    ...permissions.slice(at + 1),
-                  ])
-                }
+                onClick={() => onChange(replaced(permissions, at, undefined))}
               >
-                {words.earlier}
+                {words.remove}
               </button>
-            )}
-            <button
-              type="button"
-              class="quiet-button"
-              onClick={() => onChange(replaced(permissions, at, undefined))}
-            >
-              {words.remove}
-            </button>
+            </OnePermission>
           </li>
         ))}
       </ol>
@@ -74,10 +75,13 @@ function OnePermission({
   name,
   permission,
   onChange,
+  children,
 }: {
   readonly name: string;
   readonly permission: PermissionDraft;
   readonly onChange: (permission: PermissionDraft) => void;
+  /** Buttons that move or remove the permission. */
+  readonly children: ComponentChildren;
 }): JSX.Element {
   const words = useText(text);
   const { action, methods, headers, raw } = permission;
@@ -86,6 +90,7 @@ function OnePermission({
   return (
     <fieldset class="permission">
       <legend>{name}</legend>
+      <span class="match-name">{words.action}</span>
       <select
         aria-label={words.action}
         value={action}
@@ -97,17 +102,17 @@ function OnePermission({
         <option value="deny">{words.deny}</option>
       </select>
       <PathFields permission={permission} onChange={change} />
-      <label>
-        {words.methods}
-        <input
-          type="text"
-          value={methods}
-          placeholder="GET POST"
-          title={words.methodsWhy}
-          spellcheck={false}
-          onInput={({ currentTarget }) => change({ methods: currentTarget.value })}
-        />
-      </label>
+      <span class="match-name">{words.methods}</span>
+      <input
+        class="match-wide"
+        aria-label={words.methods}
+        type="text"
+        value={methods}
+        placeholder={words.allMethods}
+        title={words.methodsWhy}
+        spellcheck={false}
+        onInput={({ currentTarget }) => change({ methods: currentTarget.value })}
+      />
       {headers.map((header, at) => (
         <OneHeader
           key={at}
@@ -115,14 +120,18 @@ function OnePermission({
           onChange={(changed) => change({ headers: replaced(headers, at, changed) })}
         />
       ))}
-      <button
-        type="button"
-        class="quiet-button"
-        onClick={() => change({ headers: [...headers, firstHeader] })}
-      >
-        {words.addHeader}
-      </button>
       {raw["JWT"] === undefined ? null : <p class="quiet">{words.hasTokens}</p>}
+      <div class="match-tools">
+        <button
+          type="button"
+          class="quiet-button"
+          onClick={() => change({ headers: [...headers, firstHeader] })}
+        >
+          {words.addHeader}
+        </button>
+        <span class="gap" />
+        {children}
+      </div>
     </fieldset>
   );
 }
@@ -137,25 +146,25 @@ function PathFields({
   const words = useText(text);
   return (
     <>
-      <label>
-        {words.path}
-        <select
-          value={pathKind}
-          onChange={({ currentTarget }) =>
-            onChange({ pathKind: pathKinds.find((kind) => kind === currentTarget.value) ?? "" })
-          }
-        >
-          <option value="">{words.anyPath}</option>
-          {pathKinds.map((kind) => (
-            <option key={kind} value={kind}>
-              {words[kind]}
-            </option>
-          ))}
-        </select>
-      </label>
+      <span class="match-name">{words.path}</span>
+      <select
+        aria-label={words.path}
+        value={pathKind}
+        onChange={({ currentTarget }) =>
+          onChange({ pathKind: pathKinds.find((kind) => kind === currentTarget.value) ?? "" })
+        }
+      >
+        <option value="">{words.anyPath}</option>
+        {pathKinds.map((kind) => (
+          <option key={kind} value={kind}>
+            {words[kind]}
+          </option>
+        ))}
+      </select>
       {pathKind === "" ? null : (
         <input
           type="text"
+          class="match-value"
           aria-label={`${words.path} ${words[pathKind]}`}
           value={path}
           required
@@ -179,8 +188,10 @@ function OneHeader({
   const change = (changes: Partial<HeaderDraft>): void => onChange({ ...header, ...changes });
 
   return (
-    <div class="header-match">
+    <>
+      <span class="match-name">{words.header}</span>
       <input
+        class="match-wide"
         type="text"
         aria-label={words.header}
         placeholder="x-name"
@@ -189,7 +200,7 @@ function OneHeader({
         spellcheck={false}
         onInput={({ currentTarget }) => change({ name: currentTarget.value })}
       />
-      <label>
+      <label class="match-name">
         <input
           type="checkbox"
           checked={header.isInverted}
@@ -213,6 +224,7 @@ function OneHeader({
       {header.kind === "Present" ? null : (
         <input
           type="text"
+          class="match-value"
           aria-label={words.value}
           value={header.value}
           required
@@ -220,19 +232,21 @@ function OneHeader({
           onInput={({ currentTarget }) => change({ value: currentTarget.value })}
         />
       )}
-      {canIgnoreCase(header.kind) ? (
-        <label>
-          <input
-            type="checkbox"
-            checked={header.ignoresCase}
-            onChange={({ currentTarget }) => change({ ignoresCase: currentTarget.checked })}
-          />
-          {words.ignoreCase}
-        </label>
-      ) : null}
-      <button type="button" class="quiet-button" onClick={() => onChange(undefined)}>
-        {words.remove}
-      </button>
-    </div>
+      <div class="match-options">
+        {canIgnoreCase(header.kind) ? (
+          <label>
+            <input
+              type="checkbox"
+              checked={header.ignoresCase}
+              onChange={({ currentTarget }) => change({ ignoresCase: currentTarget.checked })}
+            />
+            {words.ignoreCase}
+          </label>
+        ) : null}
+        <button type="button" class="quiet-button" onClick={() => onChange(undefined)}>
+          {words.removeHeader}
+        </button>
+      </div>
+    </>
   );
 }

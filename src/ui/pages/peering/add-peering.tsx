@@ -1,19 +1,20 @@
 /** Forms for both steps of peering: generating a token, and establishing the peering with it. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { generatePeeringToken, establishPeering } from "../../../client/peering/peering-writes.ts";
 import { cliCommand } from "../../model/commands.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { CopyButton } from "../../parts/copy.tsx";
 import { ErrorMessage } from "../../parts/error-message.tsx";
 import { MissingPermission } from "../../parts/missing-rule.tsx";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import {
-  permissionName,
-  useDisabledReason,
-  useServerErrorText,
-} from "../../parts/rows/use-disabled-reason.ts";
+import { permissionName, useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { useLive } from "../../parts/hooks/use-live.ts";
+import { peerings } from "../../data/sources/peers.ts";
+import { peeringEstablishment, peeringToken, type PeeringTarget } from "../../writers/peerings.ts";
+import { useDraft, type Draft } from "../../writes/use-draft.ts";
+import { useWrite, type Perform } from "../../writes/use-write.ts";
+import { WriteButton } from "../../writes/write-button.tsx";
 import { addText } from "./add-text.ts";
 import { peeringWrite } from "./permissions.ts";
 
@@ -36,29 +37,40 @@ export function AddPeering({ way }: { readonly way: "token" | "link" }): JSX.Ele
   );
 }
 
+interface PeeringFields extends PeeringTarget {
+  /** The form's second field: the addresses or the token. */
+  readonly input: string;
+}
+
+/** A peering's page links here with its name and ID, to renew it. */
+function usePeeringDraft(form: string): Draft<PeeringFields> {
+  const query = useUi().router.query.value;
+  const ID = query.get("renew") ?? "";
+  return useDraft(`${form} ${ID}`, { Name: query.get("name") ?? "", ID, input: "" });
+}
+
 function GenerateToken(): JSX.Element {
   const words = useText(addText);
-  const { live, router } = useUi();
-  const [name, setName] = useState(router.query.peek().get("name") ?? "");
-  const [addresses, setAddresses] = useState("");
+  const draft = usePeeringDraft("generate");
+  const { Name, ID, input: addresses } = draft.value;
   const [token, setToken] = useState("");
 
-  const make = async (): Promise<void> => {
-    setToken("");
+  const make = async (perform: Perform): Promise<void> => {
     const listed = addresses.split(/[\s,，、]+/u).filter((address) => address !== "");
-    setToken(await generatePeeringToken(live.agent, { name: name.trim(), addresses: listed }));
+    setToken(await perform(peeringToken, { Name: Name.trim(), ID }, listed));
+    draft.discard();
   };
 
   if (token !== "") return <Token token={token} />;
   return (
     <ActForm act={words.generate} onAct={make}>
-      <NameField value={name} onChange={setName} />
+      <NameField draft={draft} />
       <TextField
         label={words.addresses}
         why={words.addressesWhy}
         hint={words.addressesHint}
         value={addresses}
-        onChange={setAddresses}
+        onChange={(input) => draft.change({ input })}
       />
     </ActForm>
   );
@@ -84,21 +96,23 @@ function Token({ token }: { readonly token: string }): JSX.Element {
 
 function EstablishPeering(): JSX.Element {
   const words = useText(addText);
-  const { live, notices, router } = useUi();
-  const [name, setName] = useState(router.query.peek().get("name") ?? "");
-  const [token, setToken] = useState("");
+  const { notices, router } = useUi();
+  const draft = usePeeringDraft("establish");
+  const { Name, ID, input: token } = draft.value;
 
-  const take = async (): Promise<void> => {
-    const peer = name.trim();
+  const take = async (perform: Perform, signal: AbortSignal): Promise<void> => {
+    const peer = Name.trim();
     // Strips the line breaks that terminals add to long tokens.
-    await establishPeering(live.agent, { name: peer, token: token.replaceAll(/\s+/gu, "") });
+    await perform(peeringEstablishment, { Name: peer, ID }, token.replaceAll(/\s+/gu, ""));
+
+    draft.discard();
     notices.notify(words.linked(peer));
-    router.go({ page: "peer", peer });
+    if (!signal.aborted) router.go({ page: "peer", peer });
   };
 
   return (
     <ActForm act={words.establish} onAct={take}>
-      <NameField value={name} onChange={setName} />
+      <NameField draft={draft} />
       <label class="field">
         <span class="field-name">{words.peeringToken}</span>
         <textarea
@@ -108,19 +122,43 @@ function EstablishPeering(): JSX.Element {
           required
           autocomplete="off"
           spellcheck={false}
-          onInput={({ currentTarget }) => setToken(currentTarget.value)}
+          onInput={({ currentTarget }) => draft.change({ input: currentTarget.value })}
         />
       </label>
     </ActForm>
   );
 }
 
-function NameField(props: {
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-}): JSX.Element {
+/** A taken name is refused, unless the operator chooses to renew its peering. */
+function NameField({ draft }: { readonly draft: Draft<PeeringFields> }): JSX.Element {
   const words = useText(addText);
-  return <TextField label={words.name} why={words.nameWhy} hint="east" isRequired {...props} />;
+  const { Name, ID } = draft.value;
+  const holder = useLive(peerings).value.value?.find((row) => row.Name === Name.trim());
+
+  return (
+    <>
+      <TextField
+        label={words.name}
+        why={words.nameWhy}
+        hint="east"
+        isRequired
+        value={Name}
+        onChange={(typed) => draft.change({ Name: typed, ID: "" })}
+      />
+      {holder === undefined && ID === "" ? null : (
+        <label class="choice">
+          <input
+            type="checkbox"
+            checked={ID !== ""}
+            onChange={({ currentTarget }) =>
+              draft.change({ ID: currentTarget.checked ? (holder?.ID ?? "") : "" })
+            }
+          />
+          {words.renew(Name.trim())}
+        </label>
+      )}
+    </>
+  );
 }
 
 /** Form with a submit button. Shows server errors verbatim. */
@@ -130,41 +168,32 @@ function ActForm({
   children,
 }: {
   readonly act: string;
-  readonly onAct: () => Promise<void>;
+  readonly onAct: (perform: Perform, signal: AbortSignal) => Promise<void>;
   readonly children: ComponentChildren;
 }): JSX.Element {
   const words = useText(addText);
   const disabledReason = useDisabledReason(peeringWrite);
-  const serverErrorText = useServerErrorText();
-  const [fault, setFault] = useState("");
-  const [isBusy, setBusy] = useState(false);
-
-  const run = async (): Promise<void> => {
-    setBusy(true);
-    setFault("");
-    await onAct().catch((error: unknown) => setFault(serverErrorText(error)));
-    setBusy(false);
-  };
+  const { isBusy, error, run } = useWrite();
 
   return (
     <form
       class="row-form"
       onSubmit={(event) => {
         event.preventDefault();
-        void run();
+        void run(onAct);
       }}
     >
       {children}
-      <ErrorMessage text={fault} />
+      <ErrorMessage text={error} />
       <div class="toolbar">
-        <button
+        <WriteButton
           type="submit"
           class="main"
           title={disabledReason}
           disabled={isBusy || disabledReason !== undefined}
         >
           {isBusy ? words.working : act}
-        </button>
+        </WriteButton>
         {disabledReason === undefined ? null : <span class="quiet">{disabledReason}</span>}
       </div>
       {disabledReason === undefined ? null : (

@@ -8,6 +8,8 @@ export const addText = messages({
     linkWhy: "Connects to the server addresses in the token. This may take a few seconds.",
     name: "Peer name",
     nameWhy: "Lowercase letters, digits and -",
+    renew: (name: string) =>
+      `Renew the existing peering ${name}. Its exports and intentions apply to the cluster that connects.`,
     addresses: "Server external addresses",
     addressesWhy: "Only needed if the peer cannot reach the servers' own addresses",
     addressesHint: "lb.example:8503, 192.0.2.7:8503",
@@ -27,6 +29,7 @@ export const addText = messages({
     linkWhy: "将连接令牌中的服务器地址，可能需要几秒钟。",
     name: "对等集群名称",
     nameWhy: "小写字母、数字和 -",
+    renew: (name: string) => `更新现有的对等连接 ${name}。其导出和意图将适用于所连接的集群。`,
     addresses: "服务器外部地址",
     addressesWhy: "仅当对方不能用服务器自己的地址访问时填写",
     addressesHint: "lb.example:8503、192.0.2.7:8503",

@@ -1,28 +1,28 @@
 /** Delete button of a peering. The confirmation counts the affected services. */
 import type { JSX } from "preact";
-import { deletePeering } from "../../../client/peering/peering-writes.ts";
 import type { PeeringRow } from "../../../client/peering/peerings.ts";
-import { DeleteButton } from "../../parts/rows/delete-button.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
+import { peeringDeletion } from "../../writers/peerings.ts";
+import { DeleteButton } from "../../writes/delete-button.tsx";
 import { peeringText } from "./peering-text.ts";
 import { peeringWrite } from "./permissions.ts";
 
 export function DeletePeering({
-  peering: { Name, StreamStatus },
+  peering: { ID, Name, StreamStatus },
 }: {
   readonly peering: PeeringRow;
 }): JSX.Element {
   const words = useText(peeringText);
-  const { live, language } = useUi();
+  const { language } = useUi();
   const [imported, exported] = [StreamStatus.ImportedServices, StreamStatus.ExportedServices].map((names) =>
     renderCount(names.length, language.value),
   ) as [string, string];
   return (
     <DeleteButton
-      name={Name}
+      writer={peeringDeletion}
+      target={{ ID, Name }}
       permission={peeringWrite}
-      remove={() => deletePeering(live.agent, Name)}
       next={{ page: "peers" }}
     >
       {words.deleteWhy(imported, exported)}

@@ -1,29 +1,36 @@
 /** Lists and edits the services exported to a peer. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { changeEntry } from "../../../client/mesh/entry-change.ts";
 import type { PeeringRow } from "../../../client/peering/peerings.ts";
 import { anyObject } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import type { Source } from "../../data/live.ts";
-import {
-  everyService,
-  exportsEntryKey,
-  exportsTo,
-  withExport,
-  withoutExport,
-} from "../../../client/mesh/exported-services.ts";
+import { everyService, exportsEntryKey, exportsTo } from "../../../client/mesh/exported-services.ts";
 import { apiRoute } from "../../../client/http/route.ts";
 import { compareNames } from "../../model/names.ts";
-import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { ErrorMessage } from "../../parts/error-message.tsx";
-import { useDisabledReason, useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
+import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { ServiceNames, serviceNamesId } from "../intentions/service-names.tsx";
+import {
+  isWildcardName,
+  localName,
+  parseResourceName,
+  patternsOf,
+  qualify,
+  spelledNamespace,
+} from "../../../domain/qualified-name.ts";
+import { resolveName, unambiguousName } from "../../model/mesh/relative-names.ts";
+import { ManagedWarning } from "../../parts/external-source.tsx";
+import { serviceHref } from "../../parts/service-href.ts";
+import { exportCreation, exportDeletion } from "../../writers/exported-services.ts";
+import { useDraft } from "../../writes/use-draft.ts";
+import { useWrite, type Perform } from "../../writes/use-write.ts";
+import { WriteButton } from "../../writes/write-button.tsx";
+import { WriteDialog } from "../../writes/write-dialog.tsx";
 import { exportText } from "./export-text.ts";
 import { meshWrite } from "./permissions.ts";
 
@@ -34,13 +41,16 @@ const exportsEntry: Source<JsonRecord> = {
   read: (agent, options) => {
     return read(
       agent,
-      apiRoute("GET /v1/config/{kind}/{name}", { kind: exportsEntryKey.kind, name: exportsEntryKey.name }),
+      { ...apiRoute("GET /v1/config/{kind}/{name}", exportsEntryKey), query: { ns: undefined } },
       { ...options, to: anyObject },
     );
   },
 };
 
 interface Row {
+  /** Qualified name. */
+  readonly service: string;
+  /** Name relative to the page's namespace. */
   readonly name: string;
   /** True if the entry names the service; false if `*` covers it. */
   readonly isNamed: boolean;
@@ -50,49 +60,54 @@ interface Row {
 
 export function ExportedServices({ peering }: { readonly peering: PeeringRow }): JSX.Element {
   const words = useText(exportText);
-  const { live, notices, router } = useUi();
+  const { dialogs, router } = useUi();
   const entry = useLive(exportsEntry);
 
   const isThere = entry.freshness.value.problem?.kind !== "missing";
-  const named = new Set(exportsTo((isThere ? entry.value.value : undefined) ?? {}, peering.Name));
-  const sent = new Set(peering.StreamStatus.ExportedServices);
-  const rows = [...new Set([...named, ...sent])].toSorted(compareNames).map((name): Row => ({
-    name,
-    isNamed: named.has(name),
-    isSent: sent.has(name) || (name === everyService && sent.size > 0),
+  const stored = (isThere ? entry.value.value : undefined) ?? {};
+  const named = new Set(exportsTo(stored, peering.Name));
+  const sent = new Set(peering.StreamStatus.ExportedServices.map(parseResourceName));
+  const rows = [...new Set([...named, ...sent])].toSorted(compareNames).map((service): Row => ({
+    service,
+    name: unambiguousName(router.namespace, spelledNamespace(service), localName(service)),
+    isNamed: named.has(service),
+    isSent: isWildcardName(service)
+      ? [...sent].some((one) => patternsOf(one).includes(service))
+      : sent.has(service),
   }));
 
-  const [leaving, setLeaving] = useState<string>();
-  const stop = async (service: string): Promise<void> => {
-    await changeEntry(live.agent, exportsEntryKey, (now) => withoutExport(now, peering.Name, service));
-    notices.notify(words.stopped(service));
-  };
-  const columns = useColumns(setLeaving);
+  const warning = <ManagedWarning meta={anyObject(stored["Meta"] ?? {})} />;
+  const columns = useColumns((service) =>
+    dialogs.open(
+      <WriteDialog
+        writer={exportDeletion}
+        targets={[{ peer: peering.Name, service }]}
+        input={undefined}
+        title={words.stopTitle(service, peering.Name)}
+        act={words.stopAct}
+        isDangerous
+        success={() => words.stopped(service)}
+      >
+        {warning}
+        <p>{words.stopWhy}</p>
+      </WriteDialog>,
+    ),
+  );
 
   return (
     <>
+      {warning}
       <AddExport peer={peering.Name} />
       <DataTable
         label={words.service}
         rows={rows}
         columns={columns}
         idOf={({ name }) => name}
-        hrefOf={({ name }) =>
-          router.href(name === everyService ? { page: "services" } : { page: "service", service: name })
+        hrefOf={({ service, name }) =>
+          isWildcardName(service) ? router.href({ page: "services" }) : serviceHref(router, name)
         }
         empty={words.none}
       />
-      {leaving === undefined ? null : (
-        <ConfirmDialog
-          title={words.stopTitle(leaving, peering.Name)}
-          act={words.stopAct}
-          isDangerous
-          onAct={() => stop(leaving)}
-          onClose={() => setLeaving(undefined)}
-        >
-          <p>{words.stopWhy}</p>
-        </ConfirmDialog>
-      )}
     </>
   );
 }
@@ -120,14 +135,14 @@ function useColumns(onStop: (service: string) => void): readonly Column<Row>[] {
       name: "stop",
       title: "",
       width: "100px",
-      cell: ({ name, isNamed }) =>
+      cell: ({ service, isNamed }) =>
         isNamed ? (
           <button
             type="button"
             class="quiet-button"
             disabled={disabledReason !== undefined}
             title={disabledReason}
-            onClick={() => onStop(name)}
+            onClick={() => onStop(service)}
           >
             {words.stop}
           </button>
@@ -140,17 +155,16 @@ function useColumns(onStop: (service: string) => void): readonly Column<Row>[] {
 
 function AddExport({ peer }: { readonly peer: string }): JSX.Element {
   const words = useText(exportText);
-  const { live, notices } = useUi();
+  const { notices, router } = useUi();
   const disabledReason = useDisabledReason(meshWrite);
-  const serverErrorText = useServerErrorText();
-  const [name, setName] = useState("");
-  const [fault, setFault] = useState("");
+  const { isBusy, error, run } = useWrite();
+  const draft = useDraft("export", { name: "" });
+  const { name } = draft.value;
 
-  const add = async (): Promise<void> => {
-    const service = name.trim();
-    await changeEntry(live.agent, exportsEntryKey, (now) => withExport(now, peer, service));
-    setFault("");
-    setName("");
+  const add = async (perform: Perform): Promise<void> => {
+    const service = qualify(...resolveName(router.namespace, name.trim()));
+    await perform(exportCreation, { peer, service }, undefined);
+    draft.discard();
     notices.notify(words.added(service));
   };
 
@@ -159,7 +173,7 @@ function AddExport({ peer }: { readonly peer: string }): JSX.Element {
       class="toolbar"
       onSubmit={(event) => {
         event.preventDefault();
-        add().catch((error: unknown) => setFault(serverErrorText(error)));
+        void run(add);
       }}
     >
       <input
@@ -171,14 +185,19 @@ function AddExport({ peer }: { readonly peer: string }): JSX.Element {
         required
         autocomplete="off"
         spellcheck={false}
-        onInput={({ currentTarget }) => setName(currentTarget.value)}
+        onInput={({ currentTarget }) => draft.change({ name: currentTarget.value })}
       />
       <ServiceNames />
-      <button type="submit" class="main" disabled={disabledReason !== undefined} title={disabledReason}>
+      <WriteButton
+        type="submit"
+        class="main"
+        disabled={isBusy || disabledReason !== undefined}
+        title={disabledReason}
+      >
         {words.export}
-      </button>
+      </WriteButton>
       {disabledReason === undefined ? null : <span class="quiet">{disabledReason}</span>}
-      <ErrorMessage text={fault} />
+      <ErrorMessage text={error} />
     </form>
   );
 }

@@ -6,6 +6,7 @@ import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
+import { useIsOwnDatacenter } from "../../parts/hooks/use-target.ts";
 
 const text = messages({
   en: { peerings: "Cluster peering", broken: "failing", ended: "terminated", lastSeen: "last heartbeat" },
@@ -18,7 +19,8 @@ export function FailingPeerings(): JSX.Element | null {
   const { router } = useUi();
   const rows = useLive(peerings).value.value ?? [];
   const broken = rows.filter(({ State }) => State === "FAILING" || State === "TERMINATED");
-  if (broken.length === 0) return null;
+  // The list is always that of the serving agent's datacenter.
+  if (!useIsOwnDatacenter() || broken.length === 0) return null;
 
   return (
     <section class="reasons" aria-labelledby="broken-links">

@@ -16,7 +16,7 @@ import { PageTitle } from "../../parts/page-title.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { lazy } from "../../parts/lazy.ts";
-import { useTarget } from "../../parts/hooks/use-target.ts";
+import { useIsOwnDatacenter, useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
 import { PeeringBadge } from "./peering-badge.tsx";
@@ -26,9 +26,23 @@ import { listText, text } from "./text.ts";
 const AddPeering = lazy(async () => (await import("./add-peering.tsx")).AddPeering);
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {
+  if (!useIsOwnDatacenter()) return <OtherDatacenter />;
   if (!("peer" in route)) return <PeeringTable />;
   const tab = route.page === "peerTab" ? route.tab : "imported-services";
   return <PeeringPage key={route.peer} name={route.peer} tab={tab} />;
+}
+
+/** The peering routes ignore `?dc`, so they would show and change the peerings of the serving agent's datacenter. */
+function OtherDatacenter(): JSX.Element {
+  const words = { ...useText(text), ...useText(listText) };
+  const { config, router } = useUi();
+  return (
+    <>
+      <PageTitle title={words.peerings} />
+      <p>{words.elsewhere(router.address.value.datacenter)}</p>
+      <a href={router.hrefIn(config.datacenter, { page: "peers" })}>{words.showOwn(config.datacenter)}</a>
+    </>
+  );
 }
 
 /** `?add=token` and `?add=link` open the forms to generate a token and to establish a peering. */

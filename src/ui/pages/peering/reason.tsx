@@ -22,7 +22,12 @@ export function Reason({ peering }: { readonly peering: PeeringRow }): JSX.Eleme
       )}
       {isTried ? <Unreachable addresses={peering.PeerServerAddresses} /> : null}
       {isTried || state === "DELETING" ? null : (
-        <a href={router.href({ page: "peers" }, { add: hasUsed ? "link" : "token", name: peering.Name })}>
+        <a
+          href={router.href(
+            { page: "peers" },
+            { add: hasUsed ? "link" : "token", name: peering.Name, renew: peering.ID },
+          )}
+        >
           {hasUsed ? words.useNew : words.makeNew}
         </a>
       )}

@@ -1,19 +1,19 @@
 /** Sliders for the weights of a service's splitter. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import * as wireChain from "../../../../wire/structs/config/chain.ts";
-import { anyObject, listOf, text as textOf } from "../../../../client/json/reader.ts";
+import { anyObject, text as textOf } from "../../../../client/json/reader.ts";
 import type { JsonRecord } from "../../../../client/json/shape.ts";
-import { writeEntry } from "../../../../client/mesh/config-entries.ts";
 import { pickOf } from "../../../../client/json/derive.ts";
 import { configEntryOf } from "../../../data/sources/mesh.ts";
-import { writePermission } from "../../../model/mesh/entry-text.ts";
+import { renderEntry, writePermission } from "../../../model/mesh/entry-text.ts";
 import { withWeight } from "../../../model/mesh/split-weights.ts";
-import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { useDisabledReason } from "../../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { messages } from "../../../text/language.ts";
+import { ManagedWarning } from "../../../parts/external-source.tsx";
+import { trafficSplit } from "../../../writers/traffic-split.ts";
+import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { TargetHealth } from "./target-health.tsx";
 import { withRelativeNames } from "../../../model/mesh/relative-names.ts";
 
@@ -48,10 +48,9 @@ const text = messages({
 
 const toSplitter = pickOf(wireChain.ServiceSplitter, {
   Name: textOf,
-  ModifyIndex: true,
+  Meta: true,
   Splits: { Weight: true, Service: textOf, ServiceSubset: textOf },
 });
-const toRawSplits = pickOf(wireChain.ServiceSplitter, { Splits: listOf(anyObject) });
 const toResolver = pickOf(wireChain.ServiceResolver, { DefaultSubset: textOf, Subsets: anyObject });
 
 function useSplitter(entry: JsonRecord): ReturnType<typeof toSplitter> {
@@ -99,11 +98,12 @@ interface Draft {
 
 function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
   const words = useText(text);
-  const [draft, setDraft] = useState<Draft>();
-  const [isConfirming, setConfirming] = useState(false);
+  const { dialogs, drafts } = useUi();
+  const slot = drafts.slot<Draft>("traffic split");
+  const draft = slot.get();
 
   const base = draft?.base ?? stored;
-  const { Name: service, Splits: splits, ModifyIndex } = useSplitter(base);
+  const { Name: service, Splits: splits, Meta } = useSplitter(base);
   const before = splits.map(({ Weight }) => Weight);
   const weights = draft?.weights ?? before;
   const names = splits.map(
@@ -113,14 +113,17 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
   );
 
   const disabledReason = useDisabledReason(writePermission({ kind: "service-splitter", name: service }));
-  const isChanged = weights.some((weight, at) => weight !== before[at]);
-  const isOutdated = toSplitter(stored).ModifyIndex !== ModifyIndex;
-  const change = (at: number, percent: number): void =>
-    setDraft({ base, weights: withWeight(weights, at, percent) });
+  const isOutdated = renderEntry(stored) !== renderEntry(base);
+  const reset = (): void => slot.set(undefined);
+  const change = (index: number, percent: number): void => {
+    const next = withWeight(weights, index, percent);
+    slot.set(next.every((weight, at) => weight === before[at]) ? undefined : { base, weights: next });
+  };
 
   return (
     <section class="panel split" aria-label={words.title(service)}>
       <h2>{words.title(service)}</h2>
+      <ManagedWarning meta={Meta} />
       {names.map((name, at) => (
         <Slider
           key={at}
@@ -140,26 +143,20 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
         <button
           type="button"
           class="main"
-          disabled={!isChanged || isOutdated}
-          onClick={() => setConfirming(true)}
+          disabled={draft === undefined || isOutdated}
+          onClick={() =>
+            dialogs.open(<Confirmation draft={{ base, weights }} names={names} onSaved={reset} />)
+          }
         >
           {words.apply}
         </button>
         {draft === undefined ? null : (
-          <button type="button" onClick={() => setDraft(undefined)}>
+          <button type="button" onClick={reset}>
             {words.reset}
           </button>
         )}
         <span class="quiet">{disabledReason}</span>
       </div>
-      {isConfirming ? (
-        <Confirmation
-          draft={{ base, weights }}
-          names={names}
-          onSaved={() => setDraft(undefined)}
-          onClose={() => setConfirming(false)}
-        />
-      ) : null}
     </section>
   );
 }
@@ -203,26 +200,25 @@ function Confirmation({
   draft: { base, weights },
   names,
   onSaved,
-  onClose,
 }: {
   readonly draft: Draft;
   readonly names: readonly string[];
   readonly onSaved: () => void;
-  readonly onClose: () => void;
 }): JSX.Element {
   const words = useText(text);
-  const { live, notices } = useUi();
-  const { Name: service, Splits: splits, ModifyIndex } = useSplitter(base);
-
-  const save = async (): Promise<void> => {
-    const Splits = toRawSplits(base).Splits.map((split, at) => ({ ...split, Weight: weights[at] }));
-    if (!(await writeEntry(live.agent, { ...base, Splits }, ModifyIndex))) throw new Error(words.outdated);
-    notices.notify(words.saved(service));
-    onSaved();
-  };
+  const { Name: service, Splits: splits, Meta } = useSplitter(base);
 
   return (
-    <ConfirmDialog title={words.confirmTitle(service)} act={words.act} onAct={save} onClose={onClose}>
+    <WriteDialog
+      writer={trafficSplit}
+      targets={[base]}
+      input={weights}
+      title={words.confirmTitle(service)}
+      act={words.act}
+      success={() => words.saved(service)}
+      onDone={onSaved}
+    >
+      <ManagedWarning meta={Meta} />
       <ul class="targets">
         {splits.map(({ Weight, Service, ServiceSubset }, at) => (
           <li key={at}>
@@ -232,6 +228,6 @@ function Confirmation({
         ))}
       </ul>
       <p class="quiet">{words.why}</p>
-    </ConfirmDialog>
+    </WriteDialog>
   );
 }

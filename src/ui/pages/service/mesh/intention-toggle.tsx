@@ -1,17 +1,17 @@
 /** Shows if a connection is allowed. The mark is also the button that changes it. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { Neighbour } from "../../../../client/mesh/rows.ts";
-import { intentionId, renderEndpoints, type Endpoints } from "../../../model/mesh/intentions.ts";
-import { ConfirmDialog } from "../../../parts/confirm.tsx";
+import { intentionId, type Endpoints } from "../../../model/mesh/intentions.ts";
 import { ActionBadge } from "../../../parts/action-badge.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { findIntention, writeIntention } from "../../intentions/write.ts";
+import { lazy } from "../../../parts/lazy.ts";
 import { text } from "./topology-text.ts";
+
+const ToggleDialog = lazy(async () => (await import("./toggle-dialog.tsx")).ToggleDialog);
 
 export function IntentionToggle({
   ends,
-  intention: { Allowed, HasPermissions, HasExact },
+  intention,
   disabledReason,
 }: {
   readonly ends: Endpoints;
@@ -20,16 +20,8 @@ export function IntentionToggle({
   readonly disabledReason: string | undefined;
 }): JSX.Element {
   const words = useText(text);
-  const { live, notices, router } = useUi();
-  const { source, destination } = ends;
-  const [isPending, setPending] = useState(false);
-
-  const act = Allowed ? "deny" : "allow";
-  const write = async (): Promise<void> => {
-    const existing = await findIntention(live.agent, ends);
-    await writeIntention(live.agent, ends, { ...existing?.raw, Action: act });
-    notices.notify(words.written(renderEndpoints(ends)));
-  };
+  const { dialogs, router } = useUi();
+  const { Allowed, HasPermissions, HasExact } = intention;
 
   const href = router.href({ page: "intention", id: intentionId(ends) });
   const health = <ActionBadge outcome={HasPermissions ? "requests" : Allowed ? "allow" : "deny"} />;
@@ -42,28 +34,12 @@ export function IntentionToggle({
       <button
         type="button"
         disabled={disabledReason !== undefined}
-        title={disabledReason ?? words[act]}
+        title={disabledReason ?? (Allowed ? words.deny : words.allow)}
         aria-haspopup="dialog"
-        onClick={() => setPending(true)}
+        onClick={() => dialogs.open(<ToggleDialog ends={ends} seen={intention} />)}
       >
         {health}
       </button>
-      {isPending ? (
-        <ConfirmDialog
-          title={words[`${act}Title`](source, destination)}
-          act={words[`${act}Act`]}
-          isDangerous={act === "deny"}
-          onAct={write}
-          onClose={() => setPending(false)}
-        >
-          <p>{words[`${act}Why`]}</p>
-          {HasExact ? (
-            <p>
-              <a href={href}>{words.change}</a>
-            </p>
-          ) : null}
-        </ConfirmDialog>
-      ) : null}
     </div>
   );
 }

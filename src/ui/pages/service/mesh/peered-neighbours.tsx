@@ -13,6 +13,7 @@ import { matchesName, endpointsOf, intentionId, actionOf } from "../../../model/
 import { ActionBadge } from "../../../parts/action-badge.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
+import { unambiguousName } from "../../../model/mesh/relative-names.ts";
 import { text } from "./topology-text.ts";
 
 const toUpstream = pickOf(wireProxy.Upstream, { DestinationName: textOf, DestinationPeer: textOf });
@@ -43,8 +44,9 @@ function upstreamsOf(service: string): Source<readonly Upstream[]> {
 export function usePeeredNeighbours(service: string): Readonly<Record<"callers" | "called", JSX.Element[]>> {
   const upstreams = useLive(upstreamsOf(service)).value.value ?? [];
   const rows = useLive(intentions).value.value ?? [];
+  const own = unambiguousName(useUi().router.namespace, "", service);
   const isAbout = ({ SourcePeer, DestinationName }: IntentionRow): boolean =>
-    SourcePeer !== "" && matchesName(DestinationName, service);
+    SourcePeer !== "" && matchesName(DestinationName, own);
   return {
     callers: rows.filter(isAbout).map((row) => <Caller key={intentionId(endpointsOf(row))} row={row} />),
     called: upstreams.map((one) => (

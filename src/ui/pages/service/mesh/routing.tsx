@@ -7,9 +7,11 @@ import { Loaded } from "../../../parts/loaded.tsx";
 import { useMeshStyle } from "../../../parts/mesh-style.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { Canary } from "./canary.tsx";
 import { messages } from "../../../text/language.ts";
 import { serviceHref } from "../../../parts/service-href.ts";
+import { lazy } from "../../../parts/lazy.ts";
+
+const Canary = lazy(async () => (await import("./canary.tsx")).Canary);
 
 const text = messages({
   en: {

@@ -1,7 +1,7 @@
 /** Upstreams and downstreams of a service, with their health and intentions. */
 import type { JSX } from "preact";
 import type { Neighbour, Topology as Neighbours } from "../../../../client/mesh/rows.ts";
-import { topologyOf } from "../../../data/sources/mesh.ts";
+import { intentions, topologyOf } from "../../../data/sources/mesh.ts";
 import { compareStatuses, type HealthStatus } from "../../../model/health/health.ts";
 import {
   countInstances,
@@ -20,6 +20,8 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { lazy } from "../../../parts/lazy.ts";
 import { renderShare } from "../../../text/counts.ts";
 import { renderCount } from "../../../text/language.ts";
+import { isWildcard, matchingIntention, type Endpoints } from "../../../model/mesh/intentions.ts";
+import { unambiguousName } from "../../../model/mesh/relative-names.ts";
 import { usePeeredNeighbours } from "./peered-neighbours.tsx";
 import { IntentionToggle } from "./intention-toggle.tsx";
 import { useStatus } from "./use-status.ts";
@@ -106,7 +108,7 @@ function Centre({
 }
 
 /** Sources that only mean "not denied". In a large cluster, they cover every service. */
-const byDefault = new Set(["default-allow", "wildcard-intention"]);
+const foldedSources = { "wildcard-intention": "othersByWildcard", "default-allow": "others" } as const;
 
 function Side({
   side,
@@ -121,15 +123,17 @@ function Side({
   readonly beyond: readonly JSX.Element[];
 }): JSX.Element {
   const words = useText(text);
-  const { language } = useUi();
+  const { language, router } = useUi();
   const worst = useStatus();
 
-  const rows = all.toSorted(
+  const own = unambiguousName(router.namespace, "", service);
+  const endsOf = ({ Name }: Neighbour): Endpoints =>
+    side === "callers" ? { source: Name, destination: own } : { source: own, destination: Name };
+
+  const rows = useWildcardSources(all, endsOf).toSorted(
     (one, other) => compareStatuses(worst(one), worst(other)) || compareNames(one.Name, other.Name),
   );
-  const [known, others] = [false, true].map((isOther) =>
-    rows.filter(({ Source }) => byDefault.has(Source) === isOther),
-  ) as [Neighbour[], Neighbour[]];
+  const known = rows.filter(({ Source }) => !(Source in foldedSources));
 
   // Intentions are authorized against the destination service.
   const called = side === "callers" ? [service] : rows.map(({ Name }) => Name);
@@ -143,13 +147,7 @@ function Side({
     <ul class="neighbours">
       {shown.map((row) => (
         <li key={`${row.Datacenter} ${row.Name}`}>
-          <Card
-            row={row}
-            health={worst(row)}
-            side={side}
-            service={service}
-            disabledReason={disabledReasonOf(row)}
-          />
+          <Card row={row} health={worst(row)} ends={endsOf(row)} disabledReason={disabledReasonOf(row)} />
         </li>
       ))}
       {more}
@@ -164,13 +162,31 @@ function Side({
       ) : (
         list(known, beyond)
       )}
-      {others.length === 0 ? null : (
-        <details>
-          <summary>{words.others(renderCount(others.length, language.value))}</summary>
-          {list(others)}
-        </details>
-      )}
+      {Object.entries(foldedSources).map(([source, summary]) => {
+        const others = rows.filter(({ Source }) => Source === source);
+        return others.length === 0 ? null : (
+          <details key={source}>
+            <summary>{words[summary](renderCount(others.length, language.value))}</summary>
+            {list(others)}
+          </details>
+        );
+      })}
     </section>
+  );
+}
+
+/** Corrects `Source`: if the default policy allows, the servers credit it also where a wildcard intention decides. */
+function useWildcardSources(
+  rows: readonly Neighbour[],
+  endsOf: (row: Neighbour) => Endpoints,
+): readonly Neighbour[] {
+  const wildcards = (useLive(intentions).value.value ?? []).filter(
+    ({ SourceName, DestinationName }) => isWildcard(SourceName) || isWildcard(DestinationName),
+  );
+  return rows.map((row) =>
+    row.Source === "default-allow" && matchingIntention(wildcards, endsOf(row)) !== undefined
+      ? { ...row, Source: "wildcard-intention" }
+      : row,
   );
 }
 
@@ -178,21 +194,19 @@ const reasons = {
   "proxy-registration": "declared",
   "routing-config": "routed",
   "specific-intention": "intended",
-  "wildcard-intention": "intended",
+  "wildcard-intention": "wildcard",
   "default-allow": "byDefault",
 } as const;
 
 function Card({
   row,
-  side,
-  service,
+  ends,
   disabledReason,
   health,
 }: {
   readonly health: HealthStatus;
   readonly row: Neighbour;
-  readonly side: "callers" | "called";
-  readonly service: string;
+  readonly ends: Endpoints;
   /** Reason why the token cannot write the intention. */
   readonly disabledReason: string | undefined;
 }): JSX.Element {
@@ -200,8 +214,6 @@ function Card({
   const { router } = useUi();
   const { Name, Datacenter, Source, Intention } = row;
   const isHere = Datacenter === "" || Datacenter === router.address.value.datacenter;
-  const ends =
-    side === "callers" ? { source: Name, destination: service } : { source: service, destination: Name };
   const reason = reasons[Source as keyof typeof reasons];
 
   return (
