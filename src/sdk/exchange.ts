@@ -30,7 +30,7 @@ import { toConsulError, type Call } from "./failures.ts";
 import { closedError, Lifetime, type Scope } from "./lifetime.ts";
 import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchOptions } from "./options.ts";
 import type { PlainRequest } from "./put-sync.ts";
-import { toRequest, type RouteCall } from "./route-call.ts";
+import { toRequest, withBodyDatacenter, type RouteCall } from "./route-call.ts";
 import { backgroundClock, callerSignal, clock, variable } from "./runtime.ts";
 import { SharedQueries, type Query } from "./watches/shared-queries.ts";
 import type { StreamTopic } from "./watches/shared-streams.ts";
@@ -152,7 +152,8 @@ export class Exchange {
   /** Describes a PUT request for `putSync`; `undefined` if requests need the caller's `fetch`. */
   describe(path: string, options: CallDefaults): PlainRequest | undefined {
     const { namespace, partition } = this.#defaults;
-    const target = `${escapePath(path)}?${renderQuery({ ns: options.namespace ?? namespace, partition })}`;
+    const dc = this.datacenter(options) || undefined;
+    const target = `${escapePath(path)}?${renderQuery({ dc, ns: options.namespace ?? namespace, partition })}`;
     const link = this.agents.linkFor(traitsOf("PUT", { path, query: {} }));
     return link.describe(target, this.#credentials.headers(options.token));
   }
@@ -315,7 +316,8 @@ export class Exchange {
   }
 
   #send(routeCall: RouteCall, options: SendOptions, signal: AbortSignal): Promise<ApiReply> {
-    const request = toRequest(routeCall, options.consistency ?? this.#defaults.consistency);
+    const scoped = withBodyDatacenter(routeCall, this.datacenter(options));
+    const request = toRequest(scoped, options.consistency ?? this.#defaults.consistency);
     return this.client(options).request({ ...request, signal });
   }
 

@@ -1,6 +1,6 @@
 /** Converts a path template and parameters into a request of the underlying client. */
 import type { ApiRequest } from "../client/http/http-client.ts";
-import type { RoutePrefix } from "../client/http/route.ts";
+import type { RoutePath, RoutePrefix } from "../client/http/route.ts";
 import type { QueryParameters } from "../client/http/url.ts";
 import type { ApiPath } from "../wire/api/table.ts";
 import type { Method } from "./calls.ts";
@@ -75,4 +75,23 @@ async function* chunksOf(blob: Blob): AsyncGenerator<Uint8Array> {
 
 function isStream(body: unknown): body is AsyncIterable<Uint8Array> {
   return typeof body === "object" && body !== null && Symbol.asyncIterator in body;
+}
+
+/** These routes ignore `?dc=`. */
+const bodyDatacenterPaths: ReadonlySet<string> = new Set([
+  "/v1/catalog/register" satisfies RoutePath,
+  "/v1/catalog/deregister" satisfies RoutePath,
+]);
+
+/** Adds the call's datacenter to a body that names none, if the route reads it there. Skips an encoded body. */
+export function withBodyDatacenter(routeCall: RouteCall, datacenter: string): RouteCall {
+  if (datacenter === "" || !bodyDatacenterPaths.has(routeCall.path)) return routeCall;
+  const { json } = toBody(routeCall.parameters["body"]);
+  if (typeof json !== "object" || json === null) return routeCall;
+
+  // Agents match the names of fields in any case.
+  const [name = "Datacenter", given] =
+    Object.entries(json).find(([field]) => /^datacenter$/iu.test(field)) ?? [];
+  const body = { ...json, [name]: given || datacenter };
+  return { ...routeCall, parameters: { ...routeCall.parameters, body } };
 }
