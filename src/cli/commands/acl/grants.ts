@@ -47,13 +47,16 @@ export function withLinks(present: readonly AclLink[], more: readonly AclLink[])
   return [...present, ...more.filter((link) => !present.some((one) => isSame(one, link)))];
 }
 
-/** Merges service identities. For a duplicate service, the datacenters of `more` win. */
+/** Merges service identities. All that `more` has for a service replace those of `present`. */
 export function withServices(
   present: readonly ServiceIdentity[],
   more: readonly ServiceIdentity[],
 ): readonly ServiceIdentity[] {
-  const services = new Map([...present, ...more].map((one) => [one.ServiceName, one]));
-  return [...services.values()];
+  const names = new Set([...present, ...more].map((one) => one.ServiceName));
+  return [...names].flatMap((name) => {
+    const isNamed = (one: ServiceIdentity): boolean => one.ServiceName === name;
+    return (more.some(isNamed) ? more : present).filter(isNamed);
+  });
 }
 
 /** Merges node identities without duplicates. */

@@ -14,6 +14,7 @@ import { renderGoDuration } from "../../../lib/go/duration.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
+import { requireOwnDatacenter } from "../../own-datacenter.ts";
 import { connectionFlags, identityFlags, policyFlags, printFlags, roleFlags } from "./flags.ts";
 import { resolveLinks, nodeIdentities, serviceIdentities } from "./grants.ts";
 import { tokenIds, resolveIdPrefix } from "./ids.ts";
@@ -96,6 +97,8 @@ It requires at least one policy, role, identity or templated policy.`,
     checkFormat(flags);
 
     const client = await connect(context);
+    if (flags.local) await requireOwnDatacenter(context, client, "create a local token");
+
     const ttlNs = flags["expires-ttl"];
     const token = {
       AccessorID: flags.accessor,

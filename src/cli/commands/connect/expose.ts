@@ -7,16 +7,17 @@ import * as wireGateways from "../../../wire/structs/config/gateways.ts";
 import { readEntry, writeEntry } from "../../../client/mesh/config-entries.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { readIntention, replaceIntention } from "../../../client/mesh/intentions.ts";
+import { readIntention, replaceIntention, type Connection } from "../../../client/mesh/intentions.ts";
 import { pickOf } from "../../../client/json/derive.ts";
 import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
 import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
-import { CommandFailure, defineCommand, orFail } from "../../command.ts";
+import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 
 interface Exposure {
-  readonly gateway: string;
+  /** The gateway's and the service's; "" for the default one. */
+  readonly namespace: string;
   readonly service: string;
   readonly port: number;
   readonly protocol: string;
@@ -24,10 +25,11 @@ interface Exposure {
 }
 
 const kind = "ingress-gateway";
+const acrossNamespaces = "to expose a service across namespaces, write the ingress-gateway entry";
 
-const toGateway = pickOf(wireGateways.IngressGateway, { ModifyIndex: true });
+const toGateway = pickOf(wireGateways.IngressGateway, { ModifyIndex: true, Namespace: true });
 const toListener = pickOf(wireGateways.IngressListener, { Port: true, Protocol: true });
-const toService = pickOf(wireGateways.IngressService, { Name: true });
+const toService = pickOf(wireGateways.IngressService, { Name: true, Namespace: true });
 
 /** Reads the gateway's config entry, or returns a new one if absent. */
 async function gatewayEntry(client: HttpClient, name: string): Promise<JsonRecord> {
@@ -42,7 +44,7 @@ async function gatewayEntry(client: HttpClient, name: string): Promise<JsonRecor
 /** Adds the service to the listener on the port. Also reports whether it was already there. */
 function withService(
   listeners: readonly JsonRecord[],
-  { service, port, protocol, hosts }: Exposure,
+  { namespace, service, port, protocol, hosts }: Exposure,
 ): { readonly listeners: readonly JsonRecord[]; readonly wasThere: boolean } {
   const exposed = { Name: service, ...(hosts.length === 0 ? {} : { Hosts: hosts }) };
   const at = listeners.findIndex((one) => toListener(one).Port === port);
@@ -60,7 +62,10 @@ function withService(
     );
   }
   const services = toList(listener["Services"] ?? []).map((one) => toRecord(one));
-  const others = services.filter((one) => toService(one).Name !== service);
+  const others = services.filter((one) => {
+    const { Name, Namespace } = toService(one);
+    return Name !== service || foldNamespace(Namespace || namespace) !== namespace;
+  });
   const changed = { ...listener, Services: [...others, exposed] };
   return { listeners: listeners.with(at, changed), wasThere: others.length < services.length };
 }
@@ -70,9 +75,7 @@ function nameIn(text: string, what: string): string {
   const parts = text.split("/");
   if (parts.length > 3) throw new CommandFailure(`Invalid ${what}: input can contain at most two '/'`);
   if (parts.slice(0, -1).some((part) => foldNamespace(part) !== "")) {
-    throw new CommandFailure(
-      `Invalid ${what}: to expose a service across namespaces, write the ingress-gateway entry`,
-    );
+    throw new CommandFailure(`Invalid ${what}: ${acrossNamespaces}`);
   }
   return parts.at(-1) ?? "";
 }
@@ -82,7 +85,10 @@ export const connectExposeCommand = defineCommand({
   about: `Makes a service of the mesh reachable through an ingress gateway: adds it to the gateway's config entry, and
 allows the gateway to connect to it.
 
-    $ {program} connect expose -ingress-gateway=ingress -service=web -port=8080`,
+    $ {program} connect expose -ingress-gateway=ingress -service=web -port=8080
+
+An existing intention between the two becomes a plain allow. If it had HTTP or JWT rules, a warning shows them.
+To change an existing gateway from a secondary datacenter, set -datacenter to the primary one.`,
   flags: {
     "ingress-gateway": stringFlag("Name of the gateway. Required."),
     service: stringFlag("Name of the service. Required."),
@@ -110,8 +116,13 @@ allows the gateway to connect to it.
       (reason) => `Error fetching existing ingress gateway configuration: ${reason}`,
     );
 
+    const namespace = foldNamespace(toGateway(entry).Namespace || client.namespace);
+    if (namespace !== "" && [source, destination].some((name) => name.includes("/"))) {
+      throw new CommandFailure(`The gateway is in the namespace ${namespace}: ${acrossNamespaces}`);
+    }
+
     const before = toList(entry["Listeners"] ?? []).map((one) => toRecord(one));
-    const exposure = { gateway, service, port, protocol, hosts: flags.host };
+    const exposure = { namespace, service, port, protocol, hosts: flags.host };
     const { listeners, wasThere } = withService(before, exposure);
     if (wasThere) {
       out(`Updating service definition for ${JSON.stringify(destination)} on listener with port ${port}`);
@@ -130,21 +141,34 @@ allows the gateway to connect to it.
     out(`Successfully updated config entry for ingress service ${JSON.stringify(gateway)}`);
 
     const pairLabel = `${JSON.stringify(source)} -> ${JSON.stringify(destination)}`;
-    const names = { source: gateway, destination: service };
-    const old = await orFail(
-      readIntention(client, names),
-      (reason) => `Error looking up existing intention: ${reason}`,
-    );
-    if (old?.action === "allow") {
-      out(`Intention already exists for ${pairLabel}`);
-      return 0;
-    }
-
-    await orFail(
-      replaceIntention(client, names, { Action: "allow" }),
-      (reason) => `Error upserting intention: ${reason}`,
-    );
-    out(`Successfully set up intention for ${pairLabel}`);
+    await allowConnection(context, client, { source: gateway, destination: service, pairLabel });
     return 0;
   },
 });
+
+async function allowConnection(
+  { out, err }: Pick<CommandContext, "out" | "err">,
+  client: HttpClient,
+  { pairLabel, ...names }: Connection & { readonly pairLabel: string },
+): Promise<void> {
+  const old = await orFail(
+    readIntention(client, names),
+    (reason) => `Error looking up existing intention: ${reason}`,
+  );
+  if (old?.action === "allow") {
+    out(`Intention already exists for ${pairLabel}`);
+    return;
+  }
+
+  await orFail(
+    replaceIntention(client, names, { Action: "allow" }),
+    (reason) => `Error upserting intention: ${reason}`,
+  );
+  out(`Successfully set up intention for ${pairLabel}`);
+
+  if (old !== undefined && old.permissions.length > 0) {
+    err(
+      `Warning: ${pairLabel} now allows all requests. Its HTTP and JWT rules were: ${JSON.stringify(old.permissions)}`,
+    );
+  }
+}

@@ -2,6 +2,7 @@
 import { agentDeregisterService } from "../../../client/agent/agent.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
+import { requireOwnDatacenter } from "../../own-datacenter.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { readServiceFiles } from "./service-files.ts";
 
@@ -33,7 +34,10 @@ unless one is {} or has an empty "services" list.`,
       args.length === 0
         ? [{ ID: flags.id, Name: "", Namespace: undefined }]
         : await readServiceFiles(context, args, "id");
+
     const client = await connect(context);
+    await requireOwnDatacenter(context, client, "deregister a service");
+
     for (const service of services) {
       const id = (service.ID ?? "") === "" ? service.Name : (service.ID ?? "");
       if (id === "") continue;
