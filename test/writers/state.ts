@@ -11,6 +11,7 @@
  * | `policy`, `role`, `auth-method`, `namespace`, `peering`, `mirror`, `event` | the name |
  * | `token`, `binding-rule`, `session`, `prepared-query`, `invitation` | the name, else the description, else the ID |
  * | `service-intentions` and the other config entries | the name |
+ * | `system-metadata` | the key of a health floor, or of the feature gates |
  * | `autopilot`, `ca-config` | the kind |
  *
  * Other tables have the kinds of `snapshot diff`. Replicated objects appear only under dc1. A renamed object appears
@@ -52,7 +53,7 @@ export function readState(federation: Federation): Promise<State> {
   return until("a settled state", read, { timeoutMs: 25_000 });
 }
 
-/** Maps each changed object to `"deleted"`, `{ created: FIELDS }`, or its changed fields, with `null` for a removed one. */
+/** Maps each changed object to `"deleted"`, `{ created: FIELDS }`, or its changed fields (`null` if removed). */
 export function changesBetween(before: State, after: State): Record<string, unknown> {
   const changes: Record<string, unknown> = {};
   const add = (label: string, change: unknown): void => {

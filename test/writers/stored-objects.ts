@@ -1,7 +1,8 @@
 /** Decodes every table of a datacenter's snapshot into named objects with flat fields. */
 import { readSnapshotState } from "../../src/client/operator/snapshot-archive.ts";
 import { leavesOf } from "../../src/client/snapshot/fields.ts";
-import { eachRecord, fieldsOf, isUndecoded, itemsOf } from "../../src/client/snapshot/items.ts";
+import { eachRecord, fieldsOf, isUndecoded, itemsOf, kvEntryOf } from "../../src/client/snapshot/items.ts";
+import { QueueItem } from "../../src/wire/kv/structs.ts";
 import { renderRecord } from "../../src/wire/snapshot/record-json.ts";
 import type { RawRecord } from "../../src/wire/snapshot/record-splitter.ts";
 import { configKinds } from "../../src/wire/structs/config/entry.ts";
@@ -24,11 +25,12 @@ const derivedKinds = new Set([
   "federation-state",
   "free-virtual-ip",
   "peering-secret",
-  "system-metadata",
   "virtual-ip",
 ]);
 const derivedFields =
-  /(?:^|\.)(?:(?:Create|Modify|Source)Index|(?:Content)?Hash|(?:Legacy)?(?:Create|Update)Time|(?:Created|Updated)At|LastTransitionTime)$/u;
+  /(?:^|\.)(?:(?:Create|Modify|Source)Index|(?:Content)?Hash|(?:Legacy)?(?:Create|Update)Time|(?:Created|Updated)At|LastTransitionTime|consul-virtual\.\w+)$/u;
+/** The entries of the system metadata that operators set. */
+const operatorMetadata = /(?:^|\/)health-floor\/|^proconsul-feature-gates$/u;
 const emptyTexts = new Set<unknown>(["0s", "0001-01-01T00:00:00Z"]);
 const globalKinds = new Set<string>(["namespace", "policy", "role", "token", ...configKinds]);
 const namedKinds = /^(?:acl-.*|session|prepared-query|invitation)$/u;
@@ -73,14 +75,18 @@ export function decodeBase64(text: string | null | undefined): string {
 function decode(wrapped: RawRecord): readonly StoredObject[] {
   return [...itemsOf([wrapped])]
     .filter(([kind]) => !derivedKinds.has(kind))
-    .flatMap(([kind, records]) => [...records].map(([key, record]) => objectOf(kind, key, record)));
+    .flatMap(([kind, records]) => [...records].map(([key, record]) => objectOf(kind, key, record)))
+    .filter(({ kind, id }) => kind !== "system-metadata" || operatorMetadata.test(id));
 }
 
 function objectOf(kind: string, key: string, record: RawRecord): StoredObject {
   const [, id = key, namespace = "default"] = /^(.*) \(namespace (.+)\)$/su.exec(key) ?? [];
   const data: Json = isUndecoded(kind) ? JSON.parse(renderRecord(record).json) : fieldsOf(record);
   if (kind === "kv") {
-    const fields = flatten({ ...data, Key: "", Value: decodeBase64(data.Value) });
+    // The JSON of a key lacks its state as a queue item.
+    const { Item: item } = kvEntryOf(record);
+    const Item = item && { ...JSON.parse(QueueItem.json(item)), Since: "" };
+    const fields = flatten({ ...data, Item, Key: "", Value: decodeBase64(data.Value) });
     return { kind: "key", namespace, id, name: id, fields };
   }
 

@@ -16,6 +16,7 @@ export const coreFiles: readonly string[] = [
   "test/data-formats/data-formats.test.ts",
   "test/examples/seed-flow.test.ts",
   "test/security/access-matrix.test.ts",
+  "test/writers/completeness.test.ts",
 ];
 
 /** These start no process, but each runs seeded inputs, large stores or fleets for many seconds. */
