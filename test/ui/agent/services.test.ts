@@ -131,6 +131,18 @@ describeInBrowser("service pages", () => {
     expect(Object.keys((await left.json()) as object)).not.toContain("old");
   });
 
+  test("the list, a service and an instance show the external source", async () => {
+    await put(agent, "/v1/agent/service/register", { Name: "job", Meta: { "external-source": "nomad" } });
+    const page = await open("services?q=source:nomad");
+    expect(await page.getByTitle("Registered via nomad").innerText()).toBe("nomad");
+
+    for (const neighbor of ["job.service.consul", "Address"]) {
+      await page.getByRole("table").getByRole("link", { name: /^job/u }).click();
+      await page.locator(".head-facts", { hasText: neighbor }).getByText("nomad").waitFor();
+    }
+    await put(agent, "/v1/agent/service/deregister/job");
+  });
+
   test("an unknown service shows how to register it", async () => {
     const page = await open("services/nothing");
     await page.getByText("proconsul services register").waitFor();

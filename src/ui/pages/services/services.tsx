@@ -164,6 +164,11 @@ function columnsOf(
         <span title={name}>
           {name}
           {summary.PeerName === "" ? null : <span class="tag after">{words.from(summary.PeerName)}</span>}
+          {summary.ExternalSources.map((source) => (
+            <span key={source} class="tag tag-kind after" title={`${words.source} ${source}`}>
+              {source}
+            </span>
+          ))}
         </span>
       ),
       compare: (one, other) => compareNames(one.name, other.name),
@@ -273,18 +278,13 @@ const isHealthy = ({ health }: ServiceStatus): boolean => health === "passing" |
 /** Width of the tag column in characters, on a laptop. */
 const tagRoom = 23;
 
-/** Shows the external sources, the service kind, the sidecar and the tags. */
+/** Shows the service kind, the sidecar and the tags. */
 function Tags({ row: { summary, sidecar } }: { readonly row: ServiceRow }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
 
   return (
     <div class="tag-line">
-      {summary.ExternalSources.map((source) => (
-        <span key={source} class="tag tag-kind" title={`${words.source} ${source}`}>
-          {source}
-        </span>
-      ))}
       {summary.AIRoles.map((role) => (
         <span key={role} class="tag tag-ai">
           {role}
@@ -305,7 +305,7 @@ function Tags({ row: { summary, sidecar } }: { readonly row: ServiceRow }): JSX.
         values={summary.Tags}
         room={
           tagRoom -
-          [...summary.ExternalSources, ...summary.AIRoles].join().length -
+          summary.AIRoles.join().length -
           summary.Kind.length -
           (sidecar === undefined ? 0 : words.sidecar.length + 2)
         }
