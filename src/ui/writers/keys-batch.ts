@@ -17,7 +17,7 @@ export type StepOutcome =
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface BatchProgress {
-  /** Receives each outcome. Steps that have one are not repeated, so a failed batch can resume. */
+  /** Receives each outcome. A repeated batch sends only the steps that have none or were refused. */
   readonly outcomes: Map<PlannedStep, StepOutcome>;
   readonly onProgress?: () => void;
   /** Skips the steps that are not sent yet. */
@@ -27,6 +27,7 @@ export interface BatchProgress {
 export const keyBatch: Writer<KeyBatch, BatchProgress> = {
   identify: ({ namespace, steps }) => ({ name: steps[0]?.[0].key ?? "", reach: "datacenter", namespace }),
   async write(agent, { steps }, { outcomes, onProgress, signal }) {
+    for (const step of steps) if (outcomes.get(step)?.kind === "refused") outcomes.delete(step);
     const remaining = steps.filter((step) => !outcomes.has(step));
     const offsetMs = remaining.some(hasExpiry) ? await readClockOffset(agent) : 0;
 
@@ -49,8 +50,8 @@ function splitSteps(steps: readonly PlannedStep[]): readonly (readonly PlannedSt
   const parts: PlannedStep[][] = [];
   for (const step of steps) {
     const last = parts.at(-1);
-    if (last === undefined || last.length === partStepsMax || hasExpiry(step) || last.some(hasExpiry))
-      parts.push([step]);
+    const isClosed = last === undefined || last.length === partStepsMax || last.some(hasExpiry);
+    if (isClosed || hasExpiry(step)) parts.push([step]);
     else last.push(step);
   }
   return parts;

@@ -32,6 +32,7 @@ export function Batch(props: BatchProps): JSX.Element {
   const count = countSteps(batches ?? []);
   const { form, submit } = useSubmit(props);
 
+  const hasRefusals = [...outcomes.values()].some(({ kind }) => kind === "refused");
   const identities = (batches?.length ? batches : [{ steps: [] }]).map((batch) => keyBatch.identify(batch));
   return (
     <Dialog
@@ -40,7 +41,7 @@ export function Batch(props: BatchProps): JSX.Element {
       act={batches === undefined ? words.counting : act}
       cancel={started && (runner.isBusy ? words.stop : words.close)}
       isDangerous={isDangerous}
-      isPossible={outcomes.size < count}
+      isPossible={outcomes.size < count || hasRefusals}
       identities={identities}
       state={runner}
       onAct={start}
@@ -50,7 +51,7 @@ export function Batch(props: BatchProps): JSX.Element {
           {children}
         </form>
       ) : (
-        <Report outcomes={outcomes} settledCount={outcomes.size} count={count} />
+        <Report outcomes={[...outcomes]} count={count} />
       )}
       {runner.error === "" ? null : <p class="quiet">{words.lastUnknown}</p>}
     </Dialog>
@@ -137,13 +138,12 @@ function useRun({ batches = [], onDone }: BatchProps): Run {
 const skippedMax = 50;
 
 interface ReportProps {
-  readonly outcomes: Outcomes;
-  /** Size of `outcomes`, which grows in place and so would not cause a render. */
-  readonly settledCount: number;
+  /** A copy, since a map that changes in place would not cause a render. */
+  readonly outcomes: readonly (readonly [PlannedStep, StepOutcome])[];
   readonly count: number;
 }
 
-function Report({ outcomes, settledCount, count }: ReportProps): JSX.Element {
+function Report({ outcomes, count }: ReportProps): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
   const number = (value: number): string => renderCount(value, language.value);
@@ -157,8 +157,8 @@ function Report({ outcomes, settledCount, count }: ReportProps): JSX.Element {
 
   return (
     <>
-      <progress value={settledCount} max={count} aria-label={words.progress} />
-      <p role="status">{words.doneOf(number(settledCount - skipped.length), number(count))}</p>
+      <progress value={outcomes.length} max={count} aria-label={words.progress} />
+      <p role="status">{words.doneOf(number(outcomes.length - skipped.length), number(count))}</p>
       {skipped.length === 0 ? null : (
         <>
           <p>{words.refused(number(skipped.length))}</p>
