@@ -1,4 +1,4 @@
-/** Retries and deletes dead letters by key. A request for a whole queue would also reach letters that nobody has seen. */
+/** Retries and deletes dead letters by key. A request for a whole queue would also reach later ones. */
 import { discardDeadLetters, retryDeadLetters } from "../../client/queues/queues.ts";
 import { RefusedWrite, type Writer } from "../writes/writer.ts";
 

@@ -5,7 +5,7 @@ import { toInstance, type Instance } from "../../client/catalog/rows.ts";
 import { callIndexed } from "../../client/http/api.ts";
 import { listOf } from "../../client/json/reader.ts";
 import { selectionFilter, subjectOf } from "../model/overrides.ts";
-import { needsAgent, type Reregistration } from "../model/removal.ts";
+import { needsAgent, type Reregistration } from "../model/health/removal.ts";
 import {
   ifPresent,
   RefusedWrite,

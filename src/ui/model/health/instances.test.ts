@@ -3,7 +3,7 @@ import { statusTerms, verdictOf } from "./health.ts";
 import { arrangeInstances, countInstances, groupInstances, hasTrait, versionOf } from "./instances.ts";
 import { exposedPathsOf, upstreamsOf } from "../mesh/proxy.ts";
 import { quorumOf } from "../cluster/quorum.ts";
-import { needsAgent, reregistrationOf } from "../removal.ts";
+import { needsAgent, reregistrationOf } from "./removal.ts";
 import { unreachableCheck, check, instance } from "../testing/kit.ts";
 
 const passing = check({ Status: "passing", LastTransition: "2026-12-22T03:00:00Z" });

@@ -31,7 +31,7 @@ const InstanceButtons = lazy(async () => (await import("../overrides/buttons.tsx
 const InstanceOverrides = lazy(
   async () => (await import("../overrides/override-list.tsx")).InstanceOverrides,
 );
-const SourceFact = lazy(async () => (await import("../service/source-fact.tsx")).SourceFact);
+const SourceFact = lazy(async () => (await import("./source-fact.tsx")).SourceFact);
 const Removal = lazy(async () => (await import("./removal.tsx")).Removal);
 const FloorBanner = lazy(async () => (await import("../../parts/health/floor-banner.tsx")).FloorBanner);
 

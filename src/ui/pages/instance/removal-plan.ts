@@ -6,7 +6,7 @@ import { call } from "../../../client/http/api.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { listOf } from "../../../client/json/reader.ts";
 import type { AgentApi } from "../../data/live.ts";
-import { remoteReregistrationOf, reregistrationOf, sidecarsOf } from "../../model/removal.ts";
+import { remoteReregistrationOf, reregistrationOf, sidecarsOf } from "../../model/health/removal.ts";
 import type { Registration, RemovalTarget } from "../../writers/instances.ts";
 
 interface Selection {

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { countValues } from "../../model/count-values.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
-import { managedMetaOf, needsAgent } from "../../model/removal.ts";
+import { managedMetaOf, needsAgent } from "../../model/health/removal.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
 import { LastInstanceWarning } from "../../parts/health/last-instance.tsx";
 import { usePlan } from "../../parts/hooks/use-plan.ts";

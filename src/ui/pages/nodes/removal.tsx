@@ -1,7 +1,7 @@
 /** Confirms the deregistration or the force leave of a node. */
 import type { JSX } from "preact";
 import type { NodeInfo } from "../../../client/catalog/rows.ts";
-import { managedMetaOfNode } from "../../model/removal.ts";
+import { managedMetaOfNode } from "../../model/health/removal.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
 import { OnlyOnNodeWarning } from "../../parts/health/last-instance.tsx";
 import { useText, useUi } from "../../parts/ui.ts";

@@ -12,7 +12,7 @@ import {
   type SettingKind,
   type Subject,
 } from "../../model/overrides.ts";
-import { managedMetaOf, managedMetaOfNode } from "../../model/removal.ts";
+import { managedMetaOf, managedMetaOfNode } from "../../model/health/removal.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
 import { useText, useUi } from "../../parts/ui.ts";

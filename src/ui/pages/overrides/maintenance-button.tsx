@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { InstanceRow } from "../../model/health/instances.ts";
-import { managedMetaOf } from "../../model/removal.ts";
+import { managedMetaOf } from "../../model/health/removal.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
 import { LastInstanceWarning } from "../../parts/health/last-instance.tsx";
 import { useText, useUi } from "../../parts/ui.ts";

@@ -34,7 +34,7 @@ import { text } from "./text.ts";
 import { hasPrometheus } from "../../model/metrics-provider.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
-const SourceFact = lazy(async () => (await import("./source-fact.tsx")).SourceFact);
+const SourceFact = lazy(async () => (await import("../instance/source-fact.tsx")).SourceFact);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const ServiceOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).ServiceOverrides);

@@ -33,7 +33,9 @@ export const rows: readonly UiRow[] = [
     path,
     prepare: (page, { seeded }) => button(page, `Retry ${seeded[0]}`).waitFor(),
     button: /^Retry ui/u,
-    changes: ({ seeded }) => ({ [`dc2 key team/${seeded[0]}`]: { LockIndex: null } }),
+    changes: ({ seeded }) => ({
+      [`dc2 key team/${seeded[0]}`]: { LockIndex: null, "Item.State": null },
+    }),
     races: [],
   },
   {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toInstance } from "../../client/catalog/rows.ts";
+import { toInstance } from "../../../client/catalog/rows.ts";
 import { remoteReregistrationOf } from "./removal.ts";
 
 test.each([

@@ -1,8 +1,8 @@
 /** Predicts if an instance reappears after it is deregistered from the catalog. */
-import type { Explanation } from "../../client/catalog/removal.ts";
-import type { Instance, NodeInfo } from "../../client/catalog/rows.ts";
-import { isManagedByKubernetes, type Metadata } from "./external-source.ts";
-import { isGossipCheck } from "./health/health.ts";
+import type { Explanation } from "../../../client/catalog/removal.ts";
+import type { Instance, NodeInfo } from "../../../client/catalog/rows.ts";
+import { isManagedByKubernetes, type Metadata } from "../external-source.ts";
+import { isGossipCheck } from "./health.ts";
 
 /** Cause of re-registration; `unknowable` if the agent cannot be queried. */
 export type Reregistration =
@@ -31,7 +31,7 @@ export function reregistrationOf(explanation: Explanation | undefined): Reregist
   return Source === "configuration" ? "configuration" : "agent";
 }
 
-/** Classifies an instance of another datacenter by its checks. An explanation knows only the serving agent's members. */
+/** Classifies an instance of another datacenter by its checks. An explanation knows only local members. */
 export function remoteReregistrationOf({ Service, Checks }: Instance): Reregistration {
   const gossip = Checks.find(isGossipCheck);
   if (gossip === undefined) return "nobody";
