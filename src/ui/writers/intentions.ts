@@ -14,7 +14,8 @@ import {
   withoutSource,
   withSource,
 } from "../model/mesh/intention-entry.ts";
-import { endpointsOf, exactNamesOf, hasSlash, renderEndpoints } from "../model/mesh/intentions.ts";
+import { exactNamesOf, hasSlash } from "../model/mesh/intention-key.ts";
+import { endpointsOf, renderEndpoints } from "../model/mesh/intentions.ts";
 import type { Resource } from "../writes/resource.ts";
 import { ifPresent, RefusedWrite, type WriteAgent, type Writer } from "../writes/writer.ts";
 
@@ -56,8 +57,9 @@ export const intention: Resource<RawIntention> = {
 
     const rest = withoutSource(entry, current.key);
     if (rest !== undefined) return writeEntry(agent, rest, current.ModifyIndex);
-    if (current.SourcePeer !== "" || hasSlash(current.key))
+    if (current.SourcePeer !== "" || hasSlash(current.key)) {
       return deleteEntry(agent, entryKeyOf(current), current.ModifyIndex);
+    }
 
     // Consul before 1.11 cannot delete an entry with check-and-set. This route spares a source that is added meanwhile.
     await send(agent, "DELETE /v1/connect/intentions/exact", {

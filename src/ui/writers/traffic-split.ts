@@ -4,7 +4,7 @@ import { creationOf, updateOf } from "../writes/resource.ts";
 import { RefusedWrite, type Writer } from "../writes/writer.ts";
 import { configEntry } from "./config-entries.ts";
 
-/** The target is the splitter that the operator saw. One without an index is implied by a resolver, and gets created. */
+/** The target is the splitter that the operator saw. One without an index is implied by a resolver, and is new. */
 export const trafficSplit: Writer<JsonRecord, readonly number[]> = {
   identify: (splitter) => configEntry.identify(splitter),
   async write(agent, seen, weights) {

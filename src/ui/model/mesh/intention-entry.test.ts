@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { hasHttpRules, withoutSource, withSource } from "./intention-entry.ts";
-import { intentionKeyOf } from "./intentions.ts";
+import { intentionKeyOf } from "./intention-key.ts";
 
 const keyOf = (source: string, peer = "") => intentionKeyOf({ source, peer, destination: "db" }, "team");
 const namesakes = [

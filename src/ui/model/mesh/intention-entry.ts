@@ -1,6 +1,6 @@
 /** Edits one intention in its destination's `service-intentions` entry. Everything else is preserved. */
 import { textField, toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
-import type { IntentionKey } from "./intentions.ts";
+import type { IntentionKey } from "./intention-key.ts";
 
 type Entry = JsonRecord | undefined;
 

@@ -2,7 +2,7 @@
 import type { IntentionRow } from "../../../client/mesh/rows.ts";
 import { compareNames } from "../names.ts";
 import type { SearchFields } from "../search-words.ts";
-import { resolveName, splitRelativeName } from "./relative-names.ts";
+import { splitRelativeName } from "./relative-names.ts";
 
 /** Source and destination of a connection; `*` matches all services. */
 export interface Endpoints {
@@ -11,35 +11,6 @@ export interface Endpoints {
   /** Peer cluster of the source; "" or absent for the local cluster. */
   readonly peer?: string;
 }
-
-/** Identifies an intention on any page. Both namespaces are spelled out. */
-export interface IntentionKey {
-  readonly SourcePeer: string;
-  readonly SourceNS: string;
-  readonly SourceName: string;
-  readonly DestinationNS: string;
-  readonly DestinationName: string;
-}
-
-export function intentionKeyOf(
-  { source, destination, peer = "" }: Endpoints,
-  pageNamespace: string,
-): IntentionKey {
-  const [SourceNS, SourceName] = resolveName(peer === "" ? pageNamespace : "", source);
-  const [DestinationNS, DestinationName] = resolveName(pageNamespace, destination);
-  return { SourcePeer: peer, SourceNS, SourceName, DestinationNS, DestinationName };
-}
-
-/** Returns the parameters of `/v1/connect/intentions/exact`. */
-export function exactNamesOf(key: IntentionKey): Omit<Endpoints, "peer"> {
-  return {
-    source: `${key.SourcePeer && `peer:${key.SourcePeer}/`}${key.SourceNS}/${key.SourceName}`,
-    destination: `${key.DestinationNS}/${key.DestinationName}`,
-  };
-}
-
-/** The routes that take names split them at each slash, so they cannot address such an intention. */
-export const hasSlash = (key: IntentionKey): boolean => (key.SourceName + key.DestinationName).includes("/");
 
 export const anyService = "*";
 

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { toIntention } from "../../../client/mesh/rows.ts";
-import { endpointsOf, intentionKeyOf, matchesName } from "./intentions.ts";
+import { intentionKeyOf } from "./intention-key.ts";
+import { endpointsOf, matchesName } from "./intentions.ts";
 import { withRelativeNames } from "./relative-names.ts";
 
 test.each([

@@ -8,7 +8,7 @@ export function relativeName(own: string, namespace: string, name: string): stri
   return namespace === "" || namespace === (own || "default") ? name : `${namespace}/${name}`;
 }
 
-/** As `relativeName`, but the service `a/b` always gets a prefix, so that it cannot pose as `b` of the namespace `a`. */
+/** As `relativeName`, but the service `a/b` gets a prefix, so that it cannot pose as `b` of the namespace `a`. */
 export function unambiguousName(own: string, namespace: string, name: string): string {
   return name.includes("/") ? `${namespace || own || "default"}/${name}` : relativeName(own, namespace, name);
 }

@@ -6,12 +6,11 @@ import { ClientUseError } from "../../../client/http/errors.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { peerings } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
+import { hasSlash, intentionKeyOf } from "../../model/mesh/intention-key.ts";
 import {
   anyService,
   endpointsOf,
-  hasSlash,
   intentionId,
-  intentionKeyOf,
   renderEndpoints,
   actionOf,
   type Endpoints,

@@ -176,14 +176,13 @@ function PathFields({
   );
 }
 
-function OneHeader({
-  header,
-  onChange,
-}: {
+interface HeaderProps {
   readonly header: HeaderDraft;
   /** Called with undefined to remove the header. */
   readonly onChange: (header: HeaderDraft | undefined) => void;
-}): JSX.Element {
+}
+
+function OneHeader({ header, onChange }: HeaderProps): JSX.Element {
   const words = useText(text);
   const change = (changes: Partial<HeaderDraft>): void => onChange({ ...header, ...changes });
 

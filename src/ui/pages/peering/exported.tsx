@@ -2,11 +2,8 @@
 import type { JSX } from "preact";
 import type { PeeringRow } from "../../../client/peering/peerings.ts";
 import { anyObject } from "../../../client/json/reader.ts";
-import { read } from "../../../client/http/indexed-read.ts";
-import type { JsonRecord } from "../../../client/json/shape.ts";
-import type { Source } from "../../data/live.ts";
+import { configEntryOf } from "../../data/sources/mesh.ts";
 import { everyService, exportsEntryKey, exportsTo } from "../../../client/mesh/exported-services.ts";
-import { apiRoute } from "../../../client/http/route.ts";
 import { compareNames } from "../../model/names.ts";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { ErrorMessage } from "../../parts/error-message.tsx";
@@ -35,17 +32,7 @@ import { exportText } from "./export-text.ts";
 import { meshWrite } from "./permissions.ts";
 
 /** The `exported-services` config entry. Fails with `missing` if nothing is exported. */
-const exportsEntry: Source<JsonRecord> = {
-  key: "exported-services",
-  topics: ["config"],
-  read: (agent, options) => {
-    return read(
-      agent,
-      { ...apiRoute("GET /v1/config/{kind}/{name}", exportsEntryKey), query: { ns: undefined } },
-      { ...options, to: anyObject },
-    );
-  },
-};
+const exportsEntry = configEntryOf({ ...exportsEntryKey, namespace: "default" });
 
 interface Row {
   /** Qualified name. */

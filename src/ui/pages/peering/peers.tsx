@@ -39,7 +39,7 @@ function OtherDatacenter(): JSX.Element {
   return (
     <>
       <PageTitle title={words.peerings} />
-      <p>{words.elsewhere(router.address.value.datacenter)}</p>
+      <p>{words.remoteDatacenter(router.address.value.datacenter)}</p>
       <a href={router.hrefIn(config.datacenter, { page: "peers" })}>{words.showOwn(config.datacenter)}</a>
     </>
   );

@@ -48,7 +48,7 @@ export const listText = messages({
     make: "Generate token",
     take: "Establish peering",
     hint: "name, service:db, state:failing",
-    elsewhere: (datacenter: string) =>
+    remoteDatacenter: (datacenter: string) =>
       `To see or change the peerings of ${datacenter}, open the UI of an agent there.`,
     showOwn: (datacenter: string) => `Show the peerings of ${datacenter}`,
     none: "No peerings.",
@@ -59,7 +59,7 @@ export const listText = messages({
     make: "生成令牌",
     take: "建立对等连接",
     hint: "名称、service:db、state:failing",
-    elsewhere: (datacenter: string) =>
+    remoteDatacenter: (datacenter: string) =>
       `要查看或修改 ${datacenter} 的对等连接，请打开该数据中心内某个 Agent 的界面。`,
     showOwn: (datacenter: string) => `查看 ${datacenter} 的对等连接`,
     none: "没有对等连接。",

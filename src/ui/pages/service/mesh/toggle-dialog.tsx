@@ -2,12 +2,8 @@
 import type { JSX } from "preact";
 import type { Neighbour } from "../../../../client/mesh/rows.ts";
 import { toRawIntention } from "../../../data/sources/intention.ts";
-import {
-  intentionId,
-  intentionKeyOf,
-  renderEndpoints,
-  type Endpoints,
-} from "../../../model/mesh/intentions.ts";
+import { intentionKeyOf } from "../../../model/mesh/intention-key.ts";
+import { intentionId, renderEndpoints, type Endpoints } from "../../../model/mesh/intentions.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { connectionAction } from "../../../writers/intentions.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
