@@ -160,17 +160,7 @@ function columnsOf(
       name: "name",
       title: words.name,
       width: "minmax(140px, 3fr)",
-      cell: ({ name, summary }) => (
-        <span title={name}>
-          {name}
-          {summary.PeerName === "" ? null : <span class="tag after">{words.from(summary.PeerName)}</span>}
-          {summary.ExternalSources.map((source) => (
-            <span key={source} class="tag tag-kind after" title={`${words.source} ${source}`}>
-              {source}
-            </span>
-          ))}
-        </span>
-      ),
+      cell: (row) => <Name row={row} />,
       compare: (one, other) => compareNames(one.name, other.name),
     },
     {
@@ -220,6 +210,21 @@ function columnsOf(
       cell: (row) => <Tags row={row} />,
     },
   ];
+}
+
+function Name({ row: { name, summary } }: { readonly row: ServiceRow }): JSX.Element {
+  const words = useText(text);
+  return (
+    <span title={name}>
+      {name}
+      {summary.PeerName === "" ? null : <span class="tag after">{words.from(summary.PeerName)}</span>}
+      {summary.ExternalSources.map((source) => (
+        <span key={source} class="tag tag-kind after" title={`${words.source} ${source}`}>
+          {source}
+        </span>
+      ))}
+    </span>
+  );
 }
 
 const blocksPx = 84;
