@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { utf8ByteString } from "../lib/bytes/byte-string.ts";
-import { anonymousId, permissionDenied, isStranger, peerAuthorizer, allowAll } from "./authorizer.ts";
+import { permissionDenied, isStranger, peerAuthorizer, allowAll } from "./authorizer.ts";
 import { mayOnly } from "./testing/kit.ts";
+import { anonymousId } from "../domain/anonymous-token.ts";
 
 test("a denial names the token and the missing permission", () => {
   expect(permissionDenied({ accessor: "a1" }, "key:write", utf8ByteString("ключ")).message).toBe(

@@ -3,9 +3,7 @@ import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../lib/go/quote.ts";
 import { isNamespaced, type Permission } from "../wire/acl/permission.ts";
 import { PermissionDeniedError } from "../wire/rpc/method.ts";
-
-/** The accessor ID of the anonymous token. */
-export const anonymousId = "00000000-0000-0000-0000-000000000002";
+import { anonymousId } from "../domain/anonymous-token.ts";
 
 export interface AuthorizerLinks {
   readonly policies: readonly string[];

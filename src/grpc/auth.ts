@@ -1,9 +1,10 @@
 /** Token checks for gRPC services that authenticate callers themselves. */
 import type { Access } from "../acl/access.ts";
-import { anonymousId } from "../acl/authorizer.ts";
+import {} from "../acl/authorizer.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
+import { anonymousId } from "../domain/anonymous-token.ts";
 
 /** `access` resolves tokens; absent if ACLs are disabled. */
 export interface AuthDeps {

@@ -1,11 +1,12 @@
 import { expect, test } from "bun:test";
-import { anonymousId } from "../../acl/authorizer.ts";
+import {} from "../../acl/authorizer.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { serverTokenKey } from "./local-access.ts";
 import { AclWorld, rootSecret } from "./testing/kit.ts";
 import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { anonymousId } from "../../domain/anonymous-token.ts";
 
 const minute = 60e9;
 

@@ -3,7 +3,7 @@
  * expired tokens. Source: Consul's leader.go.
  */
 import { anonymousSecret } from "../../acl/access.ts";
-import { anonymousId } from "../../acl/authorizer.ts";
+import {} from "../../acl/authorizer.ts";
 import { policyHash, tokenHash } from "../../acl/hashes.ts";
 import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts";
 import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
@@ -23,6 +23,7 @@ import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import type { AclReplicator } from "./replication/replicator.ts";
 import { TokenReaper } from "./token-reaper.ts";
+import { anonymousId } from "../../domain/anonymous-token.ts";
 
 export interface AclMaintenanceDeps {
   readonly context: RootContext;

@@ -12,7 +12,7 @@ import {
   type AccessSettings,
   type Urgency,
 } from "../../acl/access.ts";
-import { allowAll, anonymousId, type Authorizer } from "../../acl/authorizer.ts";
+import { allowAll, type Authorizer } from "../../acl/authorizer.ts";
 import type { RemoteAccess } from "../../acl/remote-access.ts";
 import { PolicyCache } from "../../acl/policy-cache.ts";
 import { TokenCache } from "../../acl/token-cache.ts";
@@ -44,6 +44,7 @@ import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { hasLongRules, requireBoundedRules } from "../../acl/rules-limit.ts";
 import type { Meter, Metrics } from "../../lib/metrics.ts";
+import { anonymousId } from "../../domain/anonymous-token.ts";
 
 export interface LocalAccessDeps {
   readonly store: Scope;

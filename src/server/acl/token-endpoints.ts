@@ -1,6 +1,6 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
 import { mapSliced } from "../../lib/async/sliced-work.ts";
-import { anonymousId, type Authorizer } from "../../acl/authorizer.ts";
+import { type Authorizer } from "../../acl/authorizer.ts";
 import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
@@ -37,6 +37,7 @@ import { revokeForeignToken } from "../federation/guard/revocation.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { aclRead } from "../../wire/acl/row-checks.ts";
 import { findLocalToken } from "../federation/local-tokens.ts";
+import { anonymousId } from "../../domain/anonymous-token.ts";
 
 /** Redacts the secret unless the caller has `acl:write`. */
 export function redacted<T extends { readonly SecretID: string }>(token: T, authorizer: Authorizer): T {

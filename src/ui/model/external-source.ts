@@ -8,11 +8,9 @@ export function externalSourceOf(meta: Metadata): string {
   return typeof source === "string" ? source : "";
 }
 
-/** Catalog sync and custom resources set the source. The injector's controller marks its instances and nodes instead. */
+/** Catalog sync and custom resources set the source. The injector's controller marks its instances instead. */
 export function isManagedByKubernetes(meta: Metadata): boolean {
   return (
-    externalSourceOf(meta) === "kubernetes" ||
-    meta?.["managed-by"] === "consul-k8s-endpoints-controller" ||
-    meta?.["synthetic-node"] === "true"
+    externalSourceOf(meta) === "kubernetes" || meta?.["managed-by"] === "consul-k8s-endpoints-controller"
   );
 }

@@ -33,6 +33,17 @@ export type RowChange<Row> = (current: Row) => Row;
 /** A check-and-set also fails after a rewrite that changed nothing visible, so the row is reread. */
 const attemptsMax = 3;
 
+/** Rereads a row. Rejects with `RefusedWrite` unless it is still the version that the operator saw. */
+export async function requireUnchanged<Row>(
+  agent: WriteAgent,
+  resource: Resource<Row>,
+  seen: Row,
+): Promise<Row> {
+  const current = await requirePresent(resource.find(agent, seen));
+  if (resource.render(current) !== resource.render(seen)) throw new RefusedWrite("changed");
+  return current;
+}
+
 export function creationOf<Row>(resource: Resource<Row>): Writer<Row, unknown, SaveResult<Row>> {
   return {
     identify: (row) => resource.identify(row),
@@ -72,8 +83,7 @@ export function deletionOf<Row>(resource: Resource<Row>): Writer<Row> {
     identify: (seen) => resource.identify(seen),
     async write(agent, seen) {
       for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-        const current = await requirePresent(resource.find(agent, seen));
-        if (resource.render(current) !== resource.render(seen)) break;
+        const current = await requireUnchanged(agent, resource, seen);
         if (await requirePresent(resource.remove(agent, current))) return;
       }
       throw new RefusedWrite("changed");

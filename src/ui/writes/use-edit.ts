@@ -21,6 +21,8 @@ export interface EditOptions<Row, Fields> {
   /** Returns `row` with the fields applied, and all else as it is. A thrown error is shown in the form. */
   readonly apply: (row: Row, fields: Fields) => Row;
   readonly onSaved?: (row: Row) => void;
+  /** Called instead of `onSaved` for a new object. */
+  readonly onCreated?: (row: Row) => void;
 }
 
 /** Texts of the version that a draft is based on, and of the one that someone else stored since. */
@@ -47,7 +49,7 @@ interface BasedDraft<Row, Fields> {
 }
 
 export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fields>): Edit<Row, Fields> {
-  const { resource, form = "", isNew, toFields, apply, onSaved } = options;
+  const { resource, form = "", isNew, toFields, apply, onSaved, onCreated = onSaved } = options;
   const words = useText(text);
   const { drafts, notices } = useUi();
   const { isBusy, error, run, clearError } = useWrite();
@@ -70,7 +72,7 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
     const typed = isNew ? value : (slot.get()?.value ?? value);
     setDraft(current, { ...toFields(current), ...changedFields(value, typed) });
     notices.notify(words.saved(resource.identify(current).name));
-    if (!signal.aborted) onSaved?.(current);
+    if (!signal.aborted) (isNew ? onCreated : onSaved)?.(current);
   };
 
   const [before, after] = [resource.render(base), resource.render(latest)];

@@ -9,6 +9,7 @@ import {
   aclTokens,
   type AclKind,
 } from "../../../client/acl/store.ts";
+import { anonymousId } from "../../../domain/anonymous-token.ts";
 
 /** An ACL resource kind with IDs. */
 interface Identified<Entry> {
@@ -26,7 +27,7 @@ export const tokenIds = {
   kind: aclTokens,
   word: "token",
   idOf: (entry: { readonly AccessorID: string }) => entry.AccessorID,
-  aliases: new Map([["anonymous", "00000000-0000-0000-0000-000000000002"]]),
+  aliases: new Map([["anonymous", anonymousId]]),
 } as const;
 
 const idOfRow = (entry: { readonly ID: string }): string => entry.ID;

@@ -1,5 +1,5 @@
 /** The replicated ACL kinds: how each is read from the primary and written locally. */
-import { anonymousId } from "../../../acl/authorizer.ts";
+import {} from "../../../acl/authorizer.ts";
 import { addedFieldsText } from "../../../acl/hashes.ts";
 import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
@@ -20,6 +20,7 @@ import type { RowDigest } from "./differences.ts";
 import type { AclReplicationKind } from "./status.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import type { GatedConsensus } from "../../../fsm/propose.ts";
+import { anonymousId } from "../../../domain/anonymous-token.ts";
 
 /** Common options of requests to the primary datacenter. */
 export interface PrimaryQuery {

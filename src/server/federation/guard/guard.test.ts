@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { anonymousId } from "../../../acl/authorizer.ts";
+import {} from "../../../acl/authorizer.ts";
 import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { proposeFederationState } from "../../../fsm/federation/federation-commands.ts";
 import { silentLog } from "../../../lib/log.ts";
@@ -23,6 +23,7 @@ import { Server } from "../../server.ts";
 import { WriteThrough } from "../write-through.ts";
 import { ReplicationGuard } from "./guard.ts";
 import { resetProvenance } from "./provenance.ts";
+import { anonymousId } from "../../../domain/anonymous-token.ts";
 
 const asRoot = { Datacenter: "dc1", Token: rootSecret };
 

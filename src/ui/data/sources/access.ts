@@ -18,10 +18,14 @@ import {
   aclTokens,
   aclTokensWith,
 } from "../../../client/acl/store.ts";
+import * as wireAcl from "../../../wire/structs/acl.ts";
 import { listTemplates } from "../../../client/acl/templates.ts";
 import { tokenSelf, type OwnToken } from "../../../client/acl/acl.ts";
 import type { ReadOptions } from "../../../client/http/http-client.ts";
 import type { AgentApi, Source } from "../live.ts";
+import { call } from "../../../client/http/api.ts";
+import { listOf, type Read } from "../../../client/json/reader.ts";
+import { readerOf } from "../../../client/json/derive.ts";
 
 /** Creates a polled source. ACL changes have no stream topic, because they are not public. */
 function polled<T>(key: string, read: (agent: AgentApi, options: ReadOptions) => Promise<T>): Source<T> {
@@ -52,6 +56,15 @@ export const bindingRules: Source<readonly AclBindingRule[]> = polled("rules", (
   aclList(agent, aclBindingRules, options),
 );
 
+const toLinks = listOf(readerOf(wireAcl.AclLink));
+
+/** Lists the candidates for a namespace's default policies or roles, on a page of any namespace. */
+export function defaultNamespaceLinks(kind: "policies" | "roles"): Source<Read<typeof toLinks>> {
+  return polled(`default ${kind}`, (agent, options) =>
+    call(agent, `GET /v1/acl/${kind}`, { ...options, query: { ns: "default" }, to: toLinks }),
+  );
+}
+
 /** The token that the user is logged in with. */
 export const thisToken: Source<OwnToken> = polled("self", tokenSelf);
 
@@ -74,15 +87,17 @@ export function authMethodOf(key: string): Source<AclAuthMethod> {
   return polled(`method:${key}`, (agent, options) => aclRead(agent, aclAuthMethods, { key, ...options }));
 }
 
-/** Lists the tokens linked to a policy or role. */
-export function tokensWith(
-  link: { readonly policy: string } | { readonly role: string },
-): Source<readonly AclToken[]> {
+/** ID of a policy or role that others link to. */
+export type UserLink = { readonly policy: string } | { readonly role: string };
+
+export function tokensWith(link: UserLink): Source<readonly AclToken[]> {
   return polled<readonly AclToken[]>(`tokens with ${JSON.stringify(link)}`, async (agent, options) =>
     (await aclTokensWith(agent, link, options)).map(withoutSecret),
   );
 }
 
-export function rolesWith(policy: string): Source<readonly AclRole[]> {
-  return polled(`roles with ${policy}`, (agent, options) => aclRolesWith(agent, policy, options));
+export function rolesWith(link: UserLink): Source<readonly AclRole[]> {
+  return polled(`roles with ${JSON.stringify(link)}`, async (agent, options) =>
+    "policy" in link ? aclRolesWith(agent, link.policy, options) : [],
+  );
 }

@@ -3,16 +3,15 @@ import * as wireNamespaces from "../../../wire/namespaces/structs.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { instant, listOf, mapOf, number, type Read } from "../../../client/json/reader.ts";
 import { apiRoute } from "../../../client/http/route.ts";
-import { pickOf } from "../../../client/json/derive.ts";
+import { readerOf } from "../../../client/json/derive.ts";
 import type { Source } from "../live.ts";
 
 /** `Quota` is empty without one, and `Usage` if the token may not count. */
-const toNamespace = pickOf(wireNamespaces.Namespace, {
-  Name: true,
-  Description: true,
+export const toNamespace = readerOf(wireNamespaces.Namespace, {
   Quota: mapOf(number),
   Usage: mapOf(number),
   DeletedAt: instant,
+  SourceIndex: false,
 });
 export type NamespaceRow = Read<typeof toNamespace>;
 

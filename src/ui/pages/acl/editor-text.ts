@@ -19,6 +19,8 @@ export const text = messages({
     nodes: "Node identities",
     nodesHint: "n1:dc1",
     nodesWhy: "Grants the permissions that this node's agent needs.",
+    malformedIdentity: (identity: string) =>
+      `Cannot read the identity “${identity}”. Write name or name:datacenter, and separate identities with spaces.`,
     usedBy: "Used by",
     nobody: "Not used by any token or role.",
     token: "token",
@@ -44,6 +46,8 @@ export const text = messages({
     nodes: "节点身份",
     nodesHint: "n1:dc1",
     nodesWhy: "授予该节点的 Agent 所需的权限。",
+    malformedIdentity: (identity: string) =>
+      `无法识别身份“${identity}”。请写成“名称”或“名称:数据中心”，多个身份用空格分隔。`,
     usedBy: "使用者",
     nobody: "未被任何令牌或角色使用。",
     token: "令牌",

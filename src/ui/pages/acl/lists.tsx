@@ -12,7 +12,7 @@ import { Loaded } from "../../parts/loaded.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
-import { renderNode, renderService } from "./identities.ts";
+import { renderNode, renderService } from "../../model/acl/identities.ts";
 import { text } from "./text.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { cliCommand } from "../../model/commands.ts";

@@ -2,6 +2,7 @@ import { messages } from "../../text/language.ts";
 
 export const text = messages({
   en: {
+    renamed: "Name and Namespace cannot change. Create a new auth method instead.",
     create: "New auth method",
     definition: "Definition (JSON)",
     definitionWhy: "Leave <hidden> in place to keep the current secret.",
@@ -27,6 +28,7 @@ export const text = messages({
     deleteWhy: "Its binding rules and all tokens that it issued will be deleted too.",
   },
   zh: {
+    renamed: "Name 和 Namespace 不能更改。请新建一个认证方法。",
     create: "新建认证方法",
     definition: "定义（JSON）",
     definitionWhy: "保留 <hidden> 即沿用当前密钥。",

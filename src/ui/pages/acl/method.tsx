@@ -1,18 +1,24 @@
 /** Page for one auth method and its binding rules. */
 import type { JSX } from "preact";
 import type { AclAuthMethod } from "../../../client/acl/rows.ts";
-import { aclAuthMethods } from "../../../client/acl/store.ts";
 import { authMethodOf } from "../../data/sources/access.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text as editorText } from "./editor-text.ts";
-import { firstMethod, methodDraftOf, parseMethodDraft } from "./method-draft.ts";
+import { firstMethod, methodDraftOf, parseMethodDraft } from "../../model/acl/method-draft.ts";
 import { text } from "./method-text.ts";
-import { AclDeleteButton, AclForm } from "./acl-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { RuleList } from "./rule-list.tsx";
-import { useDraft } from "../../parts/rows/use-draft.ts";
+import { aclWrite } from "./permission.ts";
+import { DeleteButton } from "../../writes/delete-button.tsx";
+import { EditForm } from "../../writes/edit-form.tsx";
+import { useEdit } from "../../writes/use-edit.ts";
+import { deletionOf } from "../../writes/resource.ts";
+import { authMethod } from "../../writers/acl.ts";
+import { useOpenSaved } from "../../writes/use-open-saved.ts";
+import { ClientUseError } from "../../../client/http/errors.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
 
 export function MethodPage({ id }: { readonly id: string | undefined }): JSX.Element {
   const words = useText(text);
@@ -20,7 +26,7 @@ export function MethodPage({ id }: { readonly id: string | undefined }): JSX.Ele
   return (
     <>
       <PageTitle title={words.create} />
-      <MethodForm id={undefined} row={undefined} />
+      <MethodForm />
     </>
   );
 }
@@ -29,81 +35,78 @@ function KnownMethod({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(authMethodOf(id));
+  const row = live.value.value;
+
   return (
     <RowPage
       live={live}
       name={id}
       missing={missing}
       tools={
-        <AclDeleteButton kind={aclAuthMethods} id={id} name={id} tab="auth-methods">
-          {words.deleteWhy}
-        </AclDeleteButton>
+        row && (
+          <DeleteButton
+            writer={deletionOf(authMethod)}
+            target={row}
+            permission={aclWrite}
+            next={{ page: "accessTab", tab: "auth-methods" }}
+          >
+            {words.deleteWhy}
+          </DeleteButton>
+        )
       }
     >
-      {(row) => (
+      {(stored) => (
         <>
-          <RuleList method={id} />
-          <MethodForm id={id} row={row} />
+          <RuleList method={stored.Name} />
+          <MethodForm row={stored} />
         </>
       )}
     </RowPage>
   );
 }
 
-const blank: AclAuthMethod = {
-  Name: "",
-  Type: "",
-  DisplayName: "",
-  Description: "",
-  MaxTokenTTL: "",
-  TokenLocality: "",
-  TokenNameFormat: "",
-  Config: undefined,
-  CreateIndex: 0,
-  ModifyIndex: 0,
-  Namespace: "",
-  Partition: "",
-  NamespaceRules: [],
-};
-
 /** Edits the method as JSON, because each type has different settings. */
-function MethodForm({
-  id,
-  row,
-}: {
-  readonly id: string | undefined;
-  readonly row: AclAuthMethod | undefined;
-}): JSX.Element {
+function MethodForm({ row }: { readonly row?: AclAuthMethod }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
   const loginEnd = new URL(router.href({ page: "loginEnd" }), location.origin).href;
-  const draft = useDraft(row ?? blank, (from) => ({
-    json: from === blank ? firstMethod(loginEnd) : methodDraftOf(from),
-  }));
-  const { json } = draft.value;
+  const openSaved = useOpenSaved();
+  const isNew = row === undefined;
+
+  const apply = (stored: AclAuthMethod, { json }: { readonly json: string }): AclAuthMethod => {
+    const edited = parseMethodDraft(json, stored, words.notJson);
+    const isMoved =
+      edited.Namespace !== "" && foldNamespace(edited.Namespace) !== foldNamespace(stored.Namespace);
+    if (!isNew && (isMoved || (edited.Name || stored.Name) !== stored.Name))
+      throw new ClientUseError(words.renamed);
+    return edited;
+  };
+  const edit = useEdit({
+    resource: authMethod,
+    row: row ?? firstMethod(loginEnd),
+    isNew,
+    toFields: (stored) => ({ json: methodDraftOf(stored) }),
+    apply,
+    onCreated: ({ Name, Namespace }) =>
+      openSaved({ page: "accessItem", tab: "auth-methods", id: Name }, Namespace),
+  });
+  const { json } = edit.value;
 
   return (
-    <AclForm
-      kind={aclAuthMethods}
-      id={id}
-      row={row ?? blank}
-      draft={draft}
-      toRequest={(value) => parseMethodDraft(value.json, row, words.notJson)}
-      onCreated={({ Name }) => router.go({ page: "accessItem", tab: "auth-methods", id: Name })}
-    >
+    <EditForm edit={edit} permission={aclWrite}>
       <label class="field">
         <span class="field-name">
           {words.definition}
-          {id === undefined ? null : <span>{words.definitionWhy}</span>}
+          {isNew ? null : <span>{words.definitionWhy}</span>}
         </span>
         <textarea
           class="code mono"
           value={json}
           spellcheck={false}
           rows={Math.min(28, json.split("\n").length + 1)}
-          onInput={({ currentTarget }) => draft.change({ json: currentTarget.value })}
+          onInput={({ currentTarget }) => edit.change({ json: currentTarget.value })}
         />
       </label>
-    </AclForm>
+    </EditForm>
   );
 }

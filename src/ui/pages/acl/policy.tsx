@@ -1,20 +1,24 @@
 /** Page for one policy: its rules, and the tokens and roles that use it. */
 import type { JSX } from "preact";
 import type { AclPolicy } from "../../../client/acl/rows.ts";
-import { aclPolicies } from "../../../client/acl/store.ts";
-import { policyOf, rolesWith, tokensWith } from "../../data/sources/access.ts";
+import { policyOf } from "../../data/sources/access.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { text as editorText } from "./editor-text.ts";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import { AclDeleteButton, AclForm } from "./acl-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
-import { useDraft } from "../../parts/rows/use-draft.ts";
-import { reviewOf } from "./review.tsx";
 import { RuleEditor } from "./rule-editor.tsx";
-import { UsedBy, type Users } from "./used-by.tsx";
+import { UsedBy, type Users, useUsers } from "./used-by.tsx";
+import { aclWrite } from "./permission.ts";
+import { DeleteButton } from "../../writes/delete-button.tsx";
+import { EditForm } from "../../writes/edit-form.tsx";
+import { useEdit } from "../../writes/use-edit.ts";
+import { deletionOf } from "../../writes/resource.ts";
+import { reviewOf } from "./review.tsx";
+import { renderRules } from "../../model/acl/grants.ts";
+import { policy } from "../../writers/acl.ts";
 
 const text = messages({
   en: {
@@ -52,7 +56,7 @@ export function PolicyPage({ id }: { readonly id: string | undefined }): JSX.Ele
   return (
     <>
       <PageTitle title={words.create} />
-      <PolicyForm id={undefined} row={blank} />
+      <PolicyForm row={blank} />
     </>
   );
 }
@@ -61,108 +65,100 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(policyOf(id));
-  const tokens = useLive(tokensWith({ policy: id })).value.value;
-  const roles = useLive(rolesWith(id)).value.value;
-  const name = live.value.value?.Name ?? id;
+  const users = useUsers({ policy: id });
+  const row = live.value.value;
   const isBuiltIn = /^0{8}-0{4}-0{4}-0{4}-0{11}/u.test(id);
 
   return (
     <>
       <RowPage
         live={live}
-        name={name}
+        name={row?.Name ?? id}
         missing={missing}
         tools={
-          isBuiltIn ? null : (
-            <AclDeleteButton kind={aclPolicies} id={id} name={name} tab="policies">
-              {words.deleteWhy}
-              <UsedBy tokens={tokens} roles={roles} />
-            </AclDeleteButton>
-          )
+          isBuiltIn
+            ? null
+            : row && (
+                <DeleteButton
+                  writer={deletionOf(policy)}
+                  target={row}
+                  permission={aclWrite}
+                  next={{ page: "accessTab", tab: "policies" }}
+                >
+                  <p>{words.deleteWhy}</p>
+                  <UsedBy link={users.link} />
+                </DeleteButton>
+              )
         }
       >
-        {(row) =>
+        {(stored) =>
           isBuiltIn ? (
             <>
               <p>{words.builtIn}</p>
               <pre class="output" tabIndex={0}>
-                {row.Rules}
+                {stored.Rules}
               </pre>
             </>
           ) : (
-            <PolicyForm id={id} row={row} users={{ tokens, roles }} />
+            <PolicyForm row={stored} users={users} />
           )
         }
       </RowPage>
-      <UsedBy tokens={tokens} roles={roles} />
+      <UsedBy link={users.link} />
     </>
   );
 }
 
-function PolicyForm({
-  id,
-  row,
-  users,
-}: {
-  readonly id: string | undefined;
-  readonly row: AclPolicy;
-  readonly users?: Users;
-}): JSX.Element {
+function PolicyForm({ row, users }: { readonly row: AclPolicy; readonly users?: Users }): JSX.Element {
   const words = useText(text);
   const common = useText(editorText);
   const { router } = useUi();
-  const draft = useDraft(row, ({ Name, Description, Rules, Datacenters }) => ({
-    Name,
-    Description,
-    Rules,
-    datacenters: Datacenters?.join(" ") ?? "",
-  }));
-  const { Name, Description, Rules, datacenters } = draft.value;
+  const edit = useEdit({
+    resource: policy,
+    row,
+    isNew: row === blank,
+    toFields: ({ Name, Description, Rules, Datacenters = [] }) => ({
+      Name,
+      Description,
+      Rules,
+      datacenters: Datacenters.join(" "),
+    }),
+    apply: (stored, { datacenters, ...fields }) => ({
+      ...stored,
+      ...fields,
+      Datacenters: splitNames(datacenters),
+    }),
+    onCreated: ({ ID }) => router.go({ page: "accessItem", tab: "policies", id: ID }),
+  });
+
+  const { Name, Description, Rules, datacenters } = edit.value;
+  const before = renderRules(edit.base.Rules, edit.base.Datacenters);
+  const after = renderRules(Rules, splitNames(datacenters));
 
   return (
-    <AclForm
-      kind={aclPolicies}
-      id={id}
-      row={row}
-      draft={draft}
-      toRequest={(value) => ({
-        Name: value.Name,
-        Description: value.Description,
-        Rules: value.Rules,
-        Datacenters: value.datacenters.split(/[\s,]+/u).filter((name) => name !== ""),
-      })}
-      review={
-        users &&
-        reviewOf({
-          before: renderPolicy(row.Rules, row.Datacenters?.join(" ") ?? ""),
-          after: renderPolicy(Rules, datacenters),
-          users,
-        })
-      }
-      onCreated={({ ID }) => router.go({ page: "accessItem", tab: "policies", id: ID })}
-    >
+    <EditForm edit={edit} permission={aclWrite} review={users && reviewOf({ before, after, users })}>
       <TextField
         label={common.name}
         value={Name}
         isRequired
-        onChange={(value) => draft.change({ Name: value })}
+        onChange={(value) => edit.change({ Name: value })}
       />
       <TextField
         label={common.description}
         value={Description}
-        onChange={(value) => draft.change({ Description: value })}
+        onChange={(value) => edit.change({ Description: value })}
       />
-      <RuleEditor value={Rules} onChange={(value) => draft.change({ Rules: value })} />
+      <RuleEditor value={Rules} onChange={(value) => edit.change({ Rules: value })} />
       <TextField
         label={words.datacenters}
         why={words.datacentersWhy}
         value={datacenters}
-        onChange={(value) => draft.change({ datacenters: value })}
+        onChange={(value) => edit.change({ datacenters: value })}
       />
-    </AclForm>
+    </EditForm>
   );
 }
 
-function renderPolicy(rules: string, datacenters: string): string {
-  return datacenters.trim() === "" ? rules : `# datacenters: ${datacenters.trim()}\n${rules}`;
+function splitNames(typed: string): readonly string[] {
+  return typed.split(/[\s,]+/u).filter((name) => name !== "");
 }

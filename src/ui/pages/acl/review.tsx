@@ -1,15 +1,12 @@
 /** Shows a change of permissions, and the tokens that it affects, before it is saved. */
 import type { JSX } from "preact";
-import type { AclLink } from "../../../client/acl/rows.ts";
-import { templateLabel } from "../../../client/acl/templates.ts";
 import { LineDifference } from "../../parts/line-difference.tsx";
 import { useText } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
-import type { GrantDraft } from "./grant-fields.tsx";
 import { UsedBy, type Users } from "./used-by.tsx";
 
 /**
- * Returns the review for `RowForm`, or undefined if the permissions stay the same or are known to be unused. A token
+ * Returns the review for `EditForm`, or undefined if the permissions stay the same or are known to be unused. A token
  * has no `users`: it affects itself.
  */
 export function reviewOf(change: {
@@ -27,21 +24,7 @@ function Review({ before, after, users }: Parameters<typeof reviewOf>[0]): JSX.E
   return (
     <>
       <LineDifference title={words.appliesAtOnce} before={before} after={after} />
-      {users === undefined ? null : <UsedBy {...users} />}
+      {users === undefined ? null : <UsedBy link={users.link} />}
     </>
   );
-}
-
-/** Renders the grants of a role or token, one per line. */
-export function renderGrants(draft: GrantDraft & { readonly Roles?: readonly AclLink[] }): string {
-  const namesIn = (field: string): readonly string[] => field.split(/\s+/u).filter((name) => name !== "");
-  return [
-    ...draft.Policies.map(({ Name }) => `policy ${Name}`),
-    ...(draft.Roles ?? []).map(({ Name }) => `role ${Name}`),
-    ...draft.TemplatedPolicies.map(
-      (one) => `templated-policy ${templateLabel(one)} ${one.Datacenters.join(",")}`,
-    ),
-    ...namesIn(draft.services).map((name) => `service-identity ${name}`),
-    ...namesIn(draft.nodes).map((name) => `node-identity ${name}`),
-  ].join("\n");
 }

@@ -1,20 +1,24 @@
 /** Page for one role and the tokens that use it. */
 import type { JSX } from "preact";
 import type { AclRole } from "../../../client/acl/rows.ts";
-import { aclRoles } from "../../../client/acl/store.ts";
-import { roleOf, tokensWith } from "../../data/sources/access.ts";
+import { roleOf } from "../../data/sources/access.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { text as editorText } from "./editor-text.ts";
-import { GrantFields, grantDraftOf, grantsOfDraft } from "./grant-fields.tsx";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import { AclDeleteButton, AclForm } from "./acl-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
-import { useDraft } from "../../parts/rows/use-draft.ts";
-import { renderGrants, reviewOf } from "./review.tsx";
-import { UsedBy, type Users } from "./used-by.tsx";
+import { UsedBy, type Users, useUsers } from "./used-by.tsx";
+import { aclWrite } from "./permission.ts";
+import { DeleteButton } from "../../writes/delete-button.tsx";
+import { EditForm } from "../../writes/edit-form.tsx";
+import { useEdit } from "../../writes/use-edit.ts";
+import { deletionOf } from "../../writes/resource.ts";
+import { GrantFields, useIdentityParsing } from "./grant-fields.tsx";
+import { reviewOf } from "./review.tsx";
+import { grantDraftOf, grantsOfDraft, renderGrants, renderStoredGrants } from "../../model/acl/grants.ts";
+import { role } from "../../writers/acl.ts";
 
 const text = messages({
   en: { create: "New role", deleteWhy: "Tokens lose this role's permissions immediately." },
@@ -42,7 +46,7 @@ export function RolePage({ id }: { readonly id: string | undefined }): JSX.Eleme
   return (
     <>
       <PageTitle title={words.create} />
-      <RoleForm id={undefined} row={blank} />
+      <RoleForm row={blank} />
     </>
   );
 }
@@ -51,64 +55,60 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(roleOf(id));
-  const tokens = useLive(tokensWith({ role: id })).value.value;
-  const users = { tokens, roles: [] };
-  const name = live.value.value?.Name ?? id;
+  const users = useUsers({ role: id });
+  const row = live.value.value;
 
   return (
     <>
       <RowPage
         live={live}
-        name={name}
+        name={row?.Name ?? id}
         missing={missing}
         tools={
-          <AclDeleteButton kind={aclRoles} id={id} name={name} tab="roles">
-            {words.deleteWhy}
-            <UsedBy {...users} />
-          </AclDeleteButton>
+          row && (
+            <DeleteButton
+              writer={deletionOf(role)}
+              target={row}
+              permission={aclWrite}
+              next={{ page: "accessTab", tab: "roles" }}
+            >
+              <p>{words.deleteWhy}</p>
+              <UsedBy link={users.link} />
+            </DeleteButton>
+          )
         }
       >
-        {(row) => <RoleForm id={id} row={row} users={users} />}
+        {(stored) => <RoleForm row={stored} users={users} />}
       </RowPage>
-      <UsedBy {...users} />
+      <UsedBy link={users.link} />
     </>
   );
 }
 
-function RoleForm({
-  id,
-  row,
-  users,
-}: {
-  readonly id: string | undefined;
-  readonly row: AclRole;
-  readonly users?: Users;
-}): JSX.Element {
+function RoleForm({ row, users }: { readonly row: AclRole; readonly users?: Users }): JSX.Element {
   const common = useText(editorText);
   const { router } = useUi();
-  const { datacenter } = router.address.value;
-  const draft = useDraft(row, (from) => ({ Name: from.Name, ...grantDraftOf(from) }));
+  const parsing = useIdentityParsing();
+  const edit = useEdit({
+    resource: role,
+    row,
+    isNew: row === blank,
+    toFields: grantDraftOf,
+    apply: (stored, fields) => ({ ...stored, ...grantsOfDraft(fields, parsing) }),
+    onCreated: ({ ID }) => router.go({ page: "accessItem", tab: "roles", id: ID }),
+  });
+  const review =
+    users && reviewOf({ before: renderStoredGrants(edit.base), after: renderGrants(edit.value), users });
 
   return (
-    <AclForm
-      kind={aclRoles}
-      id={id}
-      row={row}
-      draft={draft}
-      toRequest={(value) => ({ Name: value.Name, ...grantsOfDraft(value, datacenter) })}
-      review={
-        users &&
-        reviewOf({ before: renderGrants(grantDraftOf(row)), after: renderGrants(draft.value), users })
-      }
-      onCreated={({ ID }) => router.go({ page: "accessItem", tab: "roles", id: ID })}
-    >
+    <EditForm edit={edit} permission={aclWrite} review={review}>
       <TextField
         label={common.name}
-        value={draft.value.Name}
+        value={edit.value.Name}
         isRequired
-        onChange={(Name) => draft.change({ Name })}
+        onChange={(Name) => edit.change({ Name })}
       />
-      <GrantFields value={draft.value} onChange={draft.change} />
-    </AclForm>
+      <GrantFields value={edit.value} onChange={edit.change} />
+    </EditForm>
   );
 }

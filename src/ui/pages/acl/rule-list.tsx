@@ -1,45 +1,44 @@
 /** Binding rules of an auth method. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { AclBindingRule } from "../../../client/acl/rows.ts";
-import { aclBindingRules, aclCreate, aclDelete, aclUpdate } from "../../../client/acl/store.ts";
 import { templateLabel } from "../../../client/acl/templates.ts";
 import { bindingRules } from "../../data/sources/access.ts";
-import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { Loaded } from "../../parts/loaded.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text as editorText } from "./editor-text.ts";
 import { text } from "./method-text.ts";
-import { text as rowText } from "../../parts/rows/text.ts";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
-import { useAclDisabledReason } from "./acl-form.tsx";
+import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { BindFields } from "./bind-fields.tsx";
+import { aclWrite } from "./permission.ts";
+import { DeleteDialog } from "../../writes/delete-button.tsx";
+import { EditDialog } from "../../writes/edit-form.tsx";
+import { useEdit } from "../../writes/use-edit.ts";
+import { deletionOf } from "../../writes/resource.ts";
+import { bindingRule } from "../../writers/acl.ts";
 
-/** Editable fields of a binding rule. */
-type RuleDraft = Pick<
-  AclBindingRule,
-  "ID" | "Description" | "Selector" | "BindType" | "BindName" | "BindVars"
->;
-
-const firstRule: RuleDraft = {
+const blank: AclBindingRule = {
   ID: "",
   Description: "",
   Selector: "",
   BindType: "service",
   BindName: "",
   BindVars: undefined,
+  AuthMethod: "",
+  CreateIndex: 0,
+  ModifyIndex: 0,
+  Namespace: "",
+  Partition: "",
 };
 
 export function RuleList({ method }: { readonly method: string }): JSX.Element {
   const words = useText(text);
   const live = useLive(bindingRules);
-  const disabledReason = useAclDisabledReason();
-  const [writing, setWriting] = useState<RuleDraft>();
-  const [deleting, setDeleting] = useState<RuleDraft>();
-  const columns = useColumns(disabledReason, { onChange: setWriting, onDelete: setDeleting });
+  const disabledReason = useDisabledReason(aclWrite);
+  const { dialogs } = useUi();
+  const columns = useColumns(disabledReason);
 
   return (
     <section>
@@ -50,7 +49,7 @@ export function RuleList({ method }: { readonly method: string }): JSX.Element {
           type="button"
           disabled={disabledReason !== undefined}
           title={disabledReason}
-          onClick={() => setWriting(firstRule)}
+          onClick={() => dialogs.open(<RuleDialog rule={{ ...blank, AuthMethod: method }} />)}
         >
           {words.newRule}
         </button>
@@ -59,29 +58,28 @@ export function RuleList({ method }: { readonly method: string }): JSX.Element {
         {(rows) => (
           <DataTable
             label={words.rules}
-            rows={rows.filter(({ AuthMethod }) => AuthMethod === method)}
+            rows={rows.filter(({ AuthMethod }) => AuthMethod.toLowerCase() === method.toLowerCase())}
             columns={columns}
             idOf={({ ID }) => ID}
             empty={<p>{words.noRules}</p>}
           />
         )}
       </Loaded>
-      {writing === undefined ? null : (
-        <RuleDialog method={method} first={writing} onClose={() => setWriting(undefined)} />
-      )}
-      {deleting === undefined ? null : (
-        <DeleteDialog rule={deleting} onClose={() => setDeleting(undefined)} />
-      )}
     </section>
   );
 }
 
-function useColumns(
-  disabledReason: string | undefined,
-  acts: { readonly onChange: (rule: RuleDraft) => void; readonly onDelete: (rule: RuleDraft) => void },
-): readonly Column<AclBindingRule>[] {
+function useColumns(disabledReason: string | undefined): readonly Column<AclBindingRule>[] {
   const words = useText(text);
   const { description } = useText(editorText);
+  const { dialogs } = useUi();
+  const askToDelete = (rule: AclBindingRule): void =>
+    dialogs.open(
+      <DeleteDialog writer={deletionOf(bindingRule)} target={rule}>
+        <p>{words.deleteRuleWhy}</p>
+      </DeleteDialog>,
+    );
+
   return [
     {
       name: "selector",
@@ -115,7 +113,7 @@ function useColumns(
             type="button"
             class="quiet-button"
             disabled={disabledReason !== undefined}
-            onClick={() => acts.onChange(rule)}
+            onClick={() => dialogs.open(<RuleDialog rule={rule} />)}
           >
             {words.changeRule}
           </button>
@@ -123,7 +121,7 @@ function useColumns(
             type="button"
             class="quiet-button"
             disabled={disabledReason !== undefined}
-            onClick={() => acts.onDelete(rule)}
+            onClick={() => askToDelete(rule)}
           >
             {words.deleteRule}
           </button>
@@ -133,91 +131,43 @@ function useColumns(
   ];
 }
 
-function RuleDialog({
-  method,
-  first,
-  onClose,
-}: {
-  readonly method: string;
-  readonly first: RuleDraft;
-  readonly onClose: () => void;
-}): JSX.Element {
+function RuleDialog({ rule }: { readonly rule: AclBindingRule }): JSX.Element {
   const words = useText(text);
   const { description } = useText(editorText);
-  const { save, saved } = useText(rowText);
-  const { live, notices } = useUi();
-  const serverErrorText = useServerErrorText();
-  const [rule, setRule] = useState(first);
-
-  const keep = async (): Promise<void> => {
-    const { ID, Description, Selector, BindType, BindName, BindVars } = rule;
-    const row = { AuthMethod: method, Description, Selector, BindType, BindName, BindVars };
-    const unchanged =
-      ID === ""
-        ? aclCreate(live.agent, aclBindingRules, row)
-        : aclUpdate(live.agent, aclBindingRules, { key: ID, row });
-    await unchanged.catch((error: unknown) => {
-      throw new Error(serverErrorText(error), { cause: error });
-    });
-    notices.notify(saved);
-  };
-  const change = (changes: Partial<RuleDraft>): void => setRule({ ...rule, ...changes });
+  const edit = useEdit({
+    resource: bindingRule,
+    form: `rule ${rule.ID}`,
+    row: rule,
+    isNew: rule.ID === "",
+    // The type, name and variables are one field, so that a merge never mixes two bindings.
+    toFields: ({ Description, Selector, BindType, BindName, BindVars }) => ({
+      Description,
+      Selector,
+      binding: { BindType, BindName, BindVars },
+    }),
+    apply: (stored, { binding, ...fields }) => ({ ...stored, ...fields, ...binding }),
+  });
+  const { binding } = edit.value;
 
   return (
-    <ConfirmDialog
-      title={words.ruleTitle}
-      act={save}
-      isPossible={rule.BindName.trim() !== ""}
-      onAct={keep}
-      onClose={onClose}
-    >
+    <EditDialog edit={edit} title={words.ruleTitle} isPossible={binding.BindName.trim() !== ""}>
       <p>{words.ruleWhy}</p>
       <TextField
         label={words.selector}
         why={words.selectorWhy}
         hint={words.selectorHint}
-        value={rule.Selector}
-        onChange={(Selector) => change({ Selector })}
+        value={edit.value.Selector}
+        onChange={(Selector) => edit.change({ Selector })}
       />
-      <BindFields value={rule} onChange={change} />
+      <BindFields
+        value={binding}
+        onChange={(changes) => edit.change({ binding: { ...binding, ...changes } })}
+      />
       <TextField
         label={description}
-        value={rule.Description}
-        onChange={(Description) => change({ Description })}
+        value={edit.value.Description}
+        onChange={(Description) => edit.change({ Description })}
       />
-    </ConfirmDialog>
-  );
-}
-
-function DeleteDialog({
-  rule,
-  onClose,
-}: {
-  readonly rule: RuleDraft;
-  readonly onClose: () => void;
-}): JSX.Element {
-  const words = useText(text);
-  const common = useText(rowText);
-  const { live, notices } = useUi();
-  const serverErrorText = useServerErrorText();
-  const name = `${rule.BindType} ${rule.BindName}`;
-
-  const remove = async (): Promise<void> => {
-    await aclDelete(live.agent, aclBindingRules, rule.ID).catch((error: unknown) => {
-      throw new Error(serverErrorText(error), { cause: error });
-    });
-    notices.notify(common.deleted(name));
-  };
-
-  return (
-    <ConfirmDialog
-      title={common.deleteTitle(name)}
-      act={common.deleteAct}
-      isDangerous
-      onAct={remove}
-      onClose={onClose}
-    >
-      <p>{words.deleteRuleWhy}</p>
-    </ConfirmDialog>
+    </EditDialog>
   );
 }

@@ -1,19 +1,29 @@
 /** Token form: name, description and permissions, plus TTL and scope for a new token. */
 import type { JSX } from "preact";
-import type { AclLink, AclToken } from "../../../client/acl/rows.ts";
-import { aclTokens, type AclRequest } from "../../../client/acl/store.ts";
-import { useText, useUi } from "../../parts/ui.ts";
-import { GrantFields, RolePicker, grantDraftOf, grantsOfDraft, type GrantDraft } from "./grant-fields.tsx";
+import type { AclToken } from "../../../client/acl/rows.ts";
+import { useText } from "../../parts/ui.ts";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import { AclForm } from "./acl-form.tsx";
 import { useOpenNewToken } from "./new-secret.tsx";
 import { text } from "./token-text.ts";
-import { useDraft } from "../../parts/rows/use-draft.ts";
-import { renderGrants, reviewOf } from "./review.tsx";
+import { aclWrite } from "./permission.ts";
+import { EditForm } from "../../writes/edit-form.tsx";
+import { useEdit } from "../../writes/use-edit.ts";
+import { GrantFields, useIdentityParsing } from "./grant-fields.tsx";
+import { reviewOf } from "./review.tsx";
+import {
+  grantDraftOf,
+  grantsOfDraft,
+  renderGrants,
+  renderStoredGrants,
+  type GrantDraft,
+} from "../../model/acl/grants.ts";
+import { token } from "../../writers/acl.ts";
+import { LinkPicker } from "./link-picker.tsx";
+import { roles } from "../../data/sources/access.ts";
+import { text as editorText } from "./editor-text.ts";
 
 interface TokenDraft extends GrantDraft {
-  readonly Name: string;
-  readonly Roles: readonly AclLink[];
+  readonly Roles: AclToken["Roles"];
   readonly lifetime: string;
   readonly Local: boolean;
 }
@@ -40,71 +50,60 @@ const blank: AclToken = {
   Partition: "",
 };
 
-export function TokenForm({
-  id,
-  row = blank,
-}: {
-  readonly id: string | undefined;
-  readonly row: AclToken | undefined;
-}): JSX.Element {
+export function TokenForm({ row = blank }: { readonly row?: AclToken }): JSX.Element {
   const words = useText(text);
-  const { router } = useUi();
-  const openNewToken = useOpenNewToken();
-  const { datacenter } = router.address.value;
-  const draft = useDraft<AclToken, TokenDraft>(row, (from) => ({
-    ...grantDraftOf(from),
-    Name: from.Name,
-    Roles: from.Roles,
-    Local: from.Local,
-    lifetime: "",
-  }));
-
-  const toRequest = (value: TokenDraft): AclRequest<AclToken> => ({
-    ...grantsOfDraft(value, datacenter),
-    Name: value.Name,
-    Roles: value.Roles,
-    Local: value.Local,
-    // The servers reject updates that change a token's immutable fields.
-    ...(id === undefined
-      ? { ExpirationTTL: value.lifetime.trim() }
-      : { AccessorID: id, AuthMethod: row.AuthMethod, ExpirationTime: row.ExpirationTime }),
+  const common = useText(editorText);
+  const parsing = useIdentityParsing();
+  const edit = useEdit<AclToken, TokenDraft>({
+    resource: token,
+    row,
+    isNew: row === blank,
+    toFields: (stored) => ({
+      ...grantDraftOf(stored),
+      Roles: stored.Roles,
+      Local: stored.Local,
+      lifetime: "",
+    }),
+    apply: (stored, fields) => ({
+      ...stored,
+      ...grantsOfDraft(fields, parsing),
+      Roles: fields.Roles,
+      Local: fields.Local,
+      ExpirationTTL: fields.lifetime.trim(),
+    }),
+    onCreated: useOpenNewToken(),
   });
-
-  const before = renderGrants({ ...grantDraftOf(row), Roles: row.Roles });
-  const review = id === undefined ? undefined : reviewOf({ before, after: renderGrants(draft.value) });
+  const review = reviewOf({ before: renderStoredGrants(edit.base), after: renderGrants(edit.value) });
 
   return (
-    <AclForm
-      review={review}
-      kind={aclTokens}
-      id={id}
-      row={row}
-      draft={draft}
-      toRequest={toRequest}
-      onCreated={openNewToken}
-    >
-      <TextField label={words.name} value={draft.value.Name} onChange={(Name) => draft.change({ Name })} />
-      <GrantFields value={draft.value} onChange={draft.change} />
-      <RolePicker links={draft.value.Roles} onChange={(Roles) => draft.change({ Roles })} />
-      {id === undefined ? (
+    <EditForm edit={edit} permission={aclWrite} review={edit.isNew ? undefined : review}>
+      <TextField label={words.name} value={edit.value.Name} onChange={(Name) => edit.change({ Name })} />
+      <GrantFields value={edit.value} onChange={edit.change} />
+      <LinkPicker
+        label={common.roles}
+        source={roles}
+        links={edit.value.Roles}
+        onChange={(Roles) => edit.change({ Roles })}
+      />
+      {edit.isNew ? (
         <>
           <TextField
             label={words.lifetime}
             why={words.lifetimeWhy}
             hint={words.lifetimeHint}
-            value={draft.value.lifetime}
-            onChange={(lifetime) => draft.change({ lifetime })}
+            value={edit.value.lifetime}
+            onChange={(lifetime) => edit.change({ lifetime })}
           />
           <label class="choice">
             <input
               type="checkbox"
-              checked={draft.value.Local}
-              onChange={({ currentTarget }) => draft.change({ Local: currentTarget.checked })}
+              checked={edit.value.Local}
+              onChange={({ currentTarget }) => edit.change({ Local: currentTarget.checked })}
             />{" "}
             {words.localToken}
           </label>
         </>
       ) : null}
-    </AclForm>
+    </EditForm>
   );
 }

@@ -7,7 +7,7 @@ import { templateLabel, templateLabelOf } from "../../../client/acl/templates.ts
 import { CommandLine } from "../../parts/command-line.tsx";
 import { ErrorMessage } from "../../parts/error-message.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
-import { renderNode, renderService } from "./identities.ts";
+import { renderNode, renderService } from "../../model/acl/identities.ts";
 import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
 import { text } from "./token-text.ts";
 import { useCheckStyle } from "../../parts/check-list.tsx";

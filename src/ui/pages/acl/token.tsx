@@ -3,7 +3,6 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { AclToken, ExpandedAclToken } from "../../../client/acl/rows.ts";
 import { aclRead, aclTokens } from "../../../client/acl/store.ts";
-import { cloneToken } from "../../../client/acl/tokens.ts";
 import { thisToken, tokenOf } from "../../data/sources/access.ts";
 import { Age } from "../../parts/age.tsx";
 import { CopyButton } from "../../parts/copy.tsx";
@@ -11,13 +10,20 @@ import { Fact, HeadFacts } from "../../parts/head-facts.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
-import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
-import { AclDeleteButton, useAclDisabledReason } from "./acl-form.tsx";
+import { useServerErrorText, useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { NewSecret, useOpenNewToken } from "./new-secret.tsx";
 import { TokenForm } from "./token-form.tsx";
 import { TokenPermissions } from "./token-permissions.tsx";
 import { text } from "./token-text.ts";
+import { aclWrite } from "./permission.ts";
+import { DeleteButton } from "../../writes/delete-button.tsx";
+import { deletionOf } from "../../writes/resource.ts";
+import { token as tokenResource, tokenClone } from "../../writers/acl.ts";
+import { useWrite, type Perform } from "../../writes/use-write.ts";
+import { WriteButton } from "../../writes/write-button.tsx";
+import { languageTags } from "../../text/language.ts";
+import { anonymousId } from "../../../domain/anonymous-token.ts";
 
 export function TokenPage({ id }: { readonly id: string | undefined }): JSX.Element {
   const words = useText(text);
@@ -25,7 +31,7 @@ export function TokenPage({ id }: { readonly id: string | undefined }): JSX.Elem
   return (
     <>
       <PageTitle title={words.create} />
-      <TokenForm id={undefined} row={undefined} />
+      <TokenForm />
     </>
   );
 }
@@ -43,12 +49,21 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
       name={name}
       missing={words.gone}
       tools={
-        <>
-          <CloneButton id={id} />
-          <AclDeleteButton kind={aclTokens} id={id} name={name} tab="tokens">
-            {isOwn ? words.deleteOwn : words.deleteWhy}
-          </AclDeleteButton>
-        </>
+        row && (
+          <>
+            <CloneButton token={row} />
+            {id === anonymousId ? null : (
+              <DeleteButton
+                writer={deletionOf(tokenResource)}
+                target={row}
+                permission={aclWrite}
+                next={{ page: "accessTab", tab: "tokens" }}
+              >
+                <p>{isOwn ? words.deleteOwn : words.deleteWhy}</p>
+              </DeleteButton>
+            )}
+          </>
+        )
       }
     >
       {(token) => (
@@ -57,7 +72,7 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
           <TokenFacts token={token} />
           <TokenPermissions token={token} />
           <h2 class="part">{words.change}</h2>
-          <TokenForm id={id} row={token} />
+          <TokenForm row={token} />
         </>
       )}
     </RowPage>
@@ -66,6 +81,7 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
 
 function TokenFacts({ token }: { readonly token: ExpandedAclToken }): JSX.Element {
   const words = useText(text);
+  const { language } = useUi();
   return (
     <HeadFacts>
       <Fact title="AccessorID">
@@ -78,7 +94,11 @@ function TokenFacts({ token }: { readonly token: ExpandedAclToken }): JSX.Elemen
         <Age at={token.CreateTime} />
       </Fact>
       <Fact title={words.ends}>
-        {token.ExpirationTime === "" ? words.never : new Date(token.ExpirationTime).toLocaleString()}
+        {token.ExpirationTime === ""
+          ? words.never
+          : new Date(token.ExpirationTime).toLocaleString(languageTags[language.value], {
+              timeZoneName: "short",
+            })}
       </Fact>
       <Fact title={words.scope}>{token.Local ? words.local : words.global}</Fact>
       {token.AuthMethod === "" ? null : <Fact title={words.method}>{token.AuthMethod}</Fact>}
@@ -118,26 +138,26 @@ function Secret({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
-function CloneButton({ id }: { readonly id: string }): JSX.Element {
+function CloneButton({ token }: { readonly token: AclToken }): JSX.Element {
   const words = useText(text);
-  const { live, notices } = useUi();
+  const { notices } = useUi();
   const openNewToken = useOpenNewToken();
-  const disabledReason = useAclDisabledReason();
-  const serverErrorText = useServerErrorText();
-  const open = (token: AclToken): void => {
+  const disabledReason = useDisabledReason(aclWrite);
+  const { isBusy, run } = useWrite({ errors: "toast" });
+
+  const clone = async (perform: Perform): Promise<void> => {
+    const created = await perform(tokenClone, token, undefined);
     notices.notify(words.cloned);
-    openNewToken(token);
+    openNewToken(created);
   };
+
   return (
-    <button
-      type="button"
-      disabled={disabledReason !== undefined}
+    <WriteButton
+      disabled={isBusy || disabledReason !== undefined}
       title={disabledReason}
-      onClick={() => {
-        cloneToken(live.agent, id, "").then(open, (error: unknown) => notices.fail(serverErrorText(error)));
-      }}
+      onClick={() => void run(clone)}
     >
       {words.clone}
-    </button>
+    </WriteButton>
   );
 }

@@ -3,15 +3,23 @@ import type { JSX } from "preact";
 import type { AclRole, AclToken } from "../../../client/acl/rows.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
+import { rolesWith, tokensWith, type UserLink } from "../../data/sources/access.ts";
+import { useLive } from "../../parts/hooks/use-live.ts";
 
 /** A list is undefined while it loads, or if it is not readable. */
 export interface Users {
+  readonly link: UserLink;
   readonly tokens: readonly AclToken[] | undefined;
   readonly roles: readonly AclRole[] | undefined;
 }
 
+export function useUsers(link: UserLink): Users {
+  return { link, tokens: useLive(tokensWith(link)).value.value, roles: useLive(rolesWith(link)).value.value };
+}
+
 /** Renders nothing until the tokens are known. */
-export function UsedBy({ tokens, roles = [] }: Users): JSX.Element | null {
+export function UsedBy({ link }: { readonly link: UserLink }): JSX.Element | null {
+  const { tokens, roles = [] } = useUsers(link);
   const words = useText(text);
   const { router } = useUi();
   if (tokens === undefined) return null;

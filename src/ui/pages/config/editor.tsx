@@ -1,7 +1,7 @@
 /** Text editor for config entries. The servers validate, and every write is a compare-and-set. */
 import type { JSX } from "preact";
 import { ClientUseError } from "../../../client/http/errors.ts";
-import { type JsonRecord, toRecord } from "../../../client/json/shape.ts";
+import { type JsonRecord, toRecord, textField } from "../../../client/json/shape.ts";
 import { entryKeyOf } from "../../../client/mesh/config-entries.ts";
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
@@ -16,6 +16,7 @@ import { configEntry } from "../../writers/config-entries.ts";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit, type Edit } from "../../writes/use-edit.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
+import { useOpenSaved } from "../../writes/use-open-saved.ts";
 
 const text = messages({
   en: {
@@ -61,19 +62,15 @@ const toFields = (entry: JsonRecord): EntryFields => ({ source: renderEntry(entr
 
 export function NewEntry(): JSX.Element {
   const words = useText(text);
-  const { router } = useUi();
+  const openSaved = useOpenSaved();
   const edit = useEdit({
     resource: configEntry,
     row: exampleOf("service-defaults"),
     isNew: true,
     toFields,
     apply: (_, { source }) => parseStrictly(source),
-    onSaved: (entry) => {
-      const route = { page: "configEntry", ...entryKeyOf(entry) } as const;
-      const namespace = configEntry.identify(entry).namespace || "default";
-      if (namespace === (router.namespace || "default")) router.go(route);
-      else location.assign(router.hrefIn(router.address.value.datacenter, route, namespace));
-    },
+    onSaved: (entry) =>
+      openSaved({ page: "configEntry", ...entryKeyOf(entry) }, textField(entry, "Namespace")),
   });
 
   return (

@@ -15,50 +15,15 @@ import { NothingFound, SearchField, useSearch } from "../../parts/search-field.t
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/namespaces.css" with { type: "text" };
-import { messages, renderCount } from "../../text/language.ts";
+import { renderCount } from "../../text/language.ts";
 import { renderSize } from "../../text/size.ts";
 import { apiHref } from "../../../client/http/route.ts";
+import { lazy } from "../../parts/lazy.ts";
+import { resources, text } from "./text.ts";
 
-const text = messages({
-  en: {
-    namespaces: "Namespaces",
-    hint: "name, description",
-    name: "Name",
-    Keys: "Keys",
-    Bytes: "Key/Value size",
-    Instances: "Instances",
-    Checks: "Checks",
-    Sessions: "Sessions",
-    Objects: "ACL & config",
-    rate: "Rate limit",
-    full: "quota reached",
-    near: "near quota",
-    deleting: "being deleted",
-    hidden: "Usage needs operator:read, or read access to the whole namespace.",
-    none: "This token has no access to any namespace.",
-    unsupported: "This agent does not support namespaces.",
-  },
-  zh: {
-    namespaces: "命名空间",
-    hint: "名称、描述",
-    name: "名称",
-    Keys: "键",
-    Bytes: "键值大小",
-    Instances: "实例",
-    Checks: "检查",
-    Sessions: "会话",
-    Objects: "ACL 与配置",
-    rate: "速率限制",
-    full: "已达配额",
-    near: "接近配额",
-    deleting: "正在删除",
-    hidden: "查看用量需要 operator:read，或整个命名空间的读取权限。",
-    none: "此令牌无权访问任何命名空间。",
-    unsupported: "此 Agent 不支持命名空间。",
-  },
-});
+const CreateButton = lazy(async () => (await import("./actions.tsx")).CreateButton);
+const RowActions = lazy(async () => (await import("./actions.tsx")).RowActions);
 
-const resources = ["Keys", "Bytes", "Instances", "Checks", "Sessions", "Objects"] as const;
 type Resource = (typeof resources)[number];
 
 const fields: SearchFields<NamespaceRow> = {
@@ -89,6 +54,7 @@ export function Page(): JSX.Element {
       <PageTitle title={words.namespaces}>
         <span class="quiet">{live.value.value?.length}</span>
         <span class="gap" />
+        {live.value.value === undefined ? null : <CreateButton />}
         <CopyCommands
           commands={{
             curl: curlCommand({ ...useTarget(), namespace: "" }, `${apiHref("GET /v1/namespaces")}?usage`),
@@ -146,6 +112,12 @@ function useColumns(): readonly Column<NamespaceRow>[] {
           {rate ? `${renderCount(rate, language)}/s` : "–"}
         </div>
       ),
+    },
+    {
+      name: "acts",
+      title: "",
+      width: "148px",
+      cell: (row) => (row.DeletedAt === undefined ? <RowActions row={row} /> : null),
     },
   ];
 }

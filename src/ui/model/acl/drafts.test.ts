@@ -26,12 +26,20 @@ describe("the definition of an auth method", () => {
     expect(draft).not.toContain("hush");
     const changed = draft.replace("8h0m0s", "1h");
     expect(parseMethodDraft(changed, method, notJson)).toEqual({
-      Name: "people",
-      Type: "oidc",
+      ...method,
+      CreateIndex: 0,
+      ModifyIndex: 0,
       MaxTokenTTL: "1h",
-      TokenNameFormat: "${value.user}",
-      Config: { OIDCClientID: "consul", OIDCClientSecret: "hush" },
     });
+  });
+
+  test("reads field names in any case, as the agent does", () => {
+    const { Name, Namespace, Config } = parseMethodDraft(
+      '{"Name": "a", "name": "b", "NAMESPACE": "team", "config": {"x": 1}}',
+      method,
+      notJson,
+    );
+    expect({ Name, Namespace, Config }).toEqual({ Name: "b", Namespace: "team", Config: { x: 1 } });
   });
 
   test("accepts a new secret", () => {
@@ -44,12 +52,29 @@ describe("the definition of an auth method", () => {
   });
 });
 
+const parsing = { datacenter: "dc1", malformed: (identity: string) => `malformed: ${identity}` };
+
+test.each(["web: dc1 api:dc1, dc2", " web :dc1\tapi : dc1 ,dc2 "])(
+  "spaces in %j widen no identity",
+  (typed) => {
+    expect(parseServices(typed, parsing).map(renderService)).toEqual(["web:dc1", "api:dc1,dc2"]);
+  },
+);
+
+test.each(["web:", "web: ", ":dc1", "web:,", "web:dc1,", "web:dc1, api:dc2", "web, api"])(
+  "refuses the identities %j",
+  (typed) => {
+    expect(() => parseServices(typed, parsing)).toThrow("malformed");
+    expect(() => parseNodes(typed, parsing)).toThrow("malformed");
+  },
+);
+
 test("service and node identities round-trip", () => {
-  const services = parseServices("web  api:dc1,dc2\n");
+  const services = parseServices("web  api:dc1,dc2\n", parsing);
   expect(services).toEqual([
     { ServiceName: "web", Datacenters: [] },
     { ServiceName: "api", Datacenters: ["dc1", "dc2"] },
   ]);
   expect(services.map(renderService)).toEqual(["web", "api:dc1,dc2"]);
-  expect(parseNodes("n1:dc2 n2", "dc1").map(renderNode)).toEqual(["n1:dc2", "n2:dc1"]);
+  expect(parseNodes("n1: dc2 n2", parsing).map(renderNode)).toEqual(["n1:dc2", "n2:dc1"]);
 });

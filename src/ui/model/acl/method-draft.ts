@@ -1,7 +1,6 @@
 /** Editable JSON of an auth method, without empty fields and with secrets masked. */
 import { ClientUseError } from "../../../client/http/errors.ts";
 import type { AclAuthMethod } from "../../../client/acl/rows.ts";
-import type { AclRequest } from "../../../client/acl/store.ts";
 
 /** Placeholder for an unchanged secret. */
 const hidden = "<hidden>";
@@ -9,8 +8,24 @@ const hidden = "<hidden>";
 /** Matches the names of config fields that hold credentials. */
 const isSecret = /secret|ServiceAccountJWT|password|private|assertion/iu;
 
+const emptyMethod: AclAuthMethod = {
+  Name: "",
+  Type: "",
+  DisplayName: "",
+  Description: "",
+  MaxTokenTTL: "",
+  TokenLocality: "",
+  TokenNameFormat: "",
+  Config: undefined,
+  CreateIndex: 0,
+  ModifyIndex: 0,
+  Namespace: "",
+  Partition: "",
+  NamespaceRules: [],
+};
+
 /** Returns the template for a new OIDC method that redirects to `loginEnd`. */
-export function firstMethod(loginEnd: string): string {
+export function firstMethod(loginEnd: string): AclAuthMethod {
   const Config = {
     OIDCDiscoveryURL: "https://id.example.com",
     OIDCClientID: "consul",
@@ -18,7 +33,7 @@ export function firstMethod(loginEnd: string): string {
     AllowedRedirectURIs: [loginEnd],
     ListClaimMappings: { groups: "groups" },
   };
-  return `${JSON.stringify({ Name: "people", Type: "oidc", MaxTokenTTL: "8h", Config }, null, 2)}\n`;
+  return { ...emptyMethod, Name: "people", Type: "oidc", MaxTokenTTL: "8h", Config };
 }
 
 export function methodDraftOf({
@@ -27,7 +42,7 @@ export function methodDraftOf({
   Config = {},
   ...row
 }: AclAuthMethod): string {
-  const shown = Object.entries(row).filter(([, value]) => value.length > 0);
+  const shown = Object.entries(row).filter(([, value]) => value.length !== 0);
   const settings = Object.entries(Config).map(([name, value]) => [
     name,
     isSecret.test(name) && value !== "" ? hidden : value,
@@ -42,19 +57,27 @@ export function methodDraftOf({
  */
 export function parseMethodDraft(
   draft: string,
-  before: AclAuthMethod | undefined,
+  before: AclAuthMethod,
   notJson: (why: string) => string,
-): AclRequest<AclAuthMethod> {
-  let read: AclAuthMethod;
+): AclAuthMethod {
+  let parsed: unknown;
   try {
-    read = JSON.parse(draft) as AclAuthMethod;
+    parsed = JSON.parse(draft);
   } catch (error) {
     throw new ClientUseError(notJson(error instanceof Error ? error.message : ""));
   }
-  if (typeof read !== "object" || read === null) throw new ClientUseError(notJson("{ … }"));
-  const settings = Object.entries(read.Config ?? {}).map(([name, value]) => [
+  if (typeof parsed !== "object" || parsed === null) throw new ClientUseError(notJson("{ … }"));
+
+  // The agent ignores the case of field names, so `name` also selects the method that a write replaces.
+  const fieldNames = new Map(Object.keys(emptyMethod).map((name) => [name.toLowerCase(), name]));
+  const fields = Object.entries(parsed)
+    .filter(([, value]) => value !== null)
+    .map(([name, value]) => [fieldNames.get(name.toLowerCase()) ?? name, value]);
+  const method: AclAuthMethod = { ...emptyMethod, ...Object.fromEntries(fields) };
+
+  const settings = Object.entries(method.Config ?? {}).map(([name, value]) => [
     name,
-    value === hidden ? before?.Config?.[name] : value,
+    value === hidden ? before.Config?.[name] : value,
   ]);
-  return { ...read, Config: Object.fromEntries(settings) };
+  return { ...method, Config: Object.fromEntries(settings) };
 }
