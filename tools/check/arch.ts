@@ -23,6 +23,7 @@ import {
   seedModule,
 } from "./layers.ts";
 import { codeFolders, filesBelow, isTestFile, isTypeScript } from "./source-files.ts";
+import { uiWriteProblems } from "./ui-writes.ts";
 
 /** Result of the check. Each problem is `path:line: message`. */
 export interface ArchReport {
@@ -35,7 +36,7 @@ export interface ArchReport {
 /** Source texts by path relative to the repository, `/`-separated. */
 export type Sources = ReadonlyMap<string, string>;
 
-/** Checks layers, cycles and imports of additions. Throws `SyntaxError` for a file that does not parse. */
+/** Checks layers, cycles, imports of additions and the UI's writes. Throws `SyntaxError` for a malformed file. */
 export function checkArchitecture(sources: Sources, listed: AdditionImports = {}): ArchReport {
   const problems: string[] = [];
   const graph = new Map<string, readonly string[]>();
@@ -60,7 +61,7 @@ export function checkArchitecture(sources: Sources, listed: AdditionImports = {}
     }
     for (const line of excuses.keys()) problems.push(`${path}:${line}: this arch-ignore excuses nothing`);
   }
-  problems.push(...additionProblems(imports, listed));
+  problems.push(...additionProblems(imports, listed), ...uiWriteProblems(sources));
   for (const cycle of [...cyclesOf(graph), ...cyclesOf(uiFolderGraph(graph))])
     problems.push(`${cycle[0] ?? ""}:1: import cycle: ${cycle.join(" → ")}`);
   if (sources.size === 0) problems.push("src:1: no file seen: the check looks in the wrong place");

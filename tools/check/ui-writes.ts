@@ -16,10 +16,14 @@ const scopeFile = "src/ui/writes/scope.ts";
 /** Declarations that look like writes, but change nothing that a page shows. */
 const exemptDeclarations: ReadonlySet<string> = new Set([
   // Tables of routes, and the client itself.
-  ...["Tokens", "Policies", "Roles", "BindingRules", "AuthMethods"].map((kind) => `src/client/acl/store.ts#acl${kind}`),
+  ...["Tokens", "Policies", "Roles", "BindingRules", "AuthMethods"].map(
+    (kind) => `src/client/acl/store.ts#acl${kind}`,
+  ),
   "src/client/http/api.ts#requestOf",
   "src/client/http/http-client.ts#HttpClient",
   // Reads that need a body.
+  "src/client/acl/acl.ts#authorize",
+  "src/client/kv/changes.ts#kvGetMany",
   // The operator's own login.
   ...["beginBrowserLogin", "endBrowserLogin", "logOut"].map((name) => `src/client/acl/login.ts#${name}`),
 ]);
@@ -46,11 +50,13 @@ export function uiWriteProblems(sources: ReadonlyMap<string, string>): readonly 
     .filter(([path]) => /^src\/(?:ui|client)\//u.test(path) && !isTestFile(path) && path !== scopeFile)
     .flatMap(([path, text]) => parseDeclarations(path, text))
     .filter(({ id }) => !exemptDeclarations.has(id));
-  const mayWrite = ({ path }: Declaration): boolean => path.startsWith("src/client/") || path.startsWith(writersFolder);
+  const mayWrite = ({ path }: Declaration): boolean =>
+    path.startsWith("src/client/") || path.startsWith(writersFolder);
 
   const writing = new Set<string>();
-  const causeOf = ({ write, uses }: Declaration): string | undefined => write ?? uses.find((id) => writing.has(id));
-  for (let count = -1; count !== writing.size; ) {
+  const causeOf = ({ write, uses }: Declaration): string | undefined =>
+    write ?? uses.find((id) => writing.has(id));
+  for (let count = -1; count !== writing.size;) {
     count = writing.size;
     for (const { id, path } of declarations.filter((one) => mayWrite(one) && causeOf(one) !== undefined)) {
       writing.add(id).add(`${path}#*`);
@@ -59,7 +65,10 @@ export function uiWriteProblems(sources: ReadonlyMap<string, string>): readonly 
 
   return declarations
     .filter((one) => !mayWrite(one) && causeOf(one) !== undefined)
-    .map((one) => `${one.path}:${one.line}: writes by itself (${causeOf(one)}): declare a writer in ${writersFolder}`);
+    .map(
+      (one) =>
+        `${one.path}:${one.line}: writes by itself (${causeOf(one)}): declare a writer in ${writersFolder}`,
+    );
 }
 
 function parseDeclarations(path: string, text: string): readonly Declaration[] {
@@ -67,23 +76,35 @@ function parseDeclarations(path: string, text: string): readonly Declaration[] {
   const resolve = (specifier: string): string => posix.join(posix.dirname(path), specifier);
   const imported = new Map(
     module.staticImports.flatMap(({ moduleRequest, entries }) =>
-      entries.filter(({ isType }) => !isType).map(({ localName, importName }) => [localName.value, `${resolve(moduleRequest.value)}#${importName.name ?? "*"}`]),
+      entries
+        .filter(({ isType }) => !isType)
+        .map(({ localName, importName }) => [
+          localName.value,
+          `${resolve(moduleRequest.value)}#${importName.name ?? "*"}`,
+        ]),
     ),
   );
 
   return program.body.flatMap((statement) => {
     const source = text.slice(statement.start, statement.end);
-    const isWriter = path.startsWith(writersFolder) && /^export const \w+: (?:Writer|Resource)</u.test(source);
+    const isWriter =
+      path.startsWith(writersFolder) && /^export const \w+: (?:Writer|Resource)</u.test(source);
     if (isWriter || /^(?:import|(?:export )?(?:type|interface)) /u.test(source)) return [];
 
     const name = /^(?:export )?(?:async )?(?:function\*?|const|let|class) (\w+)/u.exec(source)?.[1] ?? "";
     const { write, names, modules } = scanStatement({ ...program, body: [statement] }, path);
-    const uses = [...names.map((used) => imported.get(used) ?? `${path}#${used}`), ...modules.map((specifier) => `${resolve(specifier)}#*`)];
+    const uses = [
+      ...names.map((used) => imported.get(used) ?? `${path}#${used}`),
+      ...modules.map((specifier) => `${resolve(specifier)}#*`),
+    ];
     return { id: `${path}#${name}`, path, line: lineOf(text, statement.start), write, uses };
   });
 }
 
-function scanStatement(program: Program, path: string): { write: string | undefined; names: string[]; modules: string[] } {
+function scanStatement(
+  program: Program,
+  path: string,
+): { write: string | undefined; names: string[]; modules: string[] } {
   const [writes, names, modules]: [string[], string[], string[]] = [[], [], []];
   const rendered: Span[] = [];
   const addText = (value: unknown, { start }: Span): void => {
@@ -98,7 +119,9 @@ function scanStatement(program: Program, path: string): { write: string | undefi
     Literal: (node) => addText(node.value, node),
     TemplateElement: (node) => addText(node.value.raw, node),
     ObjectExpression: ({ properties }) => {
-      const hasBody = properties.some((one) => one.type === "Property" && one.key.type === "Identifier" && one.key.name === "json");
+      const hasBody = properties.some(
+        (one) => one.type === "Property" && one.key.type === "Identifier" && one.key.name === "json",
+      );
       if (hasBody && path.startsWith("src/client/")) writes.push("json");
     },
     Identifier: ({ name }) => (rawSenders.has(name) ? writes : names).push(name),

@@ -2,7 +2,6 @@
  * Pulls widely used modules into the main bundle. Otherwise the bundler splits them into many small chunks, each
  * costing a request.
  */
-import "../../client/agent/agent.ts";
 import "../../lib/text/exact-json.ts";
 import "../../lib/duration.ts";
 import "../../lib/go/duration.ts";

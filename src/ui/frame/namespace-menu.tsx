@@ -15,14 +15,14 @@ const text = messages({
   en: {
     namespace: "Namespace",
     filter: "Filter namespaces",
-    all: "Namespaces, quotas and usage",
+    all: "Quotas and usage",
     unknown: "not found",
     deleting: "being deleted",
   },
   zh: {
     namespace: "命名空间",
     filter: "筛选命名空间",
-    all: "命名空间、配额与用量",
+    all: "配额与用量",
     unknown: "未找到",
     deleting: "正在删除",
   },

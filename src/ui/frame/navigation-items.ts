@@ -2,7 +2,7 @@
 import type { Route } from "../model/address.ts";
 
 export const groups = [
-  ["catalog", ["services", "nodes", "keys", "sessions", "queries"]],
+  ["catalog", ["services", "nodes", "keys", "sessions", "queries", "namespaces"]],
   ["mesh", ["map", "intentions", "config", "peers"]],
   ["access", ["tokens", "policies", "roles", "methods"]],
   ["operations", ["cluster", "backups", "callers", "slow", "events", "logs", "metrics", "watch"]],
@@ -30,6 +30,7 @@ export const items: Readonly<Record<ItemName, Item>> = {
   keys: { keys: "g k", route: { page: "folder", prefix: "" }, pages: ["key", "newKey"] },
   sessions: { keys: "g l", route: { page: "sessions" }, pages: ["sessionsTab"] },
   queries: { route: { page: "queries" }, pages: ["query"] },
+  namespaces: { route: { page: "namespaces" } },
   map: { keys: "g t", route: { page: "map" } },
   intentions: { keys: "g i", route: { page: "intentions" }, pages: ["newIntention", "intention"] },
   config: { route: { page: "config" }, pages: ["newConfigEntry", "configEntry"] },

@@ -14,6 +14,7 @@ const resourcesOf: Readonly<Record<ItemName, readonly string[]>> = {
   keys: ["key"],
   sessions: ["session", "key", "service"],
   queries: ["query"],
+  namespaces: [],
   map: ["service"],
   intentions: ["intention"],
   config: ["service", "mesh"],

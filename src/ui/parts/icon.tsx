@@ -16,6 +16,7 @@ const paths = {
   peers: "M6 10l4-4M7 4l1-1a3.5 3.5 0 0 1 5 5l-1 1M9 12l-1 1a3.5 3.5 0 0 1-5-5l1-1",
   tokens: "M1.5 4h13v8h-13zM4 7h3M4 9.5h6",
   roles: "M9 5a2.5 2.5 0 1 0-5 0 2.5 2.5 0 0 0 5 0M1.5 13c1-4 9-4 10 0M11 3c2 0 2 4 0 4M13 10l1.5 3",
+  namespaces: "M5 2H2v12h3M11 2h3v12h-3M6 8h4",
   methods: "M9 2h5v12H9M2 8h8M7 5l3 3-3 3",
   cluster: "M8 2l6.5 3L8 8 1.5 5zM1.5 8L8 11l6.5-3M1.5 11L8 14l6.5-3",
   backups: "M8 2v8M5 7l3 3 3-3M2 11v3h12v-3",

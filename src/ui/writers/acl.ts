@@ -50,7 +50,12 @@ const renderHead = ({ Name, Description }: Pick<AclRole, "Name" | "Description">
   `# name: ${Name}\n# description: ${Description}\n`;
 
 export const policy: Resource<AclPolicy> = {
-  identify: ({ Name, Namespace }) => ({ name: Name, namespace: Namespace, reach: "global" }),
+  identify: ({ Name, Namespace }) => ({
+    name: Name,
+    namespace: Namespace,
+    reach: "global",
+    usesAgentPrimary: true,
+  }),
   render: (row) => renderHead(row) + renderRules(row.Rules, row.Datacenters),
   find: (agent, { ID, Name }) =>
     ID === "" ? aclFindNamed(agent, aclPolicies, { name: Name }) : aclRead(agent, aclPolicies, { key: ID }),
@@ -58,7 +63,12 @@ export const policy: Resource<AclPolicy> = {
 };
 
 export const role: Resource<AclRole> = {
-  identify: ({ Name, Namespace }) => ({ name: Name, namespace: Namespace, reach: "global" }),
+  identify: ({ Name, Namespace }) => ({
+    name: Name,
+    namespace: Namespace,
+    reach: "global",
+    usesAgentPrimary: true,
+  }),
   render: (row) => renderHead(row) + renderStoredGrants(row),
   find: (agent, { ID, Name }) =>
     ID === "" ? aclFindNamed(agent, aclRoles, { name: Name }) : aclRead(agent, aclRoles, { key: ID }),
@@ -69,7 +79,8 @@ export const token: Resource<AclToken> = {
   identify: ({ Name, Description, AccessorID, Namespace, Local }) => ({
     name: Name || Description || AccessorID,
     namespace: Namespace,
-    reach: Local ? "datacenter" : "global",
+    reach: Local ? "agent" : "global",
+    usesAgentPrimary: true,
   }),
   render: (row) => renderHead(row) + renderStoredGrants(row),
   // Tokens may share a name.

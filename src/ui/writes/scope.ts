@@ -5,7 +5,6 @@ import { openWebClient } from "../../client/http/web-client.ts";
 import { pickOf } from "../../client/json/derive.ts";
 import * as wireAcl from "../../wire/structs/acl-requests.ts";
 import * as wireOperator from "../../wire/structs/operator.ts";
-import type { AgentApi } from "../data/live.ts";
 import { readLogin } from "../data/sources/login.ts";
 import { RefusedWrite, type Identity, type WriteAgent } from "./writer.ts";
 
@@ -33,19 +32,22 @@ export async function openScope(page: PageScope, identity: Identity): Promise<Wr
     throw new RefusedWrite("otherDatacenter");
 
   // A request without a namespace uses the token's, which a login may have changed under a draft.
-  const unscoped = openWebClient({ address, token, datacenter });
   const namespace = namespaceOf(identity, page.namespace);
   if (namespace === "" && identity.namespace !== null && aclsEnabled && token !== "") {
-    const { value: login } = await readLogin(unscoped);
+    const { value: login } = await readLogin(openWebClient({ address, token, datacenter }));
     if ((login?.Namespace || "default") !== "default") throw new RefusedWrite("otherNamespace");
   }
 
   // A secondary datacenter's replicas lag, and have indexes of their own.
-  const primary = identity.reach === "global" ? await readPrimary(unscoped, aclsEnabled) : "";
+  const target = identity.reach === "global" ? await readPrimary(page, datacenter) : datacenter;
+  const mayDiffer = identity.usesAgentPrimary && datacenter !== page.agentDatacenter;
+  if (mayDiffer && target !== (await readPrimary(page, page.agentDatacenter)))
+    throw new RefusedWrite("otherDatacenter");
+
   return openWebClient({
     address,
     token,
-    datacenter: primary || datacenter,
+    datacenter: target,
     namespace: namespace || undefined,
   }) as WriteAgent;
 }
@@ -54,18 +56,20 @@ const toAclSource = pickOf(wireAcl.AclReplicationStatus, { SourceDatacenter: tru
 const toPrimary = pickOf(wireOperator.ReplicationPause, { PrimaryDatacenter: true });
 
 /**
- * Asks the client's datacenter for its primary, which need not be that of the serving agent. Returns "" if it names
- * none; its servers then forward the write themselves.
+ * Asks a datacenter for its primary, which need not be that of the serving agent. Returns the datacenter itself if it
+ * names none; its servers then forward the write.
  */
-async function readPrimary(agent: AgentApi, aclsEnabled: boolean): Promise<string> {
+async function readPrimary({ address, token, aclsEnabled }: PageScope, datacenter: string): Promise<string> {
+  const agent = openWebClient({ address, token, datacenter });
   try {
     // The first route needs ACLs but no permission. The second would need operator:read.
-    return aclsEnabled
+    const primary = aclsEnabled
       ? (await call(agent, "GET /v1/acl/replication", { to: toAclSource })).SourceDatacenter
       : (await call(agent, "GET /v1/operator/replication", { to: toPrimary })).PrimaryDatacenter;
+    return primary || datacenter;
   } catch (error) {
     const problem = problemOf(error);
     if (problem === undefined || isTransient(problem)) throw error;
-    return "";
+    return datacenter;
   }
 }

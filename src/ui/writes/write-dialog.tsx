@@ -1,6 +1,6 @@
 /** Confirms a write, and performs it for each target in order. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { useText, useUi } from "../parts/ui.ts";
 import { Dialog, type DialogContent } from "./dialog.tsx";
 import { text } from "./text.ts";
@@ -9,8 +9,8 @@ import { RefusedWrite, type Writer } from "./writer.ts";
 
 export interface WriteDialogProps<Target, Input, Result> extends DialogContent {
   readonly writer: Writer<Target, Input, Result>;
-  /** Fixed by the first render. */
-  readonly targets: readonly Target[];
+  /** Undefined while they load. The first list counts. */
+  readonly targets: readonly Target[] | undefined;
   /** Current values of the dialog's own fields. */
   readonly input: Input;
   /** Returns the toast, given the results of the targets that still existed. Not called if none did. */
@@ -29,7 +29,10 @@ export function WriteDialog<Target, Input, Result>(
   const words = useText(text);
   const { notices } = useUi();
   const runner = useWrite();
-  const [{ writer, targets }] = useState(props);
+  const [{ writer }] = useState(props);
+  const fixedTargets = useRef(props.targets);
+  fixedTargets.current ??= props.targets;
+  const targets = fixedTargets.current ?? [];
   const [results] = useState<Result[]>([]);
   const [goneNames] = useState<string[]>([]);
 
@@ -51,7 +54,13 @@ export function WriteDialog<Target, Input, Result>(
 
   const identities = targets.map((target) => writer.identify(target));
   return (
-    <Dialog {...props} identities={identities} state={runner} onAct={() => runner.run(writeRemaining)} />
+    <Dialog
+      {...props}
+      isPossible={targets.length > 0 && props.isPossible !== false}
+      identities={identities}
+      state={runner}
+      onAct={() => runner.run(writeRemaining)}
+    />
   );
 }
 

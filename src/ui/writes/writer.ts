@@ -16,6 +16,8 @@ export interface Identity {
    * write. `global`: replicated from the primary datacenter, where it is reread and written.
    */
   readonly reach: "agent" | "datacenter" | "global";
+  /** Set for a global object whose route ignores `?dc`: it reaches the primary of the serving agent's datacenter. */
+  readonly usesAgentPrimary?: true;
   /** The page's if absent or "". Null for kinds outside of namespaces, such as nodes. */
   readonly namespace?: string | null | undefined;
   /** Set for an object imported from a peer, which is read-only. */

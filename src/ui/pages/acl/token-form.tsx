@@ -21,6 +21,7 @@ import { token } from "../../writers/acl.ts";
 import { LinkPicker } from "./link-picker.tsx";
 import { roles } from "../../data/sources/access.ts";
 import { text as editorText } from "./editor-text.ts";
+import { useIsOwnDatacenter } from "../../parts/hooks/use-target.ts";
 
 interface TokenDraft extends GrantDraft {
   readonly Roles: AclToken["Roles"];
@@ -53,6 +54,7 @@ const blank: AclToken = {
 export function TokenForm({ row = blank }: { readonly row?: AclToken }): JSX.Element {
   const words = useText(text);
   const common = useText(editorText);
+  const isOwnDatacenter = useIsOwnDatacenter();
   const parsing = useIdentityParsing();
   const edit = useEdit<AclToken, TokenDraft>({
     resource: token,
@@ -94,14 +96,18 @@ export function TokenForm({ row = blank }: { readonly row?: AclToken }): JSX.Ele
             value={edit.value.lifetime}
             onChange={(lifetime) => edit.change({ lifetime })}
           />
-          <label class="choice">
-            <input
-              type="checkbox"
-              checked={edit.value.Local}
-              onChange={({ currentTarget }) => edit.change({ Local: currentTarget.checked })}
-            />{" "}
-            {words.localToken}
-          </label>
+          {isOwnDatacenter ? (
+            <label class="choice">
+              <input
+                type="checkbox"
+                checked={edit.value.Local}
+                onChange={({ currentTarget }) => edit.change({ Local: currentTarget.checked })}
+              />{" "}
+              {words.localToken}
+            </label>
+          ) : (
+            <p class="quiet">{words.localElsewhere}</p>
+          )}
         </>
       ) : null}
     </EditForm>

@@ -24,6 +24,7 @@ import { useWrite, type Perform } from "../../writes/use-write.ts";
 import { WriteButton } from "../../writes/write-button.tsx";
 import { languageTags } from "../../text/language.ts";
 import { anonymousId } from "../../../domain/anonymous-token.ts";
+import { useIsOwnDatacenter } from "../../parts/hooks/use-target.ts";
 
 export function TokenPage({ id }: { readonly id: string | undefined }): JSX.Element {
   const words = useText(text);
@@ -41,6 +42,7 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
   const live = useLive(tokenOf(id));
   const isOwn = useLive(thisToken).value.value?.AccessorID === id;
   const row = live.value.value;
+  const isWritable = useIsOwnDatacenter() || row?.Local === false;
   const name = row?.Name || row?.Description || id;
 
   return (
@@ -49,7 +51,8 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
       name={name}
       missing={words.gone}
       tools={
-        row && (
+        row &&
+        isWritable && (
           <>
             <CloneButton token={row} />
             {id === anonymousId ? null : (
@@ -72,7 +75,7 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
           <TokenFacts token={token} />
           <TokenPermissions token={token} />
           <h2 class="part">{words.change}</h2>
-          <TokenForm row={token} />
+          {isWritable ? <TokenForm row={token} /> : <p class="quiet">{words.localElsewhere}</p>}
         </>
       )}
     </RowPage>

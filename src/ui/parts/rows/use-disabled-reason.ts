@@ -5,7 +5,12 @@ import { permissionsTo } from "../../data/sources/permissions.ts";
 import { useProblemText } from "../loaded.tsx";
 import { useLive } from "../hooks/use-live.ts";
 import { useText, useUi } from "../ui.ts";
-import { text } from "./text.ts";
+import { messages } from "../../text/language.ts";
+
+const text = messages({
+  en: { lacks: (permission: string) => `This token lacks ${permission}.` },
+  zh: { lacks: (permission: string) => `此令牌缺少 ${permission} 权限。` },
+});
 
 /** Returns the reason why the token lacks `right`; undefined if it has it or the check is pending. */
 export function useDisabledReason(permission: Permission | undefined): string | undefined {

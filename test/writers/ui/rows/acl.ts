@@ -4,6 +4,7 @@ import { readState } from "../../state.ts";
 import { button, whenChanged, whenEdited, whenGone, whenTaken, type RowContext, type UiRow } from "../row.ts";
 
 const Rules = 'key_prefix "shop/" { policy = "read" }';
+const ownDatacenter = { datacenter: "dc1", namespace: "team" } as const;
 const anyText = expect.any(String);
 const identities = {
   ServiceIdentities: [{ ServiceName: "web", Datacenters: ["dc1", "dc2"] }, { ServiceName: "api" }],
@@ -35,7 +36,7 @@ async function seedRole(context: RowContext) {
 }
 
 const seedToken = (Local: boolean) => async (context: RowContext) => {
-  const { name, federation, callEverywhere, callInNamespaces } = context;
+  const { name, federation, call, callInNamespaces } = context;
   await seedRole(context);
   // A local token links to replicas.
   await readState(federation);
@@ -50,7 +51,14 @@ const seedToken = (Local: boolean) => async (context: RowContext) => {
     Roles: links,
     ...(Local ? { ServiceIdentities: [{ ServiceName: "web" }] } : identities),
   };
-  return (Local ? callEverywhere : callInNamespaces)("PUT /v1/acl/token", token);
+  if (!Local) return callInNamespaces("PUT /v1/acl/token", token);
+
+  const namesake = await federation.call(
+    { datacenter: "dc2", namespace: "team" },
+    "PUT /v1/acl/token",
+    token,
+  );
+  return call("PUT /v1/acl/token", { ...token, AccessorID: namesake.AccessorID });
 };
 
 const idOf = ({ seeded }: RowContext): string => seeded.ID ?? seeded.AccessorID;
@@ -75,10 +83,11 @@ const storedKinds = [
 const storedRows = storedKinds.flatMap(({ kind, tab, isLocal, seed, narrowing }): UiRow[] => {
   const common = {
     title: isLocal ? "local" : "replicated",
+    ...(isLocal && { scope: ownDatacenter }),
     seed,
     path: (context: RowContext) => `acls/${tab}/${idOf(context)}`,
   };
-  const labelOf = ({ name }: RowContext): string => `${isLocal ? "dc2" : "dc1"} ${kind} team/${name}`;
+  const labelOf = ({ name }: RowContext): string => `dc1 ${kind} team/${name}`;
 
   return [
     {
@@ -94,7 +103,10 @@ const storedRows = storedKinds.flatMap(({ kind, tab, isLocal, seed, narrowing })
       ...common,
       writer: `${kind}.delete`,
       prepare: (page) => button(page, "Delete…").click(),
-      scopeLabel: isLocal ? "dc2 / team" : "All datacenters / team",
+      ...(isLocal && {
+        notOfferedElsewhere: { button: /^(?:Delete…|Clone|Save)$/u, loaded: "local tokens" },
+      }),
+      scopeLabel: isLocal ? "dc1 / team" : "All datacenters / team",
       changes: (context) => ({ [labelOf(context)]: "deleted" }),
       races: isLocal ? [] : [whenChanged(update(kind, narrowing)), whenGone(remove(kind))],
     },
@@ -142,6 +154,7 @@ export const rows: readonly UiRow[] = [
   {
     writer: "token.create",
     title: "local, with a TTL",
+    scope: ownDatacenter,
     seed: seedNamesake("token"),
     path: () => "acls/tokens/create",
     prepare: async (page, { name }) => {
@@ -152,7 +165,7 @@ export const rows: readonly UiRow[] = [
     button: "Create",
     success: "Copy its secret",
     changes: ({ name }) => ({
-      [`dc2 token team/${name}`]: {
+      [`dc1 token team/${name}`]: {
         created: {
           AccessorID: anyText,
           SecretID: anyText,
