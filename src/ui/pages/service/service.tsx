@@ -16,7 +16,6 @@ import { Since } from "../../parts/age.tsx";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { CopyButton, CopyCommands, type Commands } from "../../parts/copy.tsx";
 import { DeletedBanner } from "../../parts/deleted-banner.tsx";
-import { FaultList } from "../../parts/faults.tsx";
 import { Fact, HeadFacts } from "../../parts/head-facts.tsx";
 import { lazy } from "../../parts/lazy.ts";
 import { Loaded } from "../../parts/loaded.tsx";
@@ -35,6 +34,7 @@ import { hasPrometheus } from "../../model/metrics-provider.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
 const SourceFact = lazy(async () => (await import("../instance/source-fact.tsx")).SourceFact);
+const FaultList = lazy(async () => (await import("../../parts/faults.tsx")).FaultList);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const ServiceOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).ServiceOverrides);
