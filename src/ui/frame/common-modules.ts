@@ -2,10 +2,12 @@
  * Pulls widely used modules into the main bundle. Otherwise the bundler splits them into many small chunks, each
  * costing a request.
  */
+import "../../client/agent/agent.ts";
 import "../../lib/text/exact-json.ts";
 import "../../lib/duration.ts";
 import "../../lib/go/duration.ts";
 import "../data/sources/health.ts";
+import "../data/sources/login.ts";
 import "../data/sources/peers.ts";
 import "../model/commands.ts";
 import "../model/count-values.ts";

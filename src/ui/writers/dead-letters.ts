@@ -2,8 +2,8 @@
 import { discardDeadLetters, retryDeadLetters } from "../../client/queues/queues.ts";
 import { RefusedWrite, type Writer } from "../writes/writer.ts";
 
-export const deadLetterRetry = writerOf(retryDeadLetters);
-export const deadLetterDeletion = writerOf(discardDeadLetters);
+export const deadLetterRetry: Writer<string> = writerOf(retryDeadLetters);
+export const deadLetterDeletion: Writer<string> = writerOf(discardDeadLetters);
 
 function writerOf(send: typeof retryDeadLetters): Writer<string> {
   return {

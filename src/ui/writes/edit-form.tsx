@@ -12,7 +12,7 @@ import type { Edit } from "./use-edit.ts";
 import { useWrite } from "./use-write.ts";
 import { WriteButton } from "./write-button.tsx";
 
-const LineDifference = lazy(async () => (await import("../parts/line-difference.tsx")).LineDifference);
+export const LazyLineDifference = lazy(async () => (await import("../parts/line-difference.tsx")).LineDifference);
 
 interface EditProps<Row, Fields> {
   readonly edit: Edit<Row, Fields>;
@@ -117,7 +117,7 @@ function ConflictBanner<Row, Fields>({ edit }: { readonly edit: Edit<Row, Fields
 
   return (
     <div class="banner" role="status">
-      <LineDifference title={words.theirs} {...edit.conflict} />
+      <LazyLineDifference title={words.theirs} {...edit.conflict} />
       <div class="toolbar">
         <button type="button" onClick={edit.discard}>
           {words.discardMine}

@@ -1,9 +1,9 @@
 /** Shows a change of permissions, and the tokens that it affects, before it is saved. */
 import type { JSX } from "preact";
-import { LineDifference } from "../../parts/line-difference.tsx";
 import { useText } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
 import { UsedBy, type Users } from "./used-by.tsx";
+import { LazyLineDifference } from "../../writes/edit-form.tsx";
 
 /**
  * Returns the review for `EditForm`, or undefined if the permissions stay the same or are known to be unused. A token
@@ -23,7 +23,7 @@ function Review({ before, after, users }: Parameters<typeof reviewOf>[0]): JSX.E
   const words = useText(text);
   return (
     <>
-      <LineDifference title={words.appliesAtOnce} before={before} after={after} />
+      <LazyLineDifference title={words.appliesAtOnce} before={before} after={after} />
       {users === undefined ? null : <UsedBy link={users.link} />}
     </>
   );

@@ -38,13 +38,12 @@ export function Removal({
   return (
     <WriteDialog
       writer={instanceRemoval}
-      key={targets}
-      targets={targets ?? []}
+      targets={targets}
       input={{ withSidecars }}
       title={words.removeTitle(subjectOf(rows.length))}
       act={words.removeNow}
       isDangerous
-      isPossible={targets !== undefined && !kinds.has("server")}
+      isPossible={!kinds.has("server")}
       success={({ length }) => words.removed(subjectOf(length))}
       onDone={() => router.go({ page: "service", service })}
     >

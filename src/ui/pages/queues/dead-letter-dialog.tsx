@@ -23,13 +23,11 @@ export function DeadLetterDialog({
   return (
     <WriteDialog
       writer={verb === "retry" ? deadLetterRetry : deadLetterDeletion}
-      key={keys}
-      targets={keys ?? []}
+      targets={keys}
       input={undefined}
       title={keys === undefined ? words.counting : words.question(words[verb], keys.length)}
       act={words[verb]}
       isDangerous={verb === "delete"}
-      isPossible={keys !== undefined && keys.length > 0}
       success={({ length }) => words[`${verb}Done`](length)}
       onDone={onDone}
     >
