@@ -13,9 +13,9 @@ export async function requireOwnDatacenter(
   const wanted = client.datacenter;
   if (wanted === undefined) return;
 
-  const own = await orFail(readDatacenter(client), (reason) => `Error querying the agent: ${reason}`);
+  const own = await readDatacenter(client);
   if (own === undefined) {
-    err(`Warning: -datacenter is ignored. An agent can ${action} only in its own datacenter.`);
+    err(ignoredFlagWarning(action));
   } else if (own !== wanted.toLowerCase()) {
     throw new CommandFailure(
       `Cannot ${action} in ${wanted}: the agent is in ${own}. Set -http-addr to an agent of ${wanted}.`,
@@ -23,11 +23,24 @@ export async function requireOwnDatacenter(
   }
 }
 
+/** Only warns, for a write that scripts already make with another `-datacenter`, and that removes nothing. */
+export async function warnOfOtherDatacenter(
+  { err }: Pick<CommandContext, "err">,
+  client: HttpClient,
+  action: string,
+): Promise<void> {
+  const wanted = client.datacenter?.toLowerCase();
+  if (wanted !== undefined && wanted !== (await readDatacenter(client))) err(ignoredFlagWarning(action));
+}
+
+function ignoredFlagWarning(action: string): string {
+  return `Warning: -datacenter is ignored. An agent can ${action} only in its own datacenter.`;
+}
+
+/** Returns undefined if the agent refuses to say. */
 async function readDatacenter(client: HttpClient): Promise<string | undefined> {
-  try {
-    return (await agentIdentity(client)).datacenter;
-  } catch (error) {
-    if (error instanceof StatusError) return undefined;
-    throw error;
-  }
+  const identity = agentIdentity(client).catch((error: unknown) => {
+    if (!(error instanceof StatusError)) throw error;
+  });
+  return (await orFail(identity, (reason) => `Error querying the agent: ${reason}`))?.datacenter;
 }

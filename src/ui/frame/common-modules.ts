@@ -36,3 +36,4 @@ import "../parts/hooks/use-last-known.ts";
 import "../parts/hooks/use-strips.ts";
 import "../parts/hooks/use-target.ts";
 import "../text/counts.ts";
+import "../text/size.ts";

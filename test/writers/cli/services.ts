@@ -2,6 +2,9 @@ import { agentService, catalogService, globally, leasedService, overriddenServic
 import { there, type CommandRow } from "./command.ts";
 
 const error = "the agent is in dc1";
+const bareService = {
+  created: { ID: "NAME-new", Service: "NAME-new", "Weights.Passing": 1, "Weights.Warning": 1 },
+};
 const deregistered = {
   "dc1 service team/host-1/NAME": "deleted",
   "dc1 check team/host-1/service:NAME": "deleted",
@@ -74,7 +77,15 @@ export const serviceRows: readonly CommandRow[] = [
     files: { "web.json": { service: { name: "NAME", namespace: "team" } } },
     changes: deregistered,
   },
-  { run: `services register ${there} -name=NAME -port=90`, seed: agentService, error, changes: {} },
+  {
+    run: `services register ${there} -name=NAME-new`,
+    seed: agentService,
+    warning: "-datacenter is ignored",
+    changes: {
+      "dc1 service team/host-1/NAME-new": bareService,
+      "dc1 agent-service team/NAME-new": { created: { ...bareService.created, Datacenter: "dc1" } },
+    },
+  },
   {
     run: `services update ${there} -id=NAME -meta=tier=gold`,
     seed: agentService,

@@ -1,4 +1,6 @@
 import type { JSX } from "preact";
+import { usePageStyle } from "../page-style.ts";
+import style from "../../style/forms.css" with { type: "text" };
 
 /** Labeled single-line input. */
 export function TextField({
@@ -19,6 +21,7 @@ export function TextField({
   readonly isRequired?: boolean;
   readonly onChange: (value: string) => void;
 }): JSX.Element {
+  usePageStyle(style);
   return (
     <label class="field">
       <span class="field-name">
