@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { permissionDenied, isStranger, peerAuthorizer, allowAll } from "./authorizer.ts";
 import { mayOnly } from "./testing/kit.ts";
-import { anonymousId } from "../domain/anonymous-token.ts";
+import { anonymousId } from "../domain/well-known-names.ts";
 
 test("a denial names the token and the missing permission", () => {
   expect(permissionDenied({ accessor: "a1" }, "key:write", utf8ByteString("ключ")).message).toBe(

@@ -3,7 +3,7 @@ import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../lib/go/quote.ts";
 import { isNamespaced, type Permission } from "../wire/acl/permission.ts";
 import { PermissionDeniedError } from "../wire/rpc/method.ts";
-import { anonymousId } from "../domain/anonymous-token.ts";
+import { anonymousId } from "../domain/well-known-names.ts";
 
 export interface AuthorizerLinks {
   readonly policies: readonly string[];

@@ -48,3 +48,6 @@ export const proxyKinds: ReadonlySet<unknown> = new Set([
   "ingress-gateway",
   "api-gateway",
 ]);
+
+/** Accessor ID of the token that requests without one use. It cannot be deleted. */
+export const anonymousId = "00000000-0000-0000-0000-000000000002";

@@ -4,7 +4,7 @@ import {} from "../acl/authorizer.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
-import { anonymousId } from "../domain/anonymous-token.ts";
+import { anonymousId } from "../domain/well-known-names.ts";
 
 /** `access` resolves tokens; absent if ACLs are disabled. */
 export interface AuthDeps {

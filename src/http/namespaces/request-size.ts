@@ -14,7 +14,7 @@ import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { AclTokenGetRequest } from "../../wire/structs/acl-requests.ts";
 import { datacenterOf, givenTokenOf } from "../read-params.ts";
-import { anonymousId } from "../../domain/anonymous-token.ts";
+import { anonymousId } from "../../domain/well-known-names.ts";
 
 type Servers = Pick<HttpContext, "rpc" | "datacenter">;
 

@@ -6,7 +6,7 @@ import { AclWorld, rootSecret } from "./testing/kit.ts";
 import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { anonymousId } from "../../domain/anonymous-token.ts";
+import { anonymousId } from "../../domain/well-known-names.ts";
 
 const minute = 60e9;
 

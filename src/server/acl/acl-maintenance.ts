@@ -23,7 +23,7 @@ import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import type { AclReplicator } from "./replication/replicator.ts";
 import { TokenReaper } from "./token-reaper.ts";
-import { anonymousId } from "../../domain/anonymous-token.ts";
+import { anonymousId } from "../../domain/well-known-names.ts";
 
 export interface AclMaintenanceDeps {
   readonly context: RootContext;

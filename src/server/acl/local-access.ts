@@ -44,7 +44,7 @@ import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { hasLongRules, requireBoundedRules } from "../../acl/rules-limit.ts";
 import type { Meter, Metrics } from "../../lib/metrics.ts";
-import { anonymousId } from "../../domain/anonymous-token.ts";
+import { anonymousId } from "../../domain/well-known-names.ts";
 
 export interface LocalAccessDeps {
   readonly store: Scope;

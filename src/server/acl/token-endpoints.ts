@@ -37,7 +37,7 @@ import { revokeForeignToken } from "../federation/guard/revocation.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { aclRead } from "../../wire/acl/row-checks.ts";
 import { findLocalToken } from "../federation/local-tokens.ts";
-import { anonymousId } from "../../domain/anonymous-token.ts";
+import { anonymousId } from "../../domain/well-known-names.ts";
 
 /** Redacts the secret unless the caller has `acl:write`. */
 export function redacted<T extends { readonly SecretID: string }>(token: T, authorizer: Authorizer): T {

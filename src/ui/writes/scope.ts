@@ -7,6 +7,7 @@ import * as wireAcl from "../../wire/structs/acl-requests.ts";
 import * as wireOperator from "../../wire/structs/operator.ts";
 import { readLogin } from "../data/sources/login.ts";
 import { RefusedWrite, type Identity, type WriteAgent } from "./writer.ts";
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 
 export interface PageScope {
   /** Base URL of the serving agent. */
@@ -69,7 +70,7 @@ async function readPrimary({ address, token, aclsEnabled }: PageScope, datacente
     return primary || datacenter;
   } catch (error) {
     const problem = problemOf(error);
-    if (problem === undefined || isTransient(problem)) throw error;
+    if (problem === undefined || (isTransient(problem) && !isUnknownMethod(error))) throw error;
     return datacenter;
   }
 }

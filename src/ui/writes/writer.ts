@@ -4,7 +4,7 @@ import type { AgentApi } from "../data/live.ts";
 
 declare const mayWrite: unique symbol;
 
-/** Client for one target's datacenter and namespace. Only `openScope` creates one, so no page can run a writer itself. */
+/** Client for one target's datacenter and namespace. Only `openScope` creates one, so no page can run a writer. */
 export type WriteAgent = AgentApi & { readonly [mayWrite]: true };
 
 /** Identifies a target, together with the page's datacenter. */

@@ -9,7 +9,7 @@ import {
   aclTokens,
   type AclKind,
 } from "../../../client/acl/store.ts";
-import { anonymousId } from "../../../domain/anonymous-token.ts";
+import { anonymousId } from "../../../domain/well-known-names.ts";
 
 /** An ACL resource kind with IDs. */
 interface Identified<Entry> {

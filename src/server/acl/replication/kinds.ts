@@ -20,7 +20,7 @@ import type { RowDigest } from "./differences.ts";
 import type { AclReplicationKind } from "./status.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import type { GatedConsensus } from "../../../fsm/propose.ts";
-import { anonymousId } from "../../../domain/anonymous-token.ts";
+import { anonymousId } from "../../../domain/well-known-names.ts";
 
 /** Common options of requests to the primary datacenter. */
 export interface PrimaryQuery {

@@ -23,7 +23,7 @@ import { Server } from "../../server.ts";
 import { WriteThrough } from "../write-through.ts";
 import { ReplicationGuard } from "./guard.ts";
 import { resetProvenance } from "./provenance.ts";
-import { anonymousId } from "../../../domain/anonymous-token.ts";
+import { anonymousId } from "../../../domain/well-known-names.ts";
 
 const asRoot = { Datacenter: "dc1", Token: rootSecret };
 

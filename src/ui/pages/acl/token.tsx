@@ -23,7 +23,7 @@ import { token as tokenResource, tokenClone } from "../../writers/acl.ts";
 import { useWrite, type Perform } from "../../writes/use-write.ts";
 import { WriteButton } from "../../writes/write-button.tsx";
 import { languageTags } from "../../text/language.ts";
-import { anonymousId } from "../../../domain/anonymous-token.ts";
+import { anonymousId } from "../../../domain/well-known-names.ts";
 import { useIsOwnDatacenter } from "../../parts/hooks/use-target.ts";
 
 export function TokenPage({ id }: { readonly id: string | undefined }): JSX.Element {
