@@ -1,4 +1,4 @@
-/** Well-known names of the catalog entries that the cluster manages itself. */
+/** Well-known names of the catalog entries and tokens that the cluster manages itself. */
 
 /** ID of the node check that reflects gossip health. */
 export const gossipCheckId = "serfHealth";

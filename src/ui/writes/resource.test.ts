@@ -53,21 +53,17 @@ test("no write undoes a visible change just before it", async () => {
     storeOf(seen, theirs),
   ];
 
-  expect(await rejection(creationOf(created.resource).write(agent, seen, undefined))).toMatchObject({
-    reason: "taken",
-  });
+  expect(await rejection(creationOf(created.resource).write(agent, seen, undefined))).toThrow("taken");
   expect(await updateOf(updated.resource).write(agent, seen, edit)).toEqual({
     isSaved: false,
     current: theirs,
   });
-  expect(await rejection(deletionOf(deleted.resource).write(agent, seen, undefined))).toMatchObject({
-    reason: "changed",
-  });
+  expect(await rejection(deletionOf(deleted.resource).write(agent, seen, undefined))).toThrow("changed");
 
   expect([created.stored(), updated.stored(), deleted.stored()]).toEqual([theirs, theirs, theirs]);
 });
 
 test("an update gives up on a row that is rewritten all the time", async () => {
   const { resource } = storeOf(seen, { ...seen }, { ...seen }, { ...seen });
-  expect(await rejection(updateOf(resource).write(agent, seen, edit))).toMatchObject({ reason: "changed" });
+  expect(await rejection(updateOf(resource).write(agent, seen, edit))).toThrow("changed");
 });
