@@ -143,6 +143,7 @@ describeInBrowser("service mesh pages", () => {
     await writer.getByRole("button", { name: "Save" }).click();
     await page.getByText("HTTP rules apply to requests from web to api").waitFor();
     await page.getByText("GET /v1/* x-user: 1").first().waitFor();
+    await writer.locator(".page-title").getByText("HTTP rules").waitFor();
 
     await writer.getByRole("button", { name: "Delete…" }).click();
     await writer.getByRole("button", { name: "Delete", exact: true }).click();
@@ -208,7 +209,7 @@ describeInBrowser("service mesh pages", () => {
       await page.getByRole("link", { name: `clerk → ${destination}` }).click();
       await page.getByRole("radio", { name: "Deny" }).check();
       await page.getByRole("button", { name: "Save" }).click();
-      await page.getByText(`Saved clerk → ${destination}.`).waitFor();
+      await page.locator(".page-title").getByText("denied").waitFor();
       expect(await (await fetch(agent.httpUrl + path)).json()).toMatchObject({ Action: "deny" });
 
       await page.getByRole("button", { name: "Delete…" }).click();

@@ -71,7 +71,8 @@ function findListed(json: unknown, key: IntentionKey): JsonRecord {
 export function intentionOf(ends: Endpoints): Source<RawIntention> {
   return {
     key: `intention:${JSON.stringify(ends)}`,
-    topics: ["config"],
+    // The stream reports only the entries of the page's namespace.
+    ...(ends.destination.includes("/") ? { topics: [], canBlock: true } : { topics: ["config"] }),
     read: async (agent, options) => {
       const reading = await readExactIntention(agent, intentionKeyOf(ends, agent.namespace ?? ""), options);
       return { ...reading, value: toRawIntention(reading.value, agent.namespace) };

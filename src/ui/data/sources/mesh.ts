@@ -48,7 +48,9 @@ export function sourceOf<T>(key: string, { topics, to, implied, ...request }: Me
 /** The intentions with an end in the page's namespace, highest precedence first. */
 export const intentions: Source<readonly IntentionRow[]> = {
   key: "intentions",
-  topics: entryTopics,
+  // The stream reports only the entries of the page's namespace.
+  topics: [],
+  canBlock: true,
   read: (agent, options) => {
     // A namespace's own list lacks the intentions whose destination is in another, or in all.
     const request = {
