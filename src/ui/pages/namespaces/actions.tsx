@@ -35,7 +35,7 @@ const text = messages({
     delete: "Delete…",
     deleteWhy:
       "All datacenters lose the contents of this namespace: its keys, services, sessions, config entries and ACL tokens. This cannot be undone.",
-    typeName: (name: string) => `Type ${name} to confirm`,
+    typeName: (name: string) => `Type “${name}” to confirm`,
   },
   zh: {
     create: "新建命名空间",
@@ -51,7 +51,7 @@ const text = messages({
     notWhole: (typed: string) => `配额必须是整数（如 5000），不能是“${typed}”。`,
     delete: "删除…",
     deleteWhy: "所有数据中心都会丢失此命名空间的内容：键、服务、会话、配置条目和 ACL 令牌。此操作无法撤销。",
-    typeName: (name: string) => `输入 ${name} 以确认`,
+    typeName: (name: string) => `输入“${name}”以确认`,
   },
 });
 

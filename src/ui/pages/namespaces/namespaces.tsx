@@ -99,7 +99,7 @@ function useColumns(): readonly Column<NamespaceRow>[] {
     ...resources.map((resource): Column<NamespaceRow> => ({
       name: resource,
       title: words[resource],
-      width: `minmax(0, ${resource === "Bytes" ? 1.3 : 1}fr)`,
+      width: `minmax(0, ${resource === "Bytes" ? 1.6 : 1}fr)`,
       cell: (row) => <Meter row={row} resource={resource} />,
       compare: (one, other) => (one.Usage[resource] ?? 0) - (other.Usage[resource] ?? 0),
     })),
