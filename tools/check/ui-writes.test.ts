@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { uiWriteProblems } from "./ui-writes.ts";
 
 const otherFiles = {
+  "src/client/all.ts": 'export * from "./kv.ts";',
+  "src/ui/writers/list.ts": 'export { put } from "../../client/kv.ts";',
   "src/client/kv.ts": `
     const route = () => apiRoute("PUT /v1/kv/{key}");
     export function put(client) { return client.send(route()); }
@@ -27,7 +29,9 @@ test.each([
   'import { keySave } from "../writers/keys.ts"; keySave.write(agent as WriteAgent);',
   'send(agent, "DELETE /v1/kv/{key}", { key });',
   "send(agent, `PUT /v1/acl/${kind}`, {});",
-  'fetch(url, { method: "POST" });',
+  'fetch(url, { method: "post" });',
+  'import { put } from "../../client/all.ts"; put(agent);',
+  'import { put } from "../writers/list.ts"; put(agent);',
   "navigator.sendBeacon(url);",
 ])("refuses %s", (page) => {
   expect(problemsOf(page)).toEqual([expect.stringContaining("src/ui/pages/page.tsx:1: writes by itself")]);

@@ -34,7 +34,7 @@ const renderers: ReadonlySet<string> = new Set(["apiHref", "curlCommand"]);
 const rawSenders: ReadonlySet<string> = new Set(["sendBeacon", "XMLHttpRequest"]);
 
 interface Declaration {
-  /** `PATH#NAME` */
+  /** `PATH#NAME`. A statement without a name, such as a list of exports, stands for every name of its file. */
   readonly id: string;
   readonly path: string;
   readonly line: number;
@@ -55,7 +55,7 @@ export function uiWriteProblems(sources: ReadonlyMap<string, string>): readonly 
 
   const writing = new Set<string>();
   const causeOf = ({ write, uses }: Declaration): string | undefined =>
-    write ?? uses.find((id) => writing.has(id));
+    write ?? uses.find((id) => writing.has(id) || writing.has(id.replace(/#.*/u, "#")));
   for (let count = -1; count !== writing.size;) {
     count = writing.size;
     for (const { id, path } of declarations.filter((one) => mayWrite(one) && causeOf(one) !== undefined)) {
@@ -127,6 +127,11 @@ function scanStatement(
     Identifier: ({ name }) => (rawSenders.has(name) ? writes : names).push(name),
     ImportExpression: ({ source }) => {
       if (source.type === "Literal") modules.push(String(source.value));
+    },
+    ExportAllDeclaration: ({ source }) => modules.push(source.value),
+    Property: ({ key, value }) => {
+      const isMethod = key.type === "Identifier" && key.name === "method";
+      if (isMethod && value.type === "Literal") addText(String(value.value).toUpperCase(), value);
     },
     ExportNamedDeclaration: ({ source }) => source && modules.push(source.value),
   }).visit(program);

@@ -17,6 +17,7 @@ export const coreFiles: readonly string[] = [
   "test/examples/seed-flow.test.ts",
   "test/security/access-matrix.test.ts",
   "test/writers/completeness.test.ts",
+  "test/writers/ui-coverage.test.ts",
 ];
 
 /** These start no process, but each runs seeded inputs, large stores or fleets for many seconds. */

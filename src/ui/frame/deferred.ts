@@ -1,3 +1,4 @@
 /** Parts of the frame that every page loads after its first render. One entry module saves a request. */
 export { ClusterBanner } from "./cluster-banner.tsx";
 export { NamespaceMenu } from "./namespace-menu.tsx";
+export { NoticeList } from "./notice-list.tsx";

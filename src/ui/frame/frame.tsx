@@ -11,7 +11,6 @@ import style from "../style/main.css" with { type: "text" };
 import { ConnectionState, DisconnectedBanner } from "./connection.tsx";
 import { itemOf, items } from "./navigation-items.ts";
 import { Navigation } from "./navigation.tsx";
-import { NoticeList } from "./notice-list.tsx";
 import { Overlays } from "./overlays.tsx";
 import { PageOutlet } from "./page-outlet.tsx";
 import { SettingsMenu } from "./settings-menu.tsx";
@@ -21,6 +20,7 @@ import { text } from "./text.ts";
 const AccessMenu = lazy(async () => (await import("./access-menu.tsx")).AccessMenu);
 const AccessNotice = lazy(async () => (await import("./access-menu.tsx")).AccessNotice);
 const NamespaceMenu = lazy(async () => (await import("./deferred.ts")).NamespaceMenu);
+const NoticeList = lazy(async () => (await import("./deferred.ts")).NoticeList);
 const ClusterBanner = lazy(async () => (await import("./deferred.ts")).ClusterBanner);
 
 /** Root component. */

@@ -1,10 +1,13 @@
 import type { JSX } from "preact";
 import { MissingRule } from "../parts/missing-rule.tsx";
+import { usePageStyle } from "../parts/page-style.ts";
+import style from "../style/notices.css" with { type: "text" };
 import { useUi } from "../parts/ui.ts";
 import { cleanServerMessage } from "../text/server-message.ts";
 
 /** Renders the toasts and the live region for screen readers. */
 export function NoticeList(): JSX.Element {
+  usePageStyle(style);
   const { notices } = useUi();
   return (
     <>

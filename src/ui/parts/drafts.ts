@@ -11,6 +11,8 @@ export interface Drafts {
   slot<Value>(form: string): DraftSlot<Value>;
   /** Asks before it discards the current page's drafts. Returns false if the operator wants to stay. */
   confirmLeaving(): boolean;
+  /** Only asks. */
+  confirmDiscarding(): boolean;
   discardPage(): void;
   discardAll(): void;
 }
@@ -26,7 +28,10 @@ export function createDrafts(question: string): Drafts {
   const stored = signal<readonly StoredDraft[]>([]);
   const isElsewhere = ({ path }: StoredDraft): boolean => path !== location.pathname;
   const discardPage = (): void => void (stored.value = stored.value.filter(isElsewhere));
+  const discardAll = (): void => void (stored.value = []);
 
+  // The browser may keep this document for Back, also past a logout in the next one.
+  addEventListener("pagehide", discardAll);
   addEventListener("beforeunload", (event) => {
     if (stored.value.length > 0) event.preventDefault();
   });
@@ -49,7 +54,8 @@ export function createDrafts(question: string): Drafts {
       if (mayLeave) discardPage();
       return mayLeave;
     },
+    confirmDiscarding: () => confirm(question),
     discardPage,
-    discardAll: () => void (stored.value = []),
+    discardAll,
   };
 }

@@ -13,6 +13,7 @@ import {
   type Identity,
   type WriteAgent,
   type Writer,
+  ifServersAnswer,
 } from "../writes/writer.ts";
 
 export interface Registration {
@@ -55,7 +56,7 @@ function identityOf({ Service }: Instance, reach: Identity["reach"]): Identity {
 
 /** Counts an instance that ACLs hide as registered. Rejects as `changed` if a new one has taken its ID. */
 async function isRegistered(agent: WriteAgent, { instance: seen, isLocal }: Registration): Promise<boolean> {
-  const { value, isFiltered } = await callIndexed(agent, "GET /v1/health/service/{service}", {
+  const reading = callIndexed(agent, "GET /v1/health/service/{service}", {
     service: seen.Service.Service,
     query: { filter: selectionFilter([subjectOf(seen)]) },
     // An agent deregisters its own services also without a leader.
@@ -63,8 +64,9 @@ async function isRegistered(agent: WriteAgent, { instance: seen, isLocal }: Regi
     to: listOf(toInstance),
   });
 
-  const [current] = value;
-  if (current === undefined) return isFiltered === true;
+  const found = await (isLocal ? ifServersAnswer(reading) : reading);
+  const current = found?.value[0];
+  if (current === undefined) return found === undefined || found.isFiltered === true;
   if (current.Service.CreateIndex !== seen.Service.CreateIndex) throw new RefusedWrite("changed");
   return true;
 }

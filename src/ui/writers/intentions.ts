@@ -56,8 +56,10 @@ export const intention: Resource<RawIntention> = {
     if (!holds(entry, current, current)) return false;
 
     const rest = withoutSource(entry, current.key);
-    if (rest !== undefined) return writeEntry(agent, rest, current.ModifyIndex);
-    if (current.SourcePeer !== "" || hasSlash(current.key)) {
+    if (rest !== undefined) {
+      if (await writeEntry(agent, rest, current.ModifyIndex)) return true;
+      if (!(await needsExactRoute(agent, entry, current))) return false;
+    } else if (!fitsExactRoute(current)) {
       return deleteEntry(agent, entryKeyOf(current), current.ModifyIndex);
     }
 
@@ -79,15 +81,35 @@ function holds(
   return current === undefined ? !isPresent : isPresent && entry?.["ModifyIndex"] === current.ModifyIndex;
 }
 
+const fitsExactRoute = ({ key }: RawIntention): boolean => key.SourcePeer === "" && !hasSlash(key);
+
+/**
+ * Tests whether a check-and-set has failed although the entry is unchanged. It is then a replica, whose datacenter does
+ * not name its primary: Consul's servers do so only with ACLs.
+ */
+async function needsExactRoute(agent: WriteAgent, entry: JsonRecord, row: RawIntention): Promise<boolean> {
+  if (!fitsExactRoute(row)) return false;
+  return (await ifPresent(readEntry(agent, entryKeyOf(row))))?.["ModifyIndex"] === entry["ModifyIndex"];
+}
+
 /** Returns false if the check-and-set failed. */
 async function storeIn(
   agent: WriteAgent,
   entry: JsonRecord | undefined,
-  { key, raw }: RawIntention,
+  row: RawIntention,
 ): Promise<boolean> {
+  const { key, raw } = row;
   const fitsLegacyRoutes = key.SourcePeer === "" && raw["Permissions"] === undefined;
   if (!isLegacyEntry(entry) || !fitsLegacyRoutes) {
-    return writeEntry(agent, withSource(entry, key, raw), numberField(entry ?? {}, "ModifyIndex"));
+    if (await writeEntry(agent, withSource(entry, key, raw), numberField(entry ?? {}, "ModifyIndex")))
+      return true;
+    if (entry === undefined || !(await needsExactRoute(agent, entry, row))) return false;
+
+    await send(agent, "PUT /v1/connect/intentions/exact", {
+      query: { ...exactNamesOf(key), ...scopeOf(agent) },
+      json: editableFields(raw),
+    });
+    return true;
   }
 
   const source = findSource(entry, key);

@@ -7,7 +7,7 @@ import { callIndexed } from "../../client/http/api.ts";
 import type { ReadOptions } from "../../client/http/http-client.ts";
 import { anyValue } from "../../client/json/reader.ts";
 import { isGossipCheck } from "../model/health/health.ts";
-import { ifPresent, RefusedWrite, type WriteAgent, type Writer } from "../writes/writer.ts";
+import { ifPresent, RefusedWrite, type WriteAgent, type Writer, ifServersAnswer } from "../writes/writer.ts";
 
 export const nodeRemoval: Writer<NodeInfo> = {
   identify: ({ Node }) => ({ name: Node, reach: "datacenter", namespace: null }),
@@ -20,8 +20,8 @@ export const nodeRemoval: Writer<NodeInfo> = {
 export const forceLeave: Writer<NodeInfo> = {
   identify: ({ Node }) => ({ name: Node, reach: "agent", namespace: null }),
   async write(agent, seen) {
-    // Gossip needs no leader.
-    await requireUnchanged(agent, seen, { stale: true });
+    // Gossip needs no server.
+    await ifServersAnswer(requireUnchanged(agent, seen, { stale: true }));
     await agentForceLeave(agent, seen.Node);
   },
 };

@@ -4,9 +4,24 @@ import type { Permission } from "../../client/acl/acl.ts";
 import type { Route } from "../model/address.ts";
 import { useDisabledReason } from "../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../parts/ui.ts";
-import { text } from "./text.ts";
+import { messages } from "../text/language.ts";
 import { WriteDialog } from "./write-dialog.tsx";
 import type { Writer } from "./writer.ts";
+
+const text = messages({
+  en: {
+    delete: "Delete…",
+    deleteAct: "Delete",
+    deleted: (name: string) => `Deleted ${name}.`,
+    deleteTitle: (name: string) => `Delete ${name}?`,
+  },
+  zh: {
+    delete: "删除…",
+    deleteAct: "删除",
+    deleted: (name: string) => `${name} 已删除。`,
+    deleteTitle: (name: string) => `删除 ${name}？`,
+  },
+});
 
 interface DeleteProps<Target> {
   readonly writer: Writer<Target>;
@@ -20,7 +35,7 @@ interface DeleteProps<Target> {
 export function DeleteButton<Target>({
   permission,
   ...deletion
-}: DeleteProps<Target> & { readonly permission: Permission }): JSX.Element {
+}: DeleteProps<Target> & { readonly permission: Permission | undefined }): JSX.Element {
   const words = useText(text);
   const { dialogs } = useUi();
   const disabledReason = useDisabledReason(permission);

@@ -9,6 +9,7 @@ import { text } from "./text.ts";
 import type { WriteRunner } from "./use-write.ts";
 import { WriteButton } from "./write-button.tsx";
 import type { Identity } from "./writer.ts";
+import type { Draft } from "./use-draft.ts";
 
 export interface DialogContent {
   readonly title: string;
@@ -22,6 +23,8 @@ export interface DialogContent {
   readonly isDangerous?: boolean;
   /** False disables the confirm button, while details load or if the action is impossible. */
   readonly isPossible?: boolean;
+  /** Input of the dialog's form. Closing discards it, and Escape asks first. */
+  readonly draft?: Pick<Draft<unknown>, "isChanged" | "discard">;
   /** Called after the action, and on Cancel. */
   readonly onClose?: () => void;
   /** Describes the consequences. */
@@ -44,11 +47,11 @@ export function Dialog(props: DialogProps): JSX.Element {
     identities,
     state,
     onAct,
-    onClose,
+    draft,
     children,
   } = props;
   const words = useText(text);
-  const { dialogs, isLoginShown } = useUi();
+  const { dialogs, drafts, isLoginShown } = useUi();
   const element = useRef<HTMLDialogElement>(null);
   const [opened] = useState(dialogs.current.peek());
 
@@ -61,15 +64,25 @@ export function Dialog(props: DialogProps): JSX.Element {
   const closed = (): void => {
     if (isSuspended) return;
     if (dialogs.current.peek() === opened) dialogs.close();
-    onClose?.();
+    draft?.discard();
+    props.onClose?.();
     setTimeout(focusTitleIfLost);
+  };
+  const escaping = (event: Event): void => {
+    if (draft?.isChanged === true && !drafts.confirmDiscarding()) event.preventDefault();
   };
   const confirm = async (): Promise<void> => {
     if (await onAct()) close();
   };
 
   return (
-    <dialog class={props.class} ref={element} onClose={closed} aria-labelledby="dialog-title">
+    <dialog
+      class={props.class}
+      ref={element}
+      onCancel={escaping}
+      onClose={closed}
+      aria-labelledby="dialog-title"
+    >
       <EnvironmentLabel />
       <ScopeTags identities={identities} />
       <h2 id="dialog-title">{title}</h2>

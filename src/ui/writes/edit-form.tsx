@@ -12,7 +12,9 @@ import type { Edit } from "./use-edit.ts";
 import { useWrite } from "./use-write.ts";
 import { WriteButton } from "./write-button.tsx";
 
-export const LazyLineDifference = lazy(async () => (await import("../parts/line-difference.tsx")).LineDifference);
+export const LazyLineDifference = lazy(
+  async () => (await import("../parts/line-difference.tsx")).LineDifference,
+);
 
 interface EditProps<Row, Fields> {
   readonly edit: Edit<Row, Fields>;
@@ -103,7 +105,7 @@ export function EditDialog<Row, Fields>({
       identities={[edit.identity]}
       state={edit}
       onAct={edit.save}
-      onClose={edit.discard}
+      draft={edit}
     >
       {children}
       <ConflictBanner edit={edit} />

@@ -10,8 +10,8 @@ const agent = Bun.serve({
     const { pathname, searchParams } = new URL(url);
     const datacenter = searchParams.get("dc");
     const primary = datacenter === "dc2" ? "dc1" : "";
-    if (pathname === "/v1/acl/token/self") return Response.json({ Namespace: headers.get("X-Consul-Token") });
     if (datacenter === "down") return new Response("No cluster leader", { status: 500 });
+    if (pathname === "/v1/acl/token/self") return Response.json({ Namespace: headers.get("X-Consul-Token") });
     if (pathname === "/v1/acl/replication") return Response.json({ SourceDatacenter: primary });
     if (datacenter === "old")
       return new Response("rpc: can't find method Operator.ReplicationPause", { status: 500 });
@@ -46,11 +46,13 @@ test.each<[Partial<PageScope>, Partial<Identity>, string]>([
   [{ namespace: "" }, {}, "dc2/"],
   [{ namespace: "", token: "shop" }, {}, "otherNamespace"],
   [{ namespace: "", token: "shop" }, { namespace: null }, "dc2/"],
+  [{ namespace: "", datacenter: "down", agentDatacenter: "down" }, { reach: "agent" }, "down/"],
   [{ token: "shop" }, {}, "dc2/team"],
 ])("the page %j and the target %j give %s", async (pageChanges, identity, expected) => {
   const outcome = await openScope(
     { ...page, ...pageChanges },
     { name: "web", reach: "datacenter", ...identity },
+    () => false,
   ).then(
     ({ datacenter, namespace = "" }) => `${datacenter}/${namespace}`,
     (error: Error) => error.message,

@@ -6,7 +6,7 @@ import { pickOf } from "../../client/json/derive.ts";
 import * as wireAcl from "../../wire/structs/acl-requests.ts";
 import * as wireOperator from "../../wire/structs/operator.ts";
 import { readLogin } from "../data/sources/login.ts";
-import { RefusedWrite, type Identity, type WriteAgent } from "./writer.ts";
+import { RefusedWrite, type Identity, type WriteAgent, ifServersAnswer } from "./writer.ts";
 import { isUnknownMethod } from "../../domain/errors/match.ts";
 
 export interface PageScope {
@@ -25,8 +25,17 @@ export function namespaceOf({ namespace }: Identity, pageNamespace: string): str
   return namespace === null ? "" : namespace || pageNamespace;
 }
 
+/** Is equal for targets that one client can write. */
+export function scopeKeyOf(identity: Identity): string {
+  return JSON.stringify({ ...identity, name: "" });
+}
+
 /** Returns the client for a target. Rejects with `RefusedWrite` if the write would reach a namesake instead. */
-export async function openScope(page: PageScope, identity: Identity): Promise<WriteAgent> {
+export async function openScope(
+  page: PageScope,
+  identity: Identity,
+  isCancelled: () => boolean,
+): Promise<WriteAgent> {
   const { address, token, aclsEnabled, datacenter } = page;
   if (identity.peer) throw new RefusedWrite("imported");
   if (identity.reach === "agent" && datacenter !== page.agentDatacenter)
@@ -35,7 +44,8 @@ export async function openScope(page: PageScope, identity: Identity): Promise<Wr
   // A request without a namespace uses the token's, which a login may have changed under a draft.
   const namespace = namespaceOf(identity, page.namespace);
   if (namespace === "" && identity.namespace !== null && aclsEnabled && token !== "") {
-    const { value: login } = await readLogin(openWebClient({ address, token, datacenter }));
+    const reading = readLogin(openWebClient({ address, token, datacenter }));
+    const login = (await (identity.reach === "agent" ? ifServersAnswer(reading) : reading))?.value;
     if ((login?.Namespace || "default") !== "default") throw new RefusedWrite("otherNamespace");
   }
 
@@ -45,12 +55,19 @@ export async function openScope(page: PageScope, identity: Identity): Promise<Wr
   if (mayDiffer && target !== (await readPrimary(page, page.agentDatacenter)))
     throw new RefusedWrite("otherDatacenter");
 
-  return openWebClient({
+  const client = openWebClient({
     address,
     token,
     datacenter: target,
     namespace: namespace || undefined,
-  }) as WriteAgent;
+  });
+  return client.through((transport) => ({
+    send: (request) =>
+      request.method !== "GET" && isCancelled()
+        ? Promise.reject(new RefusedWrite("cancelled"))
+        : transport.send(request),
+    close: () => transport.close(),
+  })) as WriteAgent;
 }
 
 const toAclSource = pickOf(wireAcl.AclReplicationStatus, { SourceDatacenter: true });

@@ -9,13 +9,10 @@ export const text = messages({
     otherNamespace: (name: string) =>
       `Did not write ${name}: your token belongs to another namespace than this page.`,
     imported: (name: string) => `${name} is imported from a peer, and cannot be changed here.`,
+    cancelled: (name: string) => `Cancelled before ${name} was written.`,
     allDatacenters: "All datacenters",
     cancel: "Cancel",
     working: "Working…",
-    delete: "Delete…",
-    deleteAct: "Delete",
-    deleted: (name: string) => `Deleted ${name}.`,
-    deleteTitle: (name: string) => `Delete ${name}?`,
   },
   zh: {
     gone: (name: string) => `已不存在：${name}。`,
@@ -24,12 +21,9 @@ export const text = messages({
     otherDatacenter: (name: string) => `要修改 ${name}，请打开其数据中心内某个 Agent 的界面。`,
     otherNamespace: (name: string) => `未写入 ${name}：您的令牌与此页面属于不同的命名空间。`,
     imported: (name: string) => `${name} 从对等集群导入，不能在此修改。`,
+    cancelled: (name: string) => `已取消，未写入 ${name}。`,
     allDatacenters: "所有数据中心",
     cancel: "取消",
     working: "处理中…",
-    delete: "删除…",
-    deleteAct: "删除",
-    deleted: (name: string) => `${name} 已删除。`,
-    deleteTitle: (name: string) => `删除 ${name}？`,
   },
 });

@@ -3,9 +3,9 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { problemOf } from "../../client/http/problem.ts";
 import { useServerErrorText } from "../parts/rows/use-disabled-reason.ts";
 import { useText, useUi, type Ui } from "../parts/ui.ts";
-import { openScope, type PageScope } from "./scope.ts";
+import { openScope, type PageScope, scopeKeyOf } from "./scope.ts";
 import { text } from "./text.ts";
-import { RefusedWrite, type Writer } from "./writer.ts";
+import { RefusedWrite, type Writer, type WriteAgent } from "./writer.ts";
 import { isTokenRejection } from "../data/token.ts";
 
 /** Writes one target. Rejects like the writer. */
@@ -42,11 +42,19 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
     isRunning.current = true;
     setState({ isBusy: true, error: "" });
 
+    // Reads precede a write, so Cancel can still stop it.
+    const dialog = ui.dialogs.current.peek();
+    const isCancelled = (): boolean => dialog !== undefined && ui.dialogs.current.peek() !== dialog;
+
     let targetName = "";
+    const agents = new Map<string, Promise<WriteAgent>>();
     const perform: Perform = async (writer, target, input) => {
       const identity = writer.identify(target);
       targetName = identity.name;
-      return writer.write(await openScope(pageScopeOf(ui), identity), target, input);
+      const scopeKey = scopeKeyOf(identity);
+      const agent = agents.get(scopeKey) ?? openScope(pageScopeOf(ui), identity, isCancelled);
+      agents.set(scopeKey, agent);
+      return writer.write(await agent, target, input);
     };
 
     try {

@@ -1,16 +1,19 @@
-/** Confirms a write, and performs it for each target in order. */
+/** Confirms a write, and performs it for each target. */
 import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { useText, useUi } from "../parts/ui.ts";
 import { Dialog, type DialogContent } from "./dialog.tsx";
 import { text } from "./text.ts";
 import { useWrite, type Perform } from "./use-write.ts";
-import { RefusedWrite, type Writer } from "./writer.ts";
+import { RefusedWrite, type Writer, type Identity } from "./writer.ts";
+import { scopeKeyOf } from "./scope.ts";
 
 export interface WriteDialogProps<Target, Input, Result> extends DialogContent {
   readonly writer: Writer<Target, Input, Result>;
   /** Undefined while they load. The first list counts. */
   readonly targets: readonly Target[] | undefined;
+  /** Number of targets to write at once, if their order does not matter. */
+  readonly concurrency?: number;
   /** Current values of the dialog's own fields. */
   readonly input: Input;
   /** Returns the toast, given the results of the targets that still existed. Not called if none did. */
@@ -25,7 +28,7 @@ const goneNamesMax = 8;
 export function WriteDialog<Target, Input, Result>(
   props: WriteDialogProps<Target, Input, Result>,
 ): JSX.Element {
-  const { input, success, onDone } = props;
+  const { input, concurrency = 1, success, onDone } = props;
   const words = useText(text);
   const { notices } = useUi();
   const runner = useWrite();
@@ -35,16 +38,26 @@ export function WriteDialog<Target, Input, Result>(
   const targets = fixedTargets.current ?? [];
   const [results] = useState<Result[]>([]);
   const [goneNames] = useState<string[]>([]);
+  const [finished] = useState(new Set<number>());
+  const [doneCount, setDoneCount] = useState(0);
+
+  const writeOne = async (perform: Perform, [at, target]: readonly [number, Target]): Promise<void> => {
+    try {
+      results.push(await perform(writer, target, input));
+    } catch (error) {
+      if (!(error instanceof RefusedWrite && error.reason === "gone")) throw error;
+      goneNames.push(writer.identify(target).name);
+    }
+    setDoneCount(finished.add(at).size);
+  };
 
   const writeRemaining = async (perform: Perform, signal: AbortSignal): Promise<void> => {
-    for (const target of targets.slice(results.length + goneNames.length)) {
-      if (signal.aborted) break;
-      try {
-        results.push(await perform(writer, target, input));
-      } catch (error) {
-        if (!(error instanceof RefusedWrite && error.reason === "gone")) throw error;
-        goneNames.push(writer.identify(target).name);
-      }
+    const remaining = [...targets.entries()].filter(([at]) => !finished.has(at));
+    for (let next = 0; next < remaining.length && !signal.aborted; next += concurrency) {
+      const writes = remaining.slice(next, next + concurrency).map((entry) => writeOne(perform, entry));
+      // Reports a failure only after the others have ended, so that a retry repeats none of them.
+      await Promise.allSettled(writes);
+      await Promise.all(writes);
     }
 
     if (results.length > 0) notices.notify(success(results));
@@ -52,7 +65,10 @@ export function WriteDialog<Target, Input, Result>(
     if (!signal.aborted) onDone?.(results);
   };
 
-  const identities = targets.map((target) => writer.identify(target));
+  const identities = useMemo(
+    () => distinctScopes(targets.map((target) => writer.identify(target))),
+    [targets],
+  );
   return (
     <Dialog
       {...props}
@@ -60,8 +76,15 @@ export function WriteDialog<Target, Input, Result>(
       identities={identities}
       state={runner}
       onAct={() => runner.run(writeRemaining)}
-    />
+    >
+      {props.children}
+      {targets.length > 1 && doneCount > 0 ? <p class="quiet">{`${doneCount} / ${targets.length}`}</p> : null}
+    </Dialog>
   );
+}
+
+function distinctScopes(identities: readonly Identity[]): readonly Identity[] {
+  return [...new Map(identities.map((identity) => [scopeKeyOf(identity), identity])).values()];
 }
 
 function abbreviate(names: readonly string[]): string {

@@ -1,5 +1,5 @@
 /** Declares a write of the UI. The writers are in `src/ui/writers`, and pages run them through this folder. */
-import { problemOf } from "../../client/http/problem.ts";
+import { problemOf, isTransientError } from "../../client/http/problem.ts";
 import type { AgentApi } from "../data/live.ts";
 
 declare const mayWrite: unique symbol;
@@ -31,9 +31,16 @@ export interface Writer<Target, Input = undefined, Result = void> {
   write(agent: WriteAgent, target: Target, input: Input): Promise<Result>;
 }
 
-export type RefusalReason = "gone" | "changed" | "taken" | "otherDatacenter" | "otherNamespace" | "imported";
+export type RefusalReason =
+  | "gone"
+  | "changed"
+  | "taken"
+  | "otherDatacenter"
+  | "otherNamespace"
+  | "imported"
+  | "cancelled";
 
-/** Nothing was written, because the target is not what the operator saw. */
+/** A write was withheld, because it is no longer what the operator chose. */
 export class RefusedWrite extends Error {
   readonly reason: RefusalReason;
 
@@ -58,4 +65,14 @@ export async function requirePresent<T>(read: Promise<T | undefined>): Promise<T
   const found = await ifPresent(read);
   if (found === undefined) throw new RefusedWrite("gone");
   return found;
+}
+
+/** Resolves to undefined if no server answers. For the checks before a write that the agent performs by itself. */
+export async function ifServersAnswer<T>(read: Promise<T>): Promise<T | undefined> {
+  try {
+    return await read;
+  } catch (error) {
+    if (isTransientError(error)) return undefined;
+    throw error;
+  }
 }

@@ -6,12 +6,19 @@ import { scopes, sharedFederation, type Json, type Scope } from "../federation.t
 import { changesBetween, readState } from "../state.ts";
 import { button, dialog, type Changes, type Race, type RowContext, type UiRow } from "./row.ts";
 import { loadRows } from "./table.ts";
+import { must } from "../../../src/lib/assert.ts";
 
 const rows = await loadRows();
 const timeoutMs = 180_000;
 const primary: Scope = { datacenter: "dc1", namespace: "default" };
 const injectedFailure = "injected failure";
 let runCount = 0;
+
+const rowOf = (writer: string): UiRow =>
+  must(
+    rows.find((row) => row.writer === writer),
+    "the writer has a row",
+  );
 
 async function seed(row: UiRow): Promise<RowContext> {
   const federation = await sharedFederation();
@@ -86,6 +93,8 @@ async function failOnce(page: Page, row: UiRow): Promise<void> {
   );
   await lastButton(page, row).click();
   await waitForText(page, injectedFailure);
+  // A batch shows a refusal while it still runs.
+  await lastButton(page, row).click({ trial: true });
   await page.unrouteAll({ behavior: "wait" });
 }
 
@@ -237,6 +246,46 @@ describeInBrowser("writers of the UI", () => {
       await button(page, "Log out").click();
       await logInAgain(page, federation.token);
       expect([await name.inputValue(), await isUnloadRefused()]).toEqual(["", false]);
+    },
+    timeoutMs,
+  );
+
+  test(
+    "Cancel stops a write whose reads are still running",
+    async () => {
+      const row = rowOf("configEntry.delete");
+      const context = await seed(row);
+      const { page } = await open(row, context);
+      await row.prepare(page, context);
+      const changes = await trackChanges(context);
+
+      await page.route("**/v1/acl/replication*", async (route) => {
+        await button(dialog(page), "Cancel").click();
+        await page.locator("dialog").waitFor({ state: "detached" });
+        await route.fallback();
+      });
+      await lastButton(page, row).click();
+      await waitForText(page, "Cancelled before");
+
+      expect(await changes()).toEqual({});
+    },
+    timeoutMs,
+  );
+
+  test(
+    "an intention can be changed in a secondary datacenter that does not name its primary",
+    async () => {
+      const row = rowOf("intention.update");
+      const context = await seed(row);
+      const { page } = await open(row, context);
+      await row.prepare(page, context);
+      const changes = await trackChanges(context);
+
+      await page.route("**/v1/acl/replication*", (route) => route.fulfill({ status: 501 }));
+      await lastButton(page, row).click();
+      await waitForSuccess(page, row);
+
+      expect(await changes()).toEqual(row.changes(context));
     },
     timeoutMs,
   );

@@ -30,3 +30,8 @@ export function exactNamesOf(key: IntentionKey): Omit<Endpoints, "peer"> {
 
 /** The routes that take names split them at each slash, so they cannot address such an intention. */
 export const hasSlash = (key: IntentionKey): boolean => (key.SourceName + key.DestinationName).includes("/");
+
+/** Reads a typed `default/team/web` as the API does: partition, namespace and name. */
+export function withoutPartition(typed: string): string {
+  return typed.replace(/^default\/(?=[^/]+\/)/u, "");
+}

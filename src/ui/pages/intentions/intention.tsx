@@ -6,7 +6,7 @@ import { ClientUseError } from "../../../client/http/errors.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { peerings } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
-import { hasSlash, intentionKeyOf } from "../../model/mesh/intention-key.ts";
+import { hasSlash, intentionKeyOf, withoutPartition } from "../../model/mesh/intention-key.ts";
 import {
   anyService,
   endpointsOf,
@@ -149,19 +149,22 @@ function IntentionForm({
       if (current.raw["ID"] && Object.keys(current.Meta).length > 0) throw new ClientUseError(words.hasMeta);
     }
 
-    const typed = { peer: fields.peer, source: fields.source.trim(), destination: fields.destination.trim() };
+    const linked = intentionDraftOf(current);
+    const nameOf = (end: "source" | "destination"): string =>
+      fields[end] === linked[end] ? linked[end] : withoutPartition(fields[end].trim());
+    const typed = { peer: fields.peer, source: nameOf("source"), destination: nameOf("destination") };
     const key = isNew ? intentionKeyOf(typed, router.namespace) : current.key;
     return toRawIntention({ ...intentionRequest(fields, current), ...key }, router.namespace);
   };
   const edit = useEdit({
     resource: intention,
+    // Links to a new intention differ only in their query.
+    form: router.query.value.toString(),
     row,
     isNew,
     toFields: intentionDraftOf,
     apply,
-    onSaved: (saved) => {
-      if (isNew) router.go({ page: "intention", id: intentionId(endpointsOf(saved)) });
-    },
+    onCreated: (saved) => router.go({ page: "intention", id: intentionId(endpointsOf(saved)) }),
   });
   const { destination, description, outcome, permissions } = edit.value;
 

@@ -7,10 +7,9 @@ import { messageOf } from "../../../lib/errors.ts";
 import { applyDefinition, hiddenToken, renderQueryText } from "../../model/queries/query-text.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { preparedQuery } from "../../writers/queries.ts";
-import { DeleteDialog } from "../../writes/delete-button.tsx";
+import { DeleteButton } from "../../writes/delete-button.tsx";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { deletionOf } from "../../writes/resource.ts";
-import { text as writeText } from "../../writes/text.ts";
 import { useEdit } from "../../writes/use-edit.ts";
 import { text } from "./text.ts";
 
@@ -84,16 +83,14 @@ export function Editor({
 /** Checks no permission, since the ID of an unnamed query is enough to delete it. */
 export function DeleteQuery({ query }: { readonly query: PreparedQuery }): JSX.Element {
   const words = useText(text);
-  const { dialogs } = useUi();
-  const dialog = (
-    <DeleteDialog writer={deletionOf(preparedQuery)} target={query} next={{ page: "queries" }}>
-      <p>{words.deleteWhy}</p>
-    </DeleteDialog>
-  );
-
   return (
-    <button type="button" class="danger" onClick={() => dialogs.open(dialog)}>
-      {useText(writeText).delete}
-    </button>
+    <DeleteButton
+      writer={deletionOf(preparedQuery)}
+      target={query}
+      permission={undefined}
+      next={{ page: "queries" }}
+    >
+      <p>{words.deleteWhy}</p>
+    </DeleteButton>
   );
 }

@@ -24,6 +24,7 @@ export function DeadLetterDialog({
     <WriteDialog
       writer={verb === "retry" ? deadLetterRetry : deadLetterDeletion}
       targets={keys}
+      concurrency={32}
       input={undefined}
       title={keys === undefined ? words.counting : words.question(words[verb], keys.length)}
       act={words[verb]}

@@ -25,7 +25,7 @@ export function FireDialog(): JSX.Element {
       act={words.fireAct}
       isPossible={event.name !== ""}
       success={() => words.fired(event.name)}
-      onClose={draft.discard}
+      draft={draft}
     >
       <p>{words.fireWhy}</p>
       {field("name", words.name)}

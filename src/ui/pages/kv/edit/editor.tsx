@@ -7,11 +7,13 @@ import { formatJson } from "../../../model/kv/format-json.ts";
 import { openDrafts } from "../../../model/kv/stored-draft.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { CodeField } from "./code-field.tsx";
-import { Conflict } from "./conflict.tsx";
 import { Editing } from "./editing.ts";
 import { FileButton, FlagsField, FormChoice, useSyntax } from "./edit-tools.tsx";
 import { SaveTools, type SaveProps } from "./save-tools.tsx";
 import { text } from "./text.ts";
+import { lazy } from "../../../parts/lazy.ts";
+
+const Conflict = lazy(async () => (await import("./conflict.tsx")).Conflict);
 
 export interface EditorProps extends SaveProps {
   /** True to focus the value on mount. */
