@@ -25,6 +25,7 @@ const derivedKinds = new Set([
   "federation-state",
   "free-virtual-ip",
   "peering-secret",
+  "peering-trust-bundle",
   "virtual-ip",
 ]);
 const derivedFields =

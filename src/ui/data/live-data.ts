@@ -1,5 +1,5 @@
 /** Registry of open sources. Each is opened once and reference-counted. */
-import { computed, type ReadonlySignal } from "@preact/signals-core";
+import { computed, signal, type ReadonlySignal } from "@preact/signals-core";
 import type { WebClientOptions } from "../../client/http/web-client.ts";
 import { LiveSource, type LiveSourceParts } from "./live-source.ts";
 import type { AgentApi, Freshness, Live, LiveData, Source } from "./live.ts";
@@ -48,7 +48,7 @@ class Sources implements LiveData {
   constructor(address: WebClientOptions, environment: Environment) {
     this.#address = address;
     const subscriptions = new Subscriptions(address, environment);
-    this.#parts = { subscriptions, environment, slots: { used: 0 } };
+    this.#parts = { subscriptions, environment, slots: { used: 0 }, refreshCount: signal(0) };
     this.connection = computed(() => {
       const connection = connectionOf(subscriptions.status.value, subscriptions.mode.value);
       const [rejection] = subscriptions.tokenRejections.value;
@@ -80,6 +80,10 @@ class Sources implements LiveData {
     // The key identifies the source, and so the type of its value.
     const { value, freshness } = entry.live.store as ValueStore<T>;
     return { value, freshness, close };
+  }
+
+  refreshPolled(): void {
+    this.#parts.refreshCount.value += 1;
   }
 
   nextListId(): number {

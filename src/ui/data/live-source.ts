@@ -1,4 +1,4 @@
-import { computed, effect, untracked } from "@preact/signals-core";
+import { computed, effect, untracked, type Signal } from "@preact/signals-core";
 import { syncByStream, syncByQueries, type SyncContext, type QuerySlots } from "./sync.ts";
 import type { Source } from "./live.ts";
 import { ValueStore, type CachedValue } from "./value-store.ts";
@@ -12,6 +12,8 @@ export interface LiveSourceParts {
   readonly subscriptions: Subscriptions;
   readonly environment: Environment;
   readonly slots: QuerySlots;
+  /** Each change restarts the polled sources. */
+  readonly refreshCount: Signal<number>;
 }
 
 /** Syncs one source until stopped, with the strategy that the agent and the tab's visibility allow. */
@@ -32,6 +34,7 @@ export class LiveSource<T> {
       // Data of one datacenter or token must not carry over to another.
       if (agent !== lastAgent) store.clear();
       lastAgent = agent;
+      if (source.topics.length === 0) void parts.refreshCount.value;
 
       const turn = new AbortController();
       const mode = subscriptions.mode.value;

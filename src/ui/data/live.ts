@@ -97,6 +97,8 @@ export interface LiveData {
   /** Overall connection state. */
   readonly connection: ReadonlySignal<Freshness>;
   open<T>(source: Source<T>): Live<T>;
+  /** Rereads the sources without a topic now, so that a page shows its own write. */
+  refreshPolled(): void;
   /** Distinguishes the paginated lists of one source. */
   nextListId(): number;
   /** Closes all sources. */

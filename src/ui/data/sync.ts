@@ -199,7 +199,8 @@ export async function syncByQueries<T>(sync: SyncContext<T>, slotsMax: number): 
       const problem = problemOf(error);
       if (problem === undefined) throw error;
       store.fail(problem, undefined);
-      await pause(clock, nonRetryableMs, signal);
+      // A new object reaches a secondary datacenter a moment after its creation.
+      await pause(clock, problem.kind === "missing" ? pollIntervalMs : nonRetryableMs, signal);
     }
   }
 }

@@ -69,6 +69,7 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
       return false;
     } finally {
       isRunning.current = false;
+      ui.live.refreshPolled();
     }
   };
 
