@@ -370,3 +370,16 @@ test("beside the stream, a visible tab has one blocking query, and further sourc
     expect(fixture.agent.waitingCount).toBe(count);
   }
 });
+
+test("a refresh rereads a polled source at once", async () => {
+  await using fixture = new Fixture();
+  const { data } = fixture.openTab();
+  const shown = data.open({ ...reread, topics: [], pollIntervalMs: 60_000 });
+  await fixture.clock.pass(3_000);
+  await fixture.put("a/1", "x");
+
+  data.refreshPolled();
+  await fixture.clock.pass(0);
+
+  expect(stateOf(shown)).toEqual(live(["a/1=x"]));
+});
