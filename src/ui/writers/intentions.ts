@@ -101,8 +101,9 @@ async function storeIn(
   const { key, raw } = row;
   const fitsLegacyRoutes = key.SourcePeer === "" && raw["Permissions"] === undefined;
   if (!isLegacyEntry(entry) || !fitsLegacyRoutes) {
-    if (await writeEntry(agent, withSource(entry, key, raw), numberField(entry ?? {}, "ModifyIndex")))
+    if (await writeEntry(agent, withSource(entry, key, raw), numberField(entry ?? {}, "ModifyIndex"))) {
       return true;
+    }
     if (entry === undefined || !(await needsExactRoute(agent, entry, row))) return false;
 
     await send(agent, "PUT /v1/connect/intentions/exact", {

@@ -119,7 +119,8 @@ function ConflictBanner<Row, Fields>({ edit }: { readonly edit: Edit<Row, Fields
 
   return (
     <div class="banner" role="status">
-      <LazyLineDifference title={words.theirs} {...edit.conflict} />
+      <LazyLineDifference title={words.theirs} before={edit.conflict.before} after={edit.conflict.after} />
+      {edit.conflict.overlaps ? <p class="error">{words.overlaps}</p> : null}
       <div class="toolbar">
         <button type="button" onClick={edit.discard}>
           {words.discardMine}

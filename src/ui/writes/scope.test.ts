@@ -13,8 +13,9 @@ const agent = Bun.serve({
     if (datacenter === "down") return new Response("No cluster leader", { status: 500 });
     if (pathname === "/v1/acl/token/self") return Response.json({ Namespace: headers.get("X-Consul-Token") });
     if (pathname === "/v1/acl/replication") return Response.json({ SourceDatacenter: primary });
-    if (datacenter === "old")
+    if (datacenter === "old") {
       return new Response("rpc: can't find method Operator.ReplicationPause", { status: 500 });
+    }
     return Response.json({ PrimaryDatacenter: primary });
   },
 });

@@ -38,8 +38,9 @@ export async function openScope(
 ): Promise<WriteAgent> {
   const { address, token, aclsEnabled, datacenter } = page;
   if (identity.peer) throw new RefusedWrite("imported");
-  if (identity.reach === "agent" && datacenter !== page.agentDatacenter)
+  if (identity.reach === "agent" && datacenter !== page.agentDatacenter) {
     throw new RefusedWrite("otherDatacenter");
+  }
 
   // A request without a namespace uses the token's, which a login may have changed under a draft.
   const namespace = namespaceOf(identity, page.namespace);
@@ -52,8 +53,9 @@ export async function openScope(
   // A secondary datacenter's replicas lag, and have indexes of their own.
   const target = identity.reach === "global" ? await readPrimary(page, datacenter) : datacenter;
   const mayDiffer = identity.usesAgentPrimary && datacenter !== page.agentDatacenter;
-  if (mayDiffer && target !== (await readPrimary(page, page.agentDatacenter)))
+  if (mayDiffer && target !== (await readPrimary(page, page.agentDatacenter))) {
     throw new RefusedWrite("otherDatacenter");
+  }
 
   const client = openWebClient({
     address,

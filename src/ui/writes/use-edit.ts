@@ -29,6 +29,8 @@ export interface EditOptions<Row, Fields> {
 export interface Conflict {
   readonly before: string;
   readonly after: string;
+  /** True if both changed one field. */
+  readonly overlaps: boolean;
 }
 
 export interface Edit<Row, Fields> extends Draft<Fields>, Pick<WriteRunner, "isBusy" | "error"> {
@@ -76,6 +78,9 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
   };
 
   const [before, after] = [resource.render(base), resource.render(latest)];
+  const mine = changedFields(toFields(base), value);
+  const overlaps = Object.keys(changedFields(toFields(base), toFields(latest))).some((name) => name in mine);
+
   return {
     isNew,
     isBusy,
@@ -85,14 +90,14 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
     identity: resource.identify(base),
     isChanged: slot.get() !== undefined,
     // The operator's own save can arrive as a live update before its response.
-    conflict: isNew || isBusy || before === after ? undefined : { before, after },
+    conflict: isNew || isBusy || before === after ? undefined : { before, after, overlaps },
     change: (changes) => setDraft(base, { ...(slot.get()?.value ?? value), ...changes }),
     discard: () => {
       slot.set(undefined);
       clearError();
     },
     keepMine: () => {
-      setDraft(latest, { ...toFields(latest), ...changedFields(toFields(base), value) });
+      setDraft(latest, { ...toFields(latest), ...mine });
       clearError();
     },
     save: () => run(save),

@@ -6,7 +6,8 @@ import { useText, useUi, type Ui } from "../parts/ui.ts";
 import { openScope, type PageScope, scopeKeyOf } from "./scope.ts";
 import { text } from "./text.ts";
 import { RefusedWrite, type Writer, type WriteAgent } from "./writer.ts";
-import { isTokenRejection } from "../data/token.ts";
+import { hasCode } from "../../domain/errors/match.ts";
+import { aclNotFound } from "../../domain/errors/codes.ts";
 
 /** Writes one target. Rejects like the writer. */
 export type Perform = <Target, Input, Result>(
@@ -64,7 +65,7 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
     } catch (thrown) {
       const error = errorText(thrown, targetName);
       if (errors === "toast" || mounted.signal.aborted) ui.notices.fail(error);
-      if (isTokenRejection(problemOf(thrown))) ui.isLoginShown.value = true;
+      if (isUnknownToken(thrown)) ui.isLoginShown.value = true;
       setState({ isBusy: false, error });
       return false;
     } finally {
@@ -74,6 +75,12 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
   };
 
   return { ...state, run, clearError: () => setState({ isBusy: isRunning.current, error: "" }) };
+}
+
+/** A secondary datacenter may wrap the code in a message about its bootstrap. */
+function isUnknownToken(error: unknown): boolean {
+  const problem = problemOf(error);
+  return problem?.kind === "denied" && hasCode(problem.text, aclNotFound);
 }
 
 function pageScopeOf({ access, config, router }: Ui): PageScope {

@@ -83,7 +83,7 @@ function waitForSuccess(page: Page, { success }: UiRow): Promise<void> {
 function isWrite(request: Request): boolean {
   const isRead =
     /\/acl\/(?:authorize|explain)/u.test(request.url()) ||
-    /^\[\{"KV":\{"Verb":"get/u.test(request.postData() ?? "");
+    (request.postData() ?? "").startsWith('[{"KV":{"Verb":"get');
   return request.method() !== "GET" && !isRead;
 }
 

@@ -77,8 +77,9 @@ function MethodForm({ row }: { readonly row?: AclAuthMethod }): JSX.Element {
     const edited = parseMethodDraft(json, stored, words.notJson);
     const isMoved =
       edited.Namespace !== "" && foldNamespace(edited.Namespace) !== foldNamespace(stored.Namespace);
-    if (!isNew && (isMoved || (edited.Name || stored.Name) !== stored.Name))
+    if (!isNew && (isMoved || (edited.Name || stored.Name) !== stored.Name)) {
       throw new ClientUseError(words.renamed);
+    }
     return edited;
   };
   const edit = useEdit({

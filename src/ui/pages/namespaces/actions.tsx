@@ -27,6 +27,8 @@ const text = messages({
     description: "Description",
     policies: "Default policies",
     roles: "Default roles",
+    defaultsWhy: "These come from the namespace default, and apply to every token of this namespace.",
+    anonymousWarning: "Defaults of this namespace also apply to requests without a token.",
     quota: "Quota in each datacenter",
     unlimited: "Unlimited",
     Bytes: "Key/Value bytes",
@@ -44,6 +46,8 @@ const text = messages({
     description: "描述",
     policies: "默认策略",
     roles: "默认角色",
+    defaultsWhy: "它们来自 default 命名空间，并对此命名空间的所有令牌生效。",
+    anonymousWarning: "此命名空间的默认权限对不带令牌的请求同样生效。",
     quota: "每个数据中心的配额",
     unlimited: "不限",
     Bytes: "键值字节数",
@@ -172,6 +176,8 @@ function NamespaceDialog({ row }: { readonly row: NamespaceRow }): JSX.Element {
             links={value.RoleDefaults}
             onChange={(RoleDefaults) => change({ RoleDefaults })}
           />
+          <p class="quiet">{words.defaultsWhy}</p>
+          {row.Name === defaultNamespace ? <p class="page-alert">{words.anonymousWarning}</p> : null}
         </>
       ) : null}
       {row.Name === defaultNamespace ? null : (

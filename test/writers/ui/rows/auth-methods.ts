@@ -113,9 +113,7 @@ export const rows: readonly UiRow[] = [
     path,
     prepare: async (page, { name }) => {
       await button(page, "New rule…").click();
-      await dialog(page)
-        .getByLabel("Name", { exact: true })
-        .fill("web");
+      await dialog(page).getByLabel("Name", { exact: true }).fill("web");
       await description(page).fill(name);
     },
     scopeLabel: "dc2 / team",
