@@ -8,7 +8,7 @@ import { namespaceOf } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
-import { type Authorizer } from "../../acl/authorizer.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
 import { resources } from "../../wire/acl/permission.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";

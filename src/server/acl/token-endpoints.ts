@@ -1,6 +1,6 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
 import { mapSliced } from "../../lib/async/sliced-work.ts";
-import { type Authorizer } from "../../acl/authorizer.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
 import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";

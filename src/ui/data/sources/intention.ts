@@ -9,7 +9,7 @@ import type { JsonRecord } from "../../../client/json/shape.ts";
 import { toIntention, type IntentionRow } from "../../../client/mesh/rows.ts";
 import * as wireIntention from "../../../wire/structs/intention.ts";
 import { exactNamesOf, hasSlash, intentionKeyOf, type IntentionKey } from "../../model/mesh/intention-key.ts";
-import { type Endpoints } from "../../model/mesh/intentions.ts";
+import type { Endpoints } from "../../model/mesh/intentions.ts";
 import { withRelativeNames } from "../../model/mesh/relative-names.ts";
 import type { AgentApi, Source } from "../live.ts";
 
