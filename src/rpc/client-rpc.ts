@@ -10,7 +10,7 @@ import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import { every, pause } from "../lib/async/pause.ts";
+import { every, pause, pauseOrChange, whenResolved } from "../lib/async/pause.ts";
 import { retry } from "../lib/async/retry.ts";
 import type { TokenBucket } from "../lib/async/token-bucket.ts";
 import {
@@ -44,6 +44,7 @@ import { noLeader } from "../domain/errors/codes.ts";
 import { hasCode } from "../domain/errors/match.ts";
 import { retryStep, type RetryFacts } from "../wire/rpc/retries/retry-step.ts";
 import { clientCallRules, saveRules } from "../wire/rpc/retries/retry-rules.ts";
+import { silenceHoldMs, waitsForSilentHop } from "../wire/rpc/retries/silence-hold.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -102,6 +103,12 @@ interface Retries {
   /** Set once a blocking query has lost the server at which it waited. It then waits out rate limits. */
   hasMoved?: true;
   hasSoughtLeader?: true;
+}
+
+interface HeldWrite {
+  readonly silence: Promise<void>;
+  readonly chosen: RpcServer;
+  readonly firstMs: number;
 }
 
 interface FailedAttempt {
@@ -254,14 +261,18 @@ export class ClientRpc implements Rpc {
     let next: RpcServer | undefined;
 
     for (let attempt = 1; ; attempt += 1) {
-      const server =
+      const chosen =
         next ??
         (to === "voters" ? this.#voterFor(list, retries) : undefined) ??
         this.#serverFor(method, request, list);
-      if (server === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
+      if (chosen === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
 
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (next === undefined && needsAdmission(to, attempt)) admit(this.#deps, startMs);
+
+      const silence = this.#pauseForSilence(call, chosen, firstMs);
+      const server =
+        silence === undefined ? chosen : await this.#holdWrite(call, { silence, chosen, firstMs });
 
       try {
         const onDependency =
@@ -282,6 +293,33 @@ export class ClientRpc implements Rpc {
         next = await this.#retry(call, retries, { server, startMs, error });
       }
     }
+  }
+
+  /** Returns a pause for a write whose server is silent, while another server could take it. */
+  #pauseForSilence<Q, R>(
+    { method, request, signal }: ClientCall<Q, R>,
+    server: RpcServer,
+    firstMs: number,
+  ): Promise<void> | undefined {
+    const { servers, clock, timeouts } = this.#deps;
+    if (isIdempotent(method) || servers.servers.length < 2 || signal?.aborted === true) return undefined;
+    const contact = this.#monitor.awaitContact(server);
+    if (contact === undefined || !waitsForSilentHop(method, request)) return undefined;
+
+    const delayMs = firstMs + silenceHoldMs(timeouts.rpcHoldTimeoutMs) - clock.monotonicMs();
+    return delayMs > 0 ? pauseOrChange(whenResolved(contact), { clock, delayMs, signal }) : undefined;
+  }
+
+  /** Returns the server for a held write: the silent one, or the one that has replaced it. */
+  async #holdWrite<Q, R>(call: ClientCall<Q, R>, held: HeldWrite): Promise<RpcServer> {
+    let server = held.chosen;
+    let silence: Promise<void> | undefined = held.silence;
+    while (silence !== undefined) {
+      await silence;
+      server = this.#serverFor(call.method, call.request, undefined) ?? server;
+      silence = this.#pauseForSilence(call, server, held.firstMs);
+    }
+    return server;
   }
 
   /** Waits until the next attempt, and returns its server if it needs a certain one. Throws if there is no next one. */

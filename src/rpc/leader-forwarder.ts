@@ -67,6 +67,14 @@ export class LeaderForwarder {
     );
   }
 
+  awaitContact(
+    { id, address }: ServerAddress,
+    missedHeartbeatMs: number | undefined,
+  ): Promise<void> | undefined {
+    const rpc = parseHostPort(address);
+    return rpc && this.#monitor.awaitContact({ name: id, rpc }, missedHeartbeatMs);
+  }
+
   async forward<Q, R>(
     leader: ServerAddress,
     call: Pick<PoolCall<Q, R>, "method" | "request" | "onDependency">,

@@ -115,6 +115,10 @@ export class PoolConnection {
     this.#yamux.ping();
   }
 
+  nextReceive(): Promise<boolean> {
+    return this.#yamux.nextReceive();
+  }
+
   close(): void {
     this.#yamux.close();
   }

@@ -230,6 +230,14 @@ export class RpcPool {
     );
   }
 
+  /** Resolves to true when bytes next arrive from the server, or to false if its connection or the dial fails. */
+  nextReceive(server: RpcServer): Promise<boolean> {
+    return this.#connection(server).then(
+      (connection) => connection.nextReceive(),
+      () => false,
+    );
+  }
+
   /** Returns the open connection to the server, if there is one. */
   connectionOf(server: RpcServer): { close(): void } | undefined {
     return this.#connections.get(keyOf(server));

@@ -55,6 +55,7 @@ export class YamuxConnection {
   #blockedBytes = 0;
   #isClosed = false;
   #lastReceivedMs = -Infinity;
+  #nextReceive: PromiseWithResolvers<boolean> | undefined;
 
   /** Takes ownership of the connection. `rest` holds bytes already read. */
   constructor(deps: YamuxConnectionDeps, rest?: Uint8Array) {
@@ -88,6 +89,13 @@ export class YamuxConnection {
     if (this.#isClosed) return;
     this.#session.probe(this.#deps.clock.monotonicMs());
     this.#scheduleFlush();
+  }
+
+  /** Resolves to true when bytes next arrive, or to false when the connection closes. */
+  nextReceive(): Promise<boolean> {
+    if (this.#isClosed) return Promise.resolve(false);
+    this.#nextReceive ??= Promise.withResolvers();
+    return this.#nextReceive.promise;
   }
 
   /** Opens a stream that is writable immediately. Requires `canOpen`. */
@@ -141,6 +149,9 @@ export class YamuxConnection {
     if (this.#isClosed) return;
     const nowMs = this.#deps.clock.monotonicMs();
     this.#lastReceivedMs = nowMs;
+    this.#nextReceive?.resolve(true);
+    this.#nextReceive = undefined;
+
     this.#session.receive(bytes, nowMs);
     this.#dispatch();
     if (this.#session.hasOutput) this.#scheduleFlush();
@@ -248,6 +259,7 @@ export class YamuxConnection {
     const handlers = this.#handlers.takeAll();
     for (const handler of handlers) handler.closed();
     closed(problem);
+    this.#nextReceive?.resolve(false);
   }
 }
 

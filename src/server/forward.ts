@@ -33,6 +33,11 @@ export interface Forwarder {
   statsOf(server: LeaderAddress): Promise<RaftStats | undefined>;
   /** Returns false while calls to the server fail and nothing arrives from it. */
   reaches(server: LeaderAddress): boolean;
+  /**
+   * Returns a promise while the server is silent, which resolves when that may have changed. `missedHeartbeatMs` is set
+   * if no heartbeat has arrived for that long.
+   */
+  awaitContact?(server: LeaderAddress, missedHeartbeatMs: number | undefined): Promise<void> | undefined;
 }
 
 /** The hold timeout of a request that waits for a leader. Expires `ms` after creation or renewal. */
@@ -49,6 +54,10 @@ export class HoldTime {
 
   get isOver(): boolean {
     return this.#clock.monotonicMs() >= this.#endMs;
+  }
+
+  get elapsedMs(): number {
+    return this.#clock.monotonicMs() - this.#endMs + this.#ms;
   }
 
   /** Restarts the timeout. */

@@ -100,7 +100,7 @@ export class Server implements RpcService {
       timeouts: context.settings,
       isForwarding: () => !this.#isReady,
     });
-    this.#held = new HeldRequests(context);
+    this.#held = new HeldRequests(context, forwarder);
     this.#lease = new ReadLease(context);
     this.#relay = forwarder && new ReadRelay(context, forwarder);
     this.#readIndex = forwarder && new ReadIndex(context, forwarder);
@@ -380,6 +380,7 @@ export class Server implements RpcService {
     );
     // A write may answer from the state alone: with a denial, or because it changes nothing.
     if (needsLeader(endpoint.method, request) && this.#lease.isCutOff()) {
+      this.#held.wakeAtQuorum();
       return Promise.reject(new NoLeaderError());
     }
     return traceEndpoint(caller, call, () =>
@@ -443,6 +444,14 @@ export class Server implements RpcService {
 
     for (let firstMs = call.sinceMs; ;) {
       if (this.#held.isClosed) throw new NoLeaderError();
+      const silence = this.#held.pauseForSilence(call, caller, hold);
+      if (silence !== undefined) {
+        await silence;
+        // Had it been sent, the write would outlast this election if the same leader returns.
+        if (this.#otherLeader() === undefined) hold.renew();
+        continue;
+      }
+
       const startMs = clock.monotonicMs();
       const progress = { spentMs: startMs - (firstMs ?? startMs), hasMoved, epoch: call.epoch };
       const rest = firstMs === undefined ? call : restOfCall(this.#context, call, progress);

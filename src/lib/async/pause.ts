@@ -42,6 +42,19 @@ export function waitForWake(watch: Watch, signal: AbortSignal | undefined): Prom
   });
 }
 
+/** Watches a promise that never rejects. Once disposed, the promise no longer retains the waiter. */
+export function whenResolved(promise: Promise<unknown>): Watch {
+  return (wake) => {
+    let waiter: typeof wake | undefined = wake;
+    void promise.then(() => waiter?.());
+    return {
+      [Symbol.dispose]: () => {
+        waiter = undefined;
+      },
+    };
+  };
+}
+
 /** Calls `fn` after each interval until disposed. */
 export function every(clock: Pick<BaseClock, "after">, intervalMs: number, fn: () => void): Disposable {
   const tick = (): void => {

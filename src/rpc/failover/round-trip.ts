@@ -54,3 +54,11 @@ export interface RoundTrip {
   readonly smoothedMs: number;
   readonly timeoutMs: number;
 }
+
+/** Time for a running process to get to a ping. */
+const processingMs = 10;
+
+/** Returns the time in which a ping's response normally arrives. Exceeding it proves nothing, and so fails no call. */
+export function expectedResponseMs({ smoothedMs, timeoutMs }: RoundTrip): number {
+  return Math.min(timeoutMs, 2 * smoothedMs + processingMs);
+}

@@ -141,6 +141,11 @@ export class ServerMonitor {
       : reply;
   }
 
+  /** Returns a promise while an unsent write should wait for the server; see `ServerWatch.awaitContact`. */
+  awaitContact(server: RpcServer, missedHeartbeatMs?: number): Promise<void> | undefined {
+    return this.#watchOf(server).awaitContact(missedHeartbeatMs);
+  }
+
   /** Repeats a read at a current server. Returns the old reply if none serves it. */
   async #repeat<Q, R>(server: RpcServer, call: PoolCall<Q, R>, old: R): Promise<R> {
     const replacement = await this.#current.replace(server);

@@ -2,7 +2,7 @@
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
-import { tickMs, timeoutMsMin } from "./round-trip.ts";
+import { tickMs, timeoutMsMin, expectedResponseMs } from "./round-trip.ts";
 import type { RpcServer } from "../service.ts";
 
 /** An idempotent write counts as a read. `save` and `restore` transfer a snapshot. */
@@ -11,6 +11,17 @@ export type CallKind = "read" | "blocking" | "write" | "save" | "restore";
 interface WatchedCall extends CallHandle {
   readonly kind: CallKind;
   position: number;
+}
+
+interface Ping {
+  readonly sentMs: number;
+  readonly timeoutMs: number;
+  /** Silence is counted in ticks, so that a stall of this process does not count against the server. */
+  waitedMs: number;
+  /** Unsent writes wait for the response from this time on. */
+  readonly expectedAtMs: number;
+  /** The connection or the dial has failed. A write then gets an error of its own, and its usual retry. */
+  hasFailed?: true;
 }
 
 /** Ping interval while only blocking queries wait, or while the server is silent. */
@@ -37,8 +48,8 @@ export class ServerWatch {
   readonly #deps: ServerWatchDeps;
   readonly #calls: WatchedCall[] = [];
   #blockingCount = 0;
-  /** Silence is counted in ticks, so that a stall of this process does not count against the server. */
-  #ping: { readonly sentMs: number; readonly timeoutMs: number; waitedMs: number } | undefined;
+  #ping: Ping | undefined;
+  #contact: Promise<void> | undefined;
   #slowTimer: Disposable | undefined;
 
   constructor(server: RpcServer, deps: ServerWatchDeps) {
@@ -50,6 +61,50 @@ export class ServerWatch {
   /** True once a ping has timed out, until anything arrives. */
   get isSilent(): boolean {
     return this.#overdueMs() >= 0;
+  }
+
+  /**
+   * Returns a promise while a response is later than expected. It resolves when anything arrives, the connection fails,
+   * or a read would leave the server. All callers share it, and so continue in their order.
+   *
+   * `missedHeartbeatMs` says that the server has also been quiet elsewhere for that long, which needs no ping to show.
+   */
+  awaitContact(missedHeartbeatMs?: number): Promise<void> | undefined {
+    if (this.#contact !== undefined) return this.#contact;
+    if (this.#ping === undefined && missedHeartbeatMs === undefined) return undefined;
+
+    const nowMs = this.#deps.clock.monotonicMs();
+    const open = this.#overdueMs() === -Infinity ? undefined : this.#ping;
+    const isLate = open !== undefined && nowMs > open.expectedAtMs;
+    const isQuiet = missedHeartbeatMs !== undefined && !this.#hasReceivedSince(nowMs - missedHeartbeatMs);
+    if (open?.hasFailed === true || !(isLate || isQuiet)) return undefined;
+
+    // The next tick may be about to fire, and so must not count for a new ping.
+    this.#contact = this.#waitForResponse(open ?? this.#sendPing(nowMs, -tickMs));
+    return this.#contact;
+  }
+
+  async #waitForResponse(ping: Ping): Promise<void> {
+    const call = this.add("read");
+    const isOpen = await new Promise<boolean>((resolve) => {
+      call.abandon = () => resolve(true);
+      void this.#deps.pool.nextReceive(this.server).then(resolve);
+    });
+
+    if (!isOpen) ping.hasFailed = true;
+    this.remove(call);
+    this.#contact = undefined;
+  }
+
+  #sendPing(sentMs: number, waitedMs = 0): Ping {
+    const { pool } = this.#deps;
+    const timeoutMs = Math.ceil(this.#deps.timeoutMs() / tickMs) * tickMs;
+    const roundTrip = pool.roundTrip(this.server);
+    const expectedAtMs = sentMs + (roundTrip === undefined ? timeoutMs : expectedResponseMs(roundTrip));
+
+    this.#ping = { sentMs, timeoutMs, waitedMs, expectedAtMs };
+    pool.ping(this.server);
+    return this.#ping;
   }
 
   add(kind: CallKind): WatchedCall {
@@ -100,16 +155,13 @@ export class ServerWatch {
   }
 
   #tick(elapsedMs: number): void {
-    const { pool, clock, callerCount, timeoutMs, onSilence, onEnd } = this.#deps;
+    const { pool, clock, callerCount, onSilence, onEnd } = this.#deps;
     if (this.#calls.length === 0) return onEnd();
     this.#deps.onWaiting();
 
     const nowMs = clock.monotonicMs();
     if (this.#ping === undefined) {
-      if (!this.#hasReceivedSince(nowMs - elapsedMs)) {
-        this.#ping = { sentMs: nowMs, timeoutMs: Math.ceil(timeoutMs() / tickMs) * tickMs, waitedMs: 0 };
-        pool.ping(this.server);
-      }
+      if (!this.#hasReceivedSince(nowMs - elapsedMs)) this.#sendPing(nowMs);
     } else if (this.#hasReceivedSince(this.#ping.sentMs)) {
       this.#ping = undefined;
     } else {

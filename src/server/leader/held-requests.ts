@@ -1,22 +1,34 @@
-import { pauseOrChange } from "../../lib/async/pause.ts";
+import { pauseOrChange, whenResolved } from "../../lib/async/pause.ts";
 import { NoLeaderError, NotLeaderError } from "../../ports/consensus.ts";
 import { wasInFlight } from "../../wire/rpc/error-text.ts";
 import type { Caller, ServerContext } from "../context.ts";
-import { HoldTime } from "../forward.ts";
+import { HoldTime, type ForwardedCall, type Forwarder } from "../forward.ts";
 import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
 import { saveRules } from "../../wire/rpc/retries/retry-rules.ts";
+import { isIdempotent } from "../../wire/rpc/method.ts";
+import { silenceHoldMs, waitsForSilentHop } from "../../wire/rpc/retries/silence-hold.ts";
+import { awaitLeaderContact } from "./silent-leader.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
 
+interface Sleep {
+  readonly delayMs: number;
+  readonly isUrgent: boolean;
+  readonly contact?: Promise<void>;
+}
+
 /** The requests that wait for a leader between two attempts. */
 export class HeldRequests {
   readonly #context: ServerContext;
+  readonly #forwarder: Forwarder | undefined;
   readonly #waiting = new Set<() => void>();
   #isSuspended = false;
   #isClosed = false;
+  #awaitsQuorum = false;
 
-  constructor(context: ServerContext) {
+  constructor(context: ServerContext, forwarder?: Forwarder) {
+    this.#forwarder = forwarder;
     this.#context = context;
   }
 
@@ -70,13 +82,44 @@ export class HeldRequests {
    * Sleeps until this server is ready as leader, the retry is due, or the caller cancels. An urgent call also wakes
    * when another leader is known.
    */
-  pause({ signal, job }: Partial<Caller>, isUrgent: boolean): Promise<void> {
-    const { clock, settings, random } = this.#context;
+  pause(caller: Partial<Caller>, isUrgent: boolean): Promise<void> {
+    const { settings, random } = this.#context;
     const delayMs = 1 + random(Math.max(1, Math.floor(settings.rpcHoldTimeoutMs / retryFraction)));
+    return this.#sleep(caller, { delayMs, isUrgent });
+  }
+
+  /** Returns a pause for a write whose leader is silent. It has no jitter, so that writes keep their order. */
+  pauseForSilence(
+    { method, request }: ForwardedCall<unknown, unknown>,
+    caller: Partial<Caller>,
+    hold: HoldTime,
+  ): Promise<void> | undefined {
+    if (isIdempotent(method) || caller.signal?.aborted === true) return undefined;
+    const contact = awaitLeaderContact(this.#context, this.#forwarder);
+    if (contact === undefined || !waitsForSilentHop(method, request)) return undefined;
+
+    const delayMs = silenceHoldMs(this.#context.settings.rpcHoldTimeoutMs) - hold.elapsedMs;
+    return delayMs > 0 ? this.#sleep(caller, { delayMs, isUrgent: true, contact }) : undefined;
+  }
+
+  /** Wakes the requests of a leader that is cut off, as soon as a quorum responds. */
+  wakeAtQuorum(): void {
+    if (this.#awaitsQuorum) return;
+    this.#awaitsQuorum = true;
+
+    void Promise.allSettled([this.#context.consensus.verifyLeader()]).then(([{ status }]) => {
+      this.#awaitsQuorum = false;
+      if (status === "fulfilled") this.wakeAll();
+    });
+  }
+
+  #sleep({ signal, job }: Partial<Caller>, { delayMs, isUrgent, contact }: Sleep): Promise<void> {
+    const { clock } = this.#context;
     const subscribe = (wake: () => void): Disposable => {
       const all = new DisposableStack();
       all.use(this.#onWake(wake));
       if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
+      if (contact !== undefined) all.use(whenResolved(contact)(wake));
       return all;
     };
     const paused = pauseOrChange(subscribe, { clock, delayMs, signal });
