@@ -187,7 +187,7 @@ test.each(["client", "follower"] as const)(
       cluster.spawn(() => http(host, `PUT /v1/${path}`));
 
     cluster.pass(10);
-    expect(sentWrites().toSorted()).toEqual(["Session.Renew", "Txn.Apply"]);
+    expect(sentWrites().toSorted()).toEqual(["Session.Renew", "Txn.ApplyExtended"]);
     cluster.pass(1_450);
     expect(sentWrites()).not.toContain("KVS.Apply");
     cluster.pass(100);
