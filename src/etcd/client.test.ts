@@ -55,3 +55,26 @@ test("a token on which a restored etcd hangs is replaced", async () => {
   await read();
   expect(etcd.loginCount).toBe(2);
 });
+
+test.each([
+  ["etcdserver: leader changed", "e1"],
+  ["etcdserver: no leader", "e2"],
+  ["etcdserver: request timed out, possibly due to previous leader failure", "e2"],
+  ["context deadline exceeded", "e2"],
+])("after the error %p, the client reconnects to %s", async (text, next) => {
+  const closed: string[] = [];
+  const client = new EtcdClient({
+    endpoints: ["e1", "e2"],
+    open: (endpoint) => ({
+      call: () => Promise.reject(statusError(endpoint, { status: 14, text })),
+      stream: () => expect.unreachable(),
+      close: () => void closed.push(endpoint),
+    }),
+    credentials: undefined,
+    log: silentLog,
+  });
+
+  expect(await rejection(client.call(range, { key: "a" }))).toThrow("etcd at e1");
+  expect(closed).toEqual(["e1"]);
+  expect(await rejection(client.call(range, { key: "a" }))).toThrow(`etcd at ${next}`);
+});

@@ -5,7 +5,7 @@
 import { DecodeError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import { authenticate, type EtcdMethod } from "../wire/etcd/api.ts";
-import { EtcdError, hasFailure } from "../wire/etcd/errors.ts";
+import { EtcdError, EtcdLeaderChangedError, hasFailure } from "../wire/etcd/errors.ts";
 
 export interface ChannelCall {
   readonly path: string;
@@ -27,7 +27,7 @@ export interface EtcdChannel {
 
 export interface EtcdClientDeps {
   readonly endpoints: readonly string[];
-  /** Starts connecting. `turn` counts the earlier connections to this endpoint, and selects one of its addresses. */
+  /** Starts connecting. `turn` counts the earlier failovers from this endpoint, and selects one of its addresses. */
   open(endpoint: string, turn: number): EtcdChannel;
   /** Called for each login, so that a changed password file takes effect. Rejects with `EtcdError`. */
   readonly credentials: (() => Promise<{ readonly name: string; readonly password: string }>) | undefined;
@@ -88,14 +88,18 @@ export class EtcdClient {
   /** Drops the connection. The next call goes to the next endpoint. */
   failOver(): void {
     if (this.#channel === undefined) return;
-    this.#channel.close();
-    this.#channel = undefined;
+    this.#disconnect();
     this.#failoverCount += 1;
   }
 
   close(): void {
     this.#isClosed = true;
     this.failOver();
+  }
+
+  #disconnect(): void {
+    this.#channel?.close();
+    this.#channel = undefined;
   }
 
   #connect(): EtcdChannel {
@@ -122,6 +126,13 @@ export class EtcdClient {
   }
 
   #failed(channel: EtcdChannel, thrown: unknown): unknown {
+    // Calls that the member has forwarded to the former leader would hang, so they fail with the connection. The member
+    // stays, because the next endpoint may be that leader.
+    if (channel === this.#channel && thrown instanceof EtcdLeaderChangedError) {
+      this.#disconnect();
+      return thrown;
+    }
+
     const error =
       thrown instanceof DecodeError
         ? new EtcdError("unavailable", `etcd sent an invalid response: ${thrown.message}`, { cause: thrown })

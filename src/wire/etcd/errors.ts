@@ -22,6 +22,9 @@ export class EtcdError extends ProconsulError {
   }
 }
 
+/** An election has interrupted a read. The member that reports it is healthy, and knows the new leader. */
+export class EtcdLeaderChangedError extends EtcdError {}
+
 /** The engine refused a request; nothing was appended. */
 export class EtcdRefusedError extends ProconsulError {
   readonly code = "etcd-refused";
@@ -65,5 +68,7 @@ export function statusError(endpoint: string, { status, text }: { status: number
   if (status === grpcStatus.unimplemented) {
     return new EtcdError("setup", `${endpoint} does not serve the etcd v3 API: ${text}`);
   }
-  return new EtcdError("unavailable", `etcd at ${endpoint}: ${text}`);
+
+  const ErrorClass = text === "etcdserver: leader changed" ? EtcdLeaderChangedError : EtcdError;
+  return new ErrorClass("unavailable", `etcd at ${endpoint}: ${text}`);
 }
