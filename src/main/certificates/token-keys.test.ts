@@ -47,41 +47,42 @@ test.each([
   const { authority, leaf } = testCertificates(["127.0.0.1"]);
   using from = provider(leaf);
   const url = { [`${source}_url`]: from.url + path };
-  expect(await rejection(keysFrom(url).current(false))).toThrow("unknown authority");
-  expect(await keysFrom({ ...url, [`${source}_ca_cert`]: authority.cert }).current(false)).toHaveLength(1);
+  expect(await rejection(keysFrom(url).current())).toThrow("unknown authority");
+  expect(await keysFrom({ ...url, [`${source}_ca_cert`]: authority.cert }).current()).toHaveLength(1);
 });
 
 test("a JWKS is cached, and refetched for an unknown key", async () => {
   using from = provider();
   const clock = new ManualClock();
   const keys = keysFrom({ jwks_url: `${from.url}/keys` }, clock);
-  const isOnly = async (key: KeyObject, isNew: boolean): Promise<boolean> => {
-    const [found, ...others] = await keys.current(isNew);
+  const isOnly = async (key: KeyObject): Promise<boolean> => {
+    const [found, ...others] = await keys.current();
     return others.length === 0 && found?.equals(key) === true;
   };
-  expect(await isOnly(first, false)).toBe(true);
+  expect(await isOnly(first)).toBe(true);
+
   from.keys = [second];
-  // Refetches are rate-limited, so invalid tokens cannot trigger them constantly.
-  expect(await isOnly(first, true)).toBe(true);
   clock.advance(10_000);
-  expect(await isOnly(first, false)).toBe(true);
-  expect(await isOnly(second, true)).toBe(true);
+  expect(await isOnly(first)).toBe(true);
+
+  expect(await Array.fromAsync(keys.updates?.() ?? [])).toHaveLength(1);
+  expect(await isOnly(second)).toBe(true);
 });
 
 test("OIDC discovery supplies the JWKS and the issuer", async () => {
   using from = provider();
   const keys = keysFrom({ oidc_discovery_url: from.url });
   expect(keys.issuer).toBe(from.url);
-  expect((await keys.current(false))[0]?.equals(first)).toBe(true);
+  expect((await keys.current())[0]?.equals(first)).toBe(true);
 });
 
 test("a failing provider or a mismatched issuer yields no keys", async () => {
   using from = provider();
   from.keys = undefined;
   const failing = keysFrom({ jwks_url: `${from.url}/keys` });
-  expect(await rejection(failing.current(false))).toThrow("returned status 500");
+  expect(await rejection(failing.current())).toThrow("returned status 500");
   from.issuer = "http://example.com";
-  expect(await rejection(keysFrom({ oidc_discovery_url: from.url }).current(false))).toThrow(
+  expect(await rejection(keysFrom({ oidc_discovery_url: from.url }).current())).toThrow(
     "reports a different issuer",
   );
 });

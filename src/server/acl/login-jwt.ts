@@ -32,7 +32,7 @@ export class JwtValidator implements Validator {
   async probe(): Promise<void> {
     if (this.#provider !== undefined) return this.#provider.probe();
     try {
-      await this.#keys.current(false);
+      await this.#keys.current();
     } catch (error) {
       if (!(error instanceof JwtError)) throw error;
       throw new LoginError(`error checking JWKSURL: ${error.message}`, { cause: error });

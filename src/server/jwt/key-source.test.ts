@@ -1,34 +1,117 @@
 /** Tests fetching, refreshing and failure handling of remote key sets. */
 import { expect, test } from "bun:test";
-import { generateKeyPairSync } from "node:crypto";
+import { generateKeyPairSync, sign } from "node:crypto";
 import { JwtError } from "../../acl/jwt/jwt.ts";
-import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { discover, fetchedKeys } from "./key-source.ts";
+import { claimsSignedBy, discover, fetchedKeys } from "./key-source.ts";
 
-const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-const set = JSON.stringify({ keys: [publicKey.export({ format: "jwk" })] });
+function createSigner() {
+  const { publicKey, privateKey } = generateKeyPairSync("ed25519");
+  const text = `${Buffer.from('{"alg":"EdDSA"}').toString("base64url")}.e30`;
+  return {
+    keySet: JSON.stringify({ keys: [publicKey.export({ format: "jwk" })] }),
+    token: `${text}.${sign(null, Buffer.from(text), privateKey).toString("base64url")}`,
+  };
+}
 
-test("cached keys stay in use while the key set is unavailable", async () => {
+const old = createSigner();
+const rotated = createSigner();
+const unknownKey = "no known key successfully validated the token signature";
+
+/** Returns a source that has just fetched the old key. The test completes each further fetch. */
+async function startSource() {
   const clock = new ManualClock();
-  let [isUp, readCount] = [false, 0];
+  const fetches: PromiseWithResolvers<string>[] = [];
   const source = fetchedKeys(clock, () => {
-    readCount += 1;
-    return isUp ? Promise.resolve(set) : Promise.reject(new JwtError("down"));
+    const pending = Promise.withResolvers<string>();
+    fetches.push(pending);
+    return pending.promise;
   });
-  // Without cached keys, every request retries.
-  for (let attempt = 0; attempt < 2; attempt += 1) {
-    expect(await rejection(source.current(false))).toThrow("down");
+  const logIn = (token: string) => claimsSignedBy(source, token, []).then(() => "accepted", messageOf);
+
+  const first = Promise.all([source.current(), source.current()]);
+  fetches.pop()?.resolve(old.keySet);
+  await first;
+  return { clock, fetches, logIn };
+}
+
+test("a failed first fetch is not cached", async () => {
+  const bodies = ["{}", old.keySet];
+  const source = fetchedKeys(new ManualClock(), () => Promise.resolve(bodies.shift() ?? ""));
+
+  expect(await rejection(source.current())).toThrow("no list of keys");
+  expect(await source.current()).toHaveLength(1);
+});
+
+test("cached keys stay in use while a refetch hangs, and after it fails", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  const waiting = logIn(rotated.token);
+  await clock.pass(5_000);
+  expect(await logIn(old.token)).toBe("accepted");
+
+  fetches[0]?.reject(new JwtError("down"));
+  expect(await waiting).toBe("down");
+  expect(await logIn(old.token)).toBe("accepted");
+  expect(fetches).toHaveLength(1);
+});
+
+test("a new key waits out the rate limit, and its fetch retires the old key", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  const early = logIn(rotated.token);
+  await clock.pass(999);
+  expect(fetches).toHaveLength(0);
+
+  await clock.pass(1);
+  const late = logIn(rotated.token);
+  await settled();
+  fetches[0]?.resolve(rotated.keySet);
+  expect([await early, await late]).toEqual(["accepted", "accepted"]);
+
+  const retired = logIn(old.token);
+  await clock.pass(1_000);
+  fetches[1]?.resolve(rotated.keySet);
+  expect(await retired).toBe(unknownKey);
+});
+
+test("a fetch that began before a token arrived does not reject it", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  const early = logIn(rotated.token);
+  await clock.pass(3_000);
+  const late = [logIn(rotated.token), logIn(rotated.token)];
+  await settled();
+
+  fetches[0]?.resolve(old.keySet);
+  expect(await early).toBe(unknownKey);
+  await settled();
+
+  fetches[1]?.resolve(rotated.keySet);
+  expect(await Promise.all(late)).toEqual(["accepted", "accepted"]);
+});
+
+test("at most 256 tokens wait, and they share one fetch", async () => {
+  const { clock, fetches, logIn } = await startSource();
+
+  for (const round of [0, 1]) {
+    const waiting = Array.from({ length: 256 }, () => logIn(rotated.token));
+    expect(await logIn(rotated.token)).toBe(unknownKey);
+    expect(await logIn(old.token)).toBe("accepted");
+
+    await clock.pass(1_000);
+    expect(fetches).toHaveLength(round + 1);
+    fetches[round]?.reject(new JwtError("down"));
+    expect(new Set(await Promise.all(waiting))).toEqual(new Set(["down"]));
   }
-  isUp = true;
-  const [keys] = await Promise.all([source.current(false), source.current(false)]);
-  expect(readCount).toBe(3);
-  isUp = false;
-  clock.advance(10_000);
-  expect(await rejection(source.current(true))).toThrow("down");
-  expect(await source.current(true)).toBe(keys);
-  expect(await source.current(false)).toBe(keys);
-  expect(readCount).toBe(4);
+});
+
+test("a malformed token neither waits nor causes a fetch", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  clock.advance(60_000);
+
+  expect(await logIn("a.b")).toContain("error parsing token");
+  expect(await logIn("e30.e30.YQ")).toContain("is not accepted");
+  expect(fetches).toHaveLength(0);
 });
 
 const facts = {

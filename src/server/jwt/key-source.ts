@@ -4,21 +4,31 @@
  */
 import type { KeyObject } from "node:crypto";
 import { JwtError } from "../../acl/jwt/jwt.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError, withErrorPrefix } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
-import { keysOfSet, publicKeyOf, verifiedClaims } from "./signatures.ts";
+import { keysOfSet, publicKeyOf, UnknownKeyError, verifiedClaims } from "./signatures.ts";
 
 /** Minimum interval between refetches caused by an unknown signing key. */
-const refreshMs = 10_000;
+const refreshMs = 1_000;
+/** Maximum number of tokens that wait for a refetch of one key set. */
+const waitingMax = 256;
+
+type Keys = readonly KeyObject[];
 
 /** Fetches a URL's body. Rejects with `JwtError`, also for an error status. */
 export type ReadText = (url: string) => Promise<string>;
 
 export interface KeySource {
-  /** Returns the keys. `isNew` requests a refetch, which is rate-limited. Rejects with `JwtError`. */
-  current(isNew: boolean): Promise<readonly KeyObject[]>;
+  /** Returns the last fetched keys, and waits only if there are none. Rejects with `JwtError`. */
+  current(): Promise<Keys>;
+  /**
+   * Yields the keys of the fetch in flight, which may predate a rotation, and then those of a new fetch. Yields nothing
+   * if too many callers wait. Rejects with `JwtError` if a fetch fails. Static keys have no updates.
+   */
+  updates?(): AsyncIterable<Keys>;
 }
 
 /** Parses static PEM keys. Throws a `JwtError` that identifies the invalid key. */
@@ -30,28 +40,50 @@ export function fixedKeys(pems: readonly string[]): KeySource {
   return { current: () => Promise.resolve(keys) };
 }
 
-interface KnownKeys {
-  readonly keys: Promise<readonly KeyObject[]>;
-  readonly atMs: number;
-}
-
-/**
- * Caches the JWKS that `read` returns. Concurrent callers share one fetch, and cached keys stay in use if a refetch
- * fails.
- */
+/** Caches the JWKS that `read` returns. One fetch runs at a time, and only its success replaces the keys. */
 export function fetchedKeys(clock: Clock, read: () => Promise<string>): KeySource {
-  let last: KnownKeys | undefined;
+  let known: Keys | undefined;
+  let running: Promise<Keys> | undefined;
+  let scheduled: Promise<Keys> | undefined;
+  let startedMs = -Infinity;
+  let waitingCount = 0;
+
+  const load = async (): Promise<Keys> => {
+    startedMs = clock.monotonicMs();
+    known = keysOfSet(await read());
+    return known;
+  };
+
+  const fetchNow = (): Promise<Keys> => {
+    running ??= load().finally(() => {
+      running = undefined;
+    });
+    return running;
+  };
+
+  const fetchWhenDue = (): Promise<Keys> => {
+    const delayMs = startedMs + refreshMs - clock.monotonicMs();
+    if (delayMs <= 0) return fetchNow();
+
+    scheduled = pause(clock, delayMs).then(() => {
+      scheduled = undefined;
+      return fetchNow();
+    });
+    return scheduled;
+  };
+
   return {
-    current: (isNew) => {
-      const atMs = clock.monotonicMs();
-      const before = last;
-      if (before !== undefined && (!isNew || atMs - before.atMs < refreshMs)) return before.keys;
-      const pending = { keys: read().then(keysOfSet), atMs };
-      last = pending;
-      pending.keys.catch(() => {
-        if (last === pending) last = before === undefined ? undefined : { ...before, atMs };
-      });
-      return pending.keys;
+    current: () => (known === undefined ? fetchNow() : Promise.resolve(known)),
+    async *updates() {
+      if (waitingCount >= waitingMax) return;
+
+      waitingCount += 1;
+      try {
+        if (running !== undefined) yield await running;
+        yield await (running ?? scheduled ?? fetchWhenDue());
+      } finally {
+        waitingCount -= 1;
+      }
     },
   };
 }
@@ -62,15 +94,24 @@ export async function claimsSignedBy(
   token: string,
   allowed: readonly string[],
 ): Promise<JsonObject> {
-  const known = await source.current(false);
-  try {
-    return verifiedClaims(token, { keys: known, allowed });
-  } catch (error) {
-    // The provider may have rotated its keys.
-    const latest = error instanceof JwtError ? await source.current(true) : known;
-    if (latest === known) throw error;
-    return verifiedClaims(token, { keys: latest, allowed });
+  const verify = (keys: Keys): JsonObject | UnknownKeyError => {
+    try {
+      return verifiedClaims(token, { keys, allowed });
+    } catch (error) {
+      if (!(error instanceof UnknownKeyError)) throw error;
+      return error;
+    }
+  };
+
+  const first = verify(await source.current());
+  if (!(first instanceof UnknownKeyError)) return first;
+
+  // The provider may have rotated its keys.
+  for await (const keys of source.updates?.() ?? []) {
+    const next = verify(keys);
+    if (!(next instanceof UnknownKeyError)) return next;
   }
+  throw first;
 }
 
 /** OIDC discovery metadata. Missing URLs are "". */

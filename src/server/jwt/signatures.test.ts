@@ -32,6 +32,18 @@ test.each([
   expect(verifiedClaims(token, { keys, allowed: [] })).toEqual({ sub: "n1" });
 });
 
+test.each([256, 384, 512])("PS%d accepts any salt length, but no other padding", (bits) => {
+  const verify = (options: object): JsonObject => {
+    const signer = (text: Buffer): Buffer => sign(`sha${bits}`, text, { key: rsa.privateKey, ...options });
+    return verifiedClaims(signedWith(`PS${bits}`, signer), { keys, allowed: [] });
+  };
+
+  for (const saltLength of [0, 20, bits / 8, 254 - bits / 8]) {
+    expect(verify({ padding: 6, saltLength })).toEqual({ sub: "n1" });
+  }
+  expect(() => verify({})).toThrow("no known key");
+});
+
 const good = signedWith("ES256", ec(local.privateKey));
 const hmac = (text: Buffer): Buffer => createHmac("sha256", pemOf(local.publicKey)).update(text).digest();
 const unknownKey = "no known key successfully validated the token signature";

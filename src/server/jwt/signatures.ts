@@ -15,6 +15,9 @@ import { JwtError, parseJwt, type UnverifiedJwt } from "../../acl/jwt/jwt.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 
+/** The token is well-formed, so other keys might verify it. */
+export class UnknownKeyError extends JwtError {}
+
 interface Algorithm {
   readonly hash: string;
   readonly keyType: "rsa" | "ec" | "ed25519";
@@ -23,19 +26,17 @@ interface Algorithm {
   readonly options: Omit<VerifyKeyObjectInput, "key">;
 }
 
-const pss = (saltLength: number): Algorithm["options"] => ({
-  padding: constants.RSA_PKCS1_PSS_PADDING,
-  saltLength,
-});
+/** Accepts any salt length, as Consul does. RFC 7518 asks for that of the hash, but many signers use the longest. */
+const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO };
 const curve = { dsaEncoding: "ieee-p1363" } as const;
 
 const algorithms: ReadonlyMap<string, Algorithm> = new Map([
   ["RS256", { hash: "sha256", keyType: "rsa", options: {} }],
   ["RS384", { hash: "sha384", keyType: "rsa", options: {} }],
   ["RS512", { hash: "sha512", keyType: "rsa", options: {} }],
-  ["PS256", { hash: "sha256", keyType: "rsa", options: pss(32) }],
-  ["PS384", { hash: "sha384", keyType: "rsa", options: pss(48) }],
-  ["PS512", { hash: "sha512", keyType: "rsa", options: pss(64) }],
+  ["PS256", { hash: "sha256", keyType: "rsa", options: pss }],
+  ["PS384", { hash: "sha384", keyType: "rsa", options: pss }],
+  ["PS512", { hash: "sha512", keyType: "rsa", options: pss }],
   ["ES256", { hash: "sha256", keyType: "ec", curve: "prime256v1", options: curve }],
   ["ES384", { hash: "sha384", keyType: "ec", curve: "secp384r1", options: curve }],
   ["ES512", { hash: "sha512", keyType: "ec", curve: "secp521r1", options: curve }],
@@ -53,7 +54,7 @@ export function verifiedClaims(
     throw new JwtError(`signing algorithm ${JSON.stringify(name)} is not accepted`);
   }
   if (!keys.some((key) => isSignedBy(key, algorithm, { signed, signature }))) {
-    throw new JwtError("no known key successfully validated the token signature");
+    throw new UnknownKeyError("no known key successfully validated the token signature");
   }
   return claims;
 }
