@@ -34,7 +34,7 @@ const unlimited = new TokenBucket({ rate: undefined, burst: 0 });
 function client(
   rpcServer: TestRpcServer,
   servers: RpcServer[],
-  options: { readonly limit?: TokenBucket; readonly metrics?: Metrics } = {},
+  options: { readonly limit?: TokenBucket; readonly metrics?: Metrics; readonly usesReplicas?: true } = {},
 ): ClientRpc {
   return new ClientRpc({
     limit: unlimited,
@@ -50,7 +50,7 @@ function client(
       },
     },
     replicas: {
-      serves: () => false,
+      serves: () => options.usesReplicas === true,
       acquire: () => undefined,
       admitReply: () => true,
       withdraw: () => undefined,
@@ -245,6 +245,45 @@ test.each([
     }
   },
 );
+
+test.each([
+  { text: "i/o deadline reached", waitMs: 300_000, outcome: "no failure", count: 4 },
+  { text: "i/o deadline reached", waitMs: 12_000, outcome: "i/o deadline reached", count: 2 },
+  { text: "Permission denied", waitMs: 300_000, outcome: "Permission denied", count: 1 },
+])(
+  "if the check of its index fails with $text, a wait of $waitMs ms ends with $outcome",
+  async ({ text, waitMs, outcome, count }) => {
+    let callCount = 0;
+    const read = async (): Promise<IndexedDirEntries> => {
+      callCount += 1;
+      if (callCount > 3) return IndexedDirEntries.make({ Index: 301 });
+      await pause(opened.clock, 8_000);
+      throw new RpcError(`rpc error making call: ${text}`);
+    };
+    const opened: TestRpcServer = await startTestRpcServer({ methods: [testMethod(kvsGet, read)] });
+
+    const request = KeyRequest.make({ MinQueryIndex: 300, MaxQueryTime: waitMs * millisecondNs });
+    const ended = failure(client(opened, [gone, opened.server]).call(kvsGet, request));
+    await opened.clock.pass(30_000);
+    expect((await ended).message).toEndWith(outcome);
+    expect(callCount).toBe(count);
+  },
+);
+
+test("a stale query outlasts a timeout of the leader's read that replaces a lower index", async () => {
+  const errors = [new RpcError("rpc error making call: i/o deadline reached")];
+  const read = ({ AllowStale }: KeyRequest): Promise<IndexedDirEntries> => {
+    const error = AllowStale ? undefined : errors.pop();
+    if (error !== undefined) return Promise.reject(error);
+    return Promise.resolve(IndexedDirEntries.make({ Index: AllowStale ? 3 : 301 }));
+  };
+  const opened = await startTestRpcServer({ methods: [testMethod(kvsGet, read)] });
+
+  const rpc = client(opened, [opened.server], { usesReplicas: true });
+  const reply = rpc.call(kvsGet, KeyRequest.make({ MinQueryIndex: 300, AllowStale: true }));
+  await opened.clock.pass(1_000);
+  expect((await reply).Index).toBe(301);
+});
 
 test.each([
   ["Permission denied", false],

@@ -2,6 +2,7 @@
 import { interruptible } from "../lib/async/sliced-work.ts";
 import { encodeSliced } from "../wire/schema/encode-sliced.ts";
 import { makingCallPrefix } from "../domain/errors/code.ts";
+import { deadlineReached } from "../domain/errors/codes.ts";
 import type { Clock } from "../lib/clock.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
@@ -311,5 +312,5 @@ function rethrowUndecodable(error: unknown): never {
 
 /** Uses yamux's deadline error message. */
 function timeout(): RpcTimeoutError {
-  return new RpcTimeoutError(`${makingCallPrefix}i/o deadline reached`);
+  return new RpcTimeoutError(`${makingCallPrefix}${deadlineReached.text}`);
 }

@@ -6,7 +6,8 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { secondNs } from "../lib/duration.ts";
-import { withWaitSpent, type WaitLimits, shortestWaitNs } from "../domain/wait-spent.ts";
+import { queryWaitMs, withWaitSpent, type WaitLimits, shortestWaitNs } from "../domain/wait-spent.ts";
+import { sendShortened } from "../wire/rpc/shortened-read.ts";
 import type { ReadRequest } from "./replica-reads.ts";
 
 /** Not 0, so that a caller that never lowers its index does not spin. */
@@ -55,7 +56,10 @@ export class IndexVerifier {
     const startMs = this.#clock.monotonicMs();
     const verified = this.#verified;
     const isShort = MaxQueryTime > 0 && MaxQueryTime <= firstWaitNs;
-    const reply = await send(isShort ? request : { ...request, MaxQueryTime: firstWaitNs });
+    const first = isShort ? request : { ...request, MaxQueryTime: firstWaitNs };
+    const endMs = startMs + queryWaitMs({ MaxQueryTime }, this.#limits);
+    const reply = await sendShortened({ clock: this.#clock, endMs }, () => send(first));
+
     this.#untilMs = Math.min(this.#untilMs, startMs + windowMs);
     verified.set(Datacenter, Math.max(verified.get(Datacenter) ?? 0, indexOf(reply)));
     if (isShort) return reply;

@@ -9,8 +9,9 @@ import { moveJitterMs } from "../wire/rpc/freshness.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import { isIdempotent, type RpcMethod } from "../wire/rpc/method.ts";
-import { withWaitSpent, shortestWaitNs } from "../domain/wait-spent.ts";
+import { queryWaitMs, withWaitSpent, shortestWaitNs } from "../domain/wait-spent.ts";
 import { isServerFailure } from "../wire/rpc/error-text.ts";
+import { sendShortened } from "../wire/rpc/shortened-read.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import type { ServerMonitor } from "./failover/server-monitor.ts";
@@ -83,8 +84,11 @@ export async function readStale<Q, R>(deps: ReplicaReadDeps, read: StaleRead<Q, 
   const { MinQueryIndex = 0 } = request as ReadRequest;
   const { Index = MinQueryIndex } = (reply ?? {}) as ReadReply;
   if (Index >= MinQueryIndex || read.signal?.aborted === true) return reply;
+
   // The leader's index is lower too only after a restore, which the client must see.
-  return sendToVoters({ ...request, AllowStale: false, MaxQueryTime: shortestWaitNs });
+  const leaderRead = { ...request, AllowStale: false, MaxQueryTime: shortestWaitNs };
+  const endMs = startMs + queryWaitMs(request as ReadRequest, deps.timeouts);
+  return sendShortened({ clock, endMs }, () => sendToVoters(leaderRead));
 }
 
 /** Returns `undefined` if there is no healthy replica, or if it fails or lags. */

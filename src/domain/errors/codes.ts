@@ -25,6 +25,7 @@ export const datacenterDown: ErrorCode = { text: "Remote DC has no server curren
 export const dialFailed: ErrorCode = { text: "rpc error getting client" };
 export const silentServer: ErrorCode = { text: "the server stopped responding" };
 export const unknownOutcome: ErrorCode = { text: "the outcome of the write is unknown" };
+export const deadlineReached: ErrorCode = { text: "i/o deadline reached", at: "end" };
 export const streamClosed: ErrorCode = { text: "stream closed", at: "end" };
 export const sessionShutdown: ErrorCode = { text: "session shutdown", at: "end" };
 export const endOfStream: ErrorCode = { text: "EOF", at: "end" };

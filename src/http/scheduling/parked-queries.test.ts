@@ -5,6 +5,7 @@ import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { MeteredService } from "../../server/telemetry/metered-service.ts";
 import type { Dependency } from "../../wire/rpc/dependency.ts";
+import { RpcTimeoutError } from "../../wire/rpc/error-text.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { releasingApp } from "../releasing-app.ts";
 import { serverRoutes } from "../server-routes.ts";
@@ -106,6 +107,23 @@ test("equal queries share an RPC, and each is measured", async () => {
   expect(seen).toMatchObject({ calls: 0, gauge: 0, texts: times(100, "new") });
   expect(seen.timesMs.toSorted((a, b) => a - b)).toEqual([...times(50, 10), ...times(50, 40)]);
   expect(callers.flatMap(({ signal }) => getEventListeners(signal, "abort"))).toEqual([]);
+});
+
+test("the timeout of a shared RPC fails only the queries whose wait is over", async () => {
+  const { clock, seen, park, write } = await open();
+  await park(5);
+  await clock.pass(200_000);
+  await park(4);
+
+  const frozen = Promise.withResolvers<void>();
+  seen.link = frozen.promise;
+  await clock.pass(130_000);
+  seen.link = Promise.resolve();
+  frozen.reject(new RpcTimeoutError("i/o deadline reached"));
+  await clock.pass(0);
+
+  await write("new");
+  expect(seen.texts).toEqual([...times(5, "i/o deadline reached"), ...times(4, "new")]);
 });
 
 test("consistent queries and other tokens do not join", async () => {

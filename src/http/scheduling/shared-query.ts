@@ -12,6 +12,7 @@ import type { Dependency } from "../../wire/rpc/dependency.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import { asFollowUp } from "../../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
+import { isRpcTimeout } from "../../wire/rpc/shortened-read.ts";
 import type { RequestTrace, ServerCall } from "../../lib/load/request-trace.ts";
 import { sharedAddress } from "../../lib/scheduling/callers.ts";
 
@@ -136,7 +137,7 @@ export class SharedQuery implements Disposable {
       const hasChanged = "reply" in outcome && !this.#isUnchanged(outcome.reply);
       if (hasChanged) this[Symbol.dispose]();
       // An early reply without a change comes from a restore or a shutdown, which ends all waits.
-      const isTimeout = "reply" in outcome && !hasChanged && isDue(oldest);
+      const isTimeout = isDue(oldest) && ("reply" in outcome ? !hasChanged : isRpcTimeout(outcome.error));
       const all = [...this.#waiters.keys()];
       void this.#settle(this.#remove(isTimeout ? all.filter(isDue) : all), outcome);
     }
