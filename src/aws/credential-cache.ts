@@ -21,12 +21,19 @@ export class AwsCredentialCache {
     this.#host = host;
   }
 
-  /** Concurrent callers share one refresh. If it fails, unexpired credentials stay in use. */
+  /** Concurrent callers share one refresh. Unexpired credentials stay in use while it runs, and if it fails. */
   async get(): Promise<AwsCredentials> {
     const usable = this.#unexpired();
     if (usable !== undefined && this.#host.wallMs() < this.#refreshAtMs) return usable;
-    this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = undefined));
-    return this.#refreshing;
+    if (this.#refreshing !== undefined) return usable ?? this.#refreshing;
+
+    this.#refreshing = this.#refresh().finally(() => (this.#refreshing = undefined));
+    // Keys without an expiry may have been replaced long ago, so one caller waits for their file.
+    if (usable?.expiresAtMs === undefined) return this.#refreshing;
+
+    // The failure reaches the callers that have no usable credentials.
+    this.#refreshing.catch(() => undefined);
+    return usable;
   }
 
   /** Drops credentials that AWS rejected, unless they were replaced meanwhile. */

@@ -121,6 +121,37 @@ test("returns a leaf certificate with its key, and caches it", async () => {
   expect(world.signed).toBe(1);
 });
 
+test("a certificate is served while its renewal hangs, until it expires", async () => {
+  const world = new World();
+  const { leaf } = await world.get();
+  world.isSlow = true;
+  world.clock.advance(99 * hourMs);
+
+  for (const waitMs of [2_000, 0]) {
+    const reply = world.get();
+    await world.clock.pass(waitMs);
+    expect((await reply).leaf).toBe(leaf);
+  }
+
+  world.clock.advance(hourMs);
+  const renewed = world.get();
+  await world.clock.pass(5_000);
+  world.goOn();
+  expect((await renewed).leaf.ModifyIndex).toBe(20);
+});
+
+test("an expired certificate is not served when its renewal fails", async () => {
+  const world = new World();
+  await world.get();
+  world.failure = new RpcError(codes.noLeader.text);
+  world.clock.advance(100 * hourMs);
+  expect(await rejection(world.get())).toThrow("has expired");
+
+  world.failure = undefined;
+  world.clock.advance(5_000);
+  expect((await world.get()).leaf.ModifyIndex).toBe(20);
+});
+
 test("metrics show the expiry and failed renewals of the certificates in use", async () => {
   const world = new World();
   const scrape = (): string => {

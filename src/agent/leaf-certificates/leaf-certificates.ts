@@ -85,6 +85,8 @@ interface Entry {
   refusals: number;
   failure: RenewalFailure | undefined;
   signing: Promise<void> | undefined;
+  /** Monotonic time at which `signing` began. */
+  signingSinceMs: number;
   /** Blocking queries to wake when a new certificate arrives. */
   readonly waiting: Set<() => void>;
 }
@@ -107,6 +109,8 @@ const busyPauseMs = 300;
 const changeTriesMax = 3;
 /** Delay before a failed renewal is retried. */
 const retryMs = 5_000;
+/** Time from the start of a renewal after which callers get the current certificate, if it is valid. */
+const renewalWaitMs = 2_000;
 
 export class LeafCertificates {
   readonly #deps: LeafDeps;
@@ -119,7 +123,7 @@ export class LeafCertificates {
     this.#deps = deps;
   }
 
-  /** Rejects with a `ProconsulError` if there is no certificate and none can be signed. */
+  /** Rejects with a `ProconsulError` if there is no unexpired certificate and none can be signed. */
   async get(request: LeafRequest, signal?: AbortSignal): Promise<LeafReply> {
     const { clock } = this.#deps;
     const entry = this.#entryFor(request);
@@ -127,9 +131,14 @@ export class LeafCertificates {
     const deadlineMs = clock.monotonicMs() + (request.waitMs > 0 ? request.waitMs : waitDefaultMs);
     const roots = await this.#roots(entry, { index: 0, waitMs: 0 }, signal);
     this.#applyRoots(entry, roots, request.minIndex === 0);
-    if (this.#isDue(entry)) await this.#renew(entry, request, roots);
+    if (this.#isDue(entry)) await this.#awaitRenewal(entry, this.#renew(entry, request, roots));
     if (request.minIndex > 0) await this.#next({ entry, request, roots, deadlineMs }, signal);
+
     if (entry.leaf === undefined) throw new LeafError("there is no leaf certificate");
+    if (entry.failure !== undefined && !this.#hasUnexpiredLeaf(entry)) {
+      throw new LeafError("the leaf certificate has expired, and its renewal has failed");
+    }
+
     const ageMs = Math.max(0, clock.wallMs() - entry.signedAtMs);
     return { leaf: entry.leaf, isHit: entry.leaf === before, ageMs };
   }
@@ -217,6 +226,7 @@ export class LeafCertificates {
       dueMs: 0,
       refusals: 0,
       signing: undefined,
+      signingSinceMs: 0,
       waiting: new Set(),
     };
 
@@ -277,8 +287,24 @@ export class LeafCertificates {
     entry.dueMs = Math.min(entry.dueMs, soonMs);
   }
 
+  #hasUnexpiredLeaf({ leaf }: Entry): boolean {
+    return leaf !== undefined && this.#deps.clock.wallMs() < (leaf.ValidBefore ?? Infinity);
+  }
+
+  /** Waits for a renewal. A slow one continues in the background while the current certificate is valid. */
+  async #awaitRenewal(entry: Entry, renewal: Promise<void>): Promise<void> {
+    const { clock } = this.#deps;
+    const overdue = Promise.withResolvers<void>();
+    const leftMs = Math.max(0, entry.signingSinceMs + renewalWaitMs - clock.monotonicMs());
+    using _ = clock.after(leftMs, overdue.resolve);
+    await Promise.race([renewal, overdue.promise]);
+
+    if (!this.#hasUnexpiredLeaf(entry) || isInFuture(entry.signedAtMs, clock.wallMs())) await renewal;
+  }
+
   /** Concurrent callers share one signing request. Rejects only if there is no certificate to fall back on. */
   async #renew(entry: Entry, request: LeafRequest, roots: IndexedCaRoots): Promise<void> {
+    if (entry.signing === undefined) entry.signingSinceMs = this.#deps.clock.monotonicMs();
     entry.signing ??= this.#signingSlots
       .run(() => this.#signWithRetries(entry, request, roots))
       .finally(() => (entry.signing = undefined));

@@ -61,6 +61,25 @@ describe("agent queries", () => {
     expect(await rejection(request.targets(parseUpstream("other:1"), ""))).toThrow("refused");
   });
 
+  test("serves recent instances while the agent hangs, but none after a denial", async () => {
+    let { send } = agent;
+    const client = await testClient({ ...agent, send: (request) => send(request) });
+    const queries = new AgentQueries({ client, clock, signal: new AbortController().signal });
+    const before = await queries.targets(upstream, "1.consul");
+
+    const resumed = Promise.withResolvers<void>();
+    send = (request) => resumed.promise.then(async () => ({ ...(await agent.send(request)), status: 403 }));
+    const waiting = queries.targets(upstream, "1.consul");
+    await clock.pass(2_000);
+    expect(await waiting).toBe(before);
+    expect(await queries.targets(upstream, "1.consul")).toBe(before);
+
+    resumed.resolve();
+    await clock.pass(0);
+    isGone = true;
+    expect(await rejection(queries.targets(upstream, "1.consul"))).toThrow("refused");
+  });
+
   test("retries authorization through a brief outage, then fails closed", async () => {
     const request = await openQueries();
     isGone = true;

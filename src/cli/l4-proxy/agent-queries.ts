@@ -20,12 +20,17 @@ export interface AgentQueriesDeps {
 }
 
 const retryMs = 250;
+/** Time after which a lookup's callers get the previous result, if that is recent. */
+const lookupWaitMs = 2_000;
+const recentMs = 60_000;
+
+type Targets = readonly Target[];
 
 export class AgentQueries {
   readonly #deps: AgentQueriesDeps;
   readonly #open = new Map<string, Promise<unknown>>();
   /** Last successful result per upstream. */
-  readonly #known = new Map<string, readonly Target[]>();
+  readonly #known = new Map<string, { readonly targets: Targets; readonly atMs: number }>();
 
   constructor(deps: AgentQueriesDeps) {
     this.#deps = deps;
@@ -38,14 +43,28 @@ export class AgentQueries {
     const { client } = this.#deps;
     const send = (): Promise<readonly Target[]> =>
       peer === "" ? targetsOf(client, upstream, trustDomain) : resolvePeerTargets(client, upstream);
+    return this.#shared<Targets>(key, (resolveEarly) => this.#lookUp(key, send, resolveEarly));
+  }
+
+  async #lookUp(
+    key: string,
+    send: () => Promise<Targets>,
+    resolveEarly: (known: Targets) => void,
+  ): Promise<Targets> {
+    const { clock } = this.#deps;
+    const known = this.#known.get(key);
+    const isRecent = known !== undefined && clock.monotonicMs() - known.atMs < recentMs;
+    using _ = isRecent ? clock.after(lookupWaitMs, () => resolveEarly(known.targets)) : undefined;
+
     try {
-      const found = await this.#shared(key, send);
-      this.#known.set(key, found);
-      return found;
+      const targets = await send();
+      this.#known.set(key, { targets, atMs: clock.monotonicMs() });
+      return targets;
     } catch (error) {
-      const known = this.#known.get(key);
-      if (known === undefined || !isTransientError(error)) throw error;
-      return known;
+      if (known !== undefined && isTransientError(error)) return known.targets;
+      // A later outage must not revive what the agent has refused.
+      this.#known.delete(key);
+      throw error;
     }
   }
 
@@ -61,10 +80,16 @@ export class AgentQueries {
     return response["Authorized"] === true ? undefined : String(response["Reason"]);
   }
 
-  #shared<T>(key: string, send: () => Promise<T>): Promise<T> {
+  /** Concurrent callers share one request. An early result stands until that request ends. */
+  #shared<T>(key: string, send: (resolveEarly: (value: T) => void) => Promise<T>): Promise<T> {
     const open = this.#open.get(key) as Promise<T> | undefined;
     if (open !== undefined) return open;
-    const pending = send().finally(() => this.#open.delete(key));
+
+    const pending = new Promise<T>((resolve, reject) => {
+      send(resolve)
+        .finally(() => this.#open.delete(key))
+        .then(resolve, reject);
+    });
     this.#open.set(key, pending);
     return pending;
   }

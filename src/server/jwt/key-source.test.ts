@@ -23,7 +23,7 @@ const unknownKey = "no known key successfully validated the token signature";
 /** Returns a source that has just fetched the old key. The test completes each further fetch. */
 async function startSource() {
   const clock = new ManualClock();
-  const fetches: PromiseWithResolvers<string>[] = [];
+  const fetches: ReturnType<typeof Promise.withResolvers<string>>[] = [];
   const source = fetchedKeys(clock, () => {
     const pending = Promise.withResolvers<string>();
     fetches.push(pending);

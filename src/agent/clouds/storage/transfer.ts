@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import type { Element } from "@xmldom/xmldom";
 import { BackupError, UnavailableBackup } from "../../../ports/backup-store.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
 import { withRetries, type HttpReply, type RetryPolicy } from "../../../lib/http-retry.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { responseError, type CloudHost } from "../host.ts";
@@ -144,15 +145,28 @@ export function queryOf(parameters: Readonly<Record<string, string>>): string {
     .join("");
 }
 
-/** Below the five minutes for which metadata services guarantee their credentials. */
+/** Metadata services guarantee their credentials for this long. */
+const credentialsValidMs = 300_000;
+/** Age at which credentials are loaded again. */
 const credentialsMs = 120_000;
 
-/** Reuses the result of `load` for the requests of one backup. */
-export function cachedCredentials<Value>(host: CloudHost, load: () => Promise<Value>): () => Promise<Value> {
+/** Reuses the result of `load` for the requests of one backup. Valid credentials outlast a failed reload. */
+export function cachedCredentials<Value>(
+  host: Pick<CloudHost, "wallMs">,
+  load: () => Promise<Value>,
+): () => Promise<Value> {
   let cached: { readonly value: Value; readonly atMs: number } | undefined;
+  const ageMs = (): number => Math.abs(host.wallMs() - (cached?.atMs ?? Infinity));
+
   return async () => {
-    if (cached === undefined || Math.abs(host.wallMs() - cached.atMs) > credentialsMs) {
+    if (cached !== undefined && ageMs() <= credentialsMs) return cached.value;
+
+    try {
       cached = { value: await load(), atMs: host.wallMs() };
+    } catch (error) {
+      if (cached === undefined || ageMs() >= credentialsValidMs || !(error instanceof ProconsulError)) {
+        throw error;
+      }
     }
     return cached.value;
   };
