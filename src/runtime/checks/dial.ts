@@ -169,7 +169,7 @@ export function startTls(
       rejectUnauthorized: !choice.skipVerify,
       // As in Go, an intermediate CA can be a trust anchor.
       allowPartialTrustChain: true,
-      checkServerIdentity: (_name, certificate) => serviceNameProblem(names, certificate),
+      checkServerIdentity: (_name, certificate) => serviceNameProblem(names, certificate, material.ca),
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
       secureContext: selectContext(material, choice),
     });

@@ -39,7 +39,7 @@ function tlsOptions(endpoint: HttpEndpoint, tls: TlsMaterial): https.AgentOption
     // As in Go, an intermediate CA can be a trust anchor.
     allowPartialTrustChain: true,
     rejectUnauthorized: tls.verify,
-    checkServerIdentity: (_name, certificate) => serviceNameProblem(names, certificate),
+    checkServerIdentity: (_name, certificate) => serviceNameProblem(names, certificate, ca),
     ...widenOffer(DEFAULT_CIPHERS),
     // SNI allows only hostnames. An IP address is verified without being sent.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),

@@ -5,6 +5,7 @@ import { readAll } from "../../client/http/http-client.ts";
 import type { HttpReply, HttpRequest, HttpTransport } from "../../client/http/transport.ts";
 import { builtinModule } from "../runtime.ts";
 import type { AgentAddress } from "./addresses.ts";
+import { identityOptions } from "./server-identity.ts";
 
 interface Incoming extends AsyncIterable<Uint8Array> {
   readonly statusCode: number;
@@ -38,7 +39,12 @@ export class NodeHttpTransport implements HttpTransport {
     this.#http = builtinModule(name, "a Unix socket or a TLS setting") as NodeHttp;
     this.#origin = origin;
     this.#settings = settings;
-    this.#agent = new this.#http.Agent({ keepAlive: true, timeout: idleMsMax, ...settings });
+    this.#agent = new this.#http.Agent({
+      keepAlive: true,
+      timeout: idleMsMax,
+      ...settings,
+      ...identityOptions(settings),
+    });
   }
 
   /** Anything unknown counts as a patch, which costs only speed. */

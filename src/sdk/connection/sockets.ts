@@ -3,6 +3,7 @@ import type { Socket } from "../../client/http/direct/connection.ts";
 import type { Sockets } from "../../client/http/direct/direct-transport.ts";
 import { backgroundClock, builtinModule } from "../runtime.ts";
 import type { AgentAddress } from "./addresses.ts";
+import { identityOptions } from "./server-identity.ts";
 
 interface NodeSocket extends Socket {
   setNoDelay(isOn: boolean): void;
@@ -35,6 +36,7 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
     // SNI allows only hostnames.
     ...(endpoint.secure && load("net").isIP(host) === 0 ? { servername: host } : {}),
     ...settings,
+    ...identityOptions(settings),
   };
 
   const dial = (onReady: () => void): Socket => {
