@@ -9,7 +9,7 @@ import { closeGracefully } from "./close.ts";
 const options = {
   // The runtimes' defaults, 128 fields and 64 KB, are far below Go's.
   maxHeaderListPairs: 100_000,
-  settings: { maxHeaderListSize: responseHeadBytesMax, enablePush: false },
+  settings: { maxHeaderListSize: responseHeadBytesMax },
   // Allows a request to repeat any header.
   strictSingleValueFields: false,
 };

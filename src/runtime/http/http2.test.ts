@@ -361,3 +361,21 @@ test("uploads that wait for their handler block no other, and are safe to repeat
   const failures = (await Promise.all(waiting)).filter((outcome) => outcome !== "1000000");
   expect([...new Set(failures)]).toEqual([expect.stringContaining("REFUSED_STREAM")]);
 });
+
+test("connections share a budget for held headers, and the largest holder makes room", async () => {
+  const { app, waiting } = blockingApp();
+  const { open, refusals } = await serve(app);
+  const sessions = [open(), open()];
+  const headers = { "x-large": "~".repeat(60_000) };
+
+  for (let count = 0; count < 1_240;) {
+    for (const end = count + 40; count < end; count += 1) {
+      sessions[count % 2]?.request({ ":path": `/wait?${count}`, ...headers }).on("error", () => undefined);
+    }
+    await until("each blocks or is reset", () => waiting.size + refusals.length === count);
+  }
+  expect(waiting.size).toBeWithin(1_190, 1_200);
+
+  expect(String((await sendHttp2(open(), "/", { headers })).body)).toBe("done");
+  for (const session of sessions) expect(String((await sendHttp2(session, "/")).body)).toBe("done");
+}, 30_000);

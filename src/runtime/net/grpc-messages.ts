@@ -20,8 +20,8 @@ export async function* messagesOf(
     partialBytes += costOf(chunk);
     const messages = frames.push(chunk);
     if (messages.length === 0) continue;
-    buffered?.(-partialBytes);
-    partialBytes = 0;
+    buffered?.(frames.partialBytes - partialBytes);
+    partialBytes = frames.partialBytes;
     yield* messages;
   }
   if (frames.isPartial && !stream.destroyed) throw new DecodeError("grpc: the body ends inside a message");

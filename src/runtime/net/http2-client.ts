@@ -20,7 +20,9 @@ export function openSession(
 ): ClientHttp2Session {
   // A URL cannot hold an IPv6 zone, or a name that ends in a number.
   const url = URL.canParse(origin) ? origin : origin.replace(/\/\/.*/u, "//localhost");
-  return connect(url, { ...options, createConnection: () => connection });
+  // Nothing reads pushed streams, so they would hold their headers and data for the life of the session.
+  const settings = { ...options?.settings, enablePush: false };
+  return connect(url, { ...options, settings, createConnection: () => connection });
 }
 
 /** Returns the headers that each gRPC request has. */

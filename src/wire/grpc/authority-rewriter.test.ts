@@ -114,3 +114,18 @@ test("any header block is rewritten or rejected with a DecodeError", () => {
     }),
   );
 });
+
+test("does not retain the chunks of an incomplete block", () => {
+  const rewriter = new AuthorityRewriter();
+  const last = frame({ type: continuation, flags: 4, id: 1 }, hex("8684"));
+  const chunk = Buffer.concat([
+    preface,
+    frame({ type: headers, flags: 0, id: 1 }, hex("83")),
+    last.subarray(0, -1),
+  ]);
+
+  rewriter.push(chunk);
+  chunk.fill(0);
+
+  expect(joined(...rewriter.push(last.subarray(-1)))).toBe(joined(request(1, ours, hex("838684"))));
+});

@@ -38,3 +38,13 @@ test.each([
 ])("the timeout %p is %p ms", (text, expected) => {
   expect(parseGrpcTimeout(text)).toBe(expected);
 });
+
+test("does not retain the chunk of a completed message", () => {
+  const frames = new GrpcFrames(10);
+  const chunk = Buffer.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 7);
+
+  frames.push(chunk);
+  chunk.fill(1);
+
+  expect(frames.push(Uint8Array.of(8))).toEqual([Uint8Array.of(7, 8)]);
+});

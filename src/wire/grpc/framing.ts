@@ -59,6 +59,10 @@ export class GrpcFrames {
     return this.#byteCount > 0;
   }
 
+  get partialBytes(): number {
+    return this.#byteCount;
+  }
+
   /** Returns the messages completed by `bytes`. Throws `GrpcTooLongError` or `GrpcCompressedError`. */
   push(bytes: Uint8Array): readonly Uint8Array[] {
     this.#parts.push(bytes);
@@ -70,6 +74,9 @@ export class GrpcFrames {
       this.#parts = joined.length === wanted ? [] : [joined.subarray(wanted)];
       this.#byteCount = joined.length - wanted;
     }
+
+    // A view of the next message's start would retain the completed messages.
+    if (messages.length > 0 && this.isPartial) this.#parts = [new Uint8Array(this.#joined())];
     return messages;
   }
 

@@ -3,7 +3,6 @@
  * `node:http2` rejects. All frames but HEADERS and CONTINUATION pass through uncopied.
  */
 import { DecodeError } from "../../lib/errors.ts";
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { encodedBytes, encodeHeaderBlock, HeaderBlockReader, type HeaderField } from "./hpack.ts";
 
 const frameHeaderBytes = 9;
@@ -11,7 +10,7 @@ const frameHeaderBytes = 9;
 const frameBytesMax = 16_384;
 /**
  * Limit of the bytes that resolved references add to one chunk, before back pressure can act. One byte can refer to a
- * field of 16 KiB, while an ordinary gRPC call adds about 200 bytes.
+ * field of 16 KiB, while an ordinary gRPC call adds about 200 bytes. `HeaderBudget` limits what open calls hold.
  */
 const addedBytesMax = 4 * 1024 * 1024;
 
@@ -37,7 +36,6 @@ interface FrameHeader {
 /** A header block whose last frame has not arrived. */
 interface OpenBlock {
   readonly first: FrameHeader;
-  readonly fragments: Uint8Array[];
   byteCount: number;
 }
 
@@ -48,8 +46,9 @@ export class HeaderRewriter {
   /** Bytes still to pass through before the next frame header. */
   #passCount: number;
   /** Start of the next frame header, or of the payload of `#frame`. */
-  #held: Uint8Array[] = [];
-  #heldCount = 0;
+  readonly #held = new PartialBytes();
+  /** Payloads of `#block`. */
+  readonly #fragments = new PartialBytes();
   #frame: FrameHeader | undefined;
   #block: OpenBlock | undefined;
   #lastStreamId = 0;
@@ -66,7 +65,7 @@ export class HeaderRewriter {
     this.#addedBytes = 0;
 
     for (let at = 0; at < bytes.length;) {
-      const wanted = this.#passCount || (this.#frame?.length ?? frameHeaderBytes) - this.#heldCount;
+      const wanted = this.#passCount || (this.#frame?.length ?? frameHeaderBytes) - this.#held.length;
       const piece = bytes.subarray(at, at + wanted);
       at += piece.length;
       if (this.#passCount > 0) {
@@ -74,11 +73,11 @@ export class HeaderRewriter {
         output.push(piece);
         continue;
       }
-      this.#held.push(piece);
-      this.#heldCount += piece.length;
-      if (piece.length < wanted) break;
-      const joined = joinBytes(this.#held);
-      [this.#held, this.#heldCount] = [[], 0];
+      if (piece.length < wanted) {
+        this.#held.append(piece);
+        break;
+      }
+      const joined = this.#held.complete(piece);
       output.push(
         ...(this.#frame === undefined ? this.#startFrame(joined) : this.#endFrame(this.#frame, joined)),
       );
@@ -106,16 +105,19 @@ export class HeaderRewriter {
 
   #endFrame(frame: FrameHeader, payload: Uint8Array): readonly Uint8Array[] {
     this.#frame = undefined;
-    const block = this.#block ?? { first: frame, fragments: [], byteCount: 0 };
-    block.fragments.push(frame.type === frameType.headers ? fragmentOf(frame, payload) : payload);
+    const block = this.#block ?? { first: frame, byteCount: 0 };
+    const fragment = frame.type === frameType.headers ? fragmentOf(frame, payload) : payload;
     block.byteCount += frameHeaderBytes + payload.length;
     this.#requireWithinLimit(block.byteCount);
     this.#block = (frame.flags & flag.endHeaders) === 0 ? block : undefined;
-    return this.#block === undefined ? this.#rewrite(block) : [];
+    if (this.#block === undefined) return this.#rewrite(block, this.#fragments.complete(fragment));
+
+    this.#fragments.append(fragment);
+    return [];
   }
 
-  #rewrite({ first, fragments, byteCount }: OpenBlock): readonly Uint8Array[] {
-    const fields = this.#reader.read(joinBytes(fragments));
+  #rewrite({ first, byteCount }: OpenBlock, encoded: Uint8Array): readonly Uint8Array[] {
+    const fields = this.#reader.read(encoded);
     const resolvedBytes = fields.reduce((sum, field) => sum + encodedBytes(field), 0);
     this.#requireWithinLimit(resolvedBytes);
 
@@ -132,6 +134,35 @@ export class HeaderRewriter {
   #requireWithinLimit(byteCount: number): void {
     const { blockBytesMax } = this.#rules;
     if (byteCount > blockBytesMax) throw new DecodeError(`http2: headers above ${blockBytesMax} bytes`);
+  }
+}
+
+/** Copies pieces into one buffer. A view costs far more than a tiny piece, and retains the chunk that it arrived in. */
+class PartialBytes {
+  #buffer = new Uint8Array(0);
+  length = 0;
+
+  append(piece: Uint8Array): void {
+    const length = this.length + piece.length;
+    if (length > this.#buffer.length) {
+      const grown = new Uint8Array(Math.max(length, 2 * this.length));
+      grown.set(this.#buffer);
+      this.#buffer = grown;
+    }
+
+    this.#buffer.set(piece, this.length);
+    this.length = length;
+  }
+
+  /** Returns all pieces, and starts over. */
+  complete(last: Uint8Array): Uint8Array {
+    if (this.length === 0) return last;
+
+    this.append(last);
+    const whole = this.#buffer.subarray(0, this.length);
+    this.#buffer = new Uint8Array(0);
+    this.length = 0;
+    return whole;
   }
 }
 

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { BufferBudget } from "../../../lib/async/buffer-budget.ts";
 import { TokenBucket } from "../../../lib/async/token-bucket.ts";
 import { RequestHeadParser } from "../../../wire/http/request-head.ts";
+import type { HeaderBudget } from "../../../wire/grpc/header-budget.ts";
 import { TurnLimiter } from "../../net/turn-limiter.ts";
 import type { OpenChannel } from "../channel.ts";
 import { SlowClientDetector, type SweepRules } from "../slow-clients.ts";
@@ -30,6 +31,7 @@ interface Transport {
   readonly socket: Socket;
   readonly session: ServerHttp2Session;
   readonly openChannel: OpenChannel;
+  readonly headerBudget: HeaderBudget;
 }
 
 export class Http2Connection implements ExchangeHost {
@@ -38,6 +40,7 @@ export class Http2Connection implements ExchangeHost {
   readonly remotePort: number | undefined;
   readonly heads = new RequestHeadParser();
   readonly budget = new BufferBudget(bufferLimits);
+  readonly headerBudget: HeaderBudget;
   readonly channels: ChannelPool;
   readonly #socket: Socket;
   readonly #session: ServerHttp2Session;
@@ -48,8 +51,9 @@ export class Http2Connection implements ExchangeHost {
   #requestCount = 0;
   #lingerTimer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor({ socket, session, openChannel }: Transport, options: Http2Options) {
+  constructor({ socket, session, openChannel, headerBudget }: Transport, options: Http2Options) {
     this.options = options;
+    this.headerBudget = headerBudget;
     this.remoteAddress = peerHost(socket.remoteAddress);
     this.remotePort = socket.remotePort;
     this.channels = new ChannelPool(() => openChannel(socket));

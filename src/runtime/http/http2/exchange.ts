@@ -12,6 +12,7 @@ import { renderRequestHead, toResponseFields } from "../../../wire/http/http2-fi
 import type { RequestHeadParser } from "../../../wire/http/request-head.ts";
 import { errorBody } from "../../../wire/http/response-head.ts";
 import { HttpSyntaxError } from "../../../wire/http/syntax-error.ts";
+import { excessHeaderBytes, type HeaderBudget } from "../../../wire/grpc/header-budget.ts";
 import { frameOverheadBytes, windowBytes } from "../../net/http2-window.ts";
 import { ConnectionRequest, type RequestConnection } from "../connection-request.ts";
 import { gzipParts, inlineGzipBytesMax, isListStream, shouldCompressParts, withGzipHeader } from "../gzip.ts";
@@ -30,6 +31,8 @@ export interface ExchangeHost extends Pick<RequestConnection, "remoteAddress" | 
   readonly options: Http2Options;
   readonly heads: RequestHeadParser;
   readonly budget: BufferBudget;
+  /** Shared with the other connections of the listener. */
+  readonly headerBudget: HeaderBudget;
   readonly channels: ChannelPool;
   /** Calls `start`, in this turn of the event loop or a later one. */
   schedule(exchange: Exchange): void;
@@ -79,6 +82,9 @@ export class Exchange implements RequestConnection {
   }
 
   open(fields: readonly string[]): void {
+    const excessBytes = excessHeaderBytes(fields);
+    if (excessBytes > 0 && !this.#holdHeaders(excessBytes)) return;
+
     const { options, heads, budget } = this.#host;
     const hasContent = !this.#stream.endAfterHeaders;
     try {
@@ -158,6 +164,23 @@ export class Exchange implements RequestConnection {
       if (!this.#writer.isOpen) content.fail("unexpected EOF");
       else if (!this.#isBodyDropped) content.end();
     });
+  }
+
+  #holdHeaders(bytes: number): boolean {
+    const stream = this.#stream;
+    const reset = (code: number): void => {
+      this.#resetOverBudget(code);
+      // The runtime keeps a closed stream, with its headers, while it has unsent data.
+      setImmediate(() => stream.destroy());
+    };
+
+    // An evicted request may have been applied, so its code must not invite a retry.
+    const evict = (): void => reset(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    const holder = { address: this.remoteAddress, connection: this.#host, stream, evict };
+    if (this.#host.headerBudget.admit(holder, bytes)) return true;
+
+    reset(constants.NGHTTP2_REFUSED_STREAM);
+    return false;
   }
 
   #holdRequest(bytes: number): boolean {

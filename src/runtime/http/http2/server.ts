@@ -5,6 +5,7 @@ import { Duplex } from "node:stream";
 import { must } from "../../../lib/assert.ts";
 import { headerFieldsMax } from "../../../wire/http/header-fields.ts";
 import { DefaultHost } from "../../../wire/http/http2-default-host.ts";
+import { fieldOverheadBytes, HeaderBudget } from "../../../wire/grpc/header-budget.ts";
 import { widenWindow, windowBytes } from "../../net/http2-window.ts";
 import type { OpenChannel } from "../channel.ts";
 import { Http2Connection, resetLimit } from "./connection.ts";
@@ -12,8 +13,8 @@ import type { Http2Options } from "./response.ts";
 
 /** Concurrent requests of one connection. Go's client opens another connection at the limit. */
 export const streamsMax = 2_048;
-/** HTTP/2 counts this many bytes for each field, besides its name and value. */
-const fieldOverheadBytes = 32;
+/** Fits about 14,000 blocking queries with 8 KiB of cookies or filters each. */
+const heldHeaderBytesMax = 64 * 1024 * 1024;
 /** Above all that `BufferBudget` allows. The runtime's default of 10 would refuse requests during a large response. */
 const sessionMegabytesMax = 192;
 
@@ -37,13 +38,14 @@ export function createHttp2Acceptor(options: Http2Options): Http2Acceptor {
     // As in Go and in HTTP/1, a token that was pasted with a trailing space still counts.
     strictFieldWhitespaceValidation: false,
   });
+  const headerBudget = new HeaderBudget(Math.max(heldHeaderBytesMax, listBytesMax));
 
   return (socket, openChannel) => {
     let opened: ServerHttp2Session | undefined;
     server.once("session", (session) => (opened = session)).emit("connection", withDefaultHost(socket));
     const session = must(opened, "a connection opens its session at once");
     widenWindow(session);
-    return new Http2Connection({ socket, session, openChannel }, options);
+    return new Http2Connection({ socket, session, openChannel, headerBudget }, options);
   };
 }
 
