@@ -55,7 +55,7 @@ export class YamuxConnection {
   #blockedBytes = 0;
   #isClosed = false;
   #lastReceivedMs = -Infinity;
-  #nextReceive: PromiseWithResolvers<boolean> | undefined;
+  #nextReceive: ReturnType<typeof Promise.withResolvers<boolean>> | undefined;
 
   /** Takes ownership of the connection. `rest` holds bytes already read. */
   constructor(deps: YamuxConnectionDeps, rest?: Uint8Array) {
