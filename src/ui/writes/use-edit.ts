@@ -73,7 +73,7 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
     // Keeps what was typed during the request.
     const typed = isNew ? value : (slot.get()?.value ?? value);
     setDraft(current, { ...toFields(current), ...changedFields(value, typed) });
-    notices.notify(words.saved(resource.identify(current).name));
+    notices.notify((isNew ? words.created : words.saved)(resource.identify(current).name));
     if (!signal.aborted) (isNew ? onCreated : onSaved)?.(current);
   };
 
