@@ -15,6 +15,7 @@ import { IssuedTickets } from "./tickets.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 import { ConnectionBudget } from "./connection-budget.ts";
+import { SharedBodies } from "./replies/shared-bodies.ts";
 import { SentLists } from "./patches/sent-lists.ts";
 import type { SnapshotService } from "../ports/snapshots.ts";
 
@@ -45,12 +46,14 @@ export class ConnectionServers {
   readonly #deps: ServingDeps;
   readonly #limits: ServingLimits;
   readonly #writer = new MsgpackWriter();
+  readonly #bodies: SharedBodies | undefined;
   readonly #unknownFields: UnknownFieldReporter;
   readonly #healthFilter: HealthFilter;
 
   constructor(deps: ServingDeps, limits: ServingLimits) {
     this.#deps = deps;
     this.#limits = limits;
+    this.#bodies = deps.retention && new SharedBodies(deps.retention);
     this.#unknownFields = new UnknownFieldReporter(deps);
     this.#healthFilter = new HealthFilter(deps.healthFilterField, deps.log);
   }
@@ -78,6 +81,7 @@ export class ConnectionServers {
         closed: (problem) => {
           tickets?.close();
           lists?.close();
+          this.#bodies?.clear();
           if (problem !== undefined) log.debug("multiplex connection ended", { from, problem });
         },
       },
@@ -170,6 +174,7 @@ export class ConnectionServers {
         heldBytes: this.#limits.heldBytesPerConnectionMax,
       }),
       writer: this.#writer,
+      bodies: this.#bodies,
     };
   }
 }

@@ -26,7 +26,7 @@ import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
 import { prepareLongReply, type LongReply } from "./replies/long-lists.ts";
-import { patchEncoder } from "./replies/patch-bodies.ts";
+import type { SharedBodies } from "./replies/shared-bodies.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
@@ -87,6 +87,7 @@ export interface RequestStreamDeps extends ServiceCallDeps {
   readonly senderHost: string;
   /** Shares the encoding of long lists. Absent if replies are encoded at once. */
   readonly retention: Retention | undefined;
+  readonly bodies: SharedBodies | undefined;
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
 }
@@ -316,7 +317,7 @@ export class RequestStream {
 
   #reply(header: RequestHeader, outcome: Reply): void {
     const { method, job, reply, list, ticket = 0 } = outcome;
-    const { writer, retention } = this.#deps;
+    const { writer, retention, bodies } = this.#deps;
     if (this.#isClosed) return this.#done();
 
     const lists: OmittedList[] = [];
@@ -325,9 +326,10 @@ export class RequestStream {
       writer.omittedLists = retention && lists;
       writer.isSparse = acceptsSparseReply(header, method);
       writer.raw(frameHeadroom);
-      const encoder = list?.Splices?.length
-        ? retention && patchEncoder(retention, list.Splices, method.reply)
-        : undefined;
+      const isShared = list?.Splices
+        ? list.Splices.length > 0
+        : this.#waitBytes > 0 && method.list !== undefined;
+      const encoder = isShared ? bodies?.encoderFor(method.reply) : undefined;
       writeReply(writer, { seq: header.Seq, method, reply, list, ticket, encoder });
       message = writer.take();
     } catch (error) {

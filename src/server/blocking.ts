@@ -272,7 +272,10 @@ export function contactMeta({
 
 /** Builds the QueryMeta for an index. */
 export function readMeta(server: ServerContext, options: ReadOptions, index: number): ReadMeta {
-  const { KnownLeader, LastContact } = contactMeta(server);
+  const { KnownLeader, LastContact: ageNs } = contactMeta(server);
+  // Whole milliseconds let the watchers of one change share an encoding. Rounding down would understate the age.
+  const LastContact = options.MinQueryIndex > 0 ? Math.ceil(ageNs / millisecondNs) * millisecondNs : ageNs;
+
   return {
     Index: index,
     KnownLeader,

@@ -68,6 +68,14 @@ describe("a follower", () => {
     expect(pool.connectionCount).toBe(1);
   });
 
+  test("rounds the age of a blocking read up to a millisecond", async () => {
+    const { server } = await new Cluster().add("10.0.0.2", { ...followerStatus, lastContactMs: 12.25 });
+    const ageOf = async (MinQueryIndex: number): Promise<number> =>
+      (await server.call(kvsGet, read({ AllowStale: true, MinQueryIndex }), AbortSignal.abort())).LastContact;
+
+    expect([await ageOf(0), await ageOf(1)]).toEqual([12.25e6, 13e6]);
+  });
+
   test("forwards stale reads after its start, until the leader has continued its snapshot", async () => {
     const cluster = new Cluster();
     const unconfirmed = { term: 3, lastTerm: 2, commitIndex: 25, appliedIndex: 25, lastSnapshotIndex: 25 };

@@ -232,7 +232,8 @@ test("memory does not grow with the changes, and ends with the connection", asyn
     for (let at = 0; at < count; at += 1) await read().then(change);
     return budgets[0].bytes + budgets[1].bytes;
   };
-  const early = await bytesAfter(3);
+  // Fills the shared bodies.
+  const early = await bytesAfter(35);
   expect(await bytesAfter(100)).toBeLessThan(early * 1.2);
   pool.close();
   await pass(10);
