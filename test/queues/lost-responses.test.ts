@@ -56,6 +56,15 @@ test.each(repeaters)("a push, delayed push or addition that the %s repeats count
   await expectOnce(name);
 });
 
+test.each(repeaters)("a pushAll that the %s repeats counts once, and returns its keys", async (repeater) => {
+  const dropped = dropResponses(repeater);
+  const name = `lost-all-${repeater}`;
+
+  const keys = await new Consul(proxy.url).queue(name).pushAll(Array.from({ length: 128 }, (_, at) => at));
+  expect([keys.length, dropped.size]).toEqual([128, 1]);
+  expect(await consul.kv.keys(`${name}/`)).toEqual(keys);
+});
+
 test.each(repeaters)(
   "so do those of the CLI that the %s repeats",
   async (repeater) => {

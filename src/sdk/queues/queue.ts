@@ -1,4 +1,6 @@
 import { kvSequence } from "../../client/kv/counters.ts";
+import { anyObject, listOf, text } from "../../client/json/reader.ts";
+import { pushItems } from "../../client/queues/push-items.ts";
 import * as queues from "../../client/queues/queues.ts";
 import { QueueClaim, queuePrefix } from "../../client/queues/queue-claim.ts";
 import { SessionLock } from "../../client/locks/session-lock.ts";
@@ -10,7 +12,16 @@ import { acquire } from "../locks/acquire.ts";
 import type { KvCodec } from "../kv/types.ts";
 import { clock } from "../runtime.ts";
 import type { CallOptions } from "../options.ts";
-import type { ClaimOptions, QueueDeadLetter, Queue, QueueItem, QueueConfig, QueueStats } from "./types.ts";
+import { rollbackError } from "../txn/txn.ts";
+import type {
+  ClaimOptions,
+  PushOptions,
+  QueueDeadLetter,
+  Queue,
+  QueueItem,
+  QueueConfig,
+  QueueStats,
+} from "./types.ts";
 import { describeAttempt, startWorker, type QueueDeps } from "./queue-worker.ts";
 
 export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>): Queue<T> {
@@ -39,6 +50,7 @@ export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>
           codec.encode(value),
         ),
       ),
+    pushAll: (values, options = {}) => pushAll(queue, values, options),
     claim: (options = {}) => claimItem(queue, options),
     work: (handler, options = {}) => startWorker(queue, handler, options),
     status: (options = {}) => readStatus(queue, options),
@@ -59,6 +71,29 @@ export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>
     retry: resolve("retry", queues.retryDeadLetters),
     discard: resolve("discard", queues.discardDeadLetters),
   };
+}
+
+async function pushAll<T>(
+  { exchange, prefix, codec }: QueueDeps<T>,
+  values: readonly T[],
+  options: PushOptions,
+): Promise<string[]> {
+  if (!Array.isArray(values)) throw new TypeError("queue.pushAll: expected an array of items");
+  if (values.length === 0) return [];
+
+  const name = `queue.pushAll ${prefix}`;
+  const { ttlMs, delayMs } = options;
+  const { body, errors } = await exchange.write(name, options, (client) =>
+    pushItems(
+      client,
+      { prefix, ttlMs, delayMs },
+      Array.from(values, (value: T) => codec.encode(value)),
+    ),
+  );
+  // The other items would repeat the first one's reason.
+  if (errors.length > 0) throw rollbackError(name, errors.slice(0, 1));
+
+  return listOf(anyObject)(body["Results"]).map((result) => text(anyObject(result["KV"])["Key"]));
 }
 
 async function claimItem<T>(

@@ -5,7 +5,7 @@ import type { TtlOptions } from "../kv/counter-types.ts";
 /** Options for `queue.claim`. */
 export type ClaimOptions = Omit<LockOptions, "value" | "lockDelayMs">;
 
-/** Options for `queue.push`. */
+/** Options for `queue.push`, and for all items of `queue.pushAll`. */
 export interface PushOptions extends TtlOptions {
   /** Keeps the item from workers for this time. */
   readonly delayMs?: number | undefined;
@@ -15,6 +15,11 @@ export interface PushOptions extends TtlOptions {
 export interface Queue<T> {
   /** Appends an item and returns its key. To retry after a failure, pass an `idempotencyKey`. */
   push(value: T, options?: PushOptions): Promise<string>;
+  /**
+   * Appends all items in order, or none, and returns their keys. They must fit one transaction: by default 128 items,
+   * and 512 KiB in Base64. To retry after a failure, pass an `idempotencyKey`.
+   */
+  pushAll(values: readonly T[], options?: PushOptions): Promise<string[]>;
   /** Waits for the oldest ready item. */
   claim(options?: ClaimOptions): Promise<QueueItem<T>>;
   /**

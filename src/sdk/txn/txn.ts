@@ -2,7 +2,7 @@ import { isDenial } from "../../domain/errors/match.ts";
 import { anyObject, listOf } from "../../client/json/reader.ts";
 import { durationParameter } from "../../client/http/duration-parameter.ts";
 import { toPair } from "../../client/kv/kv.ts";
-import { sendTxn } from "../../client/txn/txn.ts";
+import { sendTxn, type TxnReply } from "../../client/txn/txn.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
@@ -22,13 +22,7 @@ export async function runTxn(
       : txn.map(toWire);
 
   const { body, errors, index } = await exchange.write("txn", options, (client) => sendTxn(client, json));
-  if (errors.length > 0) {
-    const reasons = errors.map(({ OpIndex, What }) => `operation ${OpIndex}: ${What}`).join("; ");
-    const isDenied = errors.some(({ What }) => isDenial(What));
-    throw new ConsulError(`txn was rolled back: ${reasons}`, {
-      code: isDenied ? "PERMISSION_DENIED" : "CONFLICT",
-    });
-  }
+  if (errors.length > 0) throw rollbackError("txn", errors);
 
   const results = listOf(anyObject)(body["Results"]).map((result) => {
     const { Key: key, Value: bytes, ModifyIndex: modifyIndex } = toPair(result["KV"]);
@@ -37,6 +31,15 @@ export async function runTxn(
     return { key, ...named, value: new TextDecoder().decode(bytes), bytes, modifyIndex };
   });
   return { succeeded: body["Succeeded"] !== false, index, results };
+}
+
+/** Builds the error of the call `name`, whose transaction wrote nothing. */
+export function rollbackError(name: string, errors: TxnReply["errors"]): ConsulError {
+  const reasons = errors.map(({ OpIndex, What }) => `operation ${OpIndex}: ${What}`).join("; ");
+  const isDenied = errors.some(({ What }) => isDenial(What));
+  return new ConsulError(`${name} was rolled back: ${reasons}`, {
+    code: isDenied ? "PERMISSION_DENIED" : "CONFLICT",
+  });
 }
 
 /** A misnamed branch, such as the HTTP API's `then`, would otherwise succeed without its writes. */

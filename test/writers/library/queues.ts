@@ -13,6 +13,16 @@ export const queueRows: readonly LibraryRow[] = [
     },
   },
   {
+    writer: "Queue.pushAll",
+    seed: queue,
+    run: ({ consul, name }) => consul.queue(name).pushAll([9], { delayMs: 7_200_000 }),
+    changes: {
+      "dc2 key team/NAME/SEQUENCE": {
+        created: { Value: "9", "Item.State": "delayed", "Item.DueAt": "in 2h" },
+      },
+    },
+  },
+  {
     writer: "Queue.claim",
     seed: queue,
     run: ({ consul, name }) => consul.queue(name).claim({ name }),
