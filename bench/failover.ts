@@ -5,13 +5,14 @@
  *
  * The program is Proconsul or Consul, written to through a client agent, or one named `etcd`, through a follower. A
  * write starts every 25 ms. Prints one JSON line for each event: every round's longest gap between two
- * acknowledgements, and the number of failed writes.
+ * acknowledgements, and the failed writes of each round and in total.
  */
 import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import { must } from "../src/lib/assert.ts";
 import { program } from "../tools/harness/program.ts";
 import { Cluster, until } from "./support/cluster.ts";
+import { median } from "./support/table.ts";
 
 const { values: options } = parseArgs({
   options: {
@@ -115,5 +116,7 @@ for (const [event, signal] of Object.entries(events)) {
   for (let round = 0; round < Number(options.rounds); round += 1) runs.push(await measure(signal));
   const gapsMs = runs.map(({ gapMs }) => gapMs).toSorted((a, b) => a - b);
   const failed = runs.reduce((sum, run) => sum + run.failed, 0);
-  console.log(JSON.stringify({ event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, failed }));
+  const failedByRound = runs.map((run) => run.failed);
+  const failures = { failed, medianFailed: median(failedByRound), failedByRound };
+  console.log(JSON.stringify({ event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, ...failures }));
 }

@@ -31,7 +31,7 @@ const manyCount = 32;
 const firstBacklog = 500;
 /** Jobs that each queue handles before any load, so that the JIT has compiled their path. */
 const warmUpBacklog = Number(options["warm-up"]);
-/** Jobs of each load before it is measured. */
+/** Jobs, or batches, of each load before it is measured. */
 const loadWarmUpCount = warmUpBacklog / 40;
 /** Lets the worker become idle before the next push. */
 const idleMs = 3;
@@ -85,6 +85,16 @@ async function push({ queue, measure }: Round, producerCount: number): Promise<R
   return read(await pushWhile(queue, producerCount, () => performance.now() < endMs));
 }
 
+async function pushBatches({ queue, measure }: Round): Promise<Result> {
+  const endMs = performance.now() + durationMs;
+  const read = measure();
+
+  let count = 0;
+  const nextId = (): number => (count += 1);
+  while (performance.now() < endMs) await queue.pushAll(Array.from({ length: manyCount }, nextId));
+  return read(count);
+}
+
 /** Measures from the first job's start to the last one's, which leaves out the worker's start and stop. */
 async function drain({ queue, backlog, measure }: Round, concurrency: number): Promise<Result> {
   await pushWhile(queue, 4 * manyCount, (count) => count < backlog);
@@ -124,6 +134,7 @@ async function pushToStart({ queue, measure }: Round, concurrency: number): Prom
 const loads: Readonly<Record<string, (round: Round) => Promise<Result>>> = {
   "push, 1 producer": (round) => push(round, 1),
   [`push, ${manyCount} producers`]: (round) => push(round, manyCount),
+  [`pushAll or addBulk of ${manyCount}, 1 producer`]: pushBatches,
   "drain, concurrency 1": (round) => drain(round, 1),
   [`drain, concurrency ${manyCount}`]: (round) => drain(round, manyCount),
   "push to start": (round) => pushToStart(round, 1),
@@ -169,7 +180,8 @@ const samples: Sample[] = [];
 for (const [name, load] of Object.entries(loads)) {
   if (!new RegExp(options.only, "u").test(name)) continue;
   const runners = systems.map((system) => runnerOf(system, load));
-  for (const run of runners) await warmUp(loadWarmUpCount, async () => (await run()).jobCount);
+  const warmUpCount = loadWarmUpCount * (load === pushBatches ? manyCount : 1);
+  for (const run of runners) await warmUp(warmUpCount, async () => (await run()).jobCount);
   samples.push(...(await takeTurns(runners, options, async (run) => figuresOf(name, await run()))));
 }
 const names = systems.map(({ name }) => name);

@@ -16,6 +16,7 @@
  *     --quiet SECONDS   measures only the first change after a silence, with one real agent for each row
  *     --stand-ins N     simulated agents, of which `--arrivals N` load their first list at a time
  *     --seconds N       changes for the stand-ins, one each second, after `--warm-up N` others
+ *     --lockstep        makes each of those `--pause MS` after the last has arrived, so that none merge
  *     --lone N          changes for a single stand-in at a follower, afterwards; 0 skips them
  *     --plain           the stand-ins' servers have no TLS, and do not come from `cluster init`
  *

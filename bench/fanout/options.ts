@@ -24,6 +24,7 @@ export const { values: options } = parseArgs({
     quiet: { type: "string" },
     "stand-ins": { type: "string", default: "2000" },
     arrivals: { type: "string", default: "100" },
+    lockstep: { type: "boolean", default: false },
     seconds: { type: "string", default: "120" },
   },
 });

@@ -81,17 +81,21 @@ class StandIn implements Disposable {
   }
 }
 
-/** Changes an instance each second, even if the stand-ins lag. */
+/** Changes an instance each second, even if the stand-ins lag. With `--lockstep`, waits for them instead. */
 async function makeChanges(
   datacenter: Datacenter,
   count: number,
+  untilArrived: (index: number) => Promise<void>,
 ): Promise<readonly { index: number; atMs: number }[]> {
   const changes = [];
   while (changes.length < count) {
     const [atMs, interval] = [performance.now(), Bun.sleep(intervalMs)];
     await datacenter.change("instances");
-    changes.push({ atMs, index: await datacenter.changedIndex() });
-    await interval;
+    const index = await datacenter.changedIndex();
+    changes.push({ atMs, index });
+
+    if (options.lockstep) await untilArrived(index);
+    await (options.lockstep ? Bun.sleep(Number(options.pause)) : interval);
   }
   return changes;
 }
@@ -148,13 +152,18 @@ async function measureGroup(datacenter: Datacenter, row: Group): Promise<readonl
     return entry.agent.until("the first list", async () => standIn.arrivalMs(1) > 0, { pollMs: 50 });
   });
   const lastArrivalMs = (index: number): number => Math.max(...standIns.map((one) => one.arrivalMs(index)));
-  await makeChanges(datacenter, row.warmUpCount);
+  const untilArrived = (index: number): Promise<void> =>
+    entry.agent.until("the last change", async () => lastArrivalMs(index) > 0, { pollMs: 20 });
+
+  await makeChanges(datacenter, row.warmUpCount, untilArrived);
+  const meanCpuMs = cpuMeter(cluster.servers.map(({ agent }) => agent.pid));
   const meters = {
+    "CPU µs of all servers per watcher": () => (meanCpuMs() * cluster.servers.length * 1_000) / count,
     ...datacenter.meters(network, count),
     "CPU ms of the load generator": cpuMeter([process.pid]),
   };
-  const changes = await makeChanges(datacenter, row.changeCount);
-  await entry.agent.until("the last change", async () => lastArrivalMs(changes.at(-1)?.index ?? 1) > 0);
+  const changes = await makeChanges(datacenter, row.changeCount, untilArrived);
+  await untilArrived(changes.at(-1)?.index ?? 1);
   const costs = [...readMeters(meters, changes.length)].map(
     ([what, value]) => [`${what} per change`, value] as const,
   );

@@ -37,10 +37,11 @@ function frame(
   return Buffer.concat([Buffer.of(0, 0, payload.length, type, flag, 0, 0, 0, stream), payload]);
 }
 
-function windowUpdates(bytes: number): Buffer {
+/** Stream 0 is the connection. */
+function windowUpdate(stream: number, bytes: number): Buffer {
   const increment = Buffer.alloc(4);
   increment.writeUInt32BE(bytes);
-  return Buffer.concat([0, 1].map((stream) => frame([types.windowUpdate, 0, stream], increment)));
+  return frame([types.windowUpdate, 0, stream], increment);
 }
 
 /** Returns a consumer of the stream's data, which reports each event from the end of the snapshot on. */
@@ -74,13 +75,32 @@ function eventReader(onIndex: (index: number) => void): (bytes: Buffer) => void 
 export function subscribe(socket: Socket, token: string, onIndex: (index: number) => void): void {
   const readEvents = eventReader(onIndex);
   let unread: Buffer = Buffer.alloc(0);
-  let consumedBytes = 0;
+  const consumedBytes = { connection: 0, stream: 0 };
+  let isPinging = false;
+
+  // gRPC estimates the bandwidth-delay product: data causes a window update and a ping, unless a ping is open.
+  const acknowledge = (bytes: number): void => {
+    consumedBytes.connection += bytes;
+    consumedBytes.stream += bytes;
+    if (consumedBytes.stream >= windowBytes / 2) {
+      socket.write(windowUpdate(1, consumedBytes.stream));
+      consumedBytes.stream = 0;
+    }
+    if (isPinging && consumedBytes.connection < windowBytes / 2) return;
+
+    const update = windowUpdate(0, consumedBytes.connection);
+    socket.write(isPinging ? update : Buffer.concat([update, frame([types.ping, 0, 0], Buffer.alloc(8))]));
+    consumedBytes.connection = 0;
+    isPinging = true;
+  };
+
   const handleFrame = (type: number, flag: number, payload: Buffer): void => {
     if (type === types.data) {
       readEvents(payload);
-      consumedBytes += payload.length;
+      if (payload.length > 0) acknowledge(payload.length);
     } else if (type === types.settings && flag === 0) socket.write(frame([type, flags.ack, 0]));
     else if (type === types.ping && flag === 0) socket.write(frame([type, flags.ack, 0], payload));
+    else if (type === types.ping) isPinging = false;
     else if (type === types.reset || (type === types.headers && (flag & flags.endStream) !== 0))
       socket.destroy(new Error("the subscription ended"));
   };
@@ -92,9 +112,6 @@ export function subscribe(socket: Socket, token: string, onIndex: (index: number
       handleFrame(unread.readUInt8(3), unread.readUInt8(4), unread.subarray(frameHeaderBytes, end));
       unread = unread.subarray(end);
     }
-    if (consumedBytes < windowBytes / 2) return;
-    socket.write(windowUpdates(consumedBytes));
-    consumedBytes = 0;
   });
   const request = Request.encode({
     topic: subscribeTopic.serviceHealth,
@@ -109,7 +126,8 @@ export function subscribe(socket: Socket, token: string, onIndex: (index: number
       frame([types.settings, 0, 0]),
       frame([types.headers, flags.endHeaders, 1], headerBlock),
       frame([types.data, flags.endStream, 1], encodeGrpcMessage(request)),
-      windowUpdates(windowBytes),
+      windowUpdate(0, windowBytes),
+      windowUpdate(1, windowBytes),
     ]),
   );
 }

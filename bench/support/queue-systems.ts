@@ -14,6 +14,7 @@ interface Job {
 /** Disposing deletes the remaining jobs. */
 export interface BenchQueue extends AsyncDisposable {
   push(id: number): Promise<unknown>;
+  pushAll(ids: readonly number[]): Promise<unknown>;
   /** Starts a worker. Disposing stops it. */
   work(concurrency: number, onError: (error: Error) => void, handle: (id: number) => void): AsyncDisposable;
 }
@@ -33,6 +34,7 @@ interface BullMq {
     options: object,
   ) => {
     add(name: string, job: Job): Promise<unknown>;
+    addBulk(jobs: readonly { name: string; data: Job }[]): Promise<unknown>;
     obliterate(options: { force: boolean }): Promise<void>;
     close(): Promise<void>;
   };
@@ -57,6 +59,7 @@ export async function startProconsul(program: string): Promise<QueueSystem> {
       const queue = consul.queue<Job>(name);
       return {
         push: (id) => queue.push(jobOf(id)),
+        pushAll: (ids) => queue.pushAll(ids.map(jobOf)),
         work: (concurrency, onError, handle) => queue.work(({ id }) => handle(id), { concurrency, onError }),
         [Symbol.asyncDispose]: async () =>
           void (await fetch(`${target.url}/v1/kv/${name}/?recurse`, { method: "DELETE" })),
@@ -85,6 +88,7 @@ export async function startBullMq(redisProgram: string, folder: string): Promise
       const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } });
       return {
         push: (id) => queue.add("resize", jobOf(id)),
+        pushAll: (ids) => queue.addBulk(ids.map((id) => ({ name: "resize", data: jobOf(id) }))),
         work: (concurrency, onError, handle) => {
           const worker = new Worker(name, async ({ data }) => handle(data.id), { connection, concurrency });
           worker.on("error", onError);
