@@ -336,7 +336,7 @@ describeInBrowser("access control", () => {
       await page.getByRole("button", { name: "Create" }).click();
       await page.getByRole("button", { name: "New rule…" }).click();
       await page.getByLabel("Name", { exact: true }).fill("web");
-      await page.getByRole("dialog").getByRole("button", { name: "Save" }).click();
+      await page.getByRole("dialog").getByRole("button", { name: "Create" }).click();
       await page.getByText("service web").waitFor();
       await page.getByRole("button", { name: "Edit…" }).click();
       await page.getByLabel("Bind type").selectOption("templated-policy");

@@ -14,7 +14,7 @@ const resourcesOf: Readonly<Record<ItemName, readonly string[]>> = {
   keys: ["key"],
   sessions: ["session", "key", "service"],
   queries: ["query"],
-  namespaces: [],
+  namespaces: ["operator"],
   map: ["service"],
   intentions: ["intention"],
   config: ["service", "mesh"],
