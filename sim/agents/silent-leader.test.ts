@@ -141,8 +141,12 @@ test("an idle follower holds its first write after missed heartbeats", () => {
 });
 
 test("a held write outlasts a follower's loss of its leader, as a sent one does", () => {
-  const { cluster, host } = start("follower", { serverCount: 2 });
-  cluster.leader.stall(8_000);
+  const { cluster, host } = start(
+    "follower",
+    { serverCount: 2 },
+    { performance: { rpc_hold_timeout: "2500ms" } },
+  );
+  cluster.leader.stall(6_000);
   cluster.pass(300);
 
   expect(cluster.run(() => http(host, "PUT /v1/kv/a", { body: "1" })).text).toBe("true");
@@ -194,3 +198,18 @@ test.each(["client", "follower"] as const)(
     expect(sentWrites()).toContain("KVS.Apply");
   },
 );
+
+test("a distant follower's write renews a key that is due during the leader's stall", () => {
+  const { cluster, host } = start("follower", { raftMultiplier: 5, network: linkOf(300) });
+  const startMs = cluster.scheduler.nowMs;
+  cluster.run(() => http(cluster.leader, "PUT /v1/kv/a?ttl=5s", { body: "1" }));
+  const [{ ModifyIndex }] = JSON.parse(cluster.run(() => http(host, "GET /v1/kv/a")).text);
+
+  cluster.pass(startMs + 4_050 - cluster.scheduler.nowMs);
+  cluster.leader.stall(1_400);
+  cluster.pass(500);
+
+  expect(cluster.run(() => http(host, `PUT /v1/kv/a?ttl=5s&cas=${ModifyIndex}`, { body: "2" })).text).toBe(
+    "true",
+  );
+});

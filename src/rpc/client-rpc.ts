@@ -270,7 +270,7 @@ export class ClientRpc implements Rpc {
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (next === undefined && needsAdmission(to, attempt)) admit(this.#deps, startMs);
 
-      const silence = this.#pauseForSilence(call, chosen, firstMs);
+      const silence = next === undefined ? this.#pauseForSilence(call, chosen, firstMs) : undefined;
       const server =
         silence === undefined ? chosen : await this.#holdWrite(call, { silence, chosen, firstMs });
 

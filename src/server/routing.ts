@@ -21,6 +21,8 @@ export interface RoutedCall extends ForwardedCall<unknown, unknown> {
   readonly sinceMs?: number | undefined;
   /** Set while a moved query waits: the epoch of this server's state at its arrival. */
   readonly movedEpoch?: number;
+  /** The silent leader for which a write has waited in vain. It gets the write unless a successor is known. */
+  lastLeader?: LeaderAddress | undefined;
 }
 
 export interface CommonRequest {

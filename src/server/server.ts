@@ -444,11 +444,11 @@ export class Server implements RpcService {
 
     for (let firstMs = call.sinceMs; ;) {
       if (this.#held.isClosed) throw new NoLeaderError();
+      const leader = this.#otherLeader();
       const silence = this.#held.pauseForSilence(call, caller, hold);
       if (silence !== undefined) {
         await silence;
-        // Had it been sent, the write would outlast this election if the same leader returns.
-        if (this.#otherLeader() === undefined) hold.renew();
+        call.lastLeader = this.#held.silenceLeftMs(hold) > 0 ? undefined : leader;
         continue;
       }
 
@@ -457,7 +457,6 @@ export class Server implements RpcService {
       const rest = firstMs === undefined ? call : restOfCall(this.#context, call, progress);
       firstMs ??= startMs;
       const wasReady = this.#isReady;
-      const leader = this.#otherLeader()?.id;
 
       let facts: RetryFacts;
       try {
@@ -481,6 +480,7 @@ export class Server implements RpcService {
           continue;
         }
 
+        call.lastLeader = undefined;
         call.position?.requeue();
         setForwarded(caller.job, false);
       } finally {
@@ -493,7 +493,7 @@ export class Server implements RpcService {
         hold.renew();
       }
 
-      const step = this.#continueHold(hold, facts, { call, startMs, wasReady, leader });
+      const step = this.#continueHold(hold, facts, { call, startMs, wasReady, leader: leader?.id });
       if (step === "pause") await this.#held.pause(caller, !isWait);
     }
   }
@@ -553,7 +553,8 @@ export class Server implements RpcService {
 
   #forward(call: RoutedCall, caller: TokenCaller): Promise<unknown> {
     assert(call.method.kind !== "local", "a local method is never forwarded");
-    const leader = this.#otherLeader();
+    const status = this.#context.consensus.status();
+    const leader = forwardingTarget(status) ?? (status.role === "leader" ? undefined : call.lastLeader);
     const forwarder = this.#forwarder;
     if (leader === undefined || forwarder === undefined) return Promise.reject(new NoLeaderError());
     // A refused write can go to another server, but one that was sent in vain cannot.

@@ -11,6 +11,7 @@ import { awaitLeaderContact } from "./silent-leader.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
+const timerSlackMs = 5;
 
 interface Sleep {
   readonly delayMs: number;
@@ -98,8 +99,14 @@ export class HeldRequests {
     const contact = awaitLeaderContact(this.#context, this.#forwarder);
     if (contact === undefined || !waitsForSilentHop(method, request)) return undefined;
 
-    const delayMs = silenceHoldMs(this.#context.settings.rpcHoldTimeoutMs) - hold.elapsedMs;
+    const delayMs = this.silenceLeftMs(hold);
     return delayMs > 0 ? this.#sleep(caller, { delayMs, isUrgent: true, contact }) : undefined;
+  }
+
+  /** Returns how much longer a write may wait for a silent leader. A timer can fire a moment early. */
+  silenceLeftMs(hold: HoldTime): number {
+    const leftMs = silenceHoldMs(this.#context.settings.rpcHoldTimeoutMs) - hold.elapsedMs;
+    return leftMs > timerSlackMs ? leftMs : 0;
   }
 
   /** Wakes the requests of a leader that is cut off, as soon as a quorum responds. */

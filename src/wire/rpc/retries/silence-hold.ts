@@ -8,7 +8,8 @@ export function silenceHoldMs(rpcHoldTimeoutMs: number): number {
   return rpcHoldTimeoutMs * heldShare;
 }
 
-/** Other calls can be repeated elsewhere. A key's renewal must reach a stalled leader before the key's timer fires. */
+/** Other calls can be repeated elsewhere. A new TTL must reach a stalled leader before the key's timer fires. */
 export function waitsForSilentHop<Q, R>(method: RpcMethod<Q, R>, request: Q): boolean {
-  return !isIdempotent(method) && method.writeTargets?.(request as never)[0]?.skipsQueue !== true;
+  if (isIdempotent(method)) return false;
+  return (method.writeTargets?.(request as never) ?? []).every(({ renewal }) => renewal === undefined);
 }
