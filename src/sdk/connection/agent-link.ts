@@ -62,9 +62,12 @@ export class AgentLink {
 
   /** Returns `undefined` if requests need the caller's `fetch`. */
   describe(target: string, headers: PlainRequest["headers"]): PlainRequest | undefined {
-    const { origin, pathPrefix } = this.address;
+    const { origin, pathPrefix, endpoint } = this.address;
     if (this.#options.fetch !== undefined) return undefined;
-    return { url: origin + pathPrefix + target, headers, socket: this.#socket };
+
+    // `fetch` cannot apply name constraints to a common name.
+    const socket = this.#socket ?? (endpoint.secure && isStockFetch() ? {} : undefined);
+    return { url: origin + pathPrefix + target, headers, socket };
   }
 
   /** Returns the transport for a Unix socket or TLS settings, which `fetch` cannot take. */

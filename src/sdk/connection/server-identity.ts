@@ -1,17 +1,15 @@
 // arch-ignore: the library must apply the same name constraints as the CLI, and this module is pure
 import { constraintProblem, type PresentedChain, type Trust } from "../../wire/x509/constrained-host.ts";
 import { builtinModule } from "../runtime.ts";
+import { defaultAuthorities } from "./default-authorities.ts";
 
 interface IdentityOptions {
   readonly checkServerIdentity: (host: string, peer: PresentedChain) => Error | undefined;
 }
 
-/**
- * Returns the option that keeps a common name within name constraints. `settings` come from `loadSocketOptions`.
- * Without `ca`, the runtime decides alone, as for `fetch`: not every runtime can list the CAs that it trusts.
- */
-export function identityOptions({ ca }: { readonly ca?: unknown }): Partial<IdentityOptions> {
-  if (ca === undefined) return {};
+/** Returns the option that keeps a common name within name constraints. The settings come from `loadSocketOptions`. */
+export function identityOptions({ ca }: { readonly ca?: unknown }): IdentityOptions {
+  const authorities = ca === undefined ? defaultAuthorities : (): string[] => [ca].flat().map(String);
 
   return {
     checkServerIdentity: (host, peer) => {
@@ -20,7 +18,7 @@ export function identityOptions({ ca }: { readonly ca?: unknown }): Partial<Iden
         Trust,
         "X509Certificate"
       >;
-      const trust = { X509Certificate, authorities: () => [ca].flat().map(String), nowMs: Date.now() };
+      const trust = { X509Certificate, authorities, nowMs: Date.now() };
       return tls.checkServerIdentity(host, peer) ?? constraintProblem(host, peer, trust);
     },
   };
