@@ -4,6 +4,7 @@ import { JwtError } from "../../acl/jwt/jwt.ts";
 import type { ClaimSettings } from "../../acl/login/jwt-settings.ts";
 import { LoginError } from "../../acl/login/method-error.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
+import { CachedFetch } from "../jwt/cached-fetch.ts";
 import {
   claimsSignedBy,
   discover,
@@ -20,7 +21,7 @@ export class IdentityProvider {
   readonly #deps: LoginDeps;
   readonly #settings: ClaimSettings;
   readonly #read: ReadText;
-  #facts: Promise<ProviderMetadata> | undefined;
+  readonly #facts: CachedFetch<ProviderMetadata>;
 
   /** Throws `LoginError` for an invalid CA certificate. */
   constructor(deps: LoginDeps, settings: ClaimSettings) {
@@ -28,17 +29,13 @@ export class IdentityProvider {
     this.#deps = deps;
     this.#settings = settings;
     this.#read = textReader(deps.http, settings.OIDCDiscoveryCACert);
+    this.#facts = new CachedFetch(deps.clock, () => discover(settings.OIDCDiscoveryURL, this.#read));
     this.keys = fetchedKeys(deps.clock, async () => this.#read((await this.facts()).keySetUrl));
   }
 
   /** Returns the cached discovery document. Rejects with `JwtError`; failures are not cached. */
   facts(): Promise<ProviderMetadata> {
-    const known = this.#facts ?? discover(this.#settings.OIDCDiscoveryURL, this.#read);
-    this.#facts = known;
-    known.catch(() => {
-      if (this.#facts === known) this.#facts = undefined;
-    });
-    return known;
+    return this.#facts.current();
   }
 
   async probe(): Promise<void> {

@@ -37,12 +37,18 @@ async function startSource() {
   return { clock, fetches, logIn };
 }
 
-test("a failed first fetch is not cached", async () => {
+test("after a failed first fetch, callers share the next one that the rate limit allows", async () => {
+  const clock = new ManualClock();
   const bodies = ["{}", old.keySet];
-  const source = fetchedKeys(new ManualClock(), () => Promise.resolve(bodies.shift() ?? ""));
-
+  const source = fetchedKeys(clock, () => Promise.resolve(bodies.shift() ?? ""));
   expect(await rejection(source.current())).toThrow("no list of keys");
-  expect(await source.current()).toHaveLength(1);
+
+  const waiting = Promise.all([source.current(), source.current()]);
+  await clock.pass(999);
+  expect(bodies).toHaveLength(1);
+
+  await clock.pass(1);
+  expect((await waiting).flat()).toHaveLength(2);
 });
 
 test("cached keys stay in use while a refetch hangs, and after it fails", async () => {

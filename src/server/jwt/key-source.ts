@@ -4,15 +4,13 @@
  */
 import type { KeyObject } from "node:crypto";
 import { JwtError } from "../../acl/jwt/jwt.ts";
-import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError, withErrorPrefix } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
+import { CachedFetch } from "./cached-fetch.ts";
 import { keysOfSet, publicKeyOf, UnknownKeyError, verifiedClaims } from "./signatures.ts";
 
-/** Minimum interval between refetches caused by an unknown signing key. */
-const refreshMs = 1_000;
 /** Maximum number of tokens that wait for a refetch of one key set. */
 const waitingMax = 256;
 
@@ -40,47 +38,20 @@ export function fixedKeys(pems: readonly string[]): KeySource {
   return { current: () => Promise.resolve(keys) };
 }
 
-/** Caches the JWKS that `read` returns. One fetch runs at a time, and only its success replaces the keys. */
+/** Caches the JWKS that `read` returns. */
 export function fetchedKeys(clock: Clock, read: () => Promise<string>): KeySource {
-  let known: Keys | undefined;
-  let running: Promise<Keys> | undefined;
-  let scheduled: Promise<Keys> | undefined;
-  let startedMs = -Infinity;
+  const keys = new CachedFetch<Keys>(clock, async () => keysOfSet(await read()));
   let waitingCount = 0;
 
-  const load = async (): Promise<Keys> => {
-    startedMs = clock.monotonicMs();
-    known = keysOfSet(await read());
-    return known;
-  };
-
-  const fetchNow = (): Promise<Keys> => {
-    running ??= load().finally(() => {
-      running = undefined;
-    });
-    return running;
-  };
-
-  const fetchWhenDue = (): Promise<Keys> => {
-    const delayMs = startedMs + refreshMs - clock.monotonicMs();
-    if (delayMs <= 0) return fetchNow();
-
-    scheduled = pause(clock, delayMs).then(() => {
-      scheduled = undefined;
-      return fetchNow();
-    });
-    return scheduled;
-  };
-
   return {
-    current: () => (known === undefined ? fetchNow() : Promise.resolve(known)),
+    current: () => keys.current(),
     async *updates() {
       if (waitingCount >= waitingMax) return;
 
       waitingCount += 1;
       try {
-        if (running !== undefined) yield await running;
-        yield await (running ?? scheduled ?? fetchWhenDue());
+        if (keys.running !== undefined) yield await keys.running;
+        yield await keys.refetch();
       } finally {
         waitingCount -= 1;
       }
