@@ -9,6 +9,7 @@ import { rejection } from "../../lib/testing/rejection.ts";
 import type { DynamicTls } from "../../runtime/tls/agent-tls.ts";
 import { testAuthority } from "../../runtime/tls/testing/authority.ts";
 import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
+import { RpcTimeoutError } from "../../wire/rpc/error-text.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { IndexedCaRoots, IssuedCert } from "../../wire/structs/connect-ca.ts";
 import { ListenerCertificate, type ListenerCertificateDeps } from "./listener-certificate.ts";
@@ -76,6 +77,28 @@ test("a server without certificate files presents one from the mesh CA", async (
   const certificate = open(configOf({}, "-server"), { rpc, leaves });
   expect(await certificate.current()).toMatchObject({ cert: first.cert });
   expect(requests).toEqual([["server.dc1.peering.1234.consul"]]);
+});
+
+test.each([
+  ["its own state", true],
+  ["the leader", false],
+])("a server presents its leaf if only %s has the trust domain", async (_, isStale) => {
+  const rpc: Rpc = {
+    call: async (_method, request) => {
+      if ((request as { AllowStale: boolean }).AllowStale !== isStale) throw new RpcTimeoutError("timeout");
+      return IndexedCaRoots.make({ TrustDomain: "1234.consul" }) as never;
+    },
+  };
+  const leaf = IssuedCert.make({ CertPEM: first.cert, PrivateKeyPEM: first.key });
+  const leaves = { get: async () => ({ leaf, isHit: true, ageMs: 0 }) };
+  const certificate = open(configOf({}, "-server"), { rpc, leaves });
+
+  expect(await certificate.current()).toMatchObject({ cert: first.cert });
+  expect(await certificate.isNameForPeers("server.dc1.peering.1234.consul")).toBe(true);
+});
+
+test("an ordinary server name needs no RPC", async () => {
+  expect(await open(configOf({}, "-server")).isNameForPeers("server.dc1.consul")).toBe(false);
 });
 
 test("verify_incoming requires the listener to have a certificate", () => {

@@ -81,7 +81,8 @@ export class ListenerCertificate {
 
   /** Reports whether an SNI name is the one that peer clusters use. */
   async isNameForPeers(name: string): Promise<boolean> {
-    return hasOwnLeaf(this.#config) && name === (await this.#nameForPeers());
+    const prefix = peeringServerName(this.#config.datacenter, "");
+    return hasOwnLeaf(this.#config) && name.startsWith(prefix) && name === (await this.#nameForPeers());
   }
 
   /** Returns the TLS settings for peer clusters, regardless of configured files. Peers need no client certificate. */
@@ -137,11 +138,19 @@ export class ListenerCertificate {
     return { cert: leaf.CertPEM, key: leaf.PrivateKeyPEM };
   }
 
+  /** Asks the leader only if this server lacks the trust domain, so that handshakes succeed without a leader. */
   async #nameForPeers(): Promise<string> {
     const { datacenter } = this.#config;
-    const request = DCSpecificRequest.make({ Datacenter: datacenter });
-    const { TrustDomain } = await this.#deps.rpc.call(connectCaRoots, request);
-    return peeringServerName(datacenter, TrustDomain);
+    const read = async (mode: { readonly AllowStale: boolean }): Promise<string> => {
+      const request = DCSpecificRequest.make({ Datacenter: datacenter, ...mode });
+      return (await this.#deps.rpc.call(connectCaRoots, request)).TrustDomain;
+    };
+
+    const local = await read({ AllowStale: true }).catch((error: unknown) => {
+      if (!(error instanceof ProconsulError)) throw error;
+      return "";
+    });
+    return peeringServerName(datacenter, local === "" ? await read({ AllowStale: false }) : local);
   }
 }
 
