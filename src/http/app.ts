@@ -66,6 +66,8 @@ export interface AppOptions extends Omit<RetainedResponsesDeps, "context">, Pick
   readonly unprintableCharFilter: boolean;
   /** Enables request timing if present. */
   readonly clock?: Clock;
+  /** Returns the agent's wait times. */
+  readonly queryTimes?: () => QueryTimes;
   /** Lets equal blocking queries share an RPC, while it returns the agent's wait times. Needs a clock. */
   readonly sharedQueryTimes?: () => QueryTimes | undefined;
   /** CIDRs that may write. Absent or empty allows all. */
@@ -99,7 +101,10 @@ export function createApp(options: AppOptions): App {
   const isBlocked = prefixMatcher(options.blockedEndpoints);
   warnOfOpenKeyRoutes(options.blockedEndpoints, options.context.log);
 
-  const contexts = new RequestContexts({ clock, ...options.context, renderings, slicer, isBlocked });
+  const contexts = new RequestContexts(
+    { clock, ...options.context, renderings, slicer, isBlocked },
+    options.queryTimes,
+  );
   const context = contexts.shared;
   const retained = new RetainedResponses({ ...options, context });
   const parked = times && context.clock && new ParkedQueries({ ...context, clock: context.clock, times });

@@ -5,6 +5,7 @@
  *
  *     the request's job ─▶ its namespace ─▶ the recording ─▶ `max_stale` ─▶ `AgentCore.rpc`
  */
+import type { WaitLimits } from "../domain/wait-spent.ts";
 import { foldNamespace } from "../domain/namespaces.ts";
 import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import type { RpcMethod, Rpc } from "../wire/rpc/method.ts";
@@ -36,9 +37,9 @@ export class RequestContexts {
   readonly shared: HttpContext;
   readonly #namer: DefaultNamer;
 
-  constructor(agent: HttpContext) {
+  constructor(agent: HttpContext, limits: (() => WaitLimits) | undefined) {
     this.#namer = new DefaultNamer(agent.renderings.retention);
-    this.shared = { ...agent, rpc: withMaxStale(agent.rpc) };
+    this.shared = { ...agent, rpc: withMaxStale(agent.rpc, { clock: agent.clock, limits }) };
   }
 
   build(request: RoutedRequest, route: Route, recording: Recording | undefined): HttpContext {

@@ -53,7 +53,7 @@ import { sendCoordinates } from "./gossip/send-coordinates.ts";
 import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
 import { features } from "../wire/gossip/features.ts";
-import { sharedQueryTimes } from "./rpc-settings.ts";
+import { ConfiguredTimeouts, sharedQueryTimes } from "./rpc-settings.ts";
 import { checkAcls, withOwnFindings } from "./joining/own-findings.ts";
 
 export interface AgentProcessDeps {
@@ -425,6 +425,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
     permits: assembly.permits,
     retention: assembly.retention,
     gzip: new Gzip(assembly.retention),
+    queryTimes: () => new ConfiguredTimeouts(current.config),
     sharedQueryTimes: () => sharedQueryTimes(current.config),
     alwaysPretty: config.devMode,
     ...(ui === undefined ? {} : { ui }),

@@ -23,6 +23,8 @@ export interface RoutedCall extends ForwardedCall<unknown, unknown> {
   readonly movedEpoch?: number;
   /** The silent leader for which a write has waited in vain. It gets the write unless a successor is known. */
   lastLeader?: LeaderAddress | undefined;
+  /** Set once a restore has shortened a moved query: the monotonic time at which its caller's wait ends. */
+  readonly waitEndMs?: number;
 }
 
 export interface CommonRequest {

@@ -6,6 +6,7 @@ import type { UserEvent } from "../../agent/events.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { sendShortened } from "../../wire/rpc/shortened-read.ts";
 import { quoteJson } from "../../wire/schema/json-text.ts";
 import type { StreamEvent, StreamRequest } from "../../wire/structs/stream.ts";
 import { userEventJson } from "../agent/event-routes.ts";
@@ -18,6 +19,8 @@ import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 
 /** Heartbeat interval of an idle stream. */
 const heartbeatMs = 15_000;
+/** A poll that times out is repeated for this long. Then the stream ends, so that its client can try another agent. */
+const pollRetryMs = 2 * heartbeatMs;
 /** A client is too slow if it takes longer than this for a chunk and falls behind the change log meanwhile. */
 const slowMs = 1000;
 /** Characters of snapshot events after which a response chunk ends. */
@@ -165,14 +168,18 @@ export class StreamSubscriber {
   }
 
   #poll(options: Partial<StreamRequest>): Promise<Next> {
-    const { read } = this.#deps;
+    const { read, clock } = this.#deps;
     if (read === undefined) return new Promise(() => undefined);
-    return read({
-      ...this.#resume(),
-      IsConnected: true,
-      MaxQueryTime: heartbeatMs * millisecondNs,
-      ...options,
-    }).then(
+
+    let waitNs = heartbeatMs * millisecondNs;
+    const send = (): Promise<SourceReply> => {
+      const request = { ...this.#resume(), IsConnected: true, MaxQueryTime: waitNs, ...options };
+      // A retry does not delay the heartbeat further.
+      waitNs = shortestWaitNs;
+      return read(request);
+    };
+
+    return sendShortened({ clock, endMs: clock.monotonicMs() + pollRetryMs }, send).then(
       (reply) => ({ kind: "reply", reply }),
       (error: unknown) => ({ kind: "failed", error }),
     );

@@ -4,10 +4,11 @@
  * The destination may have installed the snapshot long before the query arrived, and cannot tell from an equal index
  * that the result has changed. Consul and earlier releases also overlook a lower one.
  */
-import { withWaitSpent } from "../../domain/wait-spent.ts";
+import { queryWaitMs, withWaitSpent } from "../../domain/wait-spent.ts";
+import { isRpcTimeout } from "../../wire/rpc/shortened-read.ts";
 import { pauseBeforeMove } from "../blocking.ts";
 import type { Caller, RootContext } from "../context.ts";
-import type { RoutedCall } from "../routing.ts";
+import type { CommonRequest, RoutedCall } from "../routing.ts";
 import { QueryMovedError } from "../waiting-queries.ts";
 
 interface Progress {
@@ -19,14 +20,16 @@ interface Progress {
 
 /** Returns the call for a further attempt, with the rest of its wait. A restore leaves a moved query none. */
 export function restOfCall(
-  { store, settings }: RootContext,
+  { clock, store, settings }: RootContext,
   call: RoutedCall,
   { spentMs, hasMoved, epoch }: Progress,
 ): RoutedCall {
   const rest = { ...call, request: withWaitSpent(call.request, spentMs, settings) };
   if (!hasMoved || call.method.kind !== "read") return rest;
   if (store.changes.epoch === epoch) return { ...rest, movedEpoch: epoch };
-  return { ...call, request: withWaitSpent(call.request, Infinity, settings) };
+
+  const waitEndMs = clock.monotonicMs() - spentMs + queryWaitMs(call.request as CommonRequest, settings);
+  return { ...call, request: withWaitSpent(call.request, Infinity, settings), waitEndMs };
 }
 
 interface Forwarding {
@@ -39,10 +42,20 @@ type Send = (signal: AbortSignal | undefined) => Promise<unknown>;
 /** Runs `send`. Cancels a moved query, and rejects with `QueryMovedError`, once a snapshot replaces the state. */
 export function untilRestore(
   forwarding: Forwarding,
-  { movedEpoch }: RoutedCall,
+  { movedEpoch, waitEndMs }: RoutedCall,
   send: Send,
 ): Promise<unknown> {
+  if (waitEndMs !== undefined) return sendRestored(forwarding, waitEndMs, send);
   return movedEpoch === undefined ? send(forwarding.caller.signal) : sendMoved(forwarding, movedEpoch, send);
+}
+
+/** Moves the query again after a timeout while its caller waits, since the leader may have changed. */
+async function sendRestored({ server, caller }: Forwarding, endMs: number, send: Send): Promise<unknown> {
+  try {
+    return await send(caller.signal);
+  } catch (error) {
+    throw isRpcTimeout(error) && server.clock.monotonicMs() < endMs ? new QueryMovedError() : error;
+  }
 }
 
 async function sendMoved({ server, caller }: Forwarding, epoch: number, send: Send): Promise<unknown> {
