@@ -44,8 +44,13 @@ export class CachedFetch<T extends object> {
     this.#next = undefined;
     this.#startedMs = this.#clock.monotonicMs();
     this.#running = this.#load()
-      .then((value) => (this.#value = value))
-      .finally(() => (this.#running = undefined));
+      .then((value) => {
+        this.#value = value;
+        return value;
+      })
+      .finally(() => {
+        this.#running = undefined;
+      });
     return this.#running;
   }
 }
