@@ -105,6 +105,12 @@ interface Retries {
   hasSoughtLeader?: true;
 }
 
+interface Choice {
+  readonly to: "any" | "voters";
+  readonly list: ListRoute | undefined;
+  readonly retries: Retries | undefined;
+}
+
 interface HeldWrite {
   readonly silence: Promise<void>;
   readonly chosen: RpcServer;
@@ -261,11 +267,7 @@ export class ClientRpc implements Rpc {
     let next: RpcServer | undefined;
 
     for (let attempt = 1; ; attempt += 1) {
-      const chosen =
-        next ??
-        (to === "voters" ? this.#voterFor(list, retries) : undefined) ??
-        this.#serverFor(method, request, list);
-      if (chosen === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
+      const chosen = next ?? this.#choose(call, { to, list, retries });
 
       const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (next === undefined && needsAdmission(to, attempt)) admit(this.#deps, startMs);
@@ -293,6 +295,14 @@ export class ClientRpc implements Rpc {
         next = await this.#retry(call, retries, { server, startMs, error });
       }
     }
+  }
+
+  /** Throws `NoServersError` if no server is known. */
+  #choose<Q, R>({ method, request }: ClientCall<Q, R>, { to, list, retries }: Choice): RpcServer {
+    const voter = to === "voters" ? this.#voterFor(list, retries) : undefined;
+    const server = voter ?? this.#serverFor(method, request, list);
+    if (server === undefined) throw this.#reportFailure(new NoServersError(this.#deps.outageAdvice?.()));
+    return server;
   }
 
   /** Returns a pause for a write whose server is silent, while another server could take it. */

@@ -6,7 +6,7 @@ import type { YamuxOptions } from "../wire/yamux/options.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
 import { confirmTickets, HeldTickets } from "./tickets.ts";
 import { ClientStream, type ClientStreamDeps } from "./client-stream.ts";
-import { RoundTripEstimator, timeoutMsMin, type RoundTrip } from "./failover/round-trip.ts";
+import { RoundTripEstimator, type RoundTrip } from "./failover/round-trip.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 import { HeldLists, type HeldListsDeps } from "./patches/held-lists.ts";
 
@@ -31,7 +31,7 @@ const trimIntervalMs = 1_000;
 const idleStreamsLimit = 4_096;
 /** A full read follows a late confirmation, with its own timeout and retries. */
 const confirmTimeoutMs = 500;
-/** A request carries a ping this often, while the estimated round trip extends the timeouts. */
+/** A request carries a ping this often, while the estimated round trip extends a wait. */
 const sampleIntervalMs = 1_000;
 
 export class PoolConnection {
@@ -106,8 +106,8 @@ export class PoolConnection {
   }
 
   get roundTrip(): RoundTrip | undefined {
-    const { smoothedMs, timeoutMs } = this.#estimator;
-    return smoothedMs === undefined ? undefined : { smoothedMs, timeoutMs };
+    const { smoothedMs, expectedMs, timeoutMs } = this.#estimator;
+    return smoothedMs === undefined ? undefined : { smoothedMs, expectedMs, timeoutMs };
   }
 
   ping(): void {
@@ -125,7 +125,7 @@ export class PoolConnection {
 
   #measured(roundTripMs: number): void {
     if (this.#estimator.record(roundTripMs) === "late") return this.ping();
-    if (this.#estimator.timeoutMs > timeoutMsMin) {
+    if (this.#estimator.needsSamples) {
       this.#sampleAtMs = this.#deps.clock.monotonicMs() + sampleIntervalMs;
     }
   }

@@ -17,3 +17,12 @@ test.each([
   for (const pingMs of pingsMs) estimator.record(pingMs);
   expect([estimator.smoothedMs, estimator.timeoutMs]).toEqual([smoothedMs, timeoutMs]);
 });
+
+test("one quick sample corrects the expected time of a slow start", () => {
+  const estimator = new RoundTripEstimator();
+  estimator.record(100);
+  expect([estimator.expectedMs, estimator.needsSamples]).toEqual([210, true]);
+
+  estimator.record(1);
+  expect([estimator.expectedMs, estimator.needsSamples]).toEqual([12, false]);
+});

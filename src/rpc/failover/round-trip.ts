@@ -10,6 +10,9 @@ export const timeoutMsMin = 400;
 /** The RFC's clock granularity G: silence is counted in ticks of this length. */
 export const tickMs = 100;
 
+/** Time for a running process to get to a ping. */
+const processingMs = 10;
+
 const alpha = 1 / 8;
 const beta = 1 / 4;
 const varianceFactor = 4;
@@ -18,6 +21,7 @@ export class RoundTripEstimator {
   #smoothedMs: number | undefined;
   #variationMs = 0;
   #lateMs: number | undefined;
+  #latestMs = 0;
 
   /** SRTT, or `undefined` before the first sample. */
   get smoothedMs(): number | undefined {
@@ -30,6 +34,16 @@ export class RoundTripEstimator {
     return Math.max(timeoutMsMin, (this.#smoothedMs ?? 0) + marginMs);
   }
 
+  /** Time in which a response normally arrives. Exceeding it fails no call, so one quick sample may shorten it. */
+  get expectedMs(): number {
+    return Math.min(this.timeoutMs, 2 * Math.min(this.#latestMs, this.#smoothedMs ?? 0) + processingMs);
+  }
+
+  /** True while another sample could shorten a wait. The first may stem from a process that was still starting. */
+  get needsSamples(): boolean {
+    return this.timeoutMs > timeoutMsMin || this.#latestMs > processingMs;
+  }
+
   /** Returns `late` if the caller must send the second ping now. */
   record(measuredMs: number): "sampled" | "late" {
     if (this.#lateMs === undefined && measuredMs > this.timeoutMs) {
@@ -38,6 +52,8 @@ export class RoundTripEstimator {
     }
     const sampleMs = Math.min(measuredMs, this.#lateMs ?? Infinity);
     this.#lateMs = undefined;
+    this.#latestMs = sampleMs;
+
     if (this.#smoothedMs === undefined) {
       this.#smoothedMs = sampleMs;
       this.#variationMs = sampleMs / 2;
@@ -52,13 +68,6 @@ export class RoundTripEstimator {
 /** A connection's estimate, once it has a sample. */
 export interface RoundTrip {
   readonly smoothedMs: number;
+  readonly expectedMs: number;
   readonly timeoutMs: number;
-}
-
-/** Time for a running process to get to a ping. */
-const processingMs = 10;
-
-/** Returns the time in which a ping's response normally arrives. Exceeding it proves nothing, and so fails no call. */
-export function expectedResponseMs({ smoothedMs, timeoutMs }: RoundTrip): number {
-  return Math.min(timeoutMs, 2 * smoothedMs + processingMs);
 }

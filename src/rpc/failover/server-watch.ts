@@ -2,7 +2,7 @@
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
-import { tickMs, timeoutMsMin, expectedResponseMs } from "./round-trip.ts";
+import { tickMs, timeoutMsMin } from "./round-trip.ts";
 import type { RpcServer } from "../service.ts";
 
 /** An idempotent write counts as a read. `save` and `restore` transfer a snapshot. */
@@ -99,8 +99,7 @@ export class ServerWatch {
   #sendPing(sentMs: number, waitedMs = 0): Ping {
     const { pool } = this.#deps;
     const timeoutMs = Math.ceil(this.#deps.timeoutMs() / tickMs) * tickMs;
-    const roundTrip = pool.roundTrip(this.server);
-    const expectedAtMs = sentMs + (roundTrip === undefined ? timeoutMs : expectedResponseMs(roundTrip));
+    const expectedAtMs = sentMs + (pool.roundTrip(this.server)?.expectedMs ?? timeoutMs);
 
     this.#ping = { sentMs, timeoutMs, waitedMs, expectedAtMs };
     pool.ping(this.server);
