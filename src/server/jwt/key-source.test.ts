@@ -34,7 +34,7 @@ async function startSource() {
   const first = Promise.all([source.current(), source.current()]);
   fetches.pop()?.resolve(old.keySet);
   await first;
-  return { clock, fetches, logIn };
+  return { clock, fetches, logIn, source };
 }
 
 test("after a failed first fetch, callers share the next one that the rate limit allows", async () => {
@@ -96,12 +96,14 @@ test("a fetch that began before a token arrived does not reject it", async () =>
   expect(await Promise.all(late)).toEqual(["accepted", "accepted"]);
 });
 
-test("at most 256 tokens wait, and they share one fetch", async () => {
-  const { clock, fetches, logIn } = await startSource();
+test("at most 4,096 tokens wait, fewer if they are long, and they share one fetch", async () => {
+  const { clock, fetches, logIn, source } = await startSource();
+  const waitWith = async (length: number) =>
+    source.updates?.(length)[Symbol.asyncIterator]().next().then(String, messageOf);
 
   for (const round of [0, 1]) {
-    const waiting = Array.from({ length: 256 }, () => logIn(rotated.token));
-    expect(await logIn(rotated.token)).toBe(unknownKey);
+    const waiting = [waitWith(256 * 1024), ...Array.from({ length: 4_096 - 16 }, () => waitWith(1_000))];
+    expect(await logIn(rotated.token)).toContain("too many tokens are waiting");
     expect(await logIn(old.token)).toBe("accepted");
 
     await clock.pass(1_000);

@@ -12,7 +12,9 @@ import { CachedFetch } from "./cached-fetch.ts";
 import { keysOfSet, publicKeyOf, UnknownKeyError, verifiedClaims } from "./signatures.ts";
 
 /** Maximum number of tokens that wait for a refetch of one key set. */
-const waitingMax = 256;
+const waitingMax = 4_096;
+/** A longer token counts as several, which bounds their memory. */
+const tokenUnitLength = 16 * 1024;
 
 type Keys = readonly KeyObject[];
 
@@ -23,10 +25,10 @@ export interface KeySource {
   /** Returns the last fetched keys, and waits only if there are none. Rejects with `JwtError`. */
   current(): Promise<Keys>;
   /**
-   * Yields the keys of the fetch in flight, which may predate a rotation, and then those of a new fetch. Yields nothing
-   * if too many callers wait. Rejects with `JwtError` if a fetch fails. Static keys have no updates.
+   * Yields the keys of the fetch in flight, which may predate a rotation, and then those of a new fetch. Rejects with
+   * `JwtError` if a fetch fails, or if too many tokens wait. Static keys have no updates.
    */
-  updates?(): AsyncIterable<Keys>;
+  updates?(tokenLength: number): AsyncIterable<Keys>;
 }
 
 /** Parses static PEM keys. Throws a `JwtError` that identifies the invalid key. */
@@ -45,15 +47,17 @@ export function fetchedKeys(clock: Clock, read: () => Promise<string>): KeySourc
 
   return {
     current: () => keys.current(),
-    async *updates() {
-      if (waitingCount >= waitingMax) return;
+    async *updates(tokenLength) {
+      const weight = Math.ceil(tokenLength / tokenUnitLength);
+      if (waitingCount + weight > waitingMax)
+        throw new JwtError("too many tokens are waiting for the provider's new keys; try again");
 
-      waitingCount += 1;
+      waitingCount += weight;
       try {
         if (keys.running !== undefined) yield await keys.running;
         yield await keys.refetch();
       } finally {
-        waitingCount -= 1;
+        waitingCount -= weight;
       }
     },
   };
@@ -78,7 +82,7 @@ export async function claimsSignedBy(
   if (!(first instanceof UnknownKeyError)) return first;
 
   // The provider may have rotated its keys.
-  for await (const keys of source.updates?.() ?? []) {
+  for await (const keys of source.updates?.(token.length) ?? []) {
     const next = verify(keys);
     if (!(next instanceof UnknownKeyError)) return next;
   }
