@@ -151,7 +151,7 @@ function IntentionForm({
 
     const linked = intentionDraftOf(current);
     const nameOf = (end: "source" | "destination"): string =>
-      fields[end] === linked[end] ? linked[end] : withoutPartition(fields[end].trim());
+      fields[end] === linked[end] ? linked[end].trim() : withoutPartition(fields[end].trim());
     const typed = { peer: fields.peer, source: nameOf("source"), destination: nameOf("destination") };
     const key = isNew ? intentionKeyOf(typed, router.namespace) : current.key;
     return toRawIntention({ ...intentionRequest(fields, current), ...key }, router.namespace);
