@@ -1,5 +1,5 @@
 /** Tests the login RPCs in primary and secondary datacenters. Messages were recorded from Consul 1.16.4. */
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { generateKeyPairSync, sign } from "node:crypto";
 import type { AccessSettings } from "../../acl/access.ts";
 import { allowAll } from "../../acl/authorizer.ts";
@@ -254,4 +254,28 @@ test("the validator of a method that another leader deleted is dropped, and the 
   known.of(context, named("c"));
   expect(known.of(context, named("b"))).toBe(stored);
   expect(known.of(context, named("a"))).not.toBe(deleted);
+});
+
+test("a login that waits for its provider is judged by an update of its method", async () => {
+  const server = serverWith();
+  const AuthMethod = AclAuthMethod.make({ Name: "q", Type: "jwt", Config });
+  await server.call(methods.aclAuthMethodSet, { AuthMethod });
+  await server.call(methods.aclBindingRuleSet, {
+    BindingRule: AclBindingRule.make({ AuthMethod: "q", BindType: "service", BindName: "x" }),
+  });
+
+  const narrowed = { ...AuthMethod, Config: { ...Config, BoundIssuer: "another" } };
+  using _ = spyOn(MethodValidators.prototype, "of").mockImplementationOnce(function (
+    this: MethodValidators,
+    ...given
+  ) {
+    const validator = this.of(...given);
+    const identify = async (token: string) => {
+      await server.call(methods.aclAuthMethodSet, { AuthMethod: narrowed });
+      return validator.identify(token);
+    };
+    return { ...validator, identify };
+  });
+
+  expect(await rejection(server.call(methods.aclLogin, { Auth: loginOf("a") }))).toThrow("issuer");
 });

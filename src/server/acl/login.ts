@@ -61,10 +61,19 @@ const login = (known: MethodValidators): AnyEndpoint =>
       requireLogins(server);
       if (auth === null) throw new RpcError("Invalid Login request: Missing auth parameters");
       if (Token !== "") throw new RpcError("do not provide a token when logging in");
-      const method = methodNamed(scope, auth.AuthMethod);
+
+      let method = methodNamed(scope, auth.AuthMethod);
       return timed(server, "login", async () => {
-        const identity = await known.of({ server, scope }, method).identify(auth.BearerToken);
-        return tokenFor({ server, scope }, { method, identity, meta: auth.Meta });
+        for (;;) {
+          const identity = await known.of({ server, scope }, method).identify(auth.BearerToken);
+
+          // An update while the provider was asked may have withdrawn the trust in this token.
+          const current = methodNamed(scope, auth.AuthMethod);
+          if (current.ModifyIndex === method.ModifyIndex) {
+            return tokenFor({ server, scope }, { method, identity, meta: auth.Meta });
+          }
+          method = current;
+        }
       });
     },
   });

@@ -49,8 +49,9 @@ export function fetchedKeys(clock: Clock, read: () => Promise<string>): KeySourc
     current: () => keys.current(),
     async *updates(tokenLength) {
       const weight = Math.ceil(tokenLength / tokenUnitLength);
-      if (waitingCount + weight > waitingMax)
+      if (waitingCount + weight > waitingMax) {
         throw new JwtError("too many tokens are waiting for the provider's new keys; try again");
+      }
 
       waitingCount += weight;
       try {
