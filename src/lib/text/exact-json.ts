@@ -1,5 +1,7 @@
 import { DecodeError } from "../errors.ts";
 
+/** Skips most digits in strings, such as those of a sequence key. */
+const longNumber = /(?:^|[\s:,[])-?\d{16}/u;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/gsu;
 
 /**
@@ -9,7 +11,7 @@ const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)
  */
 export function parseExactJson(text: string): unknown {
   try {
-    if (!/\d{16}/u.test(text)) return JSON.parse(text);
+    if (!longNumber.test(text)) return JSON.parse(text);
     let marker = "#";
     // No encoder escapes "#", so this search finds any string that starts with the marker.
     while (text.includes(`"${marker}`)) marker += "#";

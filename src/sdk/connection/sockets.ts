@@ -19,7 +19,7 @@ interface Modules {
   readonly tls: Connector;
   readonly "timers/promises": { readonly scheduler: { yield(): Promise<void> } };
   readonly stream: { pipeline(source: object, sink: object, onEnd: () => void): void };
-  readonly zlib: { createUnzip(): AsyncIterable<Uint8Array> };
+  readonly zlib: { createUnzip(): AsyncIterable<Uint8Array>; unzipSync(body: Uint8Array): Uint8Array };
 }
 
 /** Both are the same as in Node's `fetch`. */
@@ -53,7 +53,15 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
     return socket;
   };
 
-  return { origin, key: JSON.stringify(options), acceptsGzip: isTcp, dial, poll, decompress };
+  return {
+    origin,
+    key: JSON.stringify(options),
+    acceptsGzip: isTcp,
+    dial,
+    poll,
+    decompress,
+    decompressAtOnce,
+  };
 }
 
 function startConnectTimeout(socket: Socket): () => void {
@@ -83,6 +91,10 @@ function decompress(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> 
   // The reader of `output` gets any error.
   load("stream").pipeline(body, output, () => undefined);
   return output;
+}
+
+function decompressAtOnce(body: Uint8Array): Uint8Array {
+  return load("zlib").unzipSync(body);
 }
 
 function load<Name extends keyof Modules>(name: Name): Modules[Name] {

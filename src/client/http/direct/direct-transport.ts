@@ -18,7 +18,11 @@ export interface Sockets extends Dialer {
   /** Resolves after the event loop has delivered the pending events of all sockets. */
   poll(): Promise<void>;
   decompress(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
+  decompressAtOnce(body: Uint8Array): Uint8Array;
 }
+
+/** A stream costs more than inflating such a body, which can grow to 4 MiB at most. */
+const atOnceBytesMax = 4 * 1024;
 
 export class DirectTransport implements HttpTransport {
   readonly #pool: ConnectionPool;
@@ -64,6 +68,12 @@ export class DirectTransport implements HttpTransport {
       const first = await body.next();
       // An empty body is no gzip stream, but `fetch` accepts it.
       if (first.done === true) return;
+
+      if (body.isDone && first.value.length <= atOnceBytesMax) {
+        yield new Uint8Array(this.#sockets.decompressAtOnce(first.value));
+        return;
+      }
+
       for await (const chunk of this.#sockets.decompress(prepend(first.value, body))) {
         yield new Uint8Array(chunk);
       }

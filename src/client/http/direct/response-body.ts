@@ -35,6 +35,11 @@ export class ResponseBody implements AsyncIterableIterator<Uint8Array> {
     this.#wake?.();
   }
 
+  /** True once the whole body has arrived and been read. */
+  get isDone(): boolean {
+    return this.#source === undefined && this.#failure === undefined && this.#chunks.length === 0;
+  }
+
   discard(): void {
     this.#chunks.length = 0;
   }
