@@ -136,6 +136,8 @@ export async function showPage(url: string): Promise<WatchedPage> {
   } else {
     await closeReusedTab();
     reusedTab = { origin, ...(await load(await openTab(url), url)) };
+    // Discards the draft that an earlier test has left.
+    reusedTab.page.on("dialog", (question) => void question.accept());
   }
   return reusedTab;
 }

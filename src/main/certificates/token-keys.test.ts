@@ -65,7 +65,7 @@ test("a JWKS is cached, and refetched for an unknown key", async () => {
   clock.advance(10_000);
   expect(await isOnly(first)).toBe(true);
 
-  expect(await Array.fromAsync(keys.updates?.() ?? [])).toHaveLength(1);
+  expect(await Array.fromAsync(keys.updates?.(1) ?? [])).toHaveLength(1);
   expect(await isOnly(second)).toBe(true);
 });
 

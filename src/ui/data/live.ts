@@ -51,6 +51,8 @@ export interface Source<T> {
   readonly topics: readonly string[];
   /** Poll interval for data without a topic, such as autopilot state; defaults to 5 s. */
   readonly pollIntervalMs?: number;
+  /** Interval of refetches beside the stream, if the topics miss some changes. */
+  readonly refetchMs?: number;
   /** True if a polled source supports blocking queries. It then polls only while the tab has no connection to spare. */
   readonly canBlock?: boolean;
   read(agent: AgentApi, options: ReadOptions): Promise<Reading<T>>;

@@ -75,7 +75,7 @@ export async function syncByStream<T>(sync: SyncContext<T>): Promise<void> {
     const retryMs = await reader.read();
     const endMs = clock.monotonicMs();
     if (reader.isBehind) latch.set();
-    await latch.wait(signal, retryMs);
+    await latch.wait(signal, retryMs ?? source.refetchMs);
 
     const restMs = store.hasFailed
       ? 0

@@ -5,8 +5,12 @@ import type { Route } from "../model/address.ts";
 import { useDisabledReason } from "../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../parts/ui.ts";
 import { messages } from "../text/language.ts";
-import { WriteDialog } from "./write-dialog.tsx";
+import type { WriteDialog as LoadedDialog } from "./write-dialog.tsx";
 import type { Writer } from "./writer.ts";
+import { lazy } from "../parts/lazy.ts";
+
+// The cast restores the type parameters, which `lazy` erases.
+const WriteDialog = lazy(async () => (await import("./write-dialog.tsx")).WriteDialog) as typeof LoadedDialog;
 
 const text = messages({
   en: {

@@ -28,6 +28,8 @@ export interface EditFormProps<Row, Fields> extends EditProps<Row, Fields> {
   readonly review?: JSX.Element | undefined;
   /** Shown beside Save. */
   readonly tools?: ComponentChildren;
+  /** Second column, for a tall form. A concurrent change then appears there. */
+  readonly aside?: JSX.Element;
 }
 
 export function EditForm<Row, Fields>({
@@ -35,6 +37,7 @@ export function EditForm<Row, Fields>({
   permission,
   review,
   tools,
+  aside,
   children,
 }: EditFormProps<Row, Fields>): JSX.Element {
   const words = useText(text);
@@ -47,10 +50,11 @@ export function EditForm<Row, Fields>({
     else dialogs.open(<ReviewDialog edit={edit}>{review}</ReviewDialog>);
   };
 
-  return (
+  const banner = <ConflictBanner edit={edit} />;
+  const form = (
     <form class="row-form" onSubmit={submit}>
       {children}
-      <ConflictBanner edit={edit} />
+      {aside === undefined ? banner : null}
       <ErrorMessage text={edit.error} id="row-fault" />
       <div class="toolbar">
         <WriteButton
@@ -69,6 +73,17 @@ export function EditForm<Row, Fields>({
         <MissingPermission right={permissionName(permission)} name={permission.Segment ?? ""} />
       )}
     </form>
+  );
+  if (aside === undefined) return form;
+
+  return (
+    <div class="entry-form">
+      {form}
+      <div>
+        {banner}
+        {aside}
+      </div>
+    </div>
   );
 }
 

@@ -169,10 +169,6 @@ describeInBrowser("service mesh pages", () => {
     await page.getByRole("radio", { name: "HTTP rules (L7)" }).check();
     await page.getByRole("button", { name: "Create" }).click();
     await page.getByRole("alert").getByText("protocol").waitFor();
-
-    // Undoes the draft, which would keep the next test from reusing the tab.
-    await page.getByRole("button", { name: "Remove", exact: true }).click();
-    await page.getByRole("radio", { name: "Deny" }).check();
   });
 
   test("the topology shows downstreams, and denies and allows their connections", async () => {

@@ -23,11 +23,13 @@ const nothing: Source<undefined> = {
   read: () => Promise.resolve({ value: undefined, index: "0" }),
 };
 
-/** Reads the servers' decision on a call, if there is one to ask about. */
+/** Reads the default policy from a call without an intention. It follows no change, which would be that call's own. */
 export function decisionOn(ends: Endpoints | undefined): Source<{ readonly Allowed: boolean } | undefined> {
-  return (ends === undefined ? nothing : connectionOf(ends)) as Source<
-    { readonly Allowed: boolean } | undefined
-  >;
+  const check = ends && connectionOf(ends);
+  return {
+    ...nothing,
+    ...(check && { key: `default ${check.key}`, pollIntervalMs: 60_000, read: check.read }),
+  } as Source<{ readonly Allowed: boolean } | undefined>;
 }
 
 /** Reads the rates of all calls from a datacenter, if there is a metrics provider. */

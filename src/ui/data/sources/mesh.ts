@@ -1,30 +1,18 @@
 /** Sources for the service mesh. */
 import * as wireIntention from "../../../wire/structs/intention.ts";
 import * as wireDiscoveryChain from "../../../wire/structs/discovery-chain.ts";
-import {
-  toChain,
-  toEntryHead,
-  toIntention,
-  toLinkedService,
-  toTopology,
-  type Chain,
-  type EntryHead,
-  type IntentionRow,
-  type LinkedService,
-  type Topology,
-} from "../../../client/mesh/rows.ts";
+import { toEntryHead, toIntention, type EntryHead, type IntentionRow } from "../../../client/mesh/rows.ts";
 import { anyObject, listOf } from "../../../client/json/reader.ts";
 import { read, readExact, type ReadTarget } from "../../../client/http/indexed-read.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { apiRoute } from "../../../client/http/route.ts";
 import { pickOf } from "../../../client/json/derive.ts";
-import type { Endpoints } from "../../model/mesh/intentions.ts";
 import type { Source } from "../live.ts";
 import { splitRelativeName, withRelativeNames } from "../../model/mesh/relative-names.ts";
+import type { Endpoints } from "../../model/mesh/intentions.ts";
 
-/** Config entries hold intentions and routing. The topology also depends on the catalog. */
-const entryTopics = ["config"] as const;
-const meshTopics = ["config", "services"] as const;
+/** Config entries hold intentions and routing. */
+export const entryTopics = ["config"] as const;
 
 interface MeshRead<T> extends ReadTarget {
   readonly topics: readonly string[];
@@ -49,8 +37,8 @@ export function sourceOf<T>(key: string, { topics, to, implied, ...request }: Me
 export const intentions: Source<readonly IntentionRow[]> = {
   key: "intentions",
   // The stream reports only the entries of the page's namespace.
-  topics: [],
-  canBlock: true,
+  topics: entryTopics,
+  refetchMs: 5_000,
   read: (agent, options) => {
     // A namespace's own list lacks the intentions whose destination is in another, or in all.
     const request = {
@@ -76,43 +64,6 @@ export function connectionOf({ source, destination }: Endpoints): Source<{ reado
     ...apiRoute("GET /v1/connect/intentions/check"),
     query: { source, destination },
     to: toDecision,
-  });
-}
-
-/** Reads the discovery chain of a service. */
-export function chainOf(service: string): Source<Chain> {
-  const toAnswer = pickOf(wireDiscoveryChain.DiscoveryChainHttpResponse, { Chain: toChain });
-  return sourceOf(`chain:${service}`, {
-    topics: entryTopics,
-    ...apiRoute("GET /v1/discovery-chain/{service}", { service }),
-    to: (value) => toAnswer(value).Chain,
-  });
-}
-
-/** Reads the upstreams and downstreams of a service. `kind` is the service kind of its instances. */
-export function topologyOf({
-  service,
-  kind,
-}: {
-  readonly service: string;
-  readonly kind: string;
-}): Source<Topology> {
-  return sourceOf(`topology:${kind}:${service}`, {
-    topics: meshTopics,
-    ...apiRoute("GET /v1/internal/ui/service-topology/{service}", { service }),
-    query: { kind },
-    implied: "default",
-    to: toTopology,
-  });
-}
-
-/** Lists the services linked to a gateway. */
-export function linkedServicesOf(gateway: string): Source<readonly LinkedService[]> {
-  return sourceOf(`gateway:${gateway}`, {
-    topics: meshTopics,
-    ...apiRoute("GET /v1/catalog/gateway-services/{gateway}", { gateway }),
-    implied: "default",
-    to: listOf(toLinkedService),
   });
 }
 

@@ -128,29 +128,29 @@ function Form({
       {words.cancel}
     </a>
   );
+  const aside = (
+    <>
+      {edit.isNew || !edit.isChanged ? null : (
+        <LineDifference title={words.changes} before={renderEntry(edit.base)} after={source} />
+      )}
+      <EntryTargets entry={parsedOrNothing(source)} />
+    </>
+  );
 
   return (
-    <div class="entry-form">
-      <EditForm edit={edit} permission={undefined} tools={cancel}>
-        <ManagedWarning meta={toRecord(edit.base["Meta"])} />
-        <label class="field">
-          {words.entry}
-          <textarea
-            class="code mono"
-            rows={Math.min(24, Math.max(10, source.split("\n").length + 1))}
-            spellcheck={false}
-            autocapitalize="off"
-            value={source}
-            onInput={({ currentTarget }) => edit.change({ source: currentTarget.value })}
-          />
-        </label>
-      </EditForm>
-      <div>
-        {edit.isNew || !edit.isChanged ? null : (
-          <LineDifference title={words.changes} before={renderEntry(edit.base)} after={source} />
-        )}
-        <EntryTargets entry={parsedOrNothing(source)} />
-      </div>
-    </div>
+    <EditForm edit={edit} permission={undefined} tools={cancel} aside={aside}>
+      <ManagedWarning meta={toRecord(edit.base["Meta"])} />
+      <label class="field">
+        {words.entry}
+        <textarea
+          class="code mono"
+          rows={Math.min(24, Math.max(10, source.split("\n").length + 1))}
+          spellcheck={false}
+          autocapitalize="off"
+          value={source}
+          onInput={({ currentTarget }) => edit.change({ source: currentTarget.value })}
+        />
+      </label>
+    </EditForm>
   );
 }

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { LinkedService } from "../../../../client/mesh/rows.ts";
 import { services } from "../../../data/sources/health.ts";
-import { linkedServicesOf } from "../../../data/sources/mesh.ts";
+import { linkedServicesOf } from "../../../data/sources/service-mesh.ts";
 import { compareStatuses, type HealthStatus } from "../../../model/health/health.ts";
 import { compareNames } from "../../../model/names.ts";
 import { DataTable, type Column } from "../../../parts/data-table.tsx";

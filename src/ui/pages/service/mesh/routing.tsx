@@ -1,7 +1,7 @@
 /** Diagram of a service's discovery chain. */
 import type { JSX } from "preact";
 import type { Chain, ChainTarget } from "../../../../client/mesh/rows.ts";
-import { chainOf } from "../../../data/sources/mesh.ts";
+import { chainOf } from "../../../data/sources/service-mesh.ts";
 import { stepsOf, type RouteChanges, type Step, type StepEdge } from "../../../../client/mesh/routing.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { useMeshStyle } from "../../../parts/mesh-style.ts";

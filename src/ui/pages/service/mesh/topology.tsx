@@ -1,7 +1,8 @@
 /** Upstreams and downstreams of a service, with their health and intentions. */
 import type { JSX } from "preact";
 import type { Neighbour, Topology as Neighbours } from "../../../../client/mesh/rows.ts";
-import { intentions, topologyOf } from "../../../data/sources/mesh.ts";
+import { intentions } from "../../../data/sources/mesh.ts";
+import { topologyOf } from "../../../data/sources/service-mesh.ts";
 import { compareStatuses, type HealthStatus } from "../../../model/health/health.ts";
 import {
   countInstances,
