@@ -1,6 +1,5 @@
 /** Sources for the service mesh. */
 import * as wireIntention from "../../../wire/structs/intention.ts";
-import * as wireDiscoveryChain from "../../../wire/structs/discovery-chain.ts";
 import { toEntryHead, toIntention, type EntryHead, type IntentionRow } from "../../../client/mesh/rows.ts";
 import { anyObject, listOf } from "../../../client/json/reader.ts";
 import { read, readExact, type ReadTarget } from "../../../client/http/indexed-read.ts";
