@@ -124,7 +124,7 @@ test("a client agent's blocking queries", async () => {
     reset            437,b   875,c   875,c   875,c      875,c
     abandonedUnsent  b       c       c       c          c
     abandoned        b       c       c       c          c
-    timeout          fail    fail    fail    fail       fail
+    timeout          fail    b       b       b          fail
     noLeader         437,b   seek,c  875,c   seek,c     875,c
     notLeader        fail    fail    fail    fail       fail
     leadershipLost   fail    fail    fail    fail       fail

@@ -1,4 +1,4 @@
-/** Describes how an operator uses one writer of the UI. `ui.test.ts` runs each rule against it. */
+/** Describes how an operator uses one writer of the UI. `rules.ts` runs each rule against it. */
 import type { Locator, Page } from "playwright-core";
 import type { Federation, Json, Scope } from "../federation.ts";
 

@@ -11,8 +11,11 @@ async function importFolder(folder: string): Promise<Record<string, unknown>[]> 
   return Promise.all(files.map((file) => import(join(path, file))));
 }
 
-export async function loadRows(): Promise<readonly UiRow[]> {
-  return (await importFolder("rows")).flatMap(({ rows }) => rows as readonly UiRow[]);
+/** Each has a folder of rows, and a test file with a federation of its own. */
+export const subjects = ["access", "data", "mesh"] as const;
+
+export async function loadRows(subject: (typeof subjects)[number]): Promise<readonly UiRow[]> {
+  return (await importFolder(`rows/${subject}`)).flatMap(({ rows }) => rows as readonly UiRow[]);
 }
 
 export async function loadWriterNames(): Promise<readonly string[]> {

@@ -10,7 +10,7 @@ import {
   whenTaken,
   type RowContext,
   type UiRow,
-} from "../row.ts";
+} from "../../row.ts";
 
 const publicKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({
   type: "spki",

@@ -1,5 +1,5 @@
 import type { Page } from "playwright-core";
-import { button, dialog, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../row.ts";
+import { button, dialog, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../../row.ts";
 
 const splitterOf = (Name: string, weight: number) => ({
   Kind: "service-splitter",

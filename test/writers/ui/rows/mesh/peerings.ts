@@ -1,12 +1,12 @@
 import { expect } from "bun:test";
 import type { Page } from "playwright-core";
-import { until } from "../../../../src/runtime/testing/until.ts";
-import { startAgent } from "../../../../tools/harness/agent-process.ts";
-import { program } from "../../../../tools/harness/program.ts";
-import { atEnd } from "../../../support/at-end.ts";
-import type { Datacenter, Json } from "../../federation.ts";
-import { readState } from "../../state.ts";
-import { button, dialog, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../row.ts";
+import { until } from "../../../../../src/runtime/testing/until.ts";
+import { startAgent } from "../../../../../tools/harness/agent-process.ts";
+import { program } from "../../../../../tools/harness/program.ts";
+import { atEnd } from "../../../../support/at-end.ts";
+import type { Datacenter, Json } from "../../../federation.ts";
+import { readState } from "../../../state.ts";
+import { button, dialog, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../../row.ts";
 
 const scope = { datacenter: "dc1", namespace: "team" } as const;
 const primary = { datacenter: "dc1", namespace: "default" } as const;

@@ -1,26 +1,17 @@
-/** Runs the rules of the UI's writes against every row, in a browser, and compares the whole state. */
+/** Runs the rules of the UI's writes against rows, in a browser, and compares the whole state. */
 import { describe, expect, test } from "bun:test";
 import type { Locator, Page, Request } from "playwright-core";
-import { describeInBrowser, followLink, openPage } from "../../support/browser.ts";
+import { followLink, openPage } from "../../support/browser.ts";
 import { scopes, sharedFederation, type Json, type Scope } from "../federation.ts";
 import { changesBetween, readState } from "../state.ts";
 import { button, dialog, type Changes, type Race, type RowContext, type UiRow } from "./row.ts";
-import { loadRows } from "./table.ts";
-import { must } from "../../../src/lib/assert.ts";
 
-const rows = await loadRows();
-const timeoutMs = 180_000;
+export const timeoutMs = 180_000;
 const primary: Scope = { datacenter: "dc1", namespace: "default" };
 const injectedFailure = "injected failure";
 let runCount = 0;
 
-const rowOf = (writer: string): UiRow =>
-  must(
-    rows.find((row) => row.writer === writer),
-    "the writer has a row",
-  );
-
-async function seed(row: UiRow): Promise<RowContext> {
+export async function seed(row: UiRow): Promise<RowContext> {
   const federation = await sharedFederation();
   const scope = row.scope ?? { datacenter: "dc2", namespace: "team" };
   const callIn =
@@ -52,7 +43,7 @@ function baseUrl({ federation, scope }: RowContext): string {
   return `${federation.url("dc1")}/ui/${scope.namespace === "default" ? "" : `~${scope.namespace}/`}${scope.datacenter}`;
 }
 
-async function open(row: UiRow, context: RowContext, token = context.federation.token) {
+export async function open(row: UiRow, context: RowContext, token = context.federation.token) {
   // Waits for the replication of what was seeded.
   await readState(context.federation);
   const watched = await openPage(`${baseUrl(context)}/${row.path(context)}`, { token });
@@ -61,20 +52,20 @@ async function open(row: UiRow, context: RowContext, token = context.federation.
 }
 
 /** Returns a function that lists the changes since this call. */
-async function trackChanges({ federation }: RowContext): Promise<() => Promise<Changes>> {
+export async function trackChanges({ federation }: RowContext): Promise<() => Promise<Changes>> {
   const before = await readState(federation);
   return async () => changesBetween(before, await readState(federation));
 }
 
-function lastButton(page: Page, row: UiRow): Locator {
+export function lastButton(page: Page, row: UiRow): Locator {
   return row.button === undefined ? dialog(page).locator(".buttons button").last() : button(page, row.button);
 }
 
-function waitForText(page: Page, text: string | RegExp): Promise<void> {
+export function waitForText(page: Page, text: string | RegExp): Promise<void> {
   return page.getByText(text).filter({ visible: true }).first().waitFor();
 }
 
-function waitForSuccess(page: Page, { success }: UiRow): Promise<void> {
+export function waitForSuccess(page: Page, { success }: UiRow): Promise<void> {
   return success === undefined
     ? page.locator(".notice:not(.is-error)").first().waitFor()
     : waitForText(page, success);
@@ -148,7 +139,7 @@ async function checkRace(row: UiRow, race: Race): Promise<void> {
   expect(problems).toEqual([]);
 }
 
-async function logInAgain(page: Page, token: string): Promise<void> {
+export async function logInAgain(page: Page, token: string): Promise<void> {
   const field = page.locator("#login input[type=password]");
   await field.fill(token);
   await field.press("Enter");
@@ -203,7 +194,8 @@ async function checkNotOffered(row: UiRow, absent: NonNullable<UiRow["notOffered
   expect(await offers.count()).toBe(0);
 }
 
-describeInBrowser("writers of the UI", () => {
+/** Call this within `describeInBrowser`. */
+export function describeRows(rows: readonly UiRow[]): void {
   for (const row of rows) {
     describe(`${row.writer}: ${row.title}`, () => {
       const { draft, notOfferedElsewhere } = row;
@@ -218,91 +210,4 @@ describeInBrowser("writers of the UI", () => {
         );
     });
   }
-
-  test(
-    "a draft survives Back, but not a confirmed link or a logout",
-    async () => {
-      const federation = await sharedFederation();
-      const base = `${federation.url("dc1")}/ui/dc1/acls/roles`;
-      const { page } = await openPage(base, { token: federation.token });
-      const name = page.getByLabel("Name", { exact: true });
-      const openForm = () => page.getByRole("link", { name: "New role" }).click();
-      const isUnloadRefused = () =>
-        page.evaluate('!dispatchEvent(new Event("beforeunload", { cancelable: true }))');
-
-      await openForm();
-      await name.fill("first");
-      await page.goBack();
-      await openForm();
-      expect([await name.inputValue(), await isUnloadRefused()]).toEqual(["first", true]);
-
-      page.once("dialog", (question) => void question.accept());
-      await followLink(page, base);
-      await openForm();
-      expect([await name.inputValue(), await isUnloadRefused()]).toEqual(["", false]);
-
-      await name.fill("second");
-      await page.getByText("Logged in", { exact: true }).click();
-      await button(page, "Log out").click();
-      await logInAgain(page, federation.token);
-      expect([await name.inputValue(), await isUnloadRefused()]).toEqual(["", false]);
-    },
-    timeoutMs,
-  );
-
-  test(
-    "Cancel stops a write whose reads are still running",
-    async () => {
-      const row = rowOf("configEntry.delete");
-      const context = await seed(row);
-      const { page } = await open(row, context);
-      await row.prepare(page, context);
-      const changes = await trackChanges(context);
-
-      await page.route("**/v1/acl/replication*", async (route) => {
-        await button(dialog(page), "Cancel").click();
-        await page.locator("dialog").waitFor({ state: "detached" });
-        await route.fallback();
-      });
-      await lastButton(page, row).click();
-      await waitForText(page, "Cancelled before");
-
-      expect(await changes()).toEqual({});
-    },
-    timeoutMs,
-  );
-
-  test(
-    "an intention can be changed in a secondary datacenter that does not name its primary",
-    async () => {
-      const row = rowOf("intention.update");
-      const context = await seed(row);
-      const { page } = await open(row, context);
-      await row.prepare(page, context);
-      const changes = await trackChanges(context);
-
-      await page.route("**/v1/acl/replication*", (route) => route.fulfill({ status: 501 }));
-      await lastButton(page, row).click();
-      await waitForSuccess(page, row);
-
-      expect(await changes()).toEqual(row.changes(context));
-    },
-    timeoutMs,
-  );
-
-  test.each([
-    ["namespaces?q=name=default", "Edit…"],
-    ["acls/tokens/00000000-0000-0000-0000-000000000002", "Clone"],
-  ])(
-    "%s has no Delete",
-    async (path, otherButton) => {
-      const federation = await sharedFederation();
-      const { page } = await openPage(`${federation.url("dc1")}/ui/dc1/${path}`, { token: federation.token });
-
-      await button(page, otherButton).waitFor();
-
-      expect(await button(page, "Delete…").count()).toBe(0);
-    },
-    timeoutMs,
-  );
-});
+}

@@ -1,5 +1,5 @@
 import type { Page } from "playwright-core";
-import { button, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../row.ts";
+import { button, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../../row.ts";
 
 const entryOf = (Name: string) => ({
   Kind: "service-defaults",

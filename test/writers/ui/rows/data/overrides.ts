@@ -1,5 +1,5 @@
 import { expect } from "bun:test";
-import { button, whenChanged, whenGone, type Changes, type RowContext, type UiRow } from "../row.ts";
+import { button, whenChanged, whenGone, type Changes, type RowContext, type UiRow } from "../../row.ts";
 
 async function register({ name, callEverywhere }: RowContext): Promise<void> {
   for (const ID of ["a", "b"]) {

@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
 import type { Page } from "playwright-core";
-import { button, dialog, whenChanged, whenGone, type RowContext, type UiRow } from "../row.ts";
+import { button, dialog, whenChanged, whenGone, type RowContext, type UiRow } from "../../row.ts";
 
 const scopeLabel = "dc2 / team";
 const binary = "\u0000\u0001";

@@ -1,5 +1,13 @@
 import type { Page } from "playwright-core";
-import { button, dialog, whenChanged, whenGone, type Changes, type RowContext, type UiRow } from "../row.ts";
+import {
+  button,
+  dialog,
+  whenChanged,
+  whenGone,
+  type Changes,
+  type RowContext,
+  type UiRow,
+} from "../../row.ts";
 
 const ownScope = { datacenter: "dc1", namespace: "team" } as const;
 const Address = "127.0.0.9";

@@ -1,4 +1,4 @@
-import { button, dialog, type UiRow } from "../row.ts";
+import { button, dialog, type UiRow } from "../../row.ts";
 
 export const rows: readonly UiRow[] = [
   {

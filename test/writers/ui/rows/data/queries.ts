@@ -1,7 +1,7 @@
 import { expect } from "bun:test";
 import type { Page } from "playwright-core";
-import { readState } from "../../state.ts";
-import { button, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../row.ts";
+import { readState } from "../../../state.ts";
+import { button, whenChanged, whenGone, whenTaken, type RowContext, type UiRow } from "../../row.ts";
 
 const queryOf = (Name: string) => ({
   Name,

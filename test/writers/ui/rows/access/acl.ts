@@ -1,7 +1,15 @@
 import { expect } from "bun:test";
 import type { Page } from "playwright-core";
-import { readState } from "../../state.ts";
-import { button, whenChanged, whenEdited, whenGone, whenTaken, type RowContext, type UiRow } from "../row.ts";
+import { readState } from "../../../state.ts";
+import {
+  button,
+  whenChanged,
+  whenEdited,
+  whenGone,
+  whenTaken,
+  type RowContext,
+  type UiRow,
+} from "../../row.ts";
 
 const Rules = 'key_prefix "shop/" { policy = "read" }';
 const ownDatacenter = { datacenter: "dc1", namespace: "team" } as const;

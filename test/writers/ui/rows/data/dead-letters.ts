@@ -1,5 +1,5 @@
-import { scopes } from "../../federation.ts";
-import { button, dialog, type Changes, type RowContext, type UiRow } from "../row.ts";
+import { scopes } from "../../../federation.ts";
+import { button, dialog, type Changes, type RowContext, type UiRow } from "../../row.ts";
 
 /** Returns the key of a new dead letter. */
 async function addLetter({ name, federation, scope }: RowContext): Promise<string> {

@@ -9,7 +9,7 @@ import {
   whenTaken,
   type RowContext,
   type UiRow,
-} from "../row.ts";
+} from "../../row.ts";
 
 const primary = { datacenter: "dc1", namespace: "default" } as const;
 const scopeLabel = "All datacenters / team";

@@ -1,4 +1,4 @@
-import { button, whenGone, type UiRow } from "../row.ts";
+import { button, whenGone, type UiRow } from "../../row.ts";
 
 export const rows: readonly UiRow[] = [
   {
