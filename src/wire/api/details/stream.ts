@@ -10,7 +10,8 @@ export const streamDetails = `* An event has \`op\`, \`topic\`, \`index\`, \`sna
 * An event ID is an index, followed by parts that identify the cluster, your permissions and the last user event. A bare
   index, such as a list's \`X-Consul-Index\`, works too, but skips the checks of cluster and permissions. When one write
   produces several events, only the last has the ID.
-* After 15 seconds without a change, the stream sends a comment with the ID.
+* After 15 seconds without a change, the stream sends a comment with the ID. If a server times out, the agent retries
+  until the stream has been silent for 30 seconds.
 * By default any server responds, and the stream ends with an error once that server has had no leader for
   \`rpc_hold_timeout\`. With \`stale\` it stays open. With \`max_stale\` it ends only if the server's last contact with a
   leader is older than that. With \`leader\` or \`consistent\` the leader responds.
