@@ -67,3 +67,8 @@ test("an update gives up on a row that is rewritten all the time", async () => {
   const { resource } = storeOf(seen, { ...seen }, { ...seen }, { ...seen });
   expect(await rejection(updateOf(resource).write(agent, seen, edit))).toThrow("changed");
 });
+
+test("a creation under a free name returns the stored row", async () => {
+  const { resource } = storeOf(undefined);
+  expect(await creationOf(resource).write(agent, seen, undefined)).toEqual({ isSaved: true, current: seen });
+});
