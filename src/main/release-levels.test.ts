@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { dataFormat } from "../runtime/data/data-format.ts";
 import { ownFeatureLevel, releaseLevels } from "../wire/gossip/features.ts";
 
-const lastRelease = { name: "0.9", level: 15, format: 17 };
+const lastRelease = { name: "1.0", level: 15, format: 17 };
 
 test("a release adds at most one feature level and one data format", () => {
   expect(ownFeatureLevel - lastRelease.level).toBeOneOf([0, 1]);

@@ -98,6 +98,7 @@ export const releaseLevels: ReadonlyMap<string, number> = new Map([
   ["0.7", 15],
   ["0.8", 15],
   ["0.9", 15],
+  ["1.0", 15],
 ]);
 
 export function namespaceFeature(name: string): Feature {
