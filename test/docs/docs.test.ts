@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { codeFolders, filesBelow } from "../../tools/check/source-files.ts";
 import { deadLinks, isDeadLink } from "../support/markdown-links.ts";
-import { blocksOf } from "../support/manual/steps.ts";
+import { blocksOf, inlineCodeOf, proseOf } from "../support/manual/steps.ts";
 
 const root = join(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -20,6 +20,8 @@ const pages = [
 ].concat(filesBelow(root, "docs").filter((path) => path.endsWith(".md") && !path.includes("/protocol/")));
 /** The English manual without its index. */
 const manual = pages.filter((path) => /^docs\/(?!zh\/|internals\/).+\//u.test(path));
+const translations = filesBelow(root, "docs/zh");
+const originalOf = (page: string): string => page.replace("/zh/", "/");
 /** Source files and their directories. */
 const locations = new Set(
   codeFolders.flatMap((folder) => filesBelow(root, folder)).flatMap((file) => [file, posix.dirname(file)]),
@@ -74,28 +76,58 @@ test("each guarantee has tests, and they exist", () => {
   expect(hasTest("test/docs/docs.test.ts", "each guarantee has tests, and they are gone")).toBe(false);
 });
 
-test.each(filesBelow(root, "docs/zh").filter((path) => !path.endsWith("/README.md")))(
+test.each(translations.filter((path) => !path.endsWith("/README.md")))(
   "%s has the sections and commands of the English page",
   (page) => {
     const outline = (path: string): unknown => ({
       sections: [...read(path).matchAll(/^#+ /gmu)].map(([hashes]) => hashes),
       blocks: blocksOf(read(path)).map(({ language, text }) => ({ language, text })),
     });
-    expect(outline(page)).toEqual(outline(page.replace("/zh/", "/")));
+    expect(outline(page)).toEqual(outline(originalOf(page)));
   },
 );
 
-/** Returns the pages that a page links to, sorted. A translation counts as its original. */
-function linkedPages(page: string): readonly string[] {
-  const links = read(page).matchAll(/\]\(([\w./-]+\.md)[#)]/gu);
-  const targets = Array.from(links, ([, link = ""]) => posix.join(posix.dirname(page), link));
-  return [...new Set(targets.map((target) => target.replace("/zh/", "/")))].toSorted();
+/** Returns what a translation keeps of each section. */
+function sectionsOf(page: string): readonly unknown[] {
+  const sections = proseOf(read(page)).split(/^#+ /mu).slice(1);
+  return sections.map((text) => ({
+    paragraphs: text.trim().split(/\n\s*\n/u).length,
+    listItems: text.match(/^ *(?:-|\d+\.) /gmu)?.length ?? 0,
+    tableRows: text.match(/^ *\|/gmu)?.length ?? 0,
+    code: [...new Set(inlineCodeOf(text))].toSorted(),
+  }));
 }
 
-test.each(filesBelow(root, "docs/zh"))("%s links to the same guide pages as the English page", (page) => {
-  const guidePages = (path: string): readonly string[] =>
-    linkedPages(path).filter((one) => manual.includes(one));
-  expect(guidePages(page)).toEqual(guidePages(page.replace("/zh/", "/")));
+test.each(translations)("%s has the paragraphs and inline code of the English page", (page) => {
+  expect(sectionsOf(page)).toEqual(sectionsOf(originalOf(page)));
+});
+
+/** Returns the pages that a page links to. */
+function linkedPages(page: string): readonly string[] {
+  const links = read(page).matchAll(/\]\(([\w./-]+\.md)[#)]/gu);
+  return Array.from(links, ([, link = ""]) => posix.join(posix.dirname(page), link));
+}
+
+test.each(translations)("%s links to the same guide pages as the English page", (page) => {
+  const guidePages = (path: string): ReadonlySet<string> =>
+    new Set(
+      linkedPages(path)
+        .map(originalOf)
+        .filter((one) => manual.includes(one)),
+    );
+  expect(guidePages(page)).toEqual(guidePages(originalOf(page)));
+});
+
+test.each(translations)("%s links to translations where they exist", (page) => {
+  const originals = translations.map(originalOf);
+  expect(linkedPages(page).filter((one) => manual.includes(one) && originals.includes(one))).toEqual([]);
+});
+
+test("the manual installs the files of this version", () => {
+  const { version } = JSON.parse(read("package.json")) as { version: string };
+  const files = manual.flatMap((page) => read(page).match(/\bproconsul[a-z-]*[_-]\d+\.\d\S*/gu) ?? []);
+  expect(files.length).toBeGreaterThan(5);
+  expect(files.filter((name) => !name.includes(version))).toEqual([]);
 });
 
 test("the index lists every page of the manual", () => {

@@ -22,7 +22,7 @@ export const loadApi = area(
         tenancy: "cluster",
         query: { ...datacenter, ...view },
         response: LoadReport,
-        example: "curl http://127.0.0.1:8500/v1/operator/load?by=token",
+        example: "curl 'http://127.0.0.1:8500/v1/operator/load?by=token'",
       },
     },
     "/v1/agent/load": {

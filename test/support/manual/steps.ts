@@ -46,6 +46,16 @@ export function blocksOf(text: string): readonly Block[] {
   });
 }
 
+/** Returns a page without its code blocks and HTML comments. */
+export function proseOf(text: string): string {
+  return text.replaceAll(blockPattern, "").replaceAll(/<!--.*?-->/gsu, "");
+}
+
+/** Returns the code spans outside of blocks, each on one line. */
+export function inlineCodeOf(text: string): readonly string[] {
+  return Array.from(proseOf(text).matchAll(/`([^`]+)`/gu), ([, code = ""]) => code.replaceAll(/\n */gu, " "));
+}
+
 /** Returns a page's steps in order. */
 export function stepsOf(page: string, text: string): readonly Step[] {
   return blocksOf(text).flatMap(({ line, language, text: body, remark, file }) => {
