@@ -117,12 +117,12 @@ function planOf(
   const basePlan = drawClusterPlan(seed, rng);
   const withFaults = hasStorageFaults === true ? withStorageFaults(basePlan) : basePlan;
   const drawn = brief === true ? briefPlan(withFaults) : withFaults;
-  const request = {
+  const requestedPlan = {
     ...(hasZones === true ? withZones(drawn, seed) : drawn),
     hasAcls: hasAcls ?? drawn.hasAcls,
     pausesCommands: hasPauses,
   };
-  return mutation?.plan?.(request) ?? request;
+  return mutation?.plan?.(requestedPlan) ?? requestedPlan;
 }
 
 class World {

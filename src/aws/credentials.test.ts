@@ -40,7 +40,7 @@ function sourcesOf(
 
 const json = JSON.stringify({ Code: "Success", AccessKeyId: "A", SecretAccessKey: "S", Token: "T" });
 const keys = { accessKeyId: "A", secretAccessKey: "S", sessionToken: "T" };
-const retained =
+const credentialsFile =
   "[other]\naws_access_key_id = X\r\n[work]\r\naws_access_key_id = A\r\naws_secret_access_key=S\r\n";
 const machine = "http://169.254.169.254/latest";
 
@@ -58,7 +58,7 @@ test.each<{ readonly from: string; readonly world: World; readonly found: unknow
   },
   {
     from: "a profile of the user's file",
-    world: { env: { HOME: "/u", AWS_PROFILE: "work" }, files: { "/u/.aws/credentials": retained } },
+    world: { env: { HOME: "/u", AWS_PROFILE: "work" }, files: { "/u/.aws/credentials": credentialsFile } },
     found: { ...keys, sessionToken: "" },
   },
   {

@@ -62,7 +62,7 @@ function decodeScalar(
   location: { kind: Scalar; name: string },
 ): SettingValue {
   const { kind, name } = location;
-  const { integerType: integral } = context;
+  const { integerType } = context;
   // Settings are doubles; only free-form values keep more than 53 bits.
   const value = typeof given === "bigint" ? Number(given) : given;
   const isNumber = typeof value === "number";
@@ -71,14 +71,14 @@ function decodeScalar(
     kind === "string" ? typeof value === "string" : kind === "bool" ? typeof value === "boolean" : isNumber;
   if (!fits) {
     context.problems.push(
-      `'${name}' expected type '${goTypeOf(kind, name)}', got unconvertible type '${goType(value, integral)}', value: '${goValue(redactedSetting(name, value), integral)}'`,
+      `'${name}' expected type '${goTypeOf(kind, name)}', got unconvertible type '${goType(value, integerType)}', value: '${goValue(redactedSetting(name, value), integerType)}'`,
     );
     return null;
   }
 
   if (isNumber && kind === "uint" && value < 0) {
     context.problems.push(
-      `cannot parse '${name}', ${goKind(value, integral) === "int" ? value : value.toFixed(6)} overflows uint`,
+      `cannot parse '${name}', ${goKind(value, integerType) === "int" ? value : value.toFixed(6)} overflows uint`,
     );
     return null;
   }
@@ -245,8 +245,8 @@ export function decodeSettings(
   file: SettingTree,
   format: "hcl" | "json" = "json",
 ): Decoded {
-  const integral = format === "hcl" ? "int" : "float64";
-  const context: Context = { unknownKeys: [], problems: [], warnings: [], format, integerType: integral };
+  const integerType = format === "hcl" ? "int" : "float64";
+  const context: Context = { unknownKeys: [], problems: [], warnings: [], format, integerType };
   const tree = decodeObject(context, file, { node: schema, name: "" });
   return { tree, unknownKeys: context.unknownKeys, problems: context.problems, warnings: context.warnings };
 }

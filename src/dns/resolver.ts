@@ -164,7 +164,7 @@ export class DnsResolver {
     });
 
     const needsSoa = found.code === rcode.nameError || found.isEmpty;
-    const full: DnsMessage = {
+    const untrimmed: DnsMessage = {
       ...reply(request, found.code, found.isForSubnet === true ? "subnet" : "everyone"),
       authoritative: true,
       recursionAvailable: settings.recursors.length > 0,
@@ -175,8 +175,8 @@ export class DnsResolver {
       additional: found.additional,
     };
 
-    if (sources !== undefined) this.#plans.retain(bytes, { message: full, settings, token }, sources);
-    const { message: fitted, trimmed } = trim(request, full, trimming);
+    if (sources !== undefined) this.#plans.retain(bytes, { message: untrimmed, settings, token }, sources);
+    const { message: fitted, trimmed } = trim(request, untrimmed, trimming);
     return trimmed && settings.enableTruncate ? { ...fitted, truncated: true } : fitted;
   }
 
@@ -204,15 +204,15 @@ export class DnsResolver {
 
   async #dispatch(queryContext: QueryContext): Promise<LookupResult> {
     const { settings, question } = queryContext;
-    const full = question.name.toLowerCase();
-    const domain = domainOf(settings, full);
-    const name = full.slice(0, -domain.length);
+    const fqdn = question.name.toLowerCase();
+    const domain = domainOf(settings, fqdn);
+    const name = fqdn.slice(0, -domain.length);
     const lookup = parseLookup(name, question.type, settings.preferNamespace);
     const result = await this.#lookupOrFail(queryContext, lookup);
     if (result.code !== rcode.nameError) return result;
     if (await this.#nonTerminals.isBranch(queryContext, name, domain)) {
-      const zone = zoneOf(settings, full);
-      return { ...noData, zone: zone === domain && !name.startsWith("_") ? full : zone };
+      const zone = zoneOf(settings, fqdn);
+      return { ...noData, zone: zone === domain && !name.startsWith("_") ? fqdn : zone };
     }
     if (await this.#nonTerminals.isDottedSuffix(queryContext, lookup)) return noData;
     if (lookup.kind !== "invalid") return result;

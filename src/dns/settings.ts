@@ -47,9 +47,9 @@ export function countStale(metrics: Metrics, { allowStale }: DnsSettings, lastCo
 export function domainOf({ domain, altDomain }: DnsSettings, name: string): string {
   const lower = name.toLowerCase();
   const candidates = [domain, altDomain].flatMap((one) => {
-    const exact = one?.toLowerCase();
-    return exact !== undefined && exact !== "." && (lower === exact || lower.endsWith(`.${exact}`))
-      ? [exact]
+    const served = one?.toLowerCase();
+    return served !== undefined && served !== "." && (lower === served || lower.endsWith(`.${served}`))
+      ? [served]
       : [];
   });
   const longest = candidates.toSorted((a, b) => b.length - a.length)[0];
@@ -60,8 +60,8 @@ export function domainOf({ domain, altDomain }: DnsSettings, name: string): stri
 export function isInDomain(settings: DnsSettings, name: string): boolean {
   const lower = name.toLowerCase();
   return [settings.domain, settings.altDomain].some((one) => {
-    const exact = one?.toLowerCase();
-    return exact !== undefined && (lower === exact || lower.endsWith(`.${exact}`));
+    const served = one?.toLowerCase();
+    return served !== undefined && (lower === served || lower.endsWith(`.${served}`));
   });
 }
 

@@ -390,13 +390,13 @@ function unknownPath({ path }: HttpRequest, uiPath: string | undefined): HttpRes
 }
 
 function redirect(request: HttpRequest): HttpResponse {
-  const retained: string[] = [];
+  const cleanSegments: string[] = [];
   for (const segment of request.path.split("/")) {
-    if (segment === "..") retained.pop();
-    else if (segment !== "" && segment !== ".") retained.push(segment);
+    if (segment === "..") cleanSegments.pop();
+    else if (segment !== "" && segment !== ".") cleanSegments.push(segment);
   }
-  const slash = request.path.endsWith("/") && retained.length > 0 ? "/" : "";
-  return redirectTo(`/${retained.join("/")}${slash}`, request.search);
+  const slash = request.path.endsWith("/") && cleanSegments.length > 0 ? "/" : "";
+  return redirectTo(`/${cleanSegments.join("/")}${slash}`, request.search);
 }
 
 /** Logs an error and converts it to a response. */

@@ -123,7 +123,7 @@ function stats({
   const raft = consensus?.();
   const aclEnabled = config.acl.enabled;
   const { bootstrap } = config;
-  const local =
+  const roleSections =
     raft === undefined
       ? { consul: clientSection({ aclEnabled, knownServers: knownServers() }) }
       : {
@@ -134,7 +134,7 @@ function stats({
   return {
     agent: { check_monitors: "0", check_ttls: "0", checks: "0", services: "0" },
     build: { prerelease: "", revision: "", version, version_metadata: "" },
-    ...local,
+    ...roleSections,
     runtime: runtimeSection(),
     serf_lan: pools.lan.stats(),
     ...(pools.wan === undefined ? {} : { serf_wan: pools.wan.stats() }),

@@ -38,8 +38,8 @@ test(
       expect(term.fence).toBeGreaterThan(first.fence);
       break;
     }
-    await using location = await consul.semaphore("jobs/places", 1);
-    expect(location.signal.aborted).toBe(false);
+    await using slot = await consul.semaphore("jobs/places", 1);
+    expect(slot.signal.aborted).toBe(false);
     expect(await rejection(consul.semaphore("jobs/places", 1, { waitMs: 50 }))).toThrow(
       "not acquired within 50 ms",
     );

@@ -26,16 +26,16 @@ function limiter(limits: RequestLimits, isLeader = false) {
   return { made, admit, counted, clock };
 }
 
-const remote = "rate limit exceeded, try again later or against a different server";
+const tryAnotherServer = "rate limit exceeded, try again later or against a different server";
 const later = "rate limit exceeded for operation that can only be performed by the leader, try again later";
 
 describe("request limits", () => {
   test("reads and writes have separate limits with a ten-second burst; operator requests are exempt", () => {
     const { admit, counted } = limiter({ mode: "enforcing", readRate: 1, writeRate: 2 });
     expect(admit(methods.kvsGet, 10)).toBe("admitted");
-    expect(admit(methods.kvsGet)).toBe(remote);
+    expect(admit(methods.kvsGet)).toBe(tryAnotherServer);
     expect(admit(methods.kvsApply, 20)).toBe("admitted");
-    expect(admit(methods.kvsApply)).toBe(remote);
+    expect(admit(methods.kvsApply)).toBe(tryAnotherServer);
     expect(admit(methods.statusLeader, 100)).toBe("admitted");
     expect(admit(methods.raftConfiguration, 100)).toBe("admitted");
     expect(counted).toEqual([
@@ -47,7 +47,7 @@ describe("request limits", () => {
   test("a leader tells writers to retry later, not elsewhere", () => {
     const { admit } = limiter({ mode: "enforcing", readRate: 0, writeRate: 0 }, true);
     expect(admit(methods.txnApply)).toBe(later);
-    expect(admit(methods.txnRead)).toBe(remote);
+    expect(admit(methods.txnRead)).toBe(tryAnotherServer);
   });
 
   test("permissive mode only reports; disabled mode does nothing", () => {

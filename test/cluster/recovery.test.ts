@@ -48,11 +48,11 @@ test("a server waits for the quorum, and a survivor recovers the cluster", async
   await three.end("SIGTERM");
   await until("a leader", async () => (await diagnosis(one)).Status === "warning");
 
-  const [request, left] = await Promise.all([
+  const [verdict, left] = await Promise.all([
     one.cli("operator", "may-stop", recoveryToken),
     one.cli("leave", recoveryToken),
   ]);
-  expect(request).toMatchObject({ code: 2, stdout: expect.stringMatching(/^No: /u) });
+  expect(verdict).toMatchObject({ code: 2, stdout: expect.stringMatching(/^No: /u) });
   expect(left).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("409 (Leaving would cost the quorum"),

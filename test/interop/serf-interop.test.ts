@@ -36,8 +36,8 @@ class SerfAgent {
     this.name = name;
     this.address = `127.0.0.1:${ports.bind}`;
     this.#rpc = `127.0.0.1:${ports.rpc}`;
-    const locations = [`-node=${name}`, `-bind=${this.address}`, `-rpc-addr=${this.#rpc}`];
-    const argv = ["agent", ...locations, "-profile=local", "-log-level=debug", ...flags];
+    const nodeFlags = [`-node=${name}`, `-bind=${this.address}`, `-rpc-addr=${this.#rpc}`];
+    const argv = ["agent", ...nodeFlags, "-profile=local", "-log-level=debug", ...flags];
     this.#process = spawn("serf", argv, { stdio: ["ignore", "pipe", "pipe"] });
     const consume = (chunk: Buffer): void => {
       this.output += chunk.toString();

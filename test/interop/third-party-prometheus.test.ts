@@ -188,9 +188,9 @@ describe("metrics", () => {
 `,
       );
       await put("/v1/kv/scraped", {});
-      await using server = new Daemon("prometheus", (local) => [
+      await using server = new Daemon("prometheus", (serverFolder) => [
         `--config.file=${file}`,
-        `--storage.tsdb.path=${join(local, "data")}`,
+        `--storage.tsdb.path=${join(serverFolder, "data")}`,
         `--web.listen-address=127.0.0.1:${port}`,
       ]);
       const query = async (text: string): Promise<number | undefined> => {

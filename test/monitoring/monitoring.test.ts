@@ -154,11 +154,11 @@ test(
     const ports = `ports { http = ${port} dns = -1 grpc = -1 grpc_tls = -1 serf_lan = ${port + 1} }`;
     const calls = "limits { rpc_rate = 0.001 rpc_max_burst = 50 }";
     {
-      await using _ = new Daemon(program, (local) => [
+      await using _ = new Daemon(program, (dataDir) => [
         "agent",
         "-node=lost",
         "-bind=127.0.0.1",
-        `-data-dir=${local}`,
+        `-data-dir=${dataDir}`,
         `-hcl=${telemetry} ${ports} ${calls}`,
       ]);
       await eventually(

@@ -30,7 +30,7 @@ function send(url: string): Promise<string> {
 }
 
 /** Local address that simulates an external destination. */
-const location = "10.0.0.9";
+const outsideAddress = "10.0.0.9";
 const folder = mkdtempSync(join(tmpdir(), "transparent-"));
 const names = join(folder, "resolv.conf");
 writeFileSync(names, "nameserver 127.0.0.1\n");
@@ -39,13 +39,13 @@ for (const argv of [
   ["ip", "link", "set", "lo", "up"],
   ["ip", "link", "add", "out", "type", "bridge"],
   ["ip", "address", "add", "10.0.0.1/8", "dev", "out"],
-  ["ip", "address", "add", location, "dev", "out"],
+  ["ip", "address", "add", outsideAddress, "dev", "out"],
   ["ip", "link", "set", "out", "up"],
   ["ip", "route", "add", "default", "dev", "out"],
   ["mount", "--bind", names, "/etc/resolv.conf"],
 ])
   await run(argv[0] ?? "", argv.slice(1));
-const outside = Bun.serve({ hostname: location, port: 0, fetch: () => new Response("from outside") });
+const outside = Bun.serve({ hostname: outsideAddress, port: 0, fetch: () => new Response("from outside") });
 const mesh = new Mesh(envoys);
 const east = new Mesh(envoys);
 try {
@@ -65,7 +65,7 @@ try {
     Kind: "service-defaults",
     Name: "far",
     Protocol: "tcp",
-    Destination: { Addresses: [location], Port: outside.port },
+    Destination: { Addresses: [outsideAddress], Port: outside.port },
   });
   await mesh.api("/config", { Kind: "terminating-gateway", Name: "out", Services: [{ Name: "far" }] });
   await mesh.addGateway("terminating", "out");
@@ -82,7 +82,7 @@ try {
   // Until the proxy learns of the gateway, it passes the connection through directly.
   const far = await eventually(
     async () => {
-      const response = await send(`http://${location}:${outside.port}`);
+      const response = await send(`http://${outsideAddress}:${outside.port}`);
       return (await mesh.counter("out", /^tcp\..*downstream_cx_total$/u)) > 0 ? response : "";
     },
     (response) => response !== "",

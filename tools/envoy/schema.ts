@@ -202,9 +202,9 @@ function messageOf(type: protobuf.Type, types: TypeNames): DescriptorProto {
   const groups = [...type.oneofsArray].sort((a, b) => Number(isSynthetic(a)) - Number(isSynthetic(b)));
   const field = type.fieldsArray.map((one): FieldDescriptorProto => {
     const oneofIndex = groups.findIndex((group) => group.fieldsArray.includes(one));
-    const location = oneofIndex < 0 ? {} : { oneofIndex, proto3Optional: isSynthetic(groups[oneofIndex]) };
+    const oneofFields = oneofIndex < 0 ? {} : { oneofIndex, proto3Optional: isSynthetic(groups[oneofIndex]) };
     if (!(one instanceof protobuf.MapField))
-      return fieldOf(one, one.repeated, { ...types.typeOf(one), ...location });
+      return fieldOf(one, one.repeated, { ...types.typeOf(one), ...oneofFields });
     const name = `${one.name.replace(/(?:^|_)(.)/gu, (_, letter: string) => letter.toUpperCase())}Entry`;
     entries.push(
       create(DescriptorProtoSchema, {

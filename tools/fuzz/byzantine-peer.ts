@@ -92,8 +92,8 @@ export class ByzantinePeer {
   #append(): AppendEntriesRequest {
     const choices = this.#choices;
     const { lastIndex, commitIndex } = this.#listener.status();
-    const currentTerm = this.#term(0);
-    const from = this.#sender(currentTerm);
+    const senderTerm = this.#term(0);
+    const from = this.#sender(senderTerm);
     const previous = choices.chance(1, 2) ? lastIndex : this.#index();
     const previousTerm = this.#termOf(previous);
     const count = choices.chance(1, 3) ? 0 : choices.below(5);
@@ -101,14 +101,14 @@ export class ByzantinePeer {
     let before: number = previousTerm;
     for (let at = 0; at < count; at += 1) {
       const index = choices.chance(1, 30) ? choices.number(previous) : previous + 1 + at;
-      before = this.#entryTerm(index, before, currentTerm);
+      before = this.#entryTerm(index, before, senderTerm);
       entries.push(this.#entry(Math.min(index, Number.MAX_SAFE_INTEGER), before));
     }
     const commit = choices.pick([0, commitIndex, lastIndex, previous + count, choices.number(commitIndex)]);
     return {
       kind: "appendEntries",
       header: this.#header(from),
-      term: currentTerm,
+      term: senderTerm,
       leader: from === "" ? "" : `${from}:8300`,
       prevLogIndex: previous,
       prevLogTerm: previousTerm,
@@ -117,28 +117,28 @@ export class ByzantinePeer {
     };
   }
 
-  #entryTerm(index: number, before: number, currentTerm: number): number {
+  #entryTerm(index: number, before: number, senderTerm: number): number {
     const choices = this.#choices;
     const known = index <= Number.MAX_SAFE_INTEGER ? this.#listener.termAt(logIndex(index)) : undefined;
     if (known !== undefined && choices.chance(1, 2)) return known;
     return choices.pick([
-      currentTerm,
-      currentTerm,
+      senderTerm,
+      senderTerm,
       before,
-      Math.max(0, currentTerm - 1),
-      choices.number(currentTerm),
+      Math.max(0, senderTerm - 1),
+      choices.number(senderTerm),
     ]);
   }
 
   #entry(index: number, entryTerm: number): Entry {
     const choices = this.#choices;
     const { encode, commands } = this.#options;
-    const location = { index: logIndex(index), term: term(entryTerm) };
+    const position = { index: logIndex(index), term: term(entryTerm) };
     switch (choices.below(8)) {
       case 0:
-        return { ...location, type: entryType.configuration, data: encode(this.configuration()) };
+        return { ...position, type: entryType.configuration, data: encode(this.configuration()) };
       case 1:
-        return { ...location, type: choices.pick([1, 2, 3, 4, 5, 9]), data: choices.bytes(choices.below(4)) };
+        return { ...position, type: choices.pick([1, 2, 3, 4, 5, 9]), data: choices.bytes(choices.below(4)) };
       case 2: {
         const info = {
           opNum: BigInt(choices.below(3)),
@@ -146,10 +146,10 @@ export class ByzantinePeer {
           count: 1 + choices.below(3),
         };
         const extensions = encodeChunkInfo({ ...info, next: choices.bytes(choices.below(2)) });
-        return { ...location, type: entryType.command, data: choices.pick(commands), extensions };
+        return { ...position, type: entryType.command, data: choices.pick(commands), extensions };
       }
       default:
-        return { ...location, type: entryType.command, data: choices.pick(commands) };
+        return { ...position, type: entryType.command, data: choices.pick(commands) };
     }
   }
 
@@ -173,13 +173,13 @@ export class ByzantinePeer {
 
   #snapshot(): InstallSnapshotRequest {
     const choices = this.#choices;
-    const currentTerm = this.#term(0);
-    const from = this.#sender(currentTerm);
+    const senderTerm = this.#term(0);
+    const from = this.#sender(senderTerm);
     const { lastLogIndex, lastLogTerm } = this.#logEnd();
     return {
       kind: "installSnapshot",
       header: this.#header(from),
-      term: currentTerm,
+      term: senderTerm,
       leader: from === "" ? "" : `${from}:8300`,
       lastLogIndex,
       lastLogTerm,

@@ -74,10 +74,10 @@ export function makeInput(
     seeds.length === 0 || rng.chance(1, 30) ? rng.bytes(rng.below(noiseBytesMax)) : pick(rng, seeds);
   if (rng.chance(1, 12)) return input.slice();
   for (let changes = rng.chance(3, 5) ? 1 : 1 + rng.below(changesMax); changes > 0; changes -= 1) {
-    const isComplete = form === "msgpack" && rng.chance(3, 4);
+    const mutatesValue = form === "msgpack" && rng.chance(3, 4);
     if (form === "text" && words.length > 0 && rng.chance(1, 2))
       input = insert(rng, input, new TextEncoder().encode(pick(rng, words)));
-    else input = (isComplete ? mutateValue(rng, input) : undefined) ?? mutateBytes(rng, input, seeds);
+    else input = (mutatesValue ? mutateValue(rng, input) : undefined) ?? mutateBytes(rng, input, seeds);
     if (input.length > bytesMax) input = input.subarray(0, bytesMax);
   }
   return input.slice();

@@ -221,7 +221,7 @@ export class RaftCoreScenario {
 
   #drop(end: SnapshotEnd): void {
     this.#snapshots = this.#snapshots.filter(
-      ({ index, term: currentTerm }) => index !== end.index || currentTerm !== end.term,
+      ({ index, term: snapshotTerm }) => index !== end.index || snapshotTerm !== end.term,
     );
   }
 

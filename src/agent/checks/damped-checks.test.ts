@@ -69,9 +69,9 @@ describe("a damped check", () => {
     const parts = observed();
     await addCheck(parts, { ...ttl, Damping });
     expect(await report(parts, ...flaps)).toBe("critical");
-    const { notice: record, rest } = splitHoldNotice(parts.agent.state.check("c")?.Output ?? "");
+    const { notice, rest } = splitHoldNotice(parts.agent.state.check("c")?.Output ?? "");
     const nowMs = parts.clock.wallMs();
-    expect(record).toEqual({
+    expect(notice).toEqual({
       status: "critical",
       penalty: 4000,
       untilMs: nowMs + 25_000,

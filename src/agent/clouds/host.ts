@@ -163,8 +163,8 @@ export function responseError(call: CloudCall, { status }: HttpReply, reason: st
 
 /** Replaces secrets with "hidden". Matches whole words only, since a short secret may occur inside others. */
 export function redactSecrets(text: string, secrets: readonly string[]): string {
-  const hide = (found: string, start: number, matched: string): string =>
-    /\w/u.test(matched.charAt(start - 1) + matched.charAt(start + found.length)) ? found : "hidden";
+  const hide = (found: string, start: number, input: string): string =>
+    /\w/u.test(input.charAt(start - 1) + input.charAt(start + found.length)) ? found : "hidden";
   return secrets.reduce((left, secret) => (secret === "" ? left : left.replaceAll(secret, hide)), text);
 }
 

@@ -125,9 +125,9 @@ export class Configuration {
   } {
     const planner = new Planner(this.#deps, "config", leaving);
     const services = configured.services.map((one) => labelled(one.label, () => planner.service(one)));
-    const main = configured.checks.map((one) => labelled(one.label, () => planner.check(one)));
+    const standaloneChecks = configured.checks.map((one) => labelled(one.label, () => planner.check(one)));
     const checks = new Map<string, CheckPlan>();
-    for (const plan of [...services.flatMap((one) => one.checks), ...main]) {
+    for (const plan of [...services.flatMap((one) => one.checks), ...standaloneChecks]) {
       this.#deps.writer.warnIfTakenOver(checks.get(localCheckId(plan.check))?.check, plan.check);
       checks.set(localCheckId(plan.check), plan);
     }

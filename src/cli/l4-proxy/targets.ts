@@ -54,13 +54,13 @@ function targetOf(
   { service, trustDomain: host }: Wanted,
 ): Target {
   const proxy = instance.Proxy;
-  const localTargets =
+  const destination =
     instance.Kind === "terminating-gateway"
       ? // A terminating gateway presents the certificate of the service behind it.
         service
       : // A Connect-native service is its own destination.
         qualify(instance.Namespace, proxy.DestinationServiceName || instance.Service);
-  const targetKey = targetKeyOf(localTargets, node.Datacenter);
+  const targetKey = targetKeyOf(destination, node.Datacenter);
 
   return {
     at: {

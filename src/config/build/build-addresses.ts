@@ -194,13 +194,13 @@ interface Advertised {
 /** Returns the key's address, or `fallback` if the key is unset and `fallback` has the right family. */
 function familyAddress(context: BuildContext, path: KeyPath<"string">, fallback: string): string | undefined {
   const wantsIpv4 = path.endsWith("ipv4");
-  const listenerAddresses = readIp(context, path);
+  const configured = readIp(context, path);
   const isV4 = (address: string): boolean => !address.includes(":");
-  if (listenerAddresses === undefined) return isV4(fallback) === wantsIpv4 ? fallback : undefined;
-  if (isV4(listenerAddresses) !== wantsIpv4) {
+  if (configured === undefined) return isV4(fallback) === wantsIpv4 ? fallback : undefined;
+  if (isV4(configured) !== wantsIpv4) {
     context.problems.stop(`${path} must be an ${wantsIpv4 ? "ipv4" : "ipv6"} address`);
   }
-  return listenerAddresses;
+  return configured;
 }
 
 function readAdvertised(context: BuildContext, bind: string, host: HostAddresses): Advertised {

@@ -57,8 +57,8 @@ function valueProblems({ Proxy: proxy }: serviceStructs.ServiceDefinition): read
 /** Records the errors that Consul finds while converting a service and its sidecar. */
 function checkShape(problems: Problems, service: ServiceDefinition): void {
   const { Name: name, SocketPath: socket, Port: port, Address: address } = service;
-  const { Checks, Connect, ...firstProblem } = service;
-  const decoded = serviceStructs.ServiceDefinition.fromJson(firstProblem as unknown as JsonObject, "");
+  const { Checks, Connect, ...serviceFields } = service;
+  const decoded = serviceStructs.ServiceDefinition.fromJson(serviceFields as unknown as JsonObject, "");
   const meta = serviceMetaProblem(decoded);
   if (meta !== undefined) problems.add(`invalid meta for service ${name}: ${meta}`);
   const weights = weightsProblem(decoded.Weights);

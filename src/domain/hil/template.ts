@@ -220,8 +220,11 @@ function typedArithmetic(node: Operation, operator: ArithmeticOperator, operands
   const type = numberType(operands);
   const [left, right] = operandsAs(node, operands, type);
   if (type === "int") {
-    const integral = integers[operator];
-    return { type, value: (scope) => integral(left.value(scope) as bigint, right.value(scope) as bigint) };
+    const applyToIntegers = integers[operator];
+    return {
+      type,
+      value: (scope) => applyToIntegers(left.value(scope) as bigint, right.value(scope) as bigint),
+    };
   }
   if (operator === "%") throw typeError(node.at, "modulo cannot be used with floats");
   const real = floats[operator];

@@ -100,9 +100,9 @@ test.each([
       expect(reply.IsLate).toBe(false);
       for (const { Data } of reply.Events ?? []) {
         const event = JSON.parse(Data) as { key: string; node?: string; row?: Row };
-        const cursor = key.length > 1 ? `${event.key} ${event.node}` : event.key;
-        if (event.row === undefined) rows.delete(cursor);
-        else rows.set(cursor, event.row);
+        const rowKey = key.length > 1 ? `${event.key} ${event.node}` : event.key;
+        if (event.row === undefined) rows.delete(rowKey);
+        else rows.set(rowKey, event.row);
       }
       MinQueryIndex = reply.Index;
       await Promise.resolve();

@@ -90,7 +90,7 @@ export function createMetricsProxyRoutes(options: MetricsProxyOptions): readonly
 }
 
 async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Promise<HttpResponse> {
-  const { isUiOn, log, query: metricsServer } = options;
+  const { isUiOn, log, query: queryServer } = options;
   const { baseUrl, headers, pathAllowlist } = options.settings();
   if (!isUiOn) throw new HttpError(404, "UI is not enabled");
   if (baseUrl === undefined) throw new HttpError(404, "Metrics proxy is not enabled");
@@ -105,7 +105,7 @@ async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Pr
 
   url.search = withoutOwnTokens(request);
   try {
-    const response = await metricsServer(url.href, headersFor(request, headers), request.signal);
+    const response = await queryServer(url.href, headersFor(request, headers), request.signal);
     return {
       status: response.status,
       headers: { ...shownHeaders(response.headers), ...sandboxHeaders },

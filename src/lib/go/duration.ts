@@ -70,12 +70,12 @@ export function tryParseGoDurationMs(text: string): number | undefined {
 }
 
 function withFraction(ns: bigint, perUnit: bigint): string {
-  const matched = ns / perUnit;
+  const quotient = ns / perUnit;
   const digits = String(perUnit).length - 1;
   const fraction = String(ns % perUnit)
     .padStart(digits, "0")
     .replace(/0+$/u, "");
-  return fraction === "" ? String(matched) : `${matched}.${fraction}`;
+  return fraction === "" ? String(quotient) : `${quotient}.${fraction}`;
 }
 
 /** Go's `Duration.String`: "1h30m0s", "1.5s", "200ms", "0s". */

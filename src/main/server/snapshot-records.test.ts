@@ -21,8 +21,8 @@ function stateOf(records: Records): Uint8Array {
 }
 
 function archiveOf(records: Records): Promise<Uint8Array> {
-  const location = SnapshotMeta.make({ ID: "2-9-1", Index: 9, Term: 2 });
-  return writeArchive(archiveTools, stateOf(records), { position: location, modifiedSeconds: 0 });
+  const position = SnapshotMeta.make({ ID: "2-9-1", Index: 9, Term: 2 });
+  return writeArchive(archiveTools, stateOf(records), { position, modifiedSeconds: 0 });
 }
 
 function refusalOf(state: Uint8Array): string {

@@ -44,7 +44,7 @@ export function routeCertificate(
   { TLS: gatewayTls }: Pick<APIGateway, "TLS">,
 ): GatewayTLSSDSConfig | undefined {
   const all = targetsOfRoute(route).flatMap(({ TLS }) => TLS?.SDS ?? []);
-  const targetLimits = all.find(({ ClusterName }) => ClusterName !== "") ?? all[0];
+  const certificate = all.find(({ ClusterName }) => ClusterName !== "") ?? all[0];
   const inherited = listener.TLS.SDS?.ClusterName || (gatewayTls.SDS?.ClusterName ?? "");
-  return targetLimits && { ...targetLimits, ClusterName: targetLimits.ClusterName || inherited };
+  return certificate && { ...certificate, ClusterName: certificate.ClusterName || inherited };
 }

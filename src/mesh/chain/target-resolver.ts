@@ -92,8 +92,8 @@ export class TargetResolver {
   #redirected(targetKey: TargetKey, entry: ServiceResolver | undefined): TargetKey | undefined {
     if (entry === undefined) return undefined;
     const { datacenter } = this.#around;
-    const isRemote = entry.Redirect === null ? targetKey : this.#follow(targetKey, entry.Redirect);
-    if (idOf(isRemote) !== idOf(targetKey)) return isRemote;
+    const redirected = entry.Redirect === null ? targetKey : this.#follow(targetKey, entry.Redirect);
+    if (idOf(redirected) !== idOf(targetKey)) return redirected;
     if (targetKey.ServiceSubset !== "" || entry.DefaultSubset === "") return undefined;
     return applyRedirect(targetKey, { ServiceSubset: entry.DefaultSubset }, datacenter);
   }
@@ -159,16 +159,16 @@ export class TargetResolver {
 
   #connectTimeout(entry: ServiceResolver | undefined): number {
     const written = entry?.ConnectTimeout ?? 0;
-    const proxyDefaults = written < 1 ? connectTimeoutNs : written;
+    const configuredNs = written < 1 ? connectTimeoutNs : written;
     const wanted = this.#overrides.connectTimeoutNs;
-    if (wanted <= 0 || wanted === proxyDefaults) return proxyDefaults;
+    if (wanted <= 0 || wanted === configuredNs) return configuredNs;
     this.#applied.connectTimeoutNs = wanted;
     return wanted;
   }
 
-  #gatewayMode(proxyDefaults: string): string {
+  #gatewayMode(configuredMode: string): string {
     const wanted = this.#overrides.meshGateway;
-    if (wanted === "" || wanted === proxyDefaults) return proxyDefaults;
+    if (wanted === "" || wanted === configuredMode) return configuredMode;
     this.#applied.meshGateway = wanted;
     return wanted;
   }

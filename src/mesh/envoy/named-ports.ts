@@ -56,13 +56,13 @@ export function tlsToPort(tls: OutgoingTls, port: string): OutgoingTls {
 
 /** Builds the public listener and its routes, and the clusters of the service's named ports. */
 export function inboundParts(state: SidecarState, context: ProxyContext): Omit<Parts, "endpoint"> {
-  const defaultPort = { ...publicParts(state, context), cluster: [] };
-  const [listener] = defaultPort.listener;
+  const defaultParts = { ...publicParts(state, context), cluster: [] };
+  const [listener] = defaultParts.listener;
   const ports = state.proxy.LocalServicePorts ?? [];
-  if (ports.length === 0 || listener === undefined) return defaultPort;
+  if (ports.length === 0 || listener === undefined) return defaultParts;
   if (context.settings.PublicListener !== "") {
     context.warn("envoy_public_listener_json decides where connections go, also those to a named port");
-    return defaultPort;
+    return defaultParts;
   }
 
   const targets = [
@@ -85,7 +85,7 @@ export function inboundParts(state: SidecarState, context: ProxyContext): Omit<P
 
   return {
     listener: [{ ...listener, filterChains, listenerFilters }],
-    route: [...defaultPort.route, ...copies.flatMap(({ route }) => route)],
+    route: [...defaultParts.route, ...copies.flatMap(({ route }) => route)],
     cluster: copies.map(({ cluster }) => cluster),
   };
 }

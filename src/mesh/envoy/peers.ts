@@ -118,10 +118,10 @@ export function chainToPeer(
 /** Returns the memo dependencies of peer targets besides the chain. Instance health is not one of them. */
 export function peerDependencies({ upstream, chain, instances, bundles }: UpstreamState): readonly unknown[] {
   const { DestinationPeer } = upstream;
-  const targetInstances =
+  const peerTargetIds =
     DestinationPeer === "" ? [] : [idOf(peerTargetKeyOf(upstreamService(upstream), DestinationPeer))];
   const beyond = Object.values(chain?.Targets ?? {}).filter((target) => (target?.Peer ?? "") !== "");
-  const lists = [...targetInstances, ...beyond.map((target) => target?.ID ?? "")].map(
+  const lists = [...peerTargetIds, ...beyond.map((target) => target?.ID ?? "")].map(
     (id) => instances.get(id) ?? [],
   );
   const named = lists.filter((nodes) => hostnameInstances(nodes, "").length > 0);

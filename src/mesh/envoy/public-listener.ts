@@ -191,14 +191,14 @@ function secureListener(
 ): Message {
   const chains = messagesIn(listener, "filterChains").map((chain) => {
     const filters = messagesIn(chain, "filters");
-    const authorized = onRequest && withHttpFilters(filters, (override) => [...onRequest, ...override]);
+    const authorized = onRequest && withHttpFilters(filters, (httpFilters) => [...onRequest, ...httpFilters]);
     const read =
       authorized &&
-      withConnectionManager(authorized, (override) => {
+      withConnectionManager(authorized, (userManager) => {
         const unset = Object.entries(normalization).filter(
-          ([name]) => memberOf(override, name) === undefined,
+          ([name]) => memberOf(userManager, name) === undefined,
         );
-        const manager = { ...override, ...Object.fromEntries(unset) };
+        const manager = { ...userManager, ...Object.fromEntries(unset) };
         return checksGateways ? withMember(manager, "forwardClientCertDetails", "APPEND_FORWARD") : manager;
       });
     return { chain, filters, read };

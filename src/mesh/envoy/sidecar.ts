@@ -106,12 +106,12 @@ function upstreamResourcesOf(
   const fixed = context.memo.get(name, [context, tls, ...planDependencies(upstream)], () => {
     const plan = planOf(upstream, context);
     const { bindAddress, ownListener, isReachable } = plan;
-    const local =
+    const generatedListener =
       bindAddress === undefined || !isReachable ? undefined : upstreamListener(plan, bindAddress, context);
     return {
       plan,
       cluster: upstreamClusters(plan, context, tlsToPort(tls, plan.upstream.DestinationPort)),
-      listener: [ownListener ?? local].filter((one) => one !== undefined),
+      listener: [ownListener ?? generatedListener].filter((one) => one !== undefined),
     };
   });
   const { id, chain, cluster, isReachable } = fixed.plan;

@@ -103,12 +103,12 @@ function mergeUpstreams(
 }
 
 function mergeUpstream(upstream: Upstream, defaults: JsonObject | null): Upstream {
-  const { DestinationPeer: peer, MeshGateway: serviceProxy } = upstream;
+  const { DestinationPeer: peer, MeshGateway: upstreamGateway } = upstream;
   // The peer determines the protocol of its services.
   const inherited = peer === "" ? defaults : without(defaults, "protocol");
   // The mesh gateway mode is a separate field, not part of `Config`.
   const Config = without(withDefaults(upstream.Config, inherited), gatewayName);
-  return { ...upstream, Config, MeshGateway: { Mode: serviceProxy.Mode || gatewayIn(defaults) } };
+  return { ...upstream, Config, MeshGateway: { Mode: upstreamGateway.Mode || gatewayIn(defaults) } };
 }
 
 const gatewayName = "mesh_gateway";

@@ -135,10 +135,10 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
   );
 
   test("sends watchdog pings at the requested interval, unless WATCHDOG_PID is another process", async () => {
-    const request = { NOTIFY_SOCKET: path, WATCHDOG_USEC: "20000" };
-    using _other = startWatchdog(systemClock, { ...request, WATCHDOG_PID: "1" });
+    const watchdogEnv = { NOTIFY_SOCKET: path, WATCHDOG_USEC: "20000" };
+    using _other = startWatchdog(systemClock, { ...watchdogEnv, WATCHDOG_PID: "1" });
     {
-      using _alive = startWatchdog(systemClock, { ...request, WATCHDOG_PID: String(process.pid) });
+      using _alive = startWatchdog(systemClock, { ...watchdogEnv, WATCHDOG_PID: String(process.pid) });
       for (let turn = 0; turn < 3; turn += 1) expect(JSON.parse(await line())).toBe("WATCHDOG=1");
     }
   });

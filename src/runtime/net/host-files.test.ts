@@ -25,8 +25,8 @@ test.each([
 
 test("service ports are looked up by protocol and name", () => {
   const text = "domain 53/tcp # names\ndomain 53/udp\nhttp\t80/tcp www\n";
-  const send = (service: string): number | undefined => portInServices(text, service);
-  expect(["udp/domain", "tcp/HTTP", "tcp/www", "udp/http", "tcp/80"].map(send)).toEqual([
+  const portOf = (service: string): number | undefined => portInServices(text, service);
+  expect(["udp/domain", "tcp/HTTP", "tcp/www", "udp/http", "tcp/80"].map(portOf)).toEqual([
     53,
     80,
     80,

@@ -70,9 +70,9 @@ function readMetadata(path: string): ServerMetadata | undefined {
     const read = JSON.parse(readFileSync(path, "utf8")) as Partial<ServerMetadata> | null;
     if (typeof read?.last_seen_unix !== "number") return undefined;
     const { last_seen_unix, boot } = read;
-    const isComplete = typeof boot?.seconds === "number" && boot.last_seen_unix === last_seen_unix;
+    const isBootCurrent = typeof boot?.seconds === "number" && boot.last_seen_unix === last_seen_unix;
     const returned_unix = typeof read.returned_unix === "number" ? read.returned_unix : undefined;
-    return { last_seen_unix, returned_unix, ...(isComplete && { boot }) };
+    return { last_seen_unix, returned_unix, ...(isBootCurrent && { boot }) };
   } catch {
     return undefined; // First start, or an unusable file: allow the rejoin.
   }

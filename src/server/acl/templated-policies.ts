@@ -18,7 +18,7 @@ export function normalizeTemplatedPolicies(
   { TemplatedPolicies: given }: GrantHolder,
   stored: GrantHolder | undefined,
 ): readonly AclTemplatedPolicy[] | null {
-  const retained = new Set(
+  const storedKeys = new Set(
     (stored?.TemplatedPolicies ?? []).flatMap((one) => (one === null ? [] : keyOf(one))),
   );
 
@@ -26,7 +26,7 @@ export function normalizeTemplatedPolicies(
   for (const entry of given ?? []) {
     const one = entry ?? AclTemplatedPolicy.zero;
     const key = keyOf(one);
-    const problem = retained.has(key) ? undefined : templateUseProblem(one);
+    const problem = storedKeys.has(key) ? undefined : templateUseProblem(one);
     if (problem !== undefined) throw new RpcError(`${codes.invalidTemplatedPolicy.text}: ${problem}`);
 
     found.set(key, {
@@ -35,7 +35,7 @@ export function normalizeTemplatedPolicies(
       TemplateVariables: nameVariable(one) === "" ? null : one.TemplateVariables,
       Datacenters: uniteDatacenters((found.get(key) ?? one).Datacenters, one.Datacenters),
     });
-    if (found.size > Math.max(countMax, retained.size)) {
+    if (found.size > Math.max(countMax, storedKeys.size)) {
       throw new RpcError(
         `${codes.invalidTemplatedPolicy.text}: a token or role can have at most ${countMax}`,
       );

@@ -204,12 +204,12 @@ async function callerOf(
   caller: Caller,
 ): Promise<Caller> {
   if (Token === "" || access === undefined) return caller;
-  const localDatacenter = new TokenCaller(
+  const queryCaller = new TokenCaller(
     { Token },
     { access, job: caller.job, signal: caller.signal, scope: caller.scope },
   );
-  if (localDatacenter.resolve().kind === "pending") await localDatacenter.learn();
-  return localDatacenter;
+  if (queryCaller.resolve().kind === "pending") await queryCaller.learn();
+  return queryCaller;
 }
 
 async function verified(server: ServerContext, { RequireConsistent }: ReadOptions): Promise<void> {

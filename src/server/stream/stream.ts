@@ -130,8 +130,9 @@ function epochOf({ scope, streams: { epochs } }: StreamContext, authorizer: Auth
 
 /** Defaults to the blocking query timeout. Less than a millisecond means no wait. */
 function waitMs({ settings }: ServerContext, { MaxQueryTime }: StreamRequest): number {
-  const topics = MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : Math.floor(MaxQueryTime / millisecondNs);
-  return Math.min(topics, settings.maxQueryTimeMs);
+  const requestedMs =
+    MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : Math.floor(MaxQueryTime / millisecondNs);
+  return Math.min(requestedMs, settings.maxQueryTimeMs);
 }
 
 async function snapshot(

@@ -15,7 +15,7 @@ const FileHead = protoMessage({
 const MessageHead = protoMessage({ name: [1, protoString] });
 
 /** Messages sent to proxies that use no custom config or extensions. */
-const baseFileNames: readonly string[] = [
+const baseMessageNames: readonly string[] = [
   "envoy.config.cluster.v3.Cluster",
   "envoy.config.endpoint.v3.ClusterLoadAssignment",
   "envoy.config.listener.v3.Listener",
@@ -46,7 +46,7 @@ const baseFileNames: readonly string[] = [
 const readAll = (schema: Uint8Array): FileRegistry =>
   createFileRegistry(fromBinary(FileDescriptorSetSchema, schema));
 
-/** Reduces a `FileDescriptorSet` to the files that the `baseFileNames` messages need, keeping their order. */
+/** Reduces a `FileDescriptorSet` to the files that the `baseMessageNames` messages need, keeping their order. */
 function baseFiles(schema: Uint8Array): Uint8Array {
   const heads = FileSet.decode(schema).files.map((bytes) => ({ ...FileHead.decode(bytes), bytes }));
   const files = new Map(heads.map((head) => [head.name, head]));
@@ -58,9 +58,9 @@ function baseFiles(schema: Uint8Array): Uint8Array {
   };
   for (const head of heads) {
     const start = `${head.package}.`;
-    if (!baseFileNames.some((name) => name.startsWith(start))) continue;
+    if (!baseMessageNames.some((name) => name.startsWith(start))) continue;
     const names = head.messages.map((message) => start + MessageHead.decode(message).name);
-    if (names.some((name) => baseFileNames.includes(name))) want(head.name);
+    if (names.some((name) => baseMessageNames.includes(name))) want(head.name);
   }
   return FileSet.encode({ files: heads.filter(({ name }) => wanted.has(name)).map(({ bytes }) => bytes) });
 }
@@ -68,7 +68,7 @@ function baseFiles(schema: Uint8Array): Uint8Array {
 /** Loads the common descriptors first, which takes half as long, and the full set only on demand. */
 export class EnvoyDescriptors {
   readonly #schema: Uint8Array;
-  #baseFileNames: FileRegistry | undefined;
+  #baseRegistry: FileRegistry | undefined;
   #all: FileRegistry | undefined;
 
   /** Takes an encoded `FileDescriptorSet` in dependency order. */
@@ -82,6 +82,6 @@ export class EnvoyDescriptors {
 
   /** The common descriptors, or the full set if already loaded. */
   get baseRegistry(): FileRegistry {
-    return this.#all ?? (this.#baseFileNames ??= readAll(baseFiles(this.#schema)));
+    return this.#all ?? (this.#baseRegistry ??= readAll(baseFiles(this.#schema)));
   }
 }

@@ -4,7 +4,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 
 export type Coerced = { readonly value: string | number | boolean } | { readonly problem: string };
 
-const integral =
+const integerPattern =
   /^([+-]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/;
 const decimal = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/;
 
@@ -24,7 +24,7 @@ export function coerce(text: string, kind: "text" | "bool" | "int" | "uint" | "f
 /** Beyond 53 bits the value is rounded, which no field's value can equal. */
 function coerceInteger(text: string, unsigned: boolean): Coerced {
   const name = unsigned ? "ParseUint" : "ParseInt";
-  const found = integral.exec(text);
+  const found = integerPattern.exec(text);
   if (found === null || (unsigned && found[1] !== "")) return refused(name, text, "invalid syntax");
   const digits = (found[2] ?? "").replaceAll("_", "");
   const magnitude = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits);

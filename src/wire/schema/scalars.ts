@@ -165,8 +165,8 @@ export const u64: Codec<bigint> = {
   },
   json: (value) => (value === 0n ? "0" : String(value)),
   fromJson: (value, path) => {
-    const integral = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
-    if (!integral || value < 0 || value > uint64Max) throw jsonMismatch(value, path, "uint64");
+    const isInteger = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
+    if (!isInteger || value < 0 || value > uint64Max) throw jsonMismatch(value, path, "uint64");
     return BigInt(value);
   },
 };

@@ -99,9 +99,9 @@ describeInBrowser("cluster peering pages", () => {
     ]);
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("link", { name: "south" }).waitFor();
-    const retained =
+    const readBrowserState =
       "JSON.stringify([location.href, document.title, { ...localStorage }, { ...sessionStorage }])";
-    expect(await page.evaluate<string>(retained)).not.toContain("dG9rZW4=");
+    expect(await page.evaluate<string>(readBrowserState)).not.toContain("dG9rZW4=");
     await page.getByRole("link", { name: "Close" }).click();
     await page.getByText("dG9rZW4=").waitFor({ state: "detached" });
   });

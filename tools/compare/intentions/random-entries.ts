@@ -16,7 +16,7 @@ export function randomChange(rng: Rng): readonly [method: string, path: string, 
 function randomEntry(rng: Rng): Entry {
   const pick = <T>(choices: readonly T[]): T => choices[rng.below(choices.length)] as T;
   const service = (): string => pick(services);
-  const location = (): JsonObject => ({ Service: service(), ServiceSubset: pick(["", "", "v1"]) });
+  const target = (): JsonObject => ({ Service: service(), ServiceSubset: pick(["", "", "v1"]) });
   const Name = service();
   const gateway = pick(["gw", "gw2"]);
   const makers: readonly (() => Entry)[] = [
@@ -25,18 +25,18 @@ function randomEntry(rng: Rng): Entry {
     () => ({
       Kind: "service-router",
       Name,
-      Routes: [{ Match: { HTTP: { PathPrefix: "/x" } }, Destination: location() }],
+      Routes: [{ Match: { HTTP: { PathPrefix: "/x" } }, Destination: target() }],
     }),
     () => ({
       Kind: "service-splitter",
       Name,
       Splits: [
-        { ...half, ...location() },
-        { ...half, ...location() },
+        { ...half, ...target() },
+        { ...half, ...target() },
       ],
     }),
-    () => ({ Kind: "service-resolver", Name, Redirect: location() }),
-    () => ({ Kind: "service-resolver", Name, Failover: { "*": location() } }),
+    () => ({ Kind: "service-resolver", Name, Redirect: target() }),
+    () => ({ Kind: "service-resolver", Name, Failover: { "*": target() } }),
     () => ({ Kind: "service-resolver", Name, Subsets: { v1: { Filter: "Service.Meta.v == 1" } } }),
     () => ({
       Kind: "ingress-gateway",

@@ -30,13 +30,13 @@ const names = (peer: string): readonly string[] => [
 export async function viewOf({ name, servers }: PeerCluster, peer: string): Promise<View> {
   const seen = await Promise.all(
     servers.map(async (server, at) => {
-      const request = `${name}-s${at + 1}`;
+      const serverName = `${name}-s${at + 1}`;
       const responses = paths(peer).map(async (path): Promise<[string, string]> => {
         const { status, text } = await server.send("GET", path);
-        return [`${request} GET ${path}`, `${status} ${normalize(text)}`];
+        return [`${serverName} GET ${path}`, `${status} ${normalize(text)}`];
       });
       const found = names(peer).map(async (host): Promise<[string, string]> => [
-        `${request} DNS ${host}`,
+        `${serverName} DNS ${host}`,
         await addresses(server, host),
       ]);
       return Promise.all([...responses, ...found]);

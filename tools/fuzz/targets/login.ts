@@ -29,7 +29,11 @@ const aws = awsSettings({
   EnableIAMEntityDetails: true,
   ServerIDHeaderValue: "dc1",
 });
-const location = { datacenter: "dc1", roleId: (name: string) => name, policyId: (name: string) => name };
+const bindingContext = {
+  datacenter: "dc1",
+  roleId: (name: string) => name,
+  policyId: (name: string) => name,
+};
 const configWords = [
   '"',
   ":",
@@ -88,7 +92,7 @@ export const loginTargets: readonly FuzzTargetPlan[] = [
     (Selector) => {
       const rule = AclBindingRule.make({ Selector, BindType: "service", BindName: "web" });
       // A rule stored by another server must not fail a login.
-      evaluateBindingRules([rule], ann, location);
+      evaluateBindingRules([rule], ann, bindingContext);
       checkBindingRule(rule, people.bindingSchema);
     },
   ),
@@ -100,13 +104,13 @@ export const loginTargets: readonly FuzzTargetPlan[] = [
     },
     (BindName) => {
       const rule = AclBindingRule.make({ BindType: "service", BindName });
-      refusable(() => void evaluateBindingRules([rule], ann, location));
+      refusable(() => void evaluateBindingRules([rule], ann, bindingContext));
       const templated = {
         BindType: "templated-policy",
         BindName: "builtin/service",
         BindVars: { Name: BindName },
       };
-      refusable(() => void evaluateBindingRules([AclBindingRule.make(templated)], ann, location));
+      refusable(() => void evaluateBindingRules([AclBindingRule.make(templated)], ann, bindingContext));
       checkBindingRule(rule, people.bindingSchema);
     },
   ),

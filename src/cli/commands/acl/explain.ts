@@ -115,15 +115,15 @@ function parseExplainArgs(args: readonly string[], isPrefix: boolean): AclExplai
 function parseRequest(first: string, rest: readonly string[]): AclExplainQuery {
   // Method and path may be one argument, in quotes.
   const words = [...first.trim().split(/\s+/), ...rest];
-  const fullId = extractPath(first) === undefined ? words : ["GET", ...words];
-  const [method = "", target = "", name] = fullId;
+  const requestWords = extractPath(first) === undefined ? words : ["GET", ...words];
+  const [method = "", target = "", name] = requestWords;
   const path = extractPath(target);
   if (path === undefined) {
     throw new CommandFailure(
       "Specify PERMISSION and NAME (key:write app/x) or METHOD and PATH (PUT /v1/kv/app/x)",
     );
   }
-  checkCount(fullId, 3);
+  checkCount(requestWords, 3);
   const named = name === undefined ? {} : { name };
   return {
     kind: "request",

@@ -33,9 +33,9 @@ export async function resolveLinks(
 ): Promise<readonly AclLink[]> {
   const links: AclLink[] = wanted.names.map((Name) => ({ Name }));
   for (const typed of wanted.ids) {
-    const all =
+    const fullId =
       what === "policy" ? resolveIdPrefix(client, policyIds, typed) : resolveIdPrefix(client, roleIds, typed);
-    links.push({ ID: await orFail(all, (reason) => `Error resolving ${what} ID ${typed}: ${reason}`) });
+    links.push({ ID: await orFail(fullId, (reason) => `Error resolving ${what} ID ${typed}: ${reason}`) });
   }
   return links;
 }

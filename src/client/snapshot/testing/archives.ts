@@ -12,6 +12,6 @@ export function encodeState(records: readonly (readonly [type: number, value: Js
 }
 
 export function packArchive(state: Uint8Array): Promise<Uint8Array> {
-  const location = { ID: "1-9-0", Index: 9, Term: 1, Configuration: { Servers: [] }, ConfigurationIndex: 1 };
-  return writeArchive(archiveTools, state, { position: location, modifiedSeconds: 0 });
+  const position = { ID: "1-9-0", Index: 9, Term: 1, Configuration: { Servers: [] }, ConfigurationIndex: 1 };
+  return writeArchive(archiveTools, state, { position, modifiedSeconds: 0 });
 }

@@ -11,7 +11,7 @@ test("a node that missed its force-leave refutes it on return, also for members 
   a.serf.nodeLeft(b.swim, monotonicMs(pool.nowMs));
   a.serf.forceLeave({ requestId: 1, node: "b", prune: false });
   // Drop a's broadcasts.
-  for (let output = 1; output > 0;) output = a.serf.broadcasts({ overheadBytes: 3, bytesMax: 1_400 }).length;
+  for (let count = 1; count > 0;) count = a.serf.broadcasts({ overheadBytes: 3, bytesMax: 1_400 }).length;
   const c = pool.start("c");
   c.serf.mergeState(a.serf.localState(false), false, monotonicMs(pool.nowMs));
   pool.meet(c, b);

@@ -101,18 +101,18 @@ describe("the LAN pool", () => {
   test("rejects a duplicate node ID, also through a third agent, until the first node is gone", () => {
     const check = lanChecks(self);
     const pool = new Map<string, Member>();
-    const requests = (one: Member): string | undefined => check([one], (name) => pool.get(name));
+    const problemOf = (one: Member): string | undefined => check([one], (name) => pool.get(name));
     const first = member("first", { id: "1" });
     const clone = member("clone", { id: "1" });
-    expect(requests(first)).toBeUndefined();
+    expect(problemOf(first)).toBeUndefined();
     // SWIM did not add the first node after all.
-    expect(requests(clone)).toBeUndefined();
-    expect(requests(first)).toBeUndefined();
+    expect(problemOf(clone)).toBeUndefined();
+    expect(problemOf(first)).toBeUndefined();
     pool.set("first", { ...first, status: "alive" });
-    expect(requests(clone)).toContain("conflicting node ID '1' with member 'first': if one node is a clone");
-    expect(requests(first)).toBeUndefined();
+    expect(problemOf(clone)).toContain("conflicting node ID '1' with member 'first': if one node is a clone");
+    expect(problemOf(first)).toBeUndefined();
     pool.set("first", { ...first, status: "failed" });
-    expect(requests(clone)).toBeUndefined();
+    expect(problemOf(clone)).toBeUndefined();
   });
 
   test("accepts this node's previous name while that is still listed as alive", () => {

@@ -63,8 +63,8 @@ describe("queries", () => {
       ...(tags === undefined ? {} : { tags }),
     });
     pool.settle();
-    const request = [a, b, c].filter((node) => take(node, "query").length > 0).map(({ swim }) => swim.name);
-    expect(request).toEqual([...meant]);
+    const receivers = [a, b, c].filter((node) => take(node, "query").length > 0).map(({ swim }) => swim.name);
+    expect(receivers).toEqual([...meant]);
     expect(
       take(a, "queryAck")
         .map(({ from }) => from)

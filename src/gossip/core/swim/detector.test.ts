@@ -70,8 +70,8 @@ describe("a probe", () => {
     n.pass(499);
     const [help, ...rest] = n.pass(1).filter(({ datagrams }) => datagrams.length > 0);
     expect(rest).toEqual([]);
-    const request = probes(help === undefined ? [] : [help]);
-    expect(request.map(({ message }) => message)).toEqual(
+    const indirectPings = probes(help === undefined ? [] : [help]);
+    expect(indirectPings.map(({ message }) => message)).toEqual(
       Array.from({ length: 3 }, () => ({
         kind: "indirectPing",
         seqNo,
@@ -82,8 +82,8 @@ describe("a probe", () => {
         sourceNode: "a",
       })),
     );
-    expect(new Set(request.map((one) => one.to)).size).toBe(3);
-    expect(request.map((one) => one.to)).not.toContain(to);
+    expect(new Set(indirectPings.map((one) => one.to)).size).toBe(3);
+    expect(indirectPings.map((one) => one.to)).not.toContain(to);
     expect(help?.streamPings).toEqual([
       {
         seqNo,
@@ -320,7 +320,7 @@ describe("handling pings", () => {
 
 describe("relaying indirect pings", () => {
   const requester = addressOf("asker");
-  const send = {
+  const indirectPing = {
     kind: "indirectPing",
     seqNo: 70,
     node: "t",
@@ -329,8 +329,8 @@ describe("relaying indirect pings", () => {
     source: requester,
   } as const;
   const helper = (o = {}): TestNode => new TestNode("a", { options: { ...options, ...o } });
-  const local = (n: TestNode, o = {}): { seqNo: number; to: string } => {
-    const [first] = probes([n.receive({ ...send, ...o })]);
+  const requestRelay = (n: TestNode, o = {}): { seqNo: number; to: string } => {
+    const [first] = probes([n.receive({ ...indirectPing, ...o })]);
     if (first?.message.kind !== "ping") throw new Error("the helper probes");
     expect(first.message).toMatchObject({ node: "t", source: addressOf("a"), sourceNode: "a" });
     return { seqNo: first.message.seqNo, to: first.to };
@@ -338,7 +338,7 @@ describe("relaying indirect pings", () => {
 
   test("forwards the ack with the requester's sequence number and no payload", () => {
     const n = helper();
-    const { seqNo, to } = local(n);
+    const { seqNo, to } = requestRelay(n);
     expect(to).toBe(addressOf("t").host);
     const response = sent(n.receive({ kind: "ack", seqNo, payload: Uint8Array.of(1) }));
     expect(response).toEqual([{ to: requester, message: { kind: "ack", seqNo: 70, payload: null } }]);
@@ -347,7 +347,7 @@ describe("relaying indirect pings", () => {
 
   test("sends a nack after the probe timeout and drops a late ack", () => {
     const n = helper();
-    const { seqNo } = local(n);
+    const { seqNo } = requestRelay(n);
     expect(kinds(n.pass(499))).toEqual([]);
     expect(sent(...n.pass(1))).toEqual([{ to: requester, message: { kind: "nack", seqNo: 70 } }]);
     expect(sent(n.receive({ kind: "ack", seqNo, payload: null }))).toEqual([]);
@@ -355,7 +355,7 @@ describe("relaying indirect pings", () => {
 
   test("sends no nack unless requested", () => {
     const n = helper();
-    local(n, { nack: false });
+    requestRelay(n, { nack: false });
     expect(kinds(n.pass(2_000))).toEqual([]);
   });
 
@@ -370,13 +370,13 @@ describe("relaying indirect pings", () => {
 
   test("port 0 of the target means this node's own bind port", () => {
     const n = helper();
-    const [response] = sent(n.receive({ ...send, target: { host: "10.7.7.7", port: 0 } }));
+    const [response] = sent(n.receive({ ...indirectPing, target: { host: "10.7.7.7", port: 0 } }));
     expect(response?.to).toEqual({ host: "10.7.7.7", port: 8301 });
   });
 
   test("limits concurrent relays", () => {
     const n = helper({ relaysMax: 2 });
-    const messages = [send, send, send];
+    const messages = [indirectPing, indirectPing, indirectPing];
     expect(kinds([n.receive(...messages)])).toEqual(["ping", "ping"]);
     expect(n.counted).toContain("memberlist.relays.refused");
   });

@@ -50,18 +50,18 @@ const uriOf = ({ source, peer }: TestRequest): string => {
   return `spiffe://${start}/ns/default/dc/dc2/svc/${source}`;
 };
 
-function certificateOf(send: TestRequest): string {
-  return send.isBrought ? `spiffe://${trustDomain}/gateway/mesh/dc/dc1` : uriOf(send);
+function certificateOf(request: TestRequest): string {
+  return request.isBrought ? `spiffe://${trustDomain}/gateway/mesh/dc/dc1` : uriOf(request);
 }
 
 /** Builds an XFCC header whose certificate subject tries to spoof another service's URI. */
-function headerOf(send: TestRequest): string {
+function headerOf(request: TestRequest): string {
   const trick = `URI=spiffe://${trustDomain}/ns/default/dc/dc1/svc/api`;
-  const local = `By=spiffe://${trustDomain}/x;Hash=0a;Cert="x%20";Subject="O=a,b;${trick}";URI=${uriOf(send)}`;
-  return `${local};DNS=web,By=x;Hash=1;${trick}`;
+  const firstElement = `By=spiffe://${trustDomain}/x;Hash=0a;Cert="x%20";Subject="O=a,b;${trick}";URI=${uriOf(request)}`;
+  return `${firstElement};DNS=web,By=x;Hash=1;${trick}`;
 }
 
-function fits(rule: Message, send: TestRequest): boolean {
+function fits(rule: Message, request: TestRequest): boolean {
   const [name = "", value] = Object.entries(rule)[0] ?? [];
   const all = (member: string): readonly Message[] => messagesIn(value, member);
   switch (name) {
@@ -69,28 +69,31 @@ function fits(rule: Message, send: TestRequest): boolean {
       return true;
     case "andIds":
     case "andRules":
-      return [...all("ids"), ...all("rules")].every((one) => fits(one, send));
+      return [...all("ids"), ...all("rules")].every((one) => fits(one, request));
     case "orIds":
     case "orRules":
-      return [...all("ids"), ...all("rules")].some((one) => fits(one, send));
+      return [...all("ids"), ...all("rules")].some((one) => fits(one, request));
     case "notId":
     case "notRule":
-      return !fits(value as Message, send);
+      return !fits(value as Message, request);
     case "authenticated":
-      return fitsText(memberOf(value, "principalName"), certificateOf(send));
+      return fitsText(memberOf(value, "principalName"), certificateOf(request));
     case "urlPath":
-      return fitsText(memberOf(value, "path"), send.path);
+      return fitsText(memberOf(value, "path"), request.path);
     case "header":
       return fitsText(
         memberOf(value, "stringMatch"),
-        textOf(value, "name") === ":method" ? send.method : headerOf(send),
+        textOf(value, "name") === ":method" ? request.method : headerOf(request),
       );
     case "metadata": {
       const key = textOf(all("path").at(-1), "key");
-      const output = { iss: "okta.example.com", role: send.role }[key];
+      const claimValue = { iss: "okta.example.com", role: request.role }[key];
       const wanted = memberOf(memberOf(value, "value"), "stringMatch");
       return (
-        send.role !== undefined && output !== undefined && wanted !== undefined && fitsText(wanted, output)
+        request.role !== undefined &&
+        claimValue !== undefined &&
+        wanted !== undefined &&
+        fitsText(wanted, claimValue)
       );
     }
     default:
@@ -98,11 +101,11 @@ function fits(rule: Message, send: TestRequest): boolean {
   }
 }
 
-function passes(filter: Message, send: TestRequest): boolean {
+function passes(filter: Message, request: TestRequest): boolean {
   const rules = memberOf(memberOf(filter, "typedConfig"), "rules");
   const policies = Object.values((memberOf(rules, "policies") ?? {}) as Record<string, Message>);
   const isHit = policies.some((policy) =>
-    ["principals", "permissions"].every((part) => messagesIn(policy, part).some((one) => fits(one, send))),
+    ["principals", "permissions"].every((part) => messagesIn(policy, part).some((one) => fits(one, request))),
   );
   return isHit === (textOf(rules, "action") === "ALLOW");
 }
@@ -126,31 +129,32 @@ function hasToken(requirement: Requirement, { role }: TestRequest): boolean {
 
 function firstAbout(
   intentions: readonly InboundIntention[],
-  send: TestRequest,
+  request: TestRequest,
 ): InboundIntention | undefined {
   return intentions.find(
     ({ SourceName, SourcePeer }) =>
-      SourcePeer === send.peer && (SourceName === send.source || SourceName === "*"),
+      SourcePeer === request.peer && (SourceName === request.source || SourceName === "*"),
   );
 }
 
 function isAllowed(
   intentions: readonly InboundIntention[],
-  send: TestRequest,
+  request: TestRequest,
   isAllowedByDefault: boolean,
 ): boolean {
-  const first = firstAbout(intentions, send);
+  const first = firstAbout(intentions, request);
   if (first === undefined) return isAllowedByDefault;
-  if (first.Action === "deny" || !hasToken(first.JWT, send)) return false;
+  if (first.Action === "deny" || !hasToken(first.JWT, request)) return false;
   if (first.Action === "allow") return true;
   const permission = (first.Permissions ?? []).find(({ HTTP: http }) => {
     const methods = http?.Methods ?? [];
     return (
-      send.path.startsWith(http?.PathPrefix ?? "") && (methods.length === 0 || methods.includes(send.method))
+      request.path.startsWith(http?.PathPrefix ?? "") &&
+      (methods.length === 0 || methods.includes(request.method))
     );
   });
   if (permission === undefined) return isAllowedByDefault;
-  return permission.Action === "allow" && hasToken(permission.JWT, send);
+  return permission.Action === "allow" && hasToken(permission.JWT, request);
 }
 
 const action = fc.constantFrom("allow", "deny");
@@ -201,8 +205,8 @@ test("a request is allowed if the first intention that matches its source allows
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, from) => {
       const filter = requestRbac({ intentions, isAllowedByDefault, trustDomain, peers }, providers);
       const wrong = requests
-        .map((send) => ({ ...send, ...from }))
-        .filter((send) => passes(filter, send) !== isAllowed(intentions, send, isAllowedByDefault));
+        .map((request) => ({ ...request, ...from }))
+        .filter((request) => passes(filter, request) !== isAllowed(intentions, request, isAllowedByDefault));
       expect(wrong).toEqual([]);
     }),
     { numRuns: 50 },
@@ -214,11 +218,11 @@ test("a connection is allowed if the first intention that matches its source all
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, { peer }) => {
       const filter = connectionRbac({ intentions, isAllowedByDefault, trustDomain, peers });
       const wrong = requests
-        .map((send) => ({ ...send, peer, isBrought: false }))
-        .filter((send) => {
-          const first = firstAbout(intentions, send);
+        .map((request) => ({ ...request, peer, isBrought: false }))
+        .filter((request) => {
+          const first = firstAbout(intentions, request);
           const isAllowing = first === undefined ? isAllowedByDefault : first.Action === "allow";
-          return passes(filter, send) !== isAllowing;
+          return passes(filter, request) !== isAllowing;
         });
       expect(wrong).toEqual([]);
     }),

@@ -28,12 +28,12 @@ export interface AccessRules {
 /** Builds the L4 RBAC filter. An intention with L7 permissions denies the connection. */
 export function connectionRbac(rules: AccessRules): Message {
   const { isAllowedByDefault } = rules;
-  const l4Rules = sourcesOf(rules, l4Principals).flatMap(({ who, intention }) =>
+  const l4Callers = sourcesOf(rules, l4Principals).flatMap(({ who, intention }) =>
     (intention.Action === "allow") === isAllowedByDefault ? [] : [who],
   );
   return extension("envoy.filters.network.rbac", "envoy.extensions.filters.network.rbac.v3.RBAC", {
     statPrefix: "connect_authz",
-    rules: { action: actionOf(rules), policies: l4Policy(l4Rules) },
+    rules: { action: actionOf(rules), policies: l4Policy(l4Callers) },
   });
 }
 
@@ -61,13 +61,13 @@ export function routeRbac(rules: AccessRules, providers: readonly JWTProvider[])
 }
 
 function requestRules(rules: AccessRules, providers: readonly JWTProvider[]): Message {
-  const l4Rules: Message[] = [];
+  const l4Callers: Message[] = [];
   const byRequest: Record<string, Message> = {};
   for (const { who, intention } of sourcesOf(rules, l7Principals)) {
     const token = jwtMatcher(intention.JWT, providers, principals);
     const isAllowing = intention.Action === "allow" || isLayer7(intention);
     if (rules.isAllowedByDefault && isAllowing && token !== undefined) {
-      l4Rules.push(principals.every([who, principals.not(token)]));
+      l4Callers.push(principals.every([who, principals.not(token)]));
     }
     if (isLayer7(intention)) {
       const retained = permissionsOf(intention.Permissions, rules.isAllowedByDefault, providers);
@@ -79,10 +79,10 @@ function requestRules(rules: AccessRules, providers: readonly JWTProvider[]): Me
         };
       }
     } else if (isAllowing !== rules.isAllowedByDefault) {
-      l4Rules.push(isAllowing && token !== undefined ? principals.every([who, token]) : who);
+      l4Callers.push(isAllowing && token !== undefined ? principals.every([who, token]) : who);
     }
   }
-  return { action: actionOf(rules), policies: { ...l4Policy(l4Rules), ...byRequest } };
+  return { action: actionOf(rules), policies: { ...l4Policy(l4Callers), ...byRequest } };
 }
 
 const actionOf = ({ isAllowedByDefault }: AccessRules): string => (isAllowedByDefault ? "DENY" : "ALLOW");
@@ -95,9 +95,9 @@ export function matchesOnPath({ Permissions }: InboundIntention): boolean {
 
 const isLayer7 = ({ Permissions }: InboundIntention): boolean => (Permissions ?? []).length > 0;
 
-function l4Policy(l4Rules: readonly Message[]): Readonly<Record<string, Message>> {
-  if (l4Rules.length === 0) return {};
-  return { "consul-intentions-layer4": { permissions: [{ any: true }], principals: l4Rules } };
+function l4Policy(l4Callers: readonly Message[]): Readonly<Record<string, Message>> {
+  if (l4Callers.length === 0) return {};
+  return { "consul-intentions-layer4": { permissions: [{ any: true }], principals: l4Callers } };
 }
 
 interface Source {
@@ -141,18 +141,18 @@ function permissionsOf(
   isAllowedByDefault: boolean,
   providers: readonly JWTProvider[],
 ): readonly Message[] {
-  const remotePrincipals: Message[] = [];
+  const exclusions: Message[] = [];
   const retained: Message[] = [];
   for (const permission of all ?? []) {
     const what = requestPermission(permission);
-    const first = [what, ...remotePrincipals];
+    const first = [what, ...exclusions];
     const isAllowing = permission.Action === "allow";
     const token = isAllowing ? jwtMatcher(permission.JWT, providers, permissions) : undefined;
     const isRetained = isAllowing !== isAllowedByDefault;
     if (isRetained) retained.push(permissions.every(token === undefined ? first : [...first, token]));
     else if (token !== undefined) retained.push(permissions.every([...first, permissions.not(token)]));
     // A permission that is kept in full needs no exclusion from later ones, which have the same action.
-    if (!isRetained || token !== undefined) remotePrincipals.push(permissions.not(what));
+    if (!isRetained || token !== undefined) exclusions.push(permissions.not(what));
   }
   return retained;
 }
