@@ -3,6 +3,7 @@
  * trailing OPT record without a client subnet.
  */
 import { headerBytes } from "../wire/dns/decode.ts";
+import { dnsType } from "../wire/dns/message.ts";
 import type { DnsNetwork } from "./answers/trim.ts";
 
 export interface SimpleQuery {
@@ -19,6 +20,7 @@ export interface SimpleQuery {
 
 const labelBytesMax = 63;
 const nameBytesMax = 255;
+const optType = dnsType.OPT;
 const optBytes = 11;
 const subnetOption = 8;
 const echoedFlags = 0x0110;
@@ -54,7 +56,7 @@ export function parseSimpleQuery(bytes: Uint8Array, network: DnsNetwork): Simple
 function readEdns(bytes: Uint8Array, at: number, count: number): number | "none" | undefined {
   if (count === 0) return at === bytes.length ? "none" : undefined;
   if (count !== 1 || at + optBytes > bytes.length) return undefined;
-  const isOpt = bytes[at] === 0 && bytes[at + 1] === 0 && bytes[at + 2] === 41;
+  const isOpt = bytes[at] === 0 && bytes[at + 1] === 0 && bytes[at + 2] === optType;
   if (!isOpt || bytes[at + 6] !== 0 || at + optBytes + u16(bytes, at + 9) !== bytes.length) return undefined;
   for (let option = at + optBytes; option < bytes.length; option += 4 + u16(bytes, option + 2)) {
     const end = option + 4 + u16(bytes, option + 2);

@@ -100,22 +100,27 @@ test("a follower knows an agent token that was just created", async () => {
 
 test("after a total loss, init and a snapshot bring back an untouched client", async () => {
   const snapshot = await first.saveSnapshot();
+
   await second.kill();
   const restored = machines.use(await LocalMachine.create("second"));
   cpSync(second.path("config"), restored.path("config"), { recursive: true });
   expect(await restored.setUp(init)).toContain("from retry_join, is running");
+
   await first.kill();
   const id = first.read("data/node-id");
   rmSync(first.path("data"), { recursive: true });
   expect(await first.setUp(init)).toMatch(/invite -server -node=first.*Kept the CA/su);
   expect(first.read("data/node-id")).toBe(id);
+
   await first.start();
   expect(await (await first.manage(first, "snapshot", snapshot)).text()).toBe("");
+
   expect((await first.manage(first, `agent/join/127.0.0.1:${client.port + 2}`, "")).status).toBe(200);
   await client.until(
     "the key",
     async () => (await (await first.manage(client, "kv/a?raw")).text()) === "kept",
   );
+
   await first.manage(client, "agent/service/register", '{"Name":"web"}');
   await client.until("the service", async () =>
     (await (await first.manage(first, "health/service/web?passing")).text()).includes("client"),

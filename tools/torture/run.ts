@@ -81,6 +81,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const names = availableFaults(options);
   mkdirSync(options.folder, { recursive: true });
   const path = join(options.folder, "history.jsonl");
+
   const network = openNetwork(options, names);
   await using etcd = options.hasEtcd === true ? await startMembers(network, options.servers) : undefined;
   await using servers = createServers(options, { names, network, etcd });
@@ -88,9 +89,11 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const agent = options.hasClientAgent === true ? servers.startClientAgent(hostCountOf(options)) : undefined;
   await servers.ready();
   await registerLockNode(servers.endpoint(1));
+
   const run = { kind: "run", seed, servers: options.servers, faults: names, program } as const;
   using recorder = new Recorder(path, run, operationTimeoutMs);
   const rng = seededRng(seed);
+
   const workload = startWorkload({
     recorder,
     rng: rng.fork("workload"),
@@ -104,6 +107,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const contenders =
     options.hasCoordination === true ? startCoordinationClients(servers, rng.fork("locks")) : undefined;
   await using backups = options.hasBackups === true ? startBackups(servers, options) : undefined;
+
   const storage = new StorageFaults(servers, rng.fork("storage"), say);
   let notRecovered: string | undefined;
   try {
@@ -112,6 +116,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     await injectFaults({ servers, etcd, storage, recorder, rng: rng.fork("faults"), names, say }, (count) => {
       return options.signal.aborted || performance.now() >= untilMs || count >= options.rounds;
     });
+
     // Ctrl-C reaches the servers too, so none would recover.
     if (!options.signal.aborted && names.some(isStorageFault)) await storage.settle();
     if (!options.signal.aborted) await servers.ready();
@@ -124,6 +129,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     if (!options.signal.aborted)
       await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
   }
+
   // Another program may lack the check.
   if (!options.signal.aborted && options.program === undefined)
     notRecovered ??= await findDisagreement(servers);
@@ -131,6 +137,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   else if (notRecovered === undefined) await readAllKeys(servers, recorder);
   else await servers.keepState(options.folder);
   servers.keepOutput(options.folder);
+
   const { operations, faults } = recorder;
   const permissions = { violations: users?.judge(faults) ?? [], useCount: users?.useCount ?? 0 };
   return {

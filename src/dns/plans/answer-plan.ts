@@ -4,7 +4,7 @@
  */
 import { afterWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import { headerBytes } from "../../wire/dns/decode.ts";
-import type { DnsMessage, DnsRecord } from "../../wire/dns/message.ts";
+import { dnsType, type DnsMessage, type DnsRecord } from "../../wire/dns/message.ts";
 import type { AnswerWriter } from "./answer-writer.ts";
 import type { SimpleQuery } from "../simple-query.ts";
 import { InstanceParts, type Part } from "./instance-parts.ts";
@@ -24,6 +24,7 @@ export interface PlanContent {
   readonly question: Uint8Array;
 }
 
+const { SRV: srvType, OPT: optType } = dnsType;
 const emptyOptBytes = 11;
 /** Largest offset that a compression pointer can address. */
 const pointerOffsetMax = 0x3fff;
@@ -54,6 +55,7 @@ export class AnswerPlan {
       (message.authoritative ? authoritativeFlag : 0) |
       (message.recursionAvailable ? recursionAvailableFlag : 0) |
       message.rcode;
+
     this.#choice = choice === undefined ? undefined : new InstanceParts(choice, this.#names, random);
     const isChoice = choice !== undefined;
     this.#fixed = isChoice
@@ -78,9 +80,11 @@ export class AnswerPlan {
     if (this.#choice === undefined) {
       return this.#writeParts(writer, asked, { parts: this.#fixed, timeSeconds });
     }
+
     const { compression: compress, udpAnswerLimit, aRecordLimit = Infinity } = this.#settings;
     const trimming = { network: asked.network, udpAnswerLimit, compress };
     const limit = maxAnswers({ type: asked.questionType, ednsBytes: asked.ednsBytes }, trimming);
+
     const picked = this.#choice.pick(this.#isService ? limit : Math.min(limit, aRecordLimit));
     if (picked === undefined || "length" in picked) {
       return this.#writeParts(writer, asked, { parts: picked, timeSeconds });
@@ -95,14 +99,17 @@ export class AnswerPlan {
   ): Uint8Array | undefined {
     // A choice without answers is NODATA, which the resolver builds.
     if (parts === undefined || (parts.length === 0 && this.#choice !== undefined)) return undefined;
+
     const { compression: compress, udpAnswerLimit, enableTruncate } = this.#settings;
     const query = { type: asked.questionType, ednsBytes: asked.ednsBytes };
     const bytesMax = maxResponseBytes(query, asked.network);
     const job: Job = { writer, parts, compress, timeSeconds, ednsBytes: asked.ednsBytes };
+
     const limit = answerLimit(udpAnswerLimit);
     const isCut = isPlainUdp(query, asked.network) && parts.length > limit;
     const count = isCut ? this.#writeCut(job, limit, bytesMax) : this.#writeFitting(job, bytesMax);
     if (count === undefined) return undefined;
+
     const isTruncated = count < parts.length && enableTruncate;
     return writer.finish({
       id: asked.id,
@@ -115,7 +122,7 @@ export class AnswerPlan {
 
   get #isService(): boolean {
     const { bytes } = this.#question;
-    return bytes[bytes.length - 4] === 0 && bytes[bytes.length - 3] === 33;
+    return bytes[bytes.length - 4] === 0 && bytes[bytes.length - 3] === srvType;
   }
 
   /** Writes at most `limit` answers, measured without compression. */
@@ -130,9 +137,11 @@ export class AnswerPlan {
     const total = job.parts.length;
     // If a single answer does not fit, fall back to the resolver, which drops additional records.
     if (total <= 1) return this.#write(job, { count: total, isShort: false, bytesMax }) ? total : undefined;
+
     const cannotFit = this.#bytesMin(job) > bytesMax;
     if (!cannotFit && this.#write(job, { count: total, isShort: false, bytesMax })) return total;
     if (bytesMax <= pointerOffsetMax) return this.#writeUntilFull(job, bytesMax);
+
     let fits = 1;
     let tooMany = total + 1;
     while (tooMany - fits > 1) {
@@ -150,21 +159,25 @@ export class AnswerPlan {
     const { writer, parts, compress, ednsBytes } = job;
     const seen: PreparedName[] = [];
     this.#begin(job, { isShort: true, bytesMax: Infinity });
+
     let count = 0;
     let laterBytes = ednsBytes === undefined ? 0 : emptyOptBytes;
     for (const part of parts) {
-      const marker = writer.length;
+      const partStart = writer.length;
       if (!writer.record(part.answer)) return undefined;
+
       const extra = part.extras[0];
       if (extra !== undefined && !isRepeated(seen, extra.owner)) {
         laterBytes += compress ? extra.bytesMin : extra.plainBytes;
       }
+
       if (count > 0 && writer.length + laterBytes > bytesMax) {
-        writer.length = marker;
+        writer.length = partStart;
         break;
       }
       count += 1;
     }
+
     return this.#writeExtras(job, count) ? count : undefined;
   }
 
@@ -174,12 +187,19 @@ export class AnswerPlan {
     { count, ...how }: { readonly count: number; readonly isShort: boolean; readonly bytesMax: number },
   ): boolean {
     this.#begin(job, how);
+
     const { writer, parts } = job;
     for (let index = 0; index < count; index += 1) {
       const part = parts[index];
       if (part !== undefined && !writer.record(part.answer)) return false;
     }
-    if (!this.#isShort) for (const record of this.#authority) if (!writer.record(record)) return false;
+
+    if (!this.#isShort) {
+      for (const record of this.#authority) {
+        if (!writer.record(record)) return false;
+      }
+    }
+
     return this.#writeExtras(job, count);
   }
 
@@ -201,9 +221,17 @@ export class AnswerPlan {
       const extras = parts[index]?.extras ?? [];
       if (isShort && isRepeated(seen, extras[0]?.owner)) continue;
       const wanted = isShort ? Math.min(1, extras.length) : extras.length;
-      for (let extra = 0; extra < wanted; extra += 1) if (!this.#extra(writer, extras[extra])) return false;
+      for (let extra = 0; extra < wanted; extra += 1) {
+        if (!this.#extra(writer, extras[extra])) return false;
+      }
     }
-    if (!isShort) for (const record of this.#additional) if (!this.#extra(writer, record)) return false;
+
+    if (!isShort) {
+      for (const record of this.#additional) {
+        if (!this.#extra(writer, record)) return false;
+      }
+    }
+
     return ednsBytes === undefined || this.#opt(writer, ednsBytes);
   }
 
@@ -221,7 +249,7 @@ export class AnswerPlan {
 
   #opt(writer: AnswerWriter, ednsBytes: number): boolean {
     this.#additionalCount += 1;
-    return writer.append(Uint8Array.of(0, 0, 41, ednsBytes >> 8, ednsBytes & 255, 0, 0, 0, 0, 0, 0));
+    return writer.append(Uint8Array.of(0, 0, optType, ednsBytes >> 8, ednsBytes & 255, 0, 0, 0, 0, 0, 0));
   }
 
   #plainBytes({ parts, ednsBytes }: Job, count: number): number {

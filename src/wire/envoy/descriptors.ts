@@ -46,7 +46,7 @@ const baseMessageNames: readonly string[] = [
 const readAll = (schema: Uint8Array): FileRegistry =>
   createFileRegistry(fromBinary(FileDescriptorSetSchema, schema));
 
-/** Reduces a `FileDescriptorSet` to the files that the `baseMessageNames` messages need, keeping their order. */
+/** Reduces a `FileDescriptorSet` to the files that the base messages need, keeping their order. */
 function baseFiles(schema: Uint8Array): Uint8Array {
   const heads = FileSet.decode(schema).files.map((bytes) => ({ ...FileHead.decode(bytes), bytes }));
   const files = new Map(heads.map((head) => [head.name, head]));

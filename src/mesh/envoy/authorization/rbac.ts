@@ -61,28 +61,35 @@ export function routeRbac(rules: AccessRules, providers: readonly JWTProvider[])
 }
 
 function requestRules(rules: AccessRules, providers: readonly JWTProvider[]): Message {
+  const { isAllowedByDefault } = rules;
   const l4Callers: Message[] = [];
-  const byRequest: Record<string, Message> = {};
+  const l7Policies: Record<string, Message> = {};
+
   for (const { who, intention } of sourcesOf(rules, l7Principals)) {
     const token = jwtMatcher(intention.JWT, providers, principals);
-    const isAllowing = intention.Action === "allow" || isLayer7(intention);
-    if (rules.isAllowedByDefault && isAllowing && token !== undefined) {
+    const withToken = token === undefined ? who : principals.every([who, token]);
+    const mayAllow = intention.Action === "allow" || isLayer7(intention);
+
+    // Under default allow, a caller without the required JWT needs a rule that denies it.
+    if (isAllowedByDefault && mayAllow && token !== undefined) {
       l4Callers.push(principals.every([who, principals.not(token)]));
     }
-    if (isLayer7(intention)) {
-      const retained = permissionsOf(intention.Permissions, rules.isAllowedByDefault, providers);
-      const withToken = token === undefined ? who : principals.every([who, token]);
-      if (retained.length > 0) {
-        byRequest[`consul-intentions-layer7-${Object.keys(byRequest).length}`] = {
-          permissions: retained,
-          principals: [rules.isAllowedByDefault ? who : withToken],
-        };
-      }
-    } else if (isAllowing !== rules.isAllowedByDefault) {
-      l4Callers.push(isAllowing && token !== undefined ? principals.every([who, token]) : who);
+
+    // A DENY policy applies with or without the JWT. An ALLOW policy requires it.
+    const caller = isAllowedByDefault ? who : withToken;
+    if (!isLayer7(intention)) {
+      if (mayAllow !== isAllowedByDefault) l4Callers.push(caller);
+      continue;
+    }
+
+    const exceptions = permissionsOf(intention.Permissions, isAllowedByDefault, providers);
+    if (exceptions.length > 0) {
+      const name = `consul-intentions-layer7-${Object.keys(l7Policies).length}`;
+      l7Policies[name] = { permissions: exceptions, principals: [caller] };
     }
   }
-  return { action: actionOf(rules), policies: { ...l4Policy(l4Callers), ...byRequest } };
+
+  return { action: actionOf(rules), policies: { ...l4Policy(l4Callers), ...l7Policies } };
 }
 
 const actionOf = ({ isAllowedByDefault }: AccessRules): string => (isAllowedByDefault ? "DENY" : "ALLOW");
@@ -143,17 +150,21 @@ function permissionsOf(
 ): readonly Message[] {
   const exclusions: Message[] = [];
   const retained: Message[] = [];
+
   for (const permission of all ?? []) {
     const what = requestPermission(permission);
     const first = [what, ...exclusions];
     const isAllowing = permission.Action === "allow";
     const token = isAllowing ? jwtMatcher(permission.JWT, providers, permissions) : undefined;
+
     const isRetained = isAllowing !== isAllowedByDefault;
     if (isRetained) retained.push(permissions.every(token === undefined ? first : [...first, token]));
     else if (token !== undefined) retained.push(permissions.every([...first, permissions.not(token)]));
+
     // A permission that is kept in full needs no exclusion from later ones, which have the same action.
     if (!isRetained || token !== undefined) exclusions.push(permissions.not(what));
   }
+
   return retained;
 }
 
