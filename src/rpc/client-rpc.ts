@@ -5,6 +5,7 @@
  * RPCs that are safe to repeat go to each untried server at once, and are then retried with jittered exponential
  * backoff for up to the hold timeout. Source: Consul 1.16's client; protocol reference, RPC section 5.
  */
+import { unreachable } from "../lib/assert.ts";
 import { backoffMs, fullJitter } from "../lib/async/backoff.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
@@ -338,7 +339,7 @@ export class ClientRpc implements Rpc {
     retries: Retries,
     failed: FailedAttempt,
   ): Promise<RpcServer | undefined> {
-    const { servers, clock, log } = this.#deps;
+    const { servers, clock } = this.#deps;
     const { method, request, signal } = call;
     const { server, error } = failed;
     const { tried } = retries;
@@ -358,28 +359,53 @@ export class ClientRpc implements Rpc {
       hasNewerServer: newer !== undefined,
       maySeekLeader: retries.hasSoughtLeader !== true && isLocal(request, server),
     });
-    if (step === "try-newer") return newer;
 
-    let next = step === "try-untried" ? untried : undefined;
-    if (step === "seek-leader") {
-      retries.hasSoughtLeader = true;
-      next = await this.#monitor.findWithLeader(server);
+    switch (step) {
+      case "fail":
+      case "time-out":
+        return this.#fail(call, failed);
+      case "try-newer":
+        return newer;
+      case "try-untried":
+        this.#reportRetry(call, failed);
+        return untried;
+      // `clientCallRules` never restart: `#renewWindow` owns the window.
+      case "restart":
+      case "retry-now":
+        this.#reportRetry(call, failed);
+        return undefined;
+      case "pause":
+      case "pause-throttled":
+        this.#reportRetry(call, failed);
+        retries.pauseCount += 1;
+        await pause(clock, this.#backoffMs(retries.pauseCount - 1), signal);
+        return undefined;
+      case "seek-leader": {
+        retries.hasSoughtLeader = true;
+        const withLeader = await this.#monitor.findWithLeader(server);
+        if (withLeader === undefined) return this.#fail(call, failed);
+        this.#reportRetry(call, failed);
+        return withLeader;
+      }
+      default:
+        return unreachable(step);
+    }
+  }
+
+  #fail<Q, R>({ method, request }: ClientCall<Q, R>, { server, error }: FailedAttempt): never {
+    const fields = { method: method.name, server: server.name, error: messageOf(error) };
+    throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
+  }
+
+  /** Logs a retry. A server that was abandoned and replaced is polled instead. */
+  #reportRetry<Q, R>({ method }: ClientCall<Q, R>, { server, error }: FailedAttempt): void {
+    if (error instanceof RpcAbandonedError) {
+      this.#monitor.pollIfReplaced(server);
+      if (this.#monitor.isReplaced(server)) return;
     }
 
     const fields = { method: method.name, server: server.name, error: messageOf(error) };
-    if (step === "fail" || step === "time-out" || (step === "seek-leader" && next === undefined)) {
-      throw this.#reportFailure(isLocal(request, server) ? this.#withAdvice(error) : error, fields);
-    }
-
-    const isAbandoned = error instanceof RpcAbandonedError;
-    if (isAbandoned) this.#monitor.pollIfReplaced(server);
-    if (!isAbandoned || !this.#monitor.isReplaced(server)) log.warn("Retrying RPC to server", fields);
-
-    if (step === "pause" || step === "pause-throttled") {
-      retries.pauseCount += 1;
-      await pause(clock, this.#backoffMs(retries.pauseCount - 1), signal);
-    }
-    return next;
+    this.#deps.log.warn("Retrying RPC to server", fields);
   }
 
   /** Restarts the window after a request whose server went away, or a slow first dial of a server that is down. */

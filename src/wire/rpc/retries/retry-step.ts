@@ -37,16 +37,24 @@ export interface RetryFacts {
   readonly hasBecomeLeader?: boolean;
 }
 
-/** `time-out` fails a request that only lacks time. `restart` retries at once, with a new window. */
 export type RetryStep =
+  /** Fails with the attempt's error. */
   | "fail"
+  /** Fails a request that could be retried, but whose window is over. */
   | "time-out"
+  /** Retries at once, within the same window. */
   | "retry-now"
+  /** Retries at once, with a new window. */
   | "restart"
+  /** Retries at once, at a server that this request has not tried. */
   | "try-untried"
+  /** Retries at once, at an untried server whose release may have the method. */
   | "try-newer"
+  /** Retries after the caller's backoff. */
   | "pause"
+  /** Retries a moved, rate-limited blocking query after a backoff. Its wait limits the retries, not the window. */
   | "pause-throttled"
+  /** Retries at another server that names a leader, and fails if none does. */
   | "seek-leader";
 
 export function retryStep(rules: RetryRules, facts: RetryFacts): RetryStep {
