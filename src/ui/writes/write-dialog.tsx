@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import { useText, useUi } from "../parts/ui.ts";
+import { abbreviate } from "../text/abbreviate.ts";
 import { Dialog, type DialogContent } from "./dialog.tsx";
 import { text } from "./text.ts";
 import { useWrite, type Perform } from "./use-write.ts";
@@ -21,8 +22,6 @@ export interface WriteDialogProps<Target, Input, Result> extends DialogContent {
   /** Called once every target is written or gone. */
   readonly onDone?: (results: readonly Result[]) => void;
 }
-
-const goneNamesMax = 8;
 
 /** A failure pauses the batch until the next click. Cancel skips the remaining targets. */
 export function WriteDialog<Target, Input, Result>(
@@ -85,8 +84,4 @@ export function WriteDialog<Target, Input, Result>(
 
 function distinctScopes(identities: readonly Identity[]): readonly Identity[] {
   return [...new Map(identities.map((identity) => [scopeKeyOf(identity), identity])).values()];
-}
-
-function abbreviate(names: readonly string[]): string {
-  return names.slice(0, goneNamesMax).join(", ") + (names.length > goneNamesMax ? ", …" : "");
 }

@@ -9,6 +9,7 @@ import { LastInstanceWarning } from "../../parts/health/last-instance.tsx";
 import { usePlan } from "../../parts/hooks/use-plan.ts";
 import { useIsOwnDatacenter } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { abbreviate } from "../../text/abbreviate.ts";
 import { instanceRemoval } from "../../writers/instances.ts";
 import { WriteDialog } from "../../writes/write-dialog.tsx";
 import { planRemoval } from "./removal-plan.ts";
@@ -47,7 +48,7 @@ export function Removal({
       success={({ length }) => words.removed(subjectOf(length))}
       onDone={() => router.go({ page: "service", service })}
     >
-      {rows.length === 1 ? null : <p class="banner mono">{namesOf(rows.map(({ id }) => id))}</p>}
+      {rows.length === 1 ? null : <p class="banner mono">{abbreviate(rows.map(({ id }) => id))}</p>}
       {targets === undefined ? <p>{words.checking}</p> : null}
       {[...kinds].map(([back, count]) => (
         <p key={back}>
@@ -62,7 +63,7 @@ export function Removal({
             checked={withSidecars}
             onChange={({ currentTarget }) => setWithSidecars(currentTarget.checked)}
           />
-          {words.sidecars(namesOf(sidecars.map(({ instance }) => instance.Service.ID)))}
+          {words.sidecars(abbreviate(sidecars.map(({ instance }) => instance.Service.ID)))}
         </label>
       )}
       {withSidecars ? null : (
@@ -74,10 +75,4 @@ export function Removal({
       <ManagedWarning meta={managedMetaOf(rows)} />
     </WriteDialog>
   );
-}
-
-const namesMax = 8;
-
-function namesOf(names: readonly string[]): string {
-  return names.slice(0, namesMax).join(", ") + (names.length > namesMax ? ", …" : "");
 }
