@@ -255,60 +255,75 @@ describe("rules source", () => {
   });
 });
 
-describe("a change", () => {
+describe("an update sends the complete row", () => {
+  async function expectUpdate(line: string, path: string, body: object): Promise<void> {
+    const outcome = await run(line);
+
+    expect(outcome.stderr.replace(/^merge-policies is deprecated.*\n/u, "")).toBe("");
+    const writes = outcome.sent.filter((one) => one.method !== "GET");
+    expect(writes.map(({ target }) => target)).toEqual([`/v1/acl/${path}`]);
+    expect(written(outcome)).toEqual([body]);
+  }
+
   test.each([
     {
       line: "acl policy update -id=aaaa -name=better",
-      body: {
-        Name: "better",
-        Description: policy.Description,
-        Rules: policy.Rules,
-        Datacenters: ["dc1", "dc2"],
-      },
+      path: `policy/${policy.ID}`,
+      body: { ...policy, Name: "better", Hash: undefined, CreateIndex: undefined, ModifyIndex: undefined },
     },
-    { line: "acl policy update -name=web-config -no-merge", body: { Name: "web-config" } },
+    {
+      line: "acl policy update -name=web-config -no-merge",
+      path: `policy/${policy.ID}`,
+      body: { ID: policy.ID, Name: "web-config" },
+    },
     {
       line: "acl role update -id=bbbb -service-identity=web:dc2 -node-identity=n2:dc1 -policy-name=more",
+      path: `role/${role.ID}`,
       body: {
+        ...role,
+        Description: undefined,
         Policies: [...role.Policies, { Name: "more" }],
         ServiceIdentities: [{ ServiceName: "web", Datacenters: ["dc2"] }],
         NodeIdentities: [...role.NodeIdentities, { NodeName: "n2", Datacenter: "dc1" }],
       },
     },
     {
-      line: `acl token update -accessor-id=${token.AccessorID} -description=new`,
-      body: {
-        Description: "new",
-        Policies: token.Policies,
-        Roles: token.Roles,
-        ServiceIdentities: token.ServiceIdentities,
-        NodeIdentities: token.NodeIdentities,
-      },
-    },
-    {
-      line: `acl token update -accessor-id=${token.AccessorID} -policy-name=other -append-role-name=more -service-identity=db`,
-      body: {
-        Policies: [{ Name: "other" }],
-        Roles: [...token.Roles, { Name: "more" }],
-        ServiceIdentities: [{ ServiceName: "db", Datacenters: [] }],
-      },
-    },
-    {
-      line: `acl token update -accessor-id=${token.AccessorID} -merge-policies -policy-name=web-config -policy-name=more`,
-      body: { Policies: [...token.Policies, { Name: "more" }] },
-    },
-    {
       line: "acl binding-rule update -id=eeee -description=new",
-      body: { Description: "new", BindType: "role", BindName: "web", Selector: rule.Selector },
+      path: `binding-rule/${rule.ID}`,
+      body: { ...rule, Description: "new" },
     },
     {
       line: "acl auth-method update -name=sso -max-token-ttl=1h",
-      body: { MaxTokenTTL: "1h0m0s", Config: method.Config, Description: "staff" },
+      path: "auth-method/sso",
+      body: { ...method, MaxTokenTTL: "1h0m0s" },
     },
-  ])("$line", async ({ line, body }) => {
-    const outcome = await run(line);
-    expect(outcome.stderr.replace(/^merge-policies is deprecated.*\n/u, "")).toBe("");
-    expect(written(outcome)).toMatchObject([body]);
+  ])("$line", ({ line, path, body }) => expectUpdate(line, path, body));
+
+  const service = { ServiceName: "db", Datacenters: [] };
+  const node = { NodeName: "n2", Datacenter: "dc2" };
+  test.each([
+    { flags: "-description=new", changed: { Description: "new" } },
+    {
+      flags: "-policy-name=other -append-role-name=more",
+      changed: { Policies: [{ Name: "other" }], Roles: [...token.Roles, { Name: "more" }] },
+    },
+    {
+      flags: "-merge-policies -policy-name=web-config -policy-name=more",
+      changed: { Policies: [...token.Policies, { Name: "more" }] },
+    },
+    { flags: "-service-identity=db", changed: { ServiceIdentities: [service] } },
+    { flags: "-node-identity=n2:dc2", changed: { NodeIdentities: [node] } },
+    {
+      flags: "-service-identity=db -append-node-identity=n2:dc2",
+      changed: { ServiceIdentities: [service], NodeIdentities: [...token.NodeIdentities, node] },
+    },
+    {
+      flags: "-append-service-identity=db -node-identity=n2:dc2",
+      changed: { ServiceIdentities: [...token.ServiceIdentities, service], NodeIdentities: [node] },
+    },
+  ])("acl token update $flags", ({ flags, changed }) => {
+    const line = `acl token update -accessor-id=${token.AccessorID} ${flags}`;
+    return expectUpdate(line, `token/${token.AccessorID}`, { ...token, ...changed });
   });
 });
 

@@ -183,11 +183,20 @@ describe("a snapshot whose sender's term has ended", () => {
     expect(server.termsOfLog()).toEqual([1, 3, 4]);
   });
 
-  test("is not deleted if the current snapshot has the same end", () => {
+  test.each([
+    { current: "the same end", index: 3, term: 3, isDeleted: false },
+    { current: "its index, but another term", index: 3, term: 4, isDeleted: true },
+    { current: "its term, but another index", index: 2, term: 3, isDeleted: true },
+  ])("beside a current snapshot with $current, is deleted: $isDeleted", ({ index, term, isDeleted }) => {
     const server = new TestServer({ terms: [3] });
-    const inboundId = server.receive(snapshotFrom(3, [2, 3]));
-    server.send(appendFrom({ term: 4, from: "n3", previous: [2, 3], commit: 2 }));
-    server.step({ kind: "snapshotTaken", snapshot: server.core.snapshotMetadata()! });
-    expect(server.step({ kind: "snapshotReceived", inboundId, ok: true }).dropSnapshots).toEqual([]);
+    const inboundId = server.receive(snapshotFrom(3, [3, 3]));
+    server.send(appendFrom({ term: 4, from: "n3", previous: [2, 3], terms: [term], commit: index }));
+    const snapshot = server.core.snapshotMetadata()!;
+    expect(snapshot).toMatchObject({ index, term });
+    server.step({ kind: "snapshotTaken", snapshot });
+
+    const effects = server.step({ kind: "snapshotReceived", inboundId, ok: true });
+
+    expect(effects).toMatchObject({ dropSnapshots: isDeleted ? [{ index: 3, term: 3 }] : [] });
   });
 });
