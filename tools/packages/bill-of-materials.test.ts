@@ -38,15 +38,6 @@ test("the SBOM lists transitive runtime dependencies, and neither build tools no
   ]);
 });
 
-test("the runtime's libraries have a license expression, and a version if it is known", () => {
-  const libraries = billOf("a").components.slice(4);
-  expect(libraries[0]).toMatchObject({ licenses: [{ expression: "LGPL-2.0-or-later" }] });
-  for (const one of libraries) {
-    if (one.name === "libuv") expect(one).not.toHaveProperty("version");
-    else expect(one).toMatchObject({ version: expect.stringMatching(/\d/u) });
-  }
-});
-
 test("the serial number follows from the commit", () => {
   const [one, again, other] = ["a", "a", "b"].map((revision) => billOf(revision).serialNumber);
   expect(one).toMatch(/^urn:uuid:[\da-f]{8}-[\da-f]{4}-5[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/u);

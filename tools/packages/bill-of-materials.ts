@@ -7,6 +7,7 @@ import { importsOf } from "../check/imports.ts";
 import { filesBelow, isTestFile, isTypeScript } from "../check/source-files.ts";
 import { digest } from "./formats/entry.ts";
 import { runtimePackages } from "./platforms.ts";
+import { runtimeComponents } from "./runtime-libraries.ts";
 
 /** The fields of npm's output that are used. */
 export interface Bill {
@@ -26,19 +27,6 @@ interface Release {
   readonly revision: string;
 }
 
-/** Native libraries inside the runtime: their names, licenses, and keys in `process.versions`. */
-const runtimeLibraries = [
-  ["JavaScriptCore", "LGPL-2.0-or-later", "webkit"],
-  ["TinyCC", "LGPL-2.1-or-later", "tinycc"],
-  ["BoringSSL", "Apache-2.0", "boringssl"],
-  ["ICU", "Unicode-3.0", "icu"],
-  ["zstd", "BSD-3-Clause", "zstd"],
-  // Only the Windows executable links libuv. Elsewhere, `process.versions.uv` is a constant.
-  ["libuv", "MIT", undefined],
-  ["c-ares", "MIT", "ares"],
-  ["mimalloc", "MIT", "mimalloc"],
-] as const;
-
 /** Returns the SBOM without build and test tools. It is reproducible: it has no timestamp. */
 export function billOfMaterials(root: string, release: Release): string {
   const argv = ["sbom", "--sbom-format", "cyclonedx", "--sbom-type", "application", "--package-lock-only"];
@@ -56,36 +44,29 @@ function serialNumberOf({ version, revision }: Release): string {
   return `urn:uuid:${bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/u, "$1-$2-$3-$4-")}`;
 }
 
-/** Takes the versions from the running Bun, which the lockfile makes that of the release. */
-function runtimeComponents(): readonly Component[] {
-  return runtimeLibraries.map(([name, expression, key]) => ({
-    "bom-ref": `bun/${name}`,
-    type: "library",
-    name,
-    ...(key !== undefined && { version: process.versions[key] }),
-    scope: "required",
-    // The schema of CycloneDX 1.5 rejects an `id` that is newer than its list, such as Unicode-3.0.
-    licenses: [{ expression }],
-  }));
-}
-
 /** Keeps the packages in `used` and their transitive dependencies, and adds the runtime's libraries. */
 export function onlyUsed(bill: Bill, used: ReadonlySet<string>, release: Release): object {
   const { version } = release;
   const rootId = `${description.name}@${description.version}`;
   const names = new Map(bill.components.map((one) => [one["bom-ref"], one.name]));
-  const isShipped = (ref: string): boolean => {
+  const isForOurPlatforms = (ref: string): boolean => {
     const name = names.get(ref) ?? "";
     return !name.startsWith("@oven/bun-") || runtimePackages.includes(name);
   };
-  const needs = new Map(bill.dependencies.map(({ ref, dependsOn }) => [ref, dependsOn.filter(isShipped)]));
+  const needs = new Map(
+    bill.dependencies.map(({ ref, dependsOn }) => [ref, dependsOn.filter(isForOurPlatforms)]),
+  );
+
   const direct = (needs.get(rootId) ?? []).filter((ref) => used.has(names.get(ref) ?? ""));
-  const cached = new Set(direct);
+  const shipped = new Set(direct);
   // Iteration also visits the entries added here.
-  for (const ref of cached) for (const next of needs.get(ref) ?? []) cached.add(next);
-  const libraries = runtimeComponents();
+  for (const ref of shipped) for (const next of needs.get(ref) ?? []) shipped.add(next);
+
+  // The lockfile makes the running Bun that of the release.
+  const libraries = runtimeComponents(process.versions);
   const linkedInto = (ref: string): readonly string[] =>
     names.get(ref) === "bun" ? libraries.map((one) => one["bom-ref"]) : [];
+
   return {
     bomFormat: "CycloneDX",
     specVersion: "1.5",
@@ -103,14 +84,14 @@ export function onlyUsed(bill: Bill, used: ReadonlySet<string>, release: Release
     },
     components: [
       ...bill.components
-        .filter((one) => cached.has(one["bom-ref"]))
+        .filter((one) => shipped.has(one["bom-ref"]))
         .map((one) => ({ ...one, scope: "required", properties: [] })),
       ...libraries,
     ],
     dependencies: [
       { ref: rootId, dependsOn: direct },
       ...[...needs]
-        .filter(([ref]) => cached.has(ref))
+        .filter(([ref]) => shipped.has(ref))
         .map(([ref, dependsOn]) => ({ ref, dependsOn: [...dependsOn, ...linkedInto(ref)] })),
     ],
   };
