@@ -1,4 +1,5 @@
 import description from "../../package.json" with { type: "json" };
+import { isNativeBuild } from "../lib/native-build.ts";
 
 /** Version and build metadata. */
 export interface BuildInfo {
@@ -19,7 +20,6 @@ export interface BuildInfo {
 // Injected by tools/build/main.ts. Undefined when running from source.
 declare const PROCONSUL_REVISION: string | undefined;
 declare const PROCONSUL_BUILD_DATE: string | undefined;
-declare const PROCONSUL_IS_NATIVE: true | undefined;
 
 export function buildInfo(): BuildInfo {
   return {
@@ -27,7 +27,7 @@ export function buildInfo(): BuildInfo {
     compatibleVersion: "1.16.4",
     revision: typeof PROCONSUL_REVISION === "string" ? PROCONSUL_REVISION : "",
     buildDate: typeof PROCONSUL_BUILD_DATE === "string" ? PROCONSUL_BUILD_DATE : "",
-    ...(typeof PROCONSUL_IS_NATIVE === "boolean" && { isNative: true }),
+    ...(isNativeBuild() && { isNative: true }),
     runtime:
       process.versions.bun === undefined ? `node ${process.versions.node}` : `bun ${process.versions.bun}`,
   };

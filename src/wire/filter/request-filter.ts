@@ -7,6 +7,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import { costOf, partsMax } from "../../lib/go/regexp.ts";
+import { isNativeBuild } from "../../lib/native-build.ts";
 import { RpcError } from "../rpc/method.ts";
 import type { Codec } from "../schema/codec.ts";
 import { compileExpression } from "./compile.ts";
@@ -28,6 +29,8 @@ const limits = {
   default: { budgetMs: 500, matchStepsMax: 20_000_000, dfaStepsMax: Infinity },
   tenant: { budgetMs: 40, matchStepsMax: 400_000, dfaStepsMax: 20_000 },
 } as const;
+/** The native build matches patterns about half as fast, and must answer the same filters. */
+const nativeBudgetFactor = 2;
 
 /** A filter is well-formed, but exceeds a limit. */
 export class FilterSizeError extends FilterError {}
@@ -118,7 +121,7 @@ function comparisonsOf(expression: Expression): readonly Match[] {
 
 function timed<T>(test: (row: T) => boolean, budget: Budget): (row: T) => boolean {
   const { clock, refills } = budget;
-  const { budgetMs } = limitsOf(budget);
+  const budgetMs = limitsOf(budget).budgetMs * (isNativeBuild() ? nativeBudgetFactor : 1);
   const reading = (atMs: number): { atMs: number; cpuMs: number } => ({
     atMs,
     cpuMs: clock.cpuMs?.() ?? atMs,
