@@ -1,4 +1,4 @@
-# Runs all checks and tests on Linux, and the README's two commands on macOS.
+# Runs all checks and tests on Linux, also the last release's, and the README's two commands on macOS.
 name: Test
 
 on:
@@ -18,30 +18,30 @@ jobs:
   linux:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [.ci/container, ".ci/container npm run test:released"]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
           fetch-depth: 0
       - name: Allow user namespaces, which Ubuntu restricts
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       # The tests need Debian's packages: Ubuntu has Chromium only as a snap, and its mirrors lack Debian's Wine.
-      - name: Build the Debian image
-        run: docker build --file .ci/Dockerfile --tag proconsul-ci .
-      # The tests create namespaces and mounts, leave orphans to process 1, run a browser, and listen on ::1.
-      - name: Run .ci/run as root
-        run: docker run --rm --privileged --init --shm-size=2g --sysctl net.ipv6.conf.all.disable_ipv6=0 proconsul-ci
+      - run: ${{ matrix.command }}
 
   macos:
-    # A release requires only the Linux job.
+    # A release requires only the Linux jobs.
     if: github.ref_type != 'tag'
     runs-on: macos-15
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 24
           package-manager-cache: false

@@ -4,7 +4,8 @@
 #     docker build -f deploy/docker/Dockerfile -t proconsul:VERSION-full --target full .
 #
 # The first has no shell or other program. The second adds Debian's shell and curl, and has the layout of Consul's
-# image. Helm charts and script checks need it. `--build-arg NATIVE=1` takes the experimental native build.
+# image. Helm charts and script checks need it. `--build-arg NATIVE=1` compiles the native build instead of the JIT
+# build. build-from-archive.sh takes the executable of a release.
 ARG BASE=gcr.io/distroless/cc-debian13
 
 FROM node:24-trixie-slim AS build

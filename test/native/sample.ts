@@ -13,7 +13,7 @@ import { buildNative } from "../../tools/build/main.ts";
 import { uiPlugin } from "../../tools/build/ui-plugin.ts";
 import { startAgent } from "../../tools/harness/agent-process.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
-import { nativeVariable, program as defaultProgram, programVariable } from "../../tools/harness/program.ts";
+import { nativeVariable, program as jitProgram, programVariable } from "../../tools/harness/program.ts";
 
 const root = join(import.meta.dirname, "../..");
 const folder = mkdtempSync(join(tmpdir(), "native-"));
@@ -32,7 +32,7 @@ async function run(command: string[], { cwd = folder, env = {} } = {}): Promise<
 }
 
 test("names its build", async () => {
-  expect(await run([native, "version"])).toContain("\nNative build (experimental)\n");
+  expect(await run([native, "version"])).toContain("\nNative build\n");
   expect(JSON.parse(await run([native, "version", "-format=json"])).Product.Build).toBe("native");
 });
 
@@ -44,10 +44,10 @@ test("ignores .env and bunfig.toml", async () => {
   expect(await run([native, "members", `-http-addr=${agent.httpUrl}`], { cwd })).toContain("alive");
 });
 
-test("shares a data directory with the default build", async () => {
+test("shares a data directory with the JIT build", async () => {
   const dataDir = join(folder, "data");
   const keys: string[] = [];
-  for (const program of [native, defaultProgram, native]) {
+  for (const program of [native, jitProgram, native]) {
     await using agent = await startAgent([program], { dataDir });
     const key = `key${keys.length}`;
     keys.push(key);
@@ -101,7 +101,7 @@ test.if(process.arch === "x64" && haveProgram("qemu-x86_64", ["--version"]))(
 
 // `npm run test:native` runs all of these itself.
 test
-  .if(native !== defaultProgram)
+  .if(native !== jitProgram)
   .each([
     "test/examples/seed-flow.test.ts",
     "test/data-formats/data-formats.test.ts",

@@ -36,7 +36,7 @@ const versions = ["0.0.1", "0.0.2"] as const;
 
 let built = "";
 
-/** Returns the path of a version's package. */
+/** Returns the path of a version's package. `native` is the last version's variant, with a placeholder as its program. */
 function packageFile(version: string, packager: Packager): string {
   const name = readdirSync(join(built, version)).find((one) => one.endsWith(`.${packager}`));
   return join(built, version, name ?? "missing");
@@ -52,6 +52,20 @@ beforeAll(async () => {
     const request = { root, content, version, arch, timeS: commitTimeS(root), target, isQuick: true };
     for (const { packager } of managers) makePackage(packager, request);
   }
+
+  const native = join(built, "native");
+  mkdirSync(join(native, "man"), { recursive: true });
+  for (const name of ["proconsul", "THIRD-PARTY-LICENSES"]) writeFileSync(join(native, name), "native");
+  const request = {
+    root,
+    content: native,
+    version: versions[1],
+    variant: "native",
+    arch,
+    timeS: 1e9,
+    target: native,
+  };
+  for (const { packager } of managers) makePackage(packager, request);
 }, slowMs);
 
 afterAll(() => rmSync(built, { recursive: true, force: true }));
@@ -108,7 +122,7 @@ const managers: readonly Manager[] = [
     packager: "rpm",
     prepare: (system) => void rpm(system, "--initdb"),
     // The chroot has no package database entry for libc.
-    install: (system, version) => rpm(system, "--nodeps", "-U", packageFile(version, "rpm")),
+    install: (system, version) => rpm(system, "--nodeps", "-U", "--oldpackage", packageFile(version, "rpm")),
     remove: (system) => void rpm(system, "-e", "proconsul"),
   },
 ];
@@ -142,7 +156,7 @@ function fetchOnceReady(url: string, init?: RequestInit): Promise<string> {
 
 describe.each([...managers])("$name", (manager) => {
   test(
-    "installs, starts, upgrades with the data, and removes",
+    "installs, starts, upgrades and switches the build with the data, and removes",
     async () => {
       using system = new SystemRoot();
       manager.prepare(system);
@@ -186,7 +200,12 @@ describe.each([...managers])("$name", (manager) => {
       });
 
       const secrets = system.read("/etc/proconsul.d/00-hardening.hcl");
-      expect(manager.install(system, versions[1])).not.toContain("cluster init");
+      for (const version of ["native", versions[1], "native", versions[1]]) {
+        expect(manager.install(system, version)).not.toContain("cluster init");
+        expect(statSync(system.path("/usr/bin/proconsul")).size === "native".length).toBe(
+          version === "native",
+        );
+      }
       expect(system.read(configuration)).toContain("\nbootstrap_expect = 1\n");
       expect(system.read("/etc/proconsul.d/00-hardening.hcl")).toBe(secrets);
       await serve(system, async () => {

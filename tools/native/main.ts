@@ -25,14 +25,14 @@ const { values, positionals } = parseArgs({
 
 const folder = mkdtempSync(join(tmpdir(), "native-"));
 process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-const defaultBuild = join(folder, "proconsul");
+const jitBuild = join(folder, "proconsul");
 
 const torture = "tools/torture/main.ts";
 const steps: Readonly<Record<string, readonly string[]>> = {
   // Includes the conformance replay, the data formats, the bad inputs and the oldest host.
   tests: ["tools/runner/main.ts", "--program"],
   porcupine: [torture, "--porcupine", "on", "--histories", values.histories],
-  torture: [torture, "--minutes", "2", "--agent", "on", "--acls", "on", "--other-build", defaultBuild],
+  torture: [torture, "--minutes", "2", "--agent", "on", "--acls", "on", "--other-build", jitBuild],
 };
 
 /** Returns one line per step. */

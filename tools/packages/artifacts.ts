@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { commitOf } from "../build/main.ts";
 import { uiPlugin } from "../build/ui-plugin.ts";
 import { billOfMaterials } from "./bill-of-materials.ts";
-import { commitTimeS, writeExecutable, writeTexts } from "./content.ts";
+import { commitTimeS, writeExecutable, writeTexts, type Sources } from "./content.ts";
 import { digest } from "./formats/entry.ts";
 import { licensesName } from "./licenses.ts";
 import { makePackage } from "./linux-packages.ts";
@@ -14,13 +14,13 @@ import { packFiles } from "./tarballs.ts";
 const checksumsName = "SHA256SUMS";
 export const notesName = "RELEASE-NOTES.md";
 
-export interface Build {
+export interface Build extends Pick<Sources, "native"> {
   /** Repository root. */
   readonly root: string;
   readonly version: string;
   readonly platforms: readonly PlatformName[];
-  /** Builds the native executable: only its archive, or also the packages, whose names are those of the default. */
-  readonly native?: "archive" | "packages" | undefined;
+  /** Tells the .deb and the .rpm from those of the JIT build. */
+  readonly variant?: "native";
   /** Output directory. */
   readonly out: string;
 }
@@ -36,37 +36,41 @@ export function clearOutput(out: string): void {
 }
 
 /** Writes an archive per platform, .deb and .rpm packages for Linux, and their SBOM. */
-export async function writePlatformFiles({ root, version, platforms, native, out }: Build): Promise<void> {
-  const isNative = native !== undefined;
+export async function writePlatformFiles(build: Build): Promise<void> {
+  const { root, version, platforms, native, variant, out } = build;
   const sources = {
     root,
     version,
     cacheFolder: join(root, "dist/build-tools"),
     ui: await uiPlugin(),
-    isNative,
+    native,
   };
+  const suffix = native === undefined ? "" : "-native";
   const timeS = commitTimeS(root);
+
   // Inside the repository, so that the build resolves its packages.
   mkdirSync(join(root, "dist"), { recursive: true });
   const content = mkdtempSync(join(root, "dist/.packages-"));
   try {
     await writeTexts(sources, content);
     for (const name of platforms) {
-      console.error(`building for ${name}`);
+      console.error(`building for ${name}${suffix}`);
       const executable = await writeExecutable(sources, content, name);
       const paths = ["LICENSE", "NOTICE", licensesName, basename(executable)];
       writeFileSync(
-        join(out, `proconsul-${version}-${name}${isNative ? "-native" : ""}.tar.gz`),
+        join(out, `proconsul-${version}-${name}${suffix}.tar.gz`),
         packFiles({ folder: content, paths, timeS }),
       );
+
       const arch = packageArchOf(name);
-      if (arch === undefined || native === "archive") continue;
+      if (arch === undefined) continue;
       for (const packager of ["deb", "rpm"] as const)
-        makePackage(packager, { root, content, version, arch, timeS, target: out });
+        makePackage(packager, { root, content, version, variant, arch, timeS, target: out });
     }
   } finally {
     rmSync(content, { recursive: true, force: true });
   }
+
   writeFileSync(
     join(out, `proconsul-${version}.cdx.json`),
     billOfMaterials(root, { version, ...commitOf(root) }),

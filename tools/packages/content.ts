@@ -19,8 +19,8 @@ export interface Sources {
   readonly version: string;
   /** The web UI, which is the same for all platforms. */
   readonly ui: BunPlugin;
-  /** Compiles ahead of time, which works only for `nativePlatform`. */
-  readonly isNative?: boolean | undefined;
+  /** Selects the native build, which exists only for `nativePlatform`. A `program` is copied, and not compiled. */
+  readonly native?: { readonly program?: string | undefined } | undefined;
 }
 
 /** Time of all files without a commit. tar warns about each file with the time 0. */
@@ -42,14 +42,20 @@ export async function writeTexts({ root, version }: Omit<Sources, "ui">, folder:
 
 /** Writes the executable for one platform, replacing the previous one, and returns its path. */
 export async function writeExecutable(
-  { root, cacheFolder: cached, ui, isNative }: Sources,
+  { root, cacheFolder, ui, native }: Sources,
   folder: string,
   name: PlatformName,
 ): Promise<string> {
-  const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
-  if (isNative === true) return buildNative(options);
+  if (native?.program !== undefined) {
+    const copy = join(folder, "proconsul");
+    copyFileSync(native.program, copy);
+    return copy;
+  }
 
-  const path = await buildExecutable(options, await fetchPlatform(name, { root, folder: cached }));
+  const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
+  if (native !== undefined) return buildNative(options);
+
+  const path = await buildExecutable(options, await fetchPlatform(name, { root, folder: cacheFolder }));
   if (name.startsWith("macos-")) writeFileSync(path, withoutInvalidSignature(readFileSync(path)));
   if (name.startsWith("windows-")) writeFileSync(path, withoutCrashUpload(readFileSync(path)));
   return path;

@@ -17,7 +17,7 @@ import { haveProgram } from "../harness/needs.ts";
 import { encodeDeb } from "./formats/deb.ts";
 import type { LinuxPackage } from "./formats/entry.ts";
 import { encodeRpm } from "./formats/rpm.ts";
-import { makePackage, type Packager } from "./linux-packages.ts";
+import { makePackage, type Packager, type PackageRequest } from "./linux-packages.ts";
 
 const root = join(import.meta.dirname, "../..");
 const scratch = mkdtempSync(join(tmpdir(), "proconsul-packages-"));
@@ -38,12 +38,24 @@ function run(program: string, ...argv: readonly string[]): string {
 }
 
 /** Returns the path of Proconsul's package with placeholders for the built files. */
-function smallPackage(packager: Packager, arch: LinuxPackage["arch"]): string {
+function smallPackage(
+  packager: Packager,
+  arch: LinuxPackage["arch"],
+  more: Partial<PackageRequest> = {},
+): string {
   const content = mkdtempSync(join(scratch, "content-"));
   mkdirSync(join(content, "man"));
   for (const name of ["proconsul", "man/proconsul.1.gz", "THIRD-PARTY-LICENSES"])
     writeFileSync(join(content, name), name, { mode: 0o600 });
-  return makePackage(packager, { root, content, version: "1.2.3", arch, timeS: 1e9, target: content });
+  return makePackage(packager, {
+    root,
+    content,
+    version: "1.2.3",
+    arch,
+    timeS: 1e9,
+    target: content,
+    ...more,
+  });
 }
 
 const script = (name: string): string => readFileSync(join(root, "deploy/packages", name), "utf8");
@@ -92,6 +104,26 @@ describe.skipIf(!haveTools)("Proconsul's packages", () => {
       ["after-install.sh", "before-remove.sh", "after-remove.sh"].map(script).join(""),
     );
   });
+
+  test.each(["deb", "rpm"] as const)(
+    "a native .%s sorts between the last version and the JIT build",
+    (packager) => {
+      const files = ["0.9.0", "1.0.0-rc.1", "1.0.0-rc.2", "1.0.0"].flatMap((version) =>
+        ["native", undefined].map((variant) => smallPackage(packager, "amd64", { version, variant })),
+      );
+      const versions = files.map((file) =>
+        packager === "deb"
+          ? run("dpkg-deb", "--field", file, "Version").trim()
+          : run("rpm", "-qp", "--queryformat", "%{EVR}", file),
+      );
+
+      const isBefore = (one: string, other: string): boolean =>
+        packager === "deb"
+          ? attempt("dpkg", "--compare-versions", one, "lt", other).status === 0
+          : run("rpm", "--eval", `%[v"${one}" < v"${other}"]`) === "1\n";
+      expect(versions.slice(1).filter((version, at) => !isBefore(versions[at] ?? "", version))).toEqual([]);
+    },
+  );
 
   test("the .rpm requires its scripts' shell, and a prerelease an rpm that sorts it", () => {
     const required = (file: string): string =>

@@ -8,7 +8,10 @@ import { licensesName } from "./licenses.ts";
 
 export type Packager = "deb" | "rpm";
 
-export interface PackageRequest extends Pick<LinuxPackage, "version" | "arch" | "timeS" | "isQuick"> {
+export interface PackageRequest extends Pick<
+  LinuxPackage,
+  "version" | "variant" | "arch" | "timeS" | "isQuick"
+> {
   /** Repository root. */
   readonly root: string;
   /** Directory with the executable, its licenses and `man`. */
@@ -41,6 +44,7 @@ export function makePackage(packager: Packager, request: PackageRequest): string
   const script = (name: string): string => readFileSync(join(request.root, "deploy/packages", name), "utf8");
   const common: LinuxPackage = {
     ...request,
+    // The same for both builds. Removing a package of another name would stop the agent, and purging it delete the data.
     name: "proconsul",
     maintainer: "The Proconsul authors",
     license: "Apache-2.0",

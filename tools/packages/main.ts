@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, "../..");
 const { values } = parseArgs({
   options: { platforms: { type: "string" }, native: { type: "boolean" }, out: { type: "string" } },
 });
-const native = values.native === true ? "packages" : undefined;
+const native = values.native === true ? {} : undefined;
 if (native !== undefined && (values.platforms ?? nativePlatform()) !== nativePlatform()) {
   throw new Error(`--native cannot be cross-compiled: this host builds only for ${nativePlatform()}`);
 }

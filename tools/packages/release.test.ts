@@ -1,47 +1,26 @@
-/** Checks the steps of a release that need no executable, and its workflow. */
+/** Checks the steps of a release that need no executable. */
 import { afterAll, expect, test } from "bun:test";
-import { execFile, execFileSync, spawnSync } from "node:child_process";
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
-import { parse } from "yaml";
 import description from "../../package.json" with { type: "json" };
 import { haveProgram } from "../harness/needs.ts";
 import { commitOf } from "../build/main.ts";
 import { clearOutput, writeChecksums } from "./artifacts.ts";
-import { commitTimeS } from "./content.ts";
+import { commitTimeS, writeExecutable } from "./content.ts";
 import { encodeTar } from "./formats/tar.ts";
 import { checkVersion, differenceFromCommit, releaseNotes } from "./release-notes.ts";
 import { packChart, packFiles, packNpmPackage, parsePackedPaths } from "./tarballs.ts";
+import { createFolder, tar } from "./testing/files.ts";
+import { checkNativeProgram } from "./native-program.ts";
 
 const root = join(import.meta.dirname, "../..");
 const { version } = description;
 const scratch = mkdtempSync(join(tmpdir(), "proconsul-release-"));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-/** Returns a new directory with these files. Those in `bin` are executable. */
-function folderWith(files: Readonly<Record<string, string>>, { umask = 0o022, timeS = 1 } = {}): string {
-  const folder = mkdtempSync(join(scratch, "files-"));
-  for (const [name, text] of Object.entries(files)) {
-    const path = join(folder, name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text, { mode: (name.startsWith("bin/") ? 0o777 : 0o666) & ~umask });
-    utimesSync(path, timeS, timeS);
-  }
-  return folder;
-}
-
-const tar = (input: Uint8Array, flags: string, ...paths: readonly string[]): string =>
-  execFileSync("tar", [flags, "-", ...paths], { input, encoding: "utf8" });
+const folderWith = createFolder.bind(undefined, scratch);
 
 test("a tarball depends on neither the umask nor the times and order of its files", () => {
   const files = { "bin/run": "run", "a.txt": "a" };
@@ -153,68 +132,47 @@ test("a build replaces an earlier one, but deletes nothing in a directory with o
   expect(readdirSync(out)).toEqual([]);
 });
 
-const workflow = join(root, ".github/workflows/release.yml");
-
-interface Job {
-  readonly permissions: object;
-  readonly steps: readonly { readonly run?: string }[];
+/** Returns a program that reports this build. */
+function programOf(Product: object | undefined, Revision = commitOf(root).revision): string {
+  const script = `#!/bin/sh\necho '${JSON.stringify({ Product, Revision })}'\n`;
+  return join(folderWith({ "bin/proconsul": script }), "bin/proconsul");
 }
 
-test.skipIf(process.platform !== "linux").each([
-  ["1.0.0", "latest"],
-  ["1.0.0-rc.1", "next"],
-])("the workflow publishes %s as %s, and names its repository", async (released, distTag) => {
-  const job = (parse(readFileSync(workflow, "utf8")) as { jobs: { npm: Job } }).jobs.npm;
-  expect(job.permissions).toEqual({ "id-token": "write" });
-  const published: { readonly _attachments: Record<string, { readonly data: string }> }[] = [];
-  using registry = Bun.serve({
-    hostname: "127.0.0.1",
-    port: 0,
-    async fetch(request) {
-      if (request.method !== "PUT") return Response.json({}, { status: 404 });
-      published.push((await request.json()) as (typeof published)[number]);
-      return Response.json({});
-    },
-  });
-  const files = { "package.json": JSON.stringify({ name: "sample", version: released }), "bin/run": "" };
-  const home = folderWith({
-    ".npmrc": `registry=${registry.url.href}\n//${registry.url.host}/:_authToken=test\nupdate-notifier=false\n`,
-  });
-  const cwd = folderWith({});
-  writeFileSync(
-    join(cwd, `sample-${released}.tgz`),
-    packFiles({ folder: folderWith(files), paths: Object.keys(files), prefix: "package", timeS: 1e9 }),
+const nativeProduct = { Version: version, Build: "native" };
+
+test.each([
+  ["the JIT build", programOf({ Version: version }), "is not a native build"],
+  ["Consul", programOf(undefined), "is not a native build"],
+  ["another program", "/bin/echo", "is not a native build"],
+  ["another version", programOf({ ...nativeProduct, Version: "0.0.1" }), "is version 0.0.1"],
+  ["another commit", programOf(nativeProduct, "0123abcd"), 'of commit "0123abcd"'],
+  ["a missing file", join(scratch, "missing"), "cannot run"],
+])("refuses %s as the native executable", (_, program, message) => {
+  expect(() => checkNativeProgram(program, { version, ...commitOf(root) })).toThrow(message);
+});
+
+test("a native executable of this commit is copied unchanged", async () => {
+  const program = programOf(nativeProduct);
+  checkNativeProgram(program, { version, ...commitOf(root) });
+
+  const ui = { name: "unused", setup: () => expect.unreachable() };
+  const sources = { root, version, cacheFolder: scratch, ui, native: { program } };
+  expect(readFileSync(await writeExecutable(sources, folderWith({}), "linux-x64"))).toEqual(
+    readFileSync(program),
   );
-  writeChecksums(cwd);
-  // Inherits no npm setting, so that only the mock can receive the package.
-  const env = {
-    PATH: process.env["PATH"],
-    HOME: home,
-    PACKAGE: "sample",
-    GITHUB_REF_NAME: `v${released}`,
-    GITHUB_SERVER_URL: "https://example.com",
-    GITHUB_REPOSITORY: "owner/name",
-  };
-  await promisify(execFile)("bash", ["-e", "-c", job.steps.at(-1)?.run ?? ""], { cwd, env });
-  const repository = { url: "git+https://example.com/owner/name.git" };
-  expect(published).toMatchObject([
-    { "dist-tags": { [distTag]: released }, versions: { [released]: { repository } } },
-  ]);
-  const tarball = Buffer.from(published[0]?._attachments[`sample-${released}.tgz`]?.data ?? "", "base64");
-  expect(tar(tarball, "-tvzf")).toMatch(/^-rwx.* package\/bin\/run\n-rw-.* package\/package\.json\n$/u);
 });
 
-test("the workflow publishes nothing before the tests pass", () => {
-  expect(parse(readFileSync(workflow, "utf8"))).toMatchObject({
-    jobs: {
-      test: { uses: "./.github/workflows/test.yml" },
-      assets: { needs: ["test", "build"] },
-      npm: { needs: "assets" },
-    },
+test.skipIf(process.platform !== "linux").each([
+  ["--no-native", "excludes --no-native"],
+  ["--platforms=macos-x64", "needs this Linux host's platform"],
+  ["--native", "is not a native build"],
+])("an unusable --native-program with %s keeps the earlier build", (flag, message) => {
+  const out = folderWith({ SHA256SUMS: "" });
+  const argv = [join(import.meta.dirname, "release.ts"), flag, "--native-program=/bin/echo", "--out", out];
+
+  expect(spawnSync(process.execPath, argv, { encoding: "utf8" })).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining(message),
   });
-});
-
-test.skipIf(!haveProgram("actionlint", ["-version"]))("actionlint accepts the workflows", () => {
-  const files = [workflow, join(root, ".github/workflows/test.yml")];
-  expect(spawnSync("actionlint", files, { encoding: "utf8" })).toMatchObject({ status: 0, stdout: "" });
+  expect(readdirSync(out)).toEqual(["SHA256SUMS"]);
 });

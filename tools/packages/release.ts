@@ -1,23 +1,27 @@
 /**
  * Builds all files of a release into `dist/release`, and publishes nothing:
  *
- *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3] [--no-native]
+ *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3]
+ *                        [--native-program FILE | --no-native]
  *
- * `--tag` fails the build unless it names the version, and all sources are committed. A Linux host adds an archive of
- * the native build, if its own platform is among those chosen. `--no-native` withholds it.
+ * `--tag` fails the build unless it names the version, and all sources are committed. A Linux host adds the files of
+ * the native build, if its own platform is among those chosen. `--native-program` packages a tested executable instead
+ * of compiling one, and `--no-native` withholds these files.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import description from "../../package.json" with { type: "json" };
 import { buildClient } from "../build/client.ts";
+import { commitOf } from "../build/main.ts";
 import { clearOutput, notesName, writeChecksums, writePlatformFiles, type Build } from "./artifacts.ts";
 import { commitTimeS } from "./content.ts";
+import { checkNativeProgram } from "./native-program.ts";
 import { nativePlatform, parsePlatforms } from "./platforms.ts";
 import { checkVersion, differenceFromCommit, releaseNotes } from "./release-notes.ts";
 import { packChart, packNpmPackage } from "./tarballs.ts";
 
-async function buildRelease(build: Build, hasNative: boolean): Promise<void> {
+async function buildRelease({ native, ...build }: Build): Promise<void> {
   const { root, version, out } = build;
   const notes = releaseNotes(readFileSync(join(root, "CHANGELOG.md"), "utf8"), version);
   const timeS = commitTimeS(root);
@@ -33,8 +37,8 @@ async function buildRelease(build: Build, hasNative: boolean): Promise<void> {
   writeFileSync(join(out, `proconsul-client-${version}.tgz`), packNpmPackage(client, timeS));
 
   await writePlatformFiles(build);
-  if (hasNative && build.platforms.includes(nativePlatform())) {
-    await writePlatformFiles({ ...build, platforms: [nativePlatform()], native: "archive" });
+  if (native !== undefined) {
+    await writePlatformFiles({ ...build, platforms: [nativePlatform()], native, variant: "native" });
   }
   console.log(`${writeChecksums(out)}in ${out}`);
 }
@@ -46,10 +50,24 @@ const { values } = parseArgs({
     platforms: { type: "string" },
     out: { type: "string" },
     tag: { type: "string" },
+    "native-program": { type: "string" },
     native: { type: "boolean", default: process.platform === "linux" },
   },
   allowNegative: true,
 });
+
+/** Returns the source of the native files, or `undefined` if the release has none. */
+function selectNative(platforms: Build["platforms"]): Build["native"] {
+  const hasNative = values.native && platforms.includes(nativePlatform());
+  if (values["native-program"] === undefined) return hasNative ? {} : undefined;
+  if (!hasNative)
+    throw new Error("--native-program needs this Linux host's platform, and excludes --no-native");
+
+  const program = resolve(values["native-program"]);
+  checkNativeProgram(program, { version, ...commitOf(root) });
+  return { program };
+}
+
 try {
   checkVersion(root, version, values.tag);
   const difference = differenceFromCommit(root);
@@ -58,8 +76,10 @@ try {
     if (values.tag !== undefined) throw new Error(message);
     console.error(`warning: ${message}`);
   }
+
+  const platforms = parsePlatforms(values.platforms);
   const out = resolve(values.out ?? join(root, "dist/release"));
-  await buildRelease({ root, version, platforms: parsePlatforms(values.platforms), out }, values.native);
+  await buildRelease({ root, version, platforms, out, native: selectNative(platforms) });
 } catch (error) {
   // Only the runtime's own report shows the bundler's errors.
   if (!(error instanceof Error) || error instanceof AggregateError) throw error;

@@ -15,7 +15,7 @@ function renderPretty(build: CliBuild): string {
   const lines = [
     `Consul v${build.compatibleVersion}`,
     `Proconsul v${build.version}, compatible with Consul ${build.compatibleVersion.replace(/\.\d+$/u, "")}`,
-    ...(build.isNative === true ? ["Native build (experimental)"] : []),
+    ...(build.isNative === true ? ["Native build"] : []),
     ...(build.revision === "" ? [] : [`Revision ${build.revision}`]),
     ...(build.buildDate === "" ? [] : [`Build Date ${build.buildDate}`]),
     `Protocol ${protocol.Default} spoken by default, understands ${protocol.Min} to ${protocol.Max} ` +

@@ -1,10 +1,10 @@
 /**
  * Builds the images of `deploy/docker/Dockerfile` with buildah, without a daemon or a registry.
  *
- * Local stand-ins replace the stages that download: `build` by the shared executable, and the base images by this
- * host's Debian files. All other instructions run as published.
+ * As in a release, `build-from-archive.sh` supplies the executable. This host's Debian files replace the base images.
+ * All other instructions run as published.
  */
-import { linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { licensesName } from "../../../tools/packages/licenses.ts";
@@ -12,6 +12,7 @@ import { atEnd } from "../../support/at-end.ts";
 import { builtContent } from "../built-content.ts";
 import { SystemRoot } from "../system-root.ts";
 import { run } from "./command.ts";
+import { packFiles } from "../../../tools/packages/tarballs.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const dockerfile = join(root, "deploy/docker/Dockerfile");
@@ -65,17 +66,26 @@ async function build(target: Target): Promise<Image> {
   await buildah("commit", "--quiet", "--rm", base, "localhost/base");
 
   const stage = join(content, `stage-${target}`);
-  for (const name of ["built", "empty"]) mkdirSync(join(stage, name), { recursive: true });
-  linkSync(join(content, licensesName), join(stage, "built", licensesName));
-  const executable = join(content, "proconsul");
-  writeFileSync(join(stage, "built/proconsul"), placeholder, { mode: statSync(executable).mode });
-  const standIns = [`build=${stage}`, "tools=container-image://localhost/base"].map(
-    (one) => `--build-context=${one}`,
-  );
-  const offline = ["--isolation=chroot", "--pull-never", "--build-arg=BASE=localhost/base", ...standIns];
+  const archive = join(stage, "proconsul.tar.gz");
+  mkdirSync(stage);
+  linkSync(join(content, licensesName), join(stage, licensesName));
+  writeFileSync(join(stage, "proconsul"), placeholder, { mode: 0o755 });
+  writeFileSync(archive, packFiles({ folder: stage, paths: ["proconsul", licensesName], timeS: 1e9 }));
+
+  writeFileSync(join(store, "docker"), `#!/bin/sh\nexec '${program.join("' '")}' "$@"\n`, { mode: 0o755 });
+  const script = [
+    "env",
+    `PATH=${store}:${process.env["PATH"]}`,
+    join(root, "deploy/docker/build-from-archive.sh"),
+  ];
+  const standIns = [
+    "--build-arg=BASE=localhost/base",
+    "--build-context=tools=container-image://localhost/base",
+  ];
+  const offline = ["--isolation=chroot", "--pull-never", ...standIns];
   // The default target must stay the minimal image.
   const chosen = target === "full" ? ["--target=full"] : [];
-  await buildah("build", ...offline, ...chosen, "--format=docker", "-f", dockerfile, "-t", target, root);
+  await run(...script, archive, ...offline, ...chosen, "--format=docker", "-t", target);
 
   const container = await buildah("from", "--pull-never", target);
   const { Docker } = JSON.parse(await buildah("inspect", "--type=image", target)) as {
@@ -86,7 +96,7 @@ async function build(target: Target): Promise<Image> {
   if (readFileSync(installed, "utf8") !== placeholder)
     throw new Error(`${target} lacks the built executable`);
   // `cp` keeps the owner and mode that the Dockerfile gave the file.
-  await run("cp", executable, installed);
+  await run("cp", join(content, "proconsul"), installed);
   return {
     files,
     config: Docker.config,

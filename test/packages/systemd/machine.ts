@@ -31,9 +31,9 @@ export class Machine implements AsyncDisposable {
   readonly #closed: Promise<unknown>;
   #output = "";
 
-  /** Boots a machine that has the host's file `deb` as `/package.deb`. */
-  static async boot(deb: string): Promise<Machine> {
-    const machine = new Machine(debianRoot(), deb);
+  /** Boots a machine that has these files of the host in `/`, under the names of their keys. */
+  static async boot(files: Readonly<Record<string, string>>): Promise<Machine> {
+    const machine = new Machine(debianRoot(), files);
     try {
       await machine.#reply("the boot");
     } catch (error) {
@@ -43,13 +43,14 @@ export class Machine implements AsyncDisposable {
     return machine;
   }
 
-  private constructor(debian: string, deb: string) {
+  private constructor(debian: string, files: Readonly<Record<string, string>>) {
     const cwd = mkdtempSync(join(tmpdir(), "proconsul-machine-"));
     this.#folder = cwd;
     execFileSync("cp", ["-a", debian, "root"], { cwd });
     for (const [path, text] of Object.entries(guestFiles)) writeFileSync(join(cwd, "root", path), text);
-    copyFileSync(deb, join(cwd, "root/package.deb"));
+    for (const [name, source] of Object.entries(files)) copyFileSync(source, join(cwd, "root", name));
     execFileSync("mke2fs", ["-q", "-t", "ext4", "-d", "root", "disk", "4G"], { cwd });
+
     // Nehalem is the oldest supported processor.
     const hardware = `-accel tcg -cpu Nehalem -m 2G -nic none -nodefaults -display none -no-reboot
       -drive file=disk,format=raw,if=virtio,cache=unsafe -serial file:console -serial stdio

@@ -2,7 +2,8 @@
  * Runs the .deb package under systemd in a virtual machine. The tests are steps on one machine.
  *
  * Run with `npm run test:systemd`; needs root on Debian for x86-64, debootstrap and qemu-system-x86.
- * `PROCONSUL_TEST_DEB` names a package to test in place of a new build.
+ * `PROCONSUL_TEST_DEB` names a package to test in place of a new build, and `PROCONSUL_TEST_LAST_DEB` the last
+ * release's, for the upgrade.
  */
 import { beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { join } from "node:path";
@@ -27,10 +28,15 @@ const probe = `[ -e ${report} ] && exit
 } >${report}.new
 mv ${report}.new ${report}`;
 
+const lastDeb = process.env["PROCONSUL_TEST_LAST_DEB"];
+
 let machine: Machine;
 
 beforeAll(async () => {
-  machine = await Machine.boot(process.env["PROCONSUL_TEST_DEB"] ?? (await buildPackage()));
+  machine = await Machine.boot({
+    "package.deb": process.env["PROCONSUL_TEST_DEB"] ?? (await buildPackage()),
+    ...(lastDeb !== undefined && { "last.deb": lastDeb }),
+  });
   atEnd(() => machine[Symbol.asyncDispose]());
 });
 
@@ -198,3 +204,34 @@ test("a purge deletes the files of cluster init and cluster join", async () => {
   await machine.run("dpkg --purge proconsul");
   expect(await machine.run("find /etc -path '/etc/proconsul.d/*'")).toBe("");
 });
+
+test.skipIf(lastDeb === undefined)(
+  "the last release upgrades and goes back, with its data and its service",
+  async () => {
+    await machine.run(`dpkg -i /last.deb; proconsul cluster init -bind=127.0.0.1; ${asManager}; proconsul kv put kept first
+    echo '# edited' >>/etc/proconsul.d/agent.hcl`);
+    const readState = (): Promise<string> =>
+      machine.run(`systemctl show proconsul -p MainPID -p ActiveState -p UnitFileState
+      find /etc/proconsul.d -type f -exec md5sum {} + | sort`);
+
+    for (const [deb, flags, written] of [
+      ["package", "", "first"],
+      ["last", "--allow-downgrades", "package"],
+    ] as const) {
+      await eventually("systemctl is-active proconsul");
+      const before = await readState();
+      await machine.run(`apt-get install -y ${flags} /${deb}.deb`);
+      expect(before).toContain("UnitFileState=enabled");
+      expect(await readState()).toBe(before);
+
+      await machine.run("systemctl restart proconsul");
+      const [running = ""] = (await machine.run(`md5sum /proc/${await property("MainPID")}/exe`)).split(" ");
+      expect(await machine.run(`dpkg-deb --info /${deb}.deb md5sums`)).toContain(
+        `${running}  usr/bin/proconsul`,
+      );
+
+      expect(await eventually(`${asManager}; proconsul kv get kept`)).toBe(written);
+      await machine.run(`${asManager}; proconsul kv put kept ${deb}`);
+    }
+  },
+);

@@ -1,4 +1,4 @@
-/** Turns the options of the default executable into those of the native one, which Bun compiles ahead of time. */
+/** Turns the options of the JIT executable into those of the native one, which Bun compiles ahead of time. */
 import type { BuildConfig, BunPlugin } from "bun";
 import { executableOptions } from "../compiler-options.mjs";
 import { threadEntry } from "../thread-plugin.ts";

@@ -17,8 +17,13 @@ export interface DebPackage extends LinuxPackage {
 }
 
 /** Keeps a prerelease's hyphen, because download sites rename files with a tilde. */
-export function debFileName({ name, version, arch }: LinuxPackage): string {
-  return `${name}_${version}_${arch}.deb`;
+export function debFileName({ name, variant, version, arch }: LinuxPackage): string {
+  return `${variant === undefined ? name : `${name}-${variant}`}_${version}_${arch}.deb`;
+}
+
+/** An absent revision equals 0, and a tilde sorts before it. */
+function fullVersion({ version, variant }: LinuxPackage): string {
+  return `${packageVersion(version)}${variant === undefined ? "" : `-0~${variant}`}`;
 }
 
 export function encodeDeb(deb: DebPackage): Buffer {
@@ -51,7 +56,7 @@ function controlFiles(deb: DebPackage): readonly Entry[] {
   const { entries, scripts } = deb;
   const fields = {
     Package: deb.name,
-    Version: packageVersion(deb.version),
+    Version: fullVersion(deb),
     Architecture: deb.arch,
     Maintainer: deb.maintainer,
     "Installed-Size": Math.ceil(totalBytes(entries) / 1024),

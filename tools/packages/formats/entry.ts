@@ -22,6 +22,11 @@ export interface LinuxPackage {
   readonly name: string;
   /** Semantic version. */
   readonly version: string;
+  /**
+   * Marks another build of the same package, in its file name and its revision. It sorts below the plain package of
+   * its version, so a package manager that has both never picks it unasked.
+   */
+  readonly variant?: string | undefined;
   /** Debian architecture name. */
   readonly arch: "amd64" | "arm64";
   readonly maintainer: string;

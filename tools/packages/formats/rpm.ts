@@ -18,7 +18,7 @@ export interface RpmPackage extends LinuxPackage {
   readonly requires: readonly { readonly name: string; readonly minVersion?: string }[];
 }
 
-const release = "1";
+const plainRelease = "1";
 const architectures = {
   amd64: { name: "x86_64", isa: "x86-64", leadNumber: 1 },
   arm64: { name: "aarch64", isa: "aarch-64", leadNumber: 19 },
@@ -110,8 +110,9 @@ const sha256Algorithm = 8;
 const features = { CompressedFileNames: "3.0.4-1", FileDigests: "4.6.0-1", PayloadFilesHavePrefix: "4.0-1" };
 const prereleaseFeatures = { ...features, TildeInVersions: "4.10.0-1" };
 
-export function rpmFileName({ name, version, arch }: LinuxPackage): string {
-  return `${name}-${version}-${release}.${architectures[arch].name}.rpm`;
+export function rpmFileName({ name, variant, version, arch }: LinuxPackage): string {
+  const stem = variant === undefined ? `${name}-${version}-${plainRelease}` : `${name}-${variant}-${version}`;
+  return `${stem}.${architectures[arch].name}.rpm`;
 }
 
 export function encodeRpm(unsorted: RpmPackage): Buffer {
@@ -139,7 +140,9 @@ export function encodeRpm(unsorted: RpmPackage): Buffer {
   return Buffer.concat([encodeLead(rpm), signature, padding(signature.length, 8), header, payload]);
 }
 
-const fullVersion = ({ version }: LinuxPackage): string => `${packageVersion(version)}-${release}`;
+const releaseOf = ({ variant }: LinuxPackage): string =>
+  variant === undefined ? plainRelease : `0.${variant}`;
+const fullVersion = (rpm: LinuxPackage): string => `${packageVersion(rpm.version)}-${releaseOf(rpm)}`;
 
 function encodeLead(rpm: RpmPackage): Buffer {
   const lead = Buffer.alloc(96);
@@ -158,7 +161,7 @@ function packageTags(rpm: RpmPackage): readonly Tag[] {
     [tag.locales, strings("C")],
     [tag.name, string(rpm.name)],
     [tag.version, string(packageVersion(rpm.version))],
-    [tag.release, string(release)],
+    [tag.release, string(releaseOf(rpm))],
     [tag.summary, translated(rpm.summary)],
     [tag.description, translated([rpm.summary, ...rpm.description].join("\n"))],
     [tag.buildTime, int32(rpm.timeS)],
