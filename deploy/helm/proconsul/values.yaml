@@ -3,7 +3,8 @@
 image:
   # The Dockerfile's target `full`.
   repository: proconsul
-  # Defaults to the chart's version with "-full". Never reuse a tag: nodes keep the image that they have.
+  # Defaults to the chart's version with "-full", the JIT build. The native build is VERSION-native-full, which you
+  # must set again at each upgrade. Never reuse a tag: nodes keep the image that they have.
   tag: ""
   # Takes precedence over the tag.
   digest: ""

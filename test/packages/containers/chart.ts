@@ -16,9 +16,11 @@ import { parse } from "yaml";
 import { blocksOf } from "../../support/manual/steps.ts";
 import { run } from "./command.ts";
 import { chart, findManifest, parseManifests, render } from "./manifests.ts";
+import { blocksUnder } from "./manual.ts";
 import { toolCache } from "../../../tools/harness/tool-cache.ts";
 
 const root = join(import.meta.dirname, "../../..");
+const { version } = parse(readFileSync(join(chart, "Chart.yaml"), "utf8")) as { readonly version: string };
 const slowMs = 300_000;
 const validatorVersion = "1.37.0";
 /** The oldest version that Chart.yaml admits, and the newest with schemas. */
@@ -133,13 +135,39 @@ test.each([
   slowMs,
 );
 
+test.each([
+  ["image.tag=", undefined],
+  ["image.tag=custom", undefined],
+  [`image.tag=${version}-full`, undefined],
+  [`image.tag=${version}-native-full`, undefined],
+  ["image.tag=0.9.0-full", `${version}-full`],
+  ["image.tag=0.9.0-native-full", `${version}-native-full`],
+  ["image.tag=1.0.0-rc.0-native-full", `${version}-native-full`],
+  [`image.tag=0.9.0-full,image.digest=sha256:${"a".repeat(64)}`, undefined],
+])(
+  "with %s, the notes ask for the tag %p",
+  async (values, tag) => {
+    const notes = await run("helm", "install", "a", chart, "--dry-run=client", `--set=${values}`);
+    expect(/WARNING: .* --set image\.tag=(\S*)/su.exec(notes)?.[1]).toBe(tag);
+  },
+  slowMs,
+);
+
+test("the manual builds, installs and upgrades to the native image of the chart's version", () => {
+  for (const heading of ["Install the Helm chart", "Upgrade and go back"]) {
+    const tags = blocksUnder(heading)[0]?.match(/(?<=proconsul:|image\.tag=)\S+/gu) ?? [];
+    expect([...tags]).toEqual(Array.from({ length: 3 }, () => `${version}-native-full`));
+  }
+});
+
 test(
   "a parent chart can switch the chart, and include it twice",
   async () => {
     cpSync(chart, join(scratch, "parent/charts/proconsul"), { recursive: true });
     const dependencies = ["one", "two", "unused"].map((alias) => ({
       name: "proconsul",
-      version: "*",
+      // Unlike "*", this matches a prerelease.
+      version: ">=0.0.0-0",
       alias,
       condition: `${alias}.enabled`,
     }));

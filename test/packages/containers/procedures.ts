@@ -5,15 +5,15 @@
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { eventually } from "../../../tools/harness/programs.ts";
-import { blocksOf } from "../../support/manual/steps.ts";
 import { run } from "./command.ts";
 import { builtImage, type Image } from "./images.ts";
-import { chart, type PodTemplate } from "./manifests.ts";
+import type { PodTemplate } from "./manifests.ts";
+import { blocksUnder } from "./manual.ts";
 import { Pods } from "./pods.ts";
 import { hostCount, Release, serverNames } from "./release.ts";
 
@@ -58,13 +58,6 @@ function proconsul(...argv: readonly string[]): Promise<string> {
     join(image.files, "usr/bin/proconsul"),
     ...argv,
   );
-}
-
-function blocksUnder(heading: string): readonly string[] {
-  const section = ["operate/kubernetes.md", "reference/containers.md", "reference/recovery.md"]
-    .flatMap((page) => readFileSync(join(import.meta.dirname, "../../../docs", page), "utf8").split(/^#+ /mu))
-    .find((text) => text.startsWith(`${heading}\n`));
-  return blocksOf(section ?? assert.fail(`no section is named ${heading}`)).map(({ text }) => text);
 }
 
 async function standIn([program, ...argv]: readonly string[]): Promise<string | Buffer<ArrayBuffer>> {
@@ -173,7 +166,7 @@ test(
   "a new cluster restores the old one's backup",
   async () => {
     await release.destroy();
-    await release.apply(chart);
+    await follow(blocksUnder("Install the Helm chart")[0]);
     await Promise.all(agents.map((name) => release.pod(name).ready()));
     const [manifest = "", fetchBackup] = blocksUnder("Fetch a backup");
     release.start("backups", {

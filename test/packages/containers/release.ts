@@ -23,7 +23,7 @@ export class Release {
   readonly #completedJobs = new Set<string>();
   /** Kubernetes keeps a deleted claim until its pod is gone. */
   readonly #deletedClaims = new Set<string>();
-  readonly #charts: string[] = [];
+  readonly #revisions: { readonly chart: string; readonly tag: string }[] = [];
   #manifests: readonly Manifest[] = [];
 
   constructor(pods: Pods) {
@@ -48,10 +48,10 @@ export class Release {
   }
 
   /** Installs or upgrades. Replaces the agents whose manifest has changed, one at a time. */
-  async apply(chart: string): Promise<void> {
-    this.#charts.push(chart);
+  async apply(chart: string, tag = ""): Promise<void> {
+    this.#revisions.push({ chart, tag });
     this.#manifests = parseManifests(
-      await run("helm", "template", "proconsul", chart, "-n", "infra", values),
+      await run("helm", "template", "proconsul", chart, "-n", "infra", `${values},image.tag=${tag}`),
     );
     const image =
       podTemplateOf(findManifest(this.#manifests, "StatefulSet"))?.spec.containers[0]?.image ?? "";
@@ -78,9 +78,16 @@ export class Release {
     return this.#runJob(findManifest(this.#manifests, "CronJob"));
   }
 
-  helm([verb, , chart = ""]: readonly string[]): Promise<void> {
-    assert(verb === "upgrade" || verb === "rollback");
-    return this.apply(verb === "upgrade" ? chart : (this.#charts.at(-2) ?? ""));
+  /** Ignores all values but `image.tag`. */
+  helm([verb, , chart = "", ...flags]: readonly string[]): Promise<void> {
+    if (verb === "rollback") {
+      const previous = this.#revisions.at(-2) ?? assert.fail("there is no earlier revision");
+      return this.apply(previous.chart, previous.tag);
+    }
+
+    assert(verb === "install" || verb === "upgrade");
+    const tag = /image\.tag=([^ ,]*)/u.exec(flags.join(" "))?.[1];
+    return this.apply(chart, tag ?? this.#revisions.at(-1)?.tag);
   }
 
   /** Takes the arguments after `kubectl -n infra`, and returns the output. */
