@@ -20,24 +20,3 @@ export function* filterRows<T>(rows: readonly T[], filter: RowFilter<T>): Sliced
   const rowsPerYield = filter.isCostly === true ? 1 : stepsPerYield;
   return yield* collectSliced(rows, (row) => (filter(row) ? row : undefined), rowsPerYield);
 }
-
-export interface VisibleRows<T> {
-  /** The input list itself if there is no filter and nothing is hidden, so that handlers render a shared list once. */
-  readonly rows: readonly T[];
-  /** ACLs hid at least one row. Independent of the filter. */
-  readonly hides: boolean;
-}
-
-/**
- * Drops the rows that the caller may not read, then applies its filter. A filter that ran first would reveal the
- * content of hidden rows, through `hides` or through its errors.
- */
-export function visibleRows<T>(
-  authorizer: Authorizer,
-  all: readonly T[],
-  { may, filter }: { readonly may: MayRead<T>; readonly filter?: RowFilter<T> },
-): VisibleRows<T> {
-  const hides = !authorizer.isUnlimited && !all.every((row) => may(authorizer, row));
-  const readable = hides ? all.filter((row) => may(authorizer, row)) : all;
-  return { rows: filter === undefined ? readable : readable.filter((row) => filter(row)), hides };
-}

@@ -1,7 +1,7 @@
 /** ACL enforcement for requests that the agent handles locally. */
 import type { Agent } from "../../agent/agent.ts";
 import { allowAll, requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
-import { visibleRows, type MayRead, type RowFilter } from "../../acl/visible.ts";
+import { filterRows, type MayRead, type RowFilter } from "../../acl/visible.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
 import { aclFilteredHeaders } from "../read-headers.ts";
 import { givenTokenOf, tokenOf } from "../read-params.ts";
@@ -89,12 +89,30 @@ export interface FilteredRows<T> {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Leaves out what the request's token may not read, then applies the filter. */
-export function filterRows<T>(
+interface GuardedRows<T> {
+  readonly all: readonly T[];
+  readonly may: MayRead<T>;
+}
+
+/** Leaves out what the request's token may not read. */
+export function readableRows<T>(
   request: RoutedRequest,
   authorizer: Authorizer,
-  { all, ...rules }: { readonly all: readonly T[]; readonly may: MayRead<T>; readonly filter?: RowFilter<T> },
+  { all, may }: GuardedRows<T>,
 ): FilteredRows<T> {
-  const { rows, hides } = visibleRows(authorizer, all, rules);
-  return { rows, headers: aclFilteredHeaders(hides && givenTokenOf(request) !== "") };
+  const rows = authorizer.isUnlimited ? all : all.filter((row) => may(authorizer, row));
+  return { rows, headers: aclFilteredHeaders(rows.length < all.length && givenTokenOf(request) !== "") };
+}
+
+/**
+ * Applies the filter to the readable rows, in time slices. A filter that ran first would reveal the content of hidden
+ * rows, through the header or through its errors.
+ */
+export async function matchingRows<T>(
+  request: RoutedRequest,
+  authorizer: Authorizer,
+  list: GuardedRows<T> & { readonly filter: RowFilter<T> },
+): Promise<FilteredRows<T>> {
+  const { rows, headers } = readableRows(request, authorizer, list);
+  return { rows: await request.job.run<readonly T[]>(filterRows(rows, list.filter)), headers };
 }

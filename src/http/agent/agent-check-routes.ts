@@ -8,7 +8,7 @@ import { pathSuffix } from "../request-fields.ts";
 import { checkBody, updateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
 import { checksById } from "./agent-json.ts";
-import { filterRows } from "./agent-acl.ts";
+import { matchingRows } from "./agent-acl.ts";
 import { done, doneAfter, throwRegistrarError } from "./agent-path.ts";
 import { givenTokenOf, tokenOf } from "../read-params.ts";
 import { valueResponse } from "../respond.ts";
@@ -35,7 +35,7 @@ async function listChecks(
   compile: FilterCompiler | undefined,
 ): Promise<HttpResponse> {
   const tenant = await agentTenant(agent, request);
-  const { rows, headers } = filterRows(request, tenant.authorizer, {
+  const { rows, headers } = await matchingRows(request, tenant.authorizer, {
     all: (isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.checksIn(tenant.namespace)).map(
       (check) => shownRow(request, check),
     ),

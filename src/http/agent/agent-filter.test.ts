@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { agentFilterCompiler } from "./agent-filter.ts";
+import { monotonicMs } from "../../lib/clock.ts";
 
 const compileAgentFilter = agentFilterCompiler(new ManualClock());
 
@@ -20,4 +21,13 @@ test("an invalid expression fails with the same error as in the catalog", () => 
       message: 'Failed to create boolean expression evaluator: Selector "ContentHash" is not valid',
     }),
   );
+});
+
+test("the pauses between rows do not restore the budget", () => {
+  const clock = new ManualClock();
+  let nowMs = 0;
+  clock.monotonicMs = () => monotonicMs((nowMs += 100));
+  const passes = agentFilterCompiler(clock)("Name matches a", "member");
+
+  expect(() => Array.from({ length: 20 }, () => passes({ Name: "a" }))).toThrow("takes too long");
 });

@@ -2,7 +2,7 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { RowFilter } from "../../acl/visible.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { compileRequestFilter } from "../../wire/filter/request-filter.ts";
+import { compileSinglePassFilter } from "../../wire/filter/request-filter.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -16,7 +16,7 @@ export type FilterCompiler = (
   tokenNamespace?: string,
 ) => (value: object) => boolean;
 
-/** Compiles the filter of a request, for `seenRows`. */
+/** Compiles the filter of a request, for `matchingRows`. */
 export function filterOf(
   request: RoutedRequest,
   compile: FilterCompiler | undefined,
@@ -34,7 +34,7 @@ export function filterOf(
 export function agentFilterCompiler(clock: Clock): FilterCompiler {
   // The cast is safe: `kind` selects the codec of the list's rows.
   return (expression, kind, tokenNamespace = "") =>
-    compileRequestFilter(expression, codecs[kind] as Codec<object>, { clock, tokenNamespace });
+    compileSinglePassFilter(expression, codecs[kind] as Codec<object>, { clock, tokenNamespace });
 }
 
 const codecs = { service: AgentService, check: HealthCheck, member: Member } as const;

@@ -7,7 +7,7 @@ import type { Agent } from "../../agent/agent.ts";
 import { agentApi } from "../../wire/api/agent.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
-import { agentGuard, requestAuthorizer, filterRows } from "./agent-acl.ts";
+import { agentGuard, requestAuthorizer, matchingRows } from "./agent-acl.ts";
 import { agentTokenRoutes } from "./agent-token-routes.ts";
 import { forceLeave } from "./force-leave.ts";
 import { done, enableParam } from "./agent-path.ts";
@@ -129,7 +129,7 @@ async function members(
   }
   const caller = await requestAuthorizer(agent, request);
   const filter = filterOf(request, compile, { kind: "member", authorizer: caller });
-  const { rows, headers } = filterRows(request, caller, {
+  const { rows, headers } = await matchingRows(request, caller, {
     all: agent.members({ wan }),
     filter,
     may: (authorizer, { Name }) => authorizer.may("node:read", Name),

@@ -6,12 +6,15 @@ import { createAgentRoutes } from "./agent-routes.ts";
 import { createApp, type App } from "../app.ts";
 import { createEventRoutes } from "./event-routes.ts";
 import type { HttpContext, HttpRequest, HttpResponse } from "../types.ts";
+import type { FilterCompiler } from "./agent-filter.ts";
 
 interface Fixture extends TestAgent {
   send(method: string, url: string, body?: unknown): Promise<HttpResponse>;
 }
 
-function setup(options?: TestAgentOptions): Fixture {
+const keepFilter: FilterCompiler = () => (value) => "CheckID" in value && value.CheckID === "keep";
+
+function setup(options?: TestAgentOptions, filter = keepFilter): Fixture {
   const parts = testAgent(options);
   const context = {
     rpc: parts.catalog,
@@ -24,13 +27,9 @@ function setup(options?: TestAgentOptions): Fixture {
     agentToken: () => parts.agent.tokens.user,
   } as Omit<HttpContext, "renderings" | "slicer">;
   const app: App = createApp({
-    routes: [
-      ...createAgentRoutes(parts.agent, {
-        filter: () => (value) => "CheckID" in value && value.CheckID === "keep",
-      }),
-      ...createEventRoutes(parts.agent),
-    ],
+    routes: [...createAgentRoutes(parts.agent, { filter }), ...createEventRoutes(parts.agent)],
     context,
+    clock: parts.clock,
     blockedEndpoints: [],
     responseHeaders: {},
     unprintableCharFilter: true,
@@ -319,4 +318,24 @@ test("registrations store the token that a request presents, and never the defau
   }
   await fixture.agent.stop();
   expect([...files.stored.values()].join().match(/\w+-secret/gu)).toEqual(["own-secret"]);
+});
+
+test.each(["members", "checks", "services"])("a costly filter of the %s lets timers run", async (list) => {
+  const events: string[] = [];
+  const slowRow = (): boolean => {
+    fixture.clock.spend(100);
+    fixture.clock.after(0, () => events.push("timer"));
+    return true;
+  };
+  const fixture = setup(undefined, () => Object.assign(slowRow, { isCostly: true }));
+  const members = fixture.agent.members();
+  fixture.agent.members = () => [...members, ...members];
+  for (const Name of ["web", "db"]) {
+    await fixture.send("PUT", "/v1/agent/service/register", { Name, Check: { TTL: "1h" } });
+  }
+
+  void fixture.send("GET", `/v1/agent/${list}?filter=x`).then(({ status }) => events.push(String(status)));
+  await fixture.clock.pass(1_000);
+
+  expect(events).toEqual(["timer", "timer", "200"]);
 });

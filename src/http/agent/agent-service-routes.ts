@@ -12,7 +12,7 @@ import { filterOf, type FilterCompiler } from "./agent-filter.ts";
 import { healthById, healthByName } from "./agent-health.ts";
 import { contentHash, type HashVersion } from "../../wire/definitions/content-hash.ts";
 import { toAgentService, withContentHash } from "./agent-json.ts";
-import { filterRows } from "./agent-acl.ts";
+import { matchingRows } from "./agent-acl.ts";
 import { doneAfter, enableParam, throwRegistrarError } from "./agent-path.ts";
 import { givenTokenOf, waitParams, tokenOf } from "../read-params.ts";
 import { valueResponse } from "../respond.ts";
@@ -53,7 +53,7 @@ async function listServices(
     ...toAgentService(shownRow(request, service), datacenter),
     SyncError: agent.state.syncErrorOf(localServiceId(service)),
   }));
-  const { rows, headers } = filterRows(request, tenant.authorizer, {
+  const { rows, headers } = await matchingRows(request, tenant.authorizer, {
     all,
     filter: filterOf(request, compile, { kind: "service", authorizer: tenant.authorizer }),
     may: (authorizer, { Service }) => authorizer.may("service:read", Service),

@@ -8,7 +8,7 @@ import { list } from "../../wire/schema/collections.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { UserEvent } from "../../wire/structs/gossip.ts";
 import { pathSuffix } from "../request-fields.ts";
-import { requestAuthorizer, filterRows } from "./agent-acl.ts";
+import { requestAuthorizer, readableRows } from "./agent-acl.ts";
 import { datacenterOf, waitParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -63,7 +63,7 @@ async function listEvents(agent: Agent, request: RoutedRequest): Promise<HttpRes
     // Await only here, so no event is missed between listing and watching.
     const callerAuthorizer = await requestAuthorizer(agent, request);
     const received = agent.events.list(request.query.get("name"));
-    const { rows: events, headers } = filterRows(request, callerAuthorizer, {
+    const { rows: events, headers } = readableRows(request, callerAuthorizer, {
       all: received,
       may: (authorizer, { Name }) => authorizer.may("event:read", Name),
     });
