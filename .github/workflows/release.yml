@@ -169,7 +169,7 @@ jobs:
 
   # Pushes only tags with the version, and no `latest`.
   registry:
-    needs: [images, assets]
+    needs: [native, images, assets]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -189,11 +189,14 @@ jobs:
         name: Push
         env:
           IMAGE: ${{ matrix.image }}
+          TESTED: ${{ needs.native.outputs.sha256 }}
           TOKEN: ${{ github.token }}
         run: |
           name=ghcr.io/${GITHUB_REPOSITORY,,}
           reference=$name:${GITHUB_REF_NAME#v}-$IMAGE
           docker load --input images.tar
+          docker create --pull=never --name unstarted "proconsul:$IMAGE"
+          test "$(docker cp unstarted:/usr/bin/proconsul - | tar -xOf - | sha256sum)" = "$TESTED  -"
           docker tag "proconsul:$IMAGE" "$reference"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           docker push "$reference" >pushed
@@ -230,9 +233,18 @@ jobs:
           PACKAGE: ${{ matrix.package }}
         run: |
           sha256sum --check --strict SHA256SUMS
-          # Trusted publishing refuses a package that does not name this repository.
-          tar -xzf "$PACKAGE-${GITHUB_REF_NAME#v}.tgz"
-          (cd package && npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git")
+          # npm reads settings from its working directory, so it runs apart from the downloaded files.
+          work=$(mktemp -d)
+          tar -xzf "$PACKAGE-${GITHUB_REF_NAME#v}.tgz" -C "$work" --exclude=.npmrc package
+          cd "$work"
+          (
+            cd package
+            # These would override the registry and the tag.
+            npm pkg delete publishConfig tag
+            npm pkg set "name=$PACKAGE" "version=${GITHUB_REF_NAME#v}"
+            # Trusted publishing refuses a package that does not name this repository.
+            npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+          )
           find package -type f | sort | tar -czf package.tgz --files-from=-
           # Without --tag, npm refuses to move `latest` back to an older version.
           if [[ $GITHUB_REF_NAME == *-* ]]; then tag=(--tag next); else tag=(); fi

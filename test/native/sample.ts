@@ -13,7 +13,7 @@ import { buildNative } from "../../tools/build/main.ts";
 import { uiPlugin } from "../../tools/build/ui-plugin.ts";
 import { startAgent } from "../../tools/harness/agent-process.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
-import { nativeVariable, program as jitProgram, programVariable } from "../../tools/harness/program.ts";
+import { nativeVariable, program as runnerProgram, programVariable } from "../../tools/harness/program.ts";
 
 const root = join(import.meta.dirname, "../..");
 const folder = mkdtempSync(join(tmpdir(), "native-"));
@@ -22,6 +22,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const options = { entry: join(root, "src/main.ts"), outFolder: folder, revision: "", buildDate: "" };
 const native =
   process.env[nativeVariable] ?? (await buildNative({ ...options, ui: await uiPlugin({ quick: true }) }));
+const jitProgram = native === runnerProgram ? join(root, "bin/proconsul") : runnerProgram;
 
 /** Returns the output, and fails the test on another exit code than 0. */
 async function run(command: string[], { cwd = folder, env = {} } = {}): Promise<string> {
@@ -101,7 +102,7 @@ test.if(process.arch === "x64" && haveProgram("qemu-x86_64", ["--version"]))(
 
 // `npm run test:native` runs all of these itself.
 test
-  .if(native !== jitProgram)
+  .if(native !== runnerProgram)
   .each([
     "test/examples/seed-flow.test.ts",
     "test/data-formats/data-formats.test.ts",

@@ -30,9 +30,11 @@ const { jobs } = parse(readFileSync(join(folder, "release.yml"), "utf8")) as {
   readonly jobs: Readonly<Record<"assets" | "registry" | "npm", Job>>;
 };
 
+const TESTED = digest("sha256", Buffer.from("tested"));
+
 /** Runs a step with a `gh` and a `docker` that only print their arguments to stderr. */
-function runStep(job: Job, name: string, { cwd = folderWith({}), env = {} }) {
-  const stub = `#!/bin/sh\necho "$*" >&2\necho "tag: digest: sha256:${"a".repeat(64)} size: 1"\n`;
+function runStep(job: Job, name: string, { cwd = folderWith({ program: "tested" }), env = {} }) {
+  const stub = `#!/bin/sh\necho "$*" >&2\n[ "$1" = cp ] && exec tar -cf - program\necho "tag: digest: sha256:${"a".repeat(64)} size: 1"\n`;
   const PATH = `${folderWith({ "bin/gh": stub, "bin/docker": stub })}/bin:${process.env["PATH"]}`;
   const script = job.steps.find((step) => step.name?.startsWith(name))?.run ?? "exit 9";
   return spawnSync("bash", ["-e", "-c", script], { cwd, env: { PATH, ...env }, encoding: "utf8" });
@@ -54,7 +56,7 @@ test("a job that can publish waits for all tests, and neither fetches nor runs t
   );
   expect(Object.fromEntries(publishers.map(([name, { needs }]) => [name, needs]))).toEqual({
     assets: ["test", "native", "build", "images"],
-    registry: ["images", "assets"],
+    registry: ["native", "images", "assets"],
     npm: ["build", "assets", "registry"],
   });
 
@@ -92,7 +94,7 @@ test.skipIf(!haveProgram("dpkg", ["--version"]) || !haveProgram("rpm", ["--versi
   writeFileSync(join(cwd, "proconsul-1.0.0-rc.1-linux-x64-native.tar.gz"), archive);
   writeChecksums(cwd);
 
-  const env = { GITHUB_REF_NAME: "v1.0.0-rc.1", TESTED: digest("sha256", Buffer.from("tested")) };
+  const env = { GITHUB_REF_NAME: "v1.0.0-rc.1", TESTED };
   expect(runStep(jobs.assets, "Check", { cwd, env })).toMatchObject({ status, stderr: "" });
 });
 
@@ -105,10 +107,14 @@ test.skipIf(process.platform !== "linux").each([
     GITHUB_REF_NAME: `v${version}`,
     GITHUB_REPOSITORY: "Owner/Name",
     IMAGE: "native",
+    TESTED,
     GITHUB_OUTPUT,
   };
 
   expect(runStep(jobs.assets, "Create", { env }).stderr).toContain(flags);
+
+  const untested = runStep(jobs.registry, "Push", { env, cwd: folderWith({ program: "other" }) });
+  expect([untested.status, untested.stderr.includes("push")]).toEqual([1, false]);
 
   const pushes = runStep(jobs.registry, "Push", { env }).stderr.match(/^push .*/gmu);
   expect(pushes).toEqual([`push ghcr.io/owner/name:${version}-native`]);
@@ -135,11 +141,12 @@ test.skipIf(process.platform !== "linux").each([
     },
   });
 
-  const files = { "package.json": JSON.stringify({ name: "sample", version: released }), "bin/run": "" };
+  const manifest = { name: "sample", version: released, tag: "other", publishConfig: { tag: "other" } };
+  const files = { "package.json": JSON.stringify(manifest), "bin/run": "" };
   const home = folderWith({
     ".npmrc": `registry=${registry.url.href}\n//${registry.url.host}/:_authToken=test\nupdate-notifier=false\n`,
   });
-  const cwd = folderWith({});
+  const cwd = folderWith({ "package.json": "{}", ".npmrc": "dry-run=true\n" });
   writeFileSync(
     join(cwd, `sample-${released}.tgz`),
     packFiles({ folder: folderWith(files), paths: Object.keys(files), prefix: "package", timeS: 1e9 }),
@@ -150,6 +157,7 @@ test.skipIf(process.platform !== "linux").each([
   const env = {
     PATH: process.env["PATH"],
     HOME: home,
+    TMPDIR: scratch,
     PACKAGE: "sample",
     GITHUB_REF_NAME: `v${released}`,
     GITHUB_SERVER_URL: "https://example.com",
