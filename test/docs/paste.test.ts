@@ -1,5 +1,5 @@
 /**
- * Pastes the commands of the start pages and runbooks into interactive shells, and compares what runs with a Bash script.
+ * Pastes the commands of the start pages and runbooks into interactive shells. They must run as in a Bash script.
  * At its prompt, zsh has no comments, rejects a glob without a match and splits no variable. Both shells expand `!`.
  */
 import { describe, expect, test } from "bun:test";
