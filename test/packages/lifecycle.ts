@@ -36,7 +36,7 @@ const versions = ["0.0.1", "0.0.2"] as const;
 
 let built = "";
 
-/** Returns the path of a version's package. `native` is the last version's variant, with a placeholder as its program. */
+/** Returns the path of a version's package. `native` is the last version's variant, with a stub program. */
 function packageFile(version: string, packager: Packager): string {
   const name = readdirSync(join(built, version)).find((one) => one.endsWith(`.${packager}`));
   return join(built, version, name ?? "missing");

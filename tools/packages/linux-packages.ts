@@ -44,7 +44,7 @@ export function makePackage(packager: Packager, request: PackageRequest): string
   const script = (name: string): string => readFileSync(join(request.root, "deploy/packages", name), "utf8");
   const common: LinuxPackage = {
     ...request,
-    // The same for both builds. Removing a package of another name would stop the agent, and purging it delete the data.
+    // Both builds share it: replacing another package would stop the agent, and its purge would delete the data.
     name: "proconsul",
     maintainer: "The Proconsul authors",
     license: "Apache-2.0",
