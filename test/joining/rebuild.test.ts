@@ -2,6 +2,7 @@
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { execSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readKnownVoters } from "../../src/runtime/raft-store/known-voters.ts";
 import { LocalMachine } from "../../tools/harness/local-machine.ts";
 
 setDefaultTimeout(180_000);
@@ -28,20 +29,25 @@ test("-restore and -empty keep a usable log, and refuse beside a known server", 
   await first.start();
   await first.manage(first, "kv/a", "kept");
   writeFileSync(first.path("early.snap"), Buffer.from(await first.saveSnapshot()));
+
   await second.setUp(await first.invite("-server"));
   await second.start();
   writeFileSync(first.path("backup.snap"), Buffer.from(await first.saveSnapshot()));
-  await first.until("the voter's record", async () => first.read("data/known-voters") !== "");
+  // The file follows a promotion within a second. It is padded, so it is not empty before.
+  await first.until("the voter's record", async () => readKnownVoters(first.path("data"))?.length === 1);
   expect(await second.setUp(init)).toStartWith("0: The cluster already exists");
+
   await first.kill();
   const refusal = await first.setUp(restore);
   expect(refusal).toContain("holds a usable log");
   followAdvice(refusal);
   expect(await first.setUp(init)).toStartWith("0: The cluster already exists");
+
   // The record of an interrupted command of 0.6.
   writeFileSync(first.path("data/cluster-setup"), first.read("data/cluster-setup").replace(/^init$/gmu, ""));
   expect(await first.setUp(init)).toMatch(/^0: .*awaits a restore/su);
   expect(await first.setUp([...init, "-empty"])).toContain("from the data directory, is running");
+
   rmSync(first.path("data"), { recursive: true });
   expect(await first.setUp(restore)).toMatch(/from the snapshot, is running.*restore-drill/su);
 });
