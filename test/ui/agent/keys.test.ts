@@ -397,6 +397,20 @@ describeInBrowser("keys", () => {
     expect(problems).toEqual([]);
   });
 
+  test("deleting refuses a key that has changed since the dialog opened", async () => {
+    await put("shared/color", "blue");
+    const { page } = await show("shared/color/edit");
+    await realClick(button(page, "Delete…"));
+    await page.getByText("Delete this key?").waitFor();
+
+    await put("shared/color", "green");
+    await page.locator(".output").getByText("green").waitFor();
+    await realClick(button(page, "Delete"));
+
+    await page.getByRole("dialog").getByText("someone else changed shared/color").waitFor();
+    expect((await stored("shared/color")).Value).toBe("green");
+  });
+
   test("history that is off or unsupported is explained, and the table works without sizes", async () => {
     await call("PUT", "kv-history/limits", { Rules: [{ Prefix: "vault/", MaxVersions: 0 }] });
     await put("vault/secret", "s");
