@@ -33,8 +33,7 @@ function tlsOptions(endpoint: HttpEndpoint, tls: TlsMaterial): https.AgentOption
   // Only a DNS name replaces the host.
   const names = isIP(serverName) === 0 ? [serverName || host] : [serverName, host];
 
-  // Listing the CAs would slow every command by 10 ms.
-  const ca = tls.authorities ?? (process.env["SSL_CERT_DIR"] === undefined ? undefined : listedAuthorities());
+  const ca = tls.authorities ?? listedAuthorities();
   return {
     // As in Go, an intermediate CA can be a trust anchor.
     allowPartialTrustChain: true,
