@@ -3,7 +3,7 @@ import { afterAll, expect, test } from "bun:test";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import description from "../../package.json" with { type: "json" };
 import { haveProgram } from "../harness/needs.ts";
 import { commitOf } from "../build/main.ts";

@@ -65,29 +65,28 @@ test("pauses within one pass do not restore the budget", () => {
 });
 
 test.each([
-  ["JIT", "", 500, 30_000],
-  ["JIT", "team", 40, 600],
-  ["native", "", 1_000, 30_000],
-  ["native", "team", 80, 600],
-])(
-  "the %s build gives namespace %p %d ms, and the same steps",
-  (build, tokenNamespace, budgetMs, tooLong) => {
-    using stack = new DisposableStack();
-    // The compiler replaces this name.
-    if (build === "native") Reflect.set(globalThis, "PROCONSUL_IS_NATIVE", true);
-    stack.defer(() => void Reflect.deleteProperty(globalThis, "PROCONSUL_IS_NATIVE"));
+  ["JIT", "", 500],
+  ["JIT", "team", 40],
+  ["native", "", 1_000],
+  ["native", "team", 80],
+])("the %s build gives namespace %p %d ms, and the same steps", (build, tokenNamespace, budgetMs) => {
+  using stack = new DisposableStack();
+  // The compiler replaces this name.
+  if (build === "native") Reflect.set(globalThis, "PROCONSUL_IS_NATIVE", true);
+  stack.defer(() => void Reflect.deleteProperty(globalThis, "PROCONSUL_IS_NATIVE"));
 
-    let nowMs = 0;
-    const context = { tokenNamespace, clock: { monotonicMs: () => monotonicMs((nowMs += 10)) } };
-    const compile = () => compileSinglePassFilter('Output matches "a.{1000}b"', HealthCheck, context);
+  let nowMs = 0;
+  const context = { tokenNamespace, clock: { monotonicMs: () => monotonicMs((nowMs += 10)) } };
+  const compile = () => compileSinglePassFilter('Output matches "a.{1000}b"', HealthCheck, context);
 
-    const passes = compile();
-    for (let spentMs = 0; spentMs < budgetMs; spentMs += 10) passes(HealthCheck.zero);
-    expect(() => passes(HealthCheck.zero)).toThrow("takes too long");
+  const passes = compile();
+  for (let spentMs = 0; spentMs < budgetMs; spentMs += 10) passes(HealthCheck.zero);
+  expect(() => passes(HealthCheck.zero)).toThrow("takes too long");
 
-    expect(() => compile()(HealthCheck.make({ Output: "c".repeat(tooLong) }))).toThrow("takes too long");
-  },
-);
+  expect(() => compile()(HealthCheck.make({ Output: "c".repeat(tokenNamespace ? 600 : 30_000) }))).toThrow(
+    "takes too long",
+  );
+});
 
 test("does not count the time in which a busy machine runs other processes", () => {
   let nowMs = 0;
