@@ -1,4 +1,4 @@
-/** A real Kubernetes control plane on loopback: etcd, the API server and the controller manager. It has no nodes. */
+/** A real Kubernetes control plane: etcd, the API server and the controller manager, and for nodes a scheduler. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,6 +8,7 @@ import { Daemon, eventually } from "../../../tools/harness/programs.ts";
 import { run } from "./command.ts";
 
 const startMs = 240_000;
+const loopback = "127.0.0.1";
 
 export class ControlPlane implements AsyncDisposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "proconsul-kubernetes-"));
@@ -19,11 +20,15 @@ export class ControlPlane implements AsyncDisposable {
   /** Path of the administrator's kubeconfig. */
   kubeconfig = "";
 
-  /** Services get their addresses from 10.43.0.0/16, as on k3s. */
-  async start(): Promise<void> {
+  /**
+   * Services get their addresses from 10.43.0.0/16, as on k3s. Nodes need an `address` other than loopback, which
+   * also starts the scheduler and all controllers.
+   */
+  async start(address: string = loopback): Promise<void> {
+    const hasNodes = address !== loopback;
     const port = await freePortRun(3);
     const [crt, key, tokens] = [this.#path("api.crt"), this.#path("api.key"), this.#path("tokens.csv")];
-    const subject = ["-subj", "/CN=kubernetes", "-addext", "subjectAltName=IP:127.0.0.1"];
+    const subject = ["-subj", "/CN=kubernetes", "-addext", `subjectAltName=IP:${address},IP:10.43.0.1`];
     await run(
       "openssl",
       "req",
@@ -38,9 +43,10 @@ export class ControlPlane implements AsyncDisposable {
       crt,
     );
     writeFileSync(tokens, `${this.#adminToken},admin,admin,system:masters\n`);
-    this.url = `https://127.0.0.1:${port}`;
+    this.url = `https://${address}:${port}`;
     this.certificate = readFileSync(crt, "utf8");
     this.kubeconfig = this.writeKubeconfig("admin", this.#adminToken);
+
     const etcdUrl = `http://127.0.0.1:${port + 1}`;
     this.#spawn(etcdProgram, {
       "data-dir": this.#path("etcd"),
@@ -50,11 +56,13 @@ export class ControlPlane implements AsyncDisposable {
     });
     const api = this.#spawn("kube-apiserver", {
       "etcd-servers": etcdUrl,
-      "bind-address": "127.0.0.1",
-      "advertise-address": "127.0.0.1",
+      "bind-address": address,
+      "advertise-address": address,
       "secure-port": String(port),
       // The reconciler refuses a loopback address.
-      "endpoint-reconciler-type": "none",
+      "endpoint-reconciler-type": hasNodes ? "lease" : "none",
+      "kubelet-preferred-address-types": "InternalIP",
+      "kubelet-timeout": "60s",
       "tls-cert-file": crt,
       "tls-private-key-file": key,
       "token-auth-file": tokens,
@@ -64,6 +72,7 @@ export class ControlPlane implements AsyncDisposable {
       "service-account-key-file": key,
       "service-account-signing-key-file": key,
     });
+
     await eventually(
       () => this.request("GET /readyz"),
       ({ ok }) => ok,
@@ -71,12 +80,7 @@ export class ControlPlane implements AsyncDisposable {
     ).catch((cause: unknown) => {
       throw new Error(`the API server did not start:\n${api.output.slice(-2_000)}`, { cause });
     });
-    this.#spawn("kube-controller-manager", {
-      kubeconfig: this.kubeconfig,
-      "secure-port": "0",
-      "leader-elect": "false",
-      controllers: "serviceaccount,statefulset,job",
-    });
+    this.#startControllers(hasNodes);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -86,7 +90,7 @@ export class ControlPlane implements AsyncDisposable {
 
   /** Writes a kubeconfig for a bearer token, and returns its path. */
   writeKubeconfig(name: string, token: string): string {
-    const cluster = { server: this.url, "certificate-authority": this.#path("api.crt") };
+    const cluster = { server: this.url, "certificate-authority-data": btoa(this.certificate) };
     const config = {
       apiVersion: "v1",
       kind: "Config",
@@ -116,6 +120,19 @@ export class ControlPlane implements AsyncDisposable {
     const response = await this.request(line, body);
     if (!response.ok) throw new Error(`${line}: ${await response.text()}`);
     return (await response.json()) as Reply;
+  }
+
+  #startControllers(hasNodes: boolean): void {
+    const common = { kubeconfig: this.kubeconfig, "secure-port": "0", "leader-elect": "false" };
+    this.#spawn("kube-controller-manager", {
+      ...common,
+      controllers: hasNodes ? "*" : "serviceaccount,statefulset,job",
+      "root-ca-file": this.#path("api.crt"),
+      "flex-volume-plugin-dir": this.#path("plugins"),
+      // An emulated node reports slowly.
+      "node-monitor-grace-period": "30m",
+    });
+    if (hasNodes) this.#spawn("kube-scheduler", common);
   }
 
   #path(name: string): string {

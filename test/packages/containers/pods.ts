@@ -145,10 +145,10 @@ export class Pods implements AsyncDisposable {
         Object.entries(spec?.selector ?? {}).every(([key, value]) => labels[key] === value),
       )
       .map(({ metadata }) => metadata.name);
-    const resources = services
+    const podNames = services
       .filter((one) => one === workload.spec?.serviceName)
       .map((one) => `${name}.${one}`);
-    for (const short of [...resources, ...services]) {
+    for (const short of [...podNames, ...services]) {
       const names = `${short}.infra.svc.cluster.local ${short}.infra.svc ${short}`;
       appendFileSync(join(this.#folder, "hosts"), `${this.#network.address(host)} ${names}\n`);
     }

@@ -89,7 +89,7 @@ async function follow(block: string | undefined): Promise<string> {
       }
     },
   });
-  const functions = ["docker", "helm", "kubectl", "proconsul"].map(
+  const functions = ["deploy/docker/build-from-archive.sh", "docker", "helm", "kubectl", "proconsul"].map(
     (name) =>
       `${name}() { printf '%s\\0' ${name} "$@" | curl -fsS --noproxy '*' --unix-socket ${socket} --data-binary @- localhost; }`,
   );

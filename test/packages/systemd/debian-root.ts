@@ -1,32 +1,17 @@
 /** A bootable root file system of Debian for x86-64, made by debootstrap. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
-import { join } from "node:path";
-import { toolCache } from "../../../tools/harness/tool-cache.ts";
-import { digest } from "../../../tools/packages/formats/entry.ts";
-
-const recipe = [
-  "--arch=amd64",
-  "--variant=minbase",
-  "--include=systemd-sysv,dbus,udev,linux-image-cloud-amd64,sudo,iputils-ping",
-  "bookworm",
-];
+import { cachedFolder } from "../cached-folder.ts";
 
 /** Returns the cached directory. The first call takes minutes. */
-export function debianRoot(): string {
-  const cached = join(toolCache, `debian-${digest("sha256", Buffer.from(recipe.join(" "))).slice(0, 8)}`);
-  if (existsSync(cached)) return cached;
-  mkdirSync(toolCache, { recursive: true });
-  const scratch = mkdtempSync(join(toolCache, ".debian-"));
-  try {
-    const target = join(scratch, "root");
+export function debianRoot(
+  suite = "bookworm",
+  packages = "systemd-sysv,dbus,udev,linux-image-cloud-amd64,sudo,iputils-ping",
+): string {
+  const recipe = ["--arch=amd64", "--variant=minbase", `--include=${packages}`, suite];
+  return cachedFolder("debian", recipe, (target) => {
     // With a mount namespace, an interrupted run leaves nothing mounted.
     execFileSync("unshare", ["--mount", "debootstrap", ...recipe, target, mirror()], { stdio: "inherit" });
-    renameSync(target, cached);
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
-  return cached;
+  });
 }
 
 /** Returns the host's Debian mirror. */
