@@ -26,9 +26,13 @@ const shells = {
   zsh: { program: "zsh", argv: ["--no-rcs", "--no-zle", "--no-prompt-cr", "-i"] },
 };
 
-/** Replaces every program with a stub that records its arguments and prints two words. Redirections stay real. */
-const setup = String.raw`PS1= PS2= PATH=/nonexistent; unset HISTFILE; : > calls
-stub() { printf '%s\n' "$(printf '<%s>' "$@")" >> calls; echo one two 2> /dev/null; return 0; }
+/**
+ * Replaces every program with a stub that records its arguments and prints two words. Redirections stay real.
+ * A stub reads all its input, unless that is the paste: a writer that dies of SIGPIPE makes Bash print an error.
+ */
+const setup = String.raw`PS1= PS2= PATH=/nonexistent; unset HISTFILE; : > calls; exec 9<&0
+drain() { [ /dev/fd/0 -ef /dev/fd/9 ] || while read -r line; do :; done; }
+stub() { drain; printf '%s\n' "$(printf '<%s>' "$@")" >> calls; echo one two 2> /dev/null; return 0; }
 command_not_found_handle() { stub "$@"; }
 command_not_found_handler() { stub "$@"; }
 bin/proconsul() { stub proconsul "$@"; }
@@ -94,6 +98,16 @@ describe.skipIf(!isReady)("a paste", () => {
 
       expect(await paste("bash", commands)).toEqual({ calls, errors: [] });
       expect(await paste("zsh", commands)).toEqual({ calls, errors: [] });
+    },
+    timeoutMs,
+  );
+
+  test.each(["script", "bash", "zsh"] as const)(
+    "into %s completes a pipeline whose input exceeds the pipe's buffer",
+    async (shell) => {
+      const commands = "{ printf '%0100000d' 1; sync; } | tee file\nls";
+
+      expect(await paste(shell, commands)).toEqual({ calls: ["<ls>", "<sync>", "<tee><file>"], errors: [] });
     },
     timeoutMs,
   );
