@@ -339,3 +339,26 @@ test.each(["members", "checks", "services"])("a costly filter of the %s lets tim
 
   expect(events).toEqual(["timer", "timer", "200"]);
 });
+
+test("of one caller's 100 costly filters, at most two have started and not ended", async () => {
+  const unfinished = new Set<object>();
+  let unfinishedMax = 0;
+  const fixture = setup(undefined, () => {
+    const slowRow = (row: object): boolean => {
+      fixture.clock.spend(10);
+      unfinishedMax = Math.max(unfinishedMax, unfinished.add(slowRow).size);
+      if ("CheckID" in row && row.CheckID === "last") unfinished.delete(slowRow);
+      return true;
+    };
+    return Object.assign(slowRow, { isCostly: true });
+  });
+  for (const Name of ["first", "last"]) {
+    await fixture.send("PUT", "/v1/agent/check/register", { Name, TTL: "1h" });
+  }
+
+  const responses = Array.from({ length: 100 }, () => fixture.send("GET", "/v1/agent/checks?filter=x"));
+  await fixture.clock.pass(10_000);
+
+  expect(new Set((await Promise.all(responses)).map(({ status }) => status))).toEqual(new Set([200]));
+  expect(unfinishedMax).toBeWithin(1, 3);
+});
