@@ -150,11 +150,13 @@ jobs:
         env:
           TESTED: ${{ needs.native.outputs.sha256 }}
         run: |
-          sha256sum --check --strict SHA256SUMS
+          set -o pipefail
+          version=${GITHUB_REF_NAME#v}
           is_tested() { test "$(sha256sum)" = "$TESTED  -"; }
-          tar -xzOf proconsul-*-linux-x64-native.tar.gz proconsul | is_tested
-          dpkg-deb --fsys-tarfile proconsul-native_*_amd64.deb | tar -xOf - ./usr/bin/proconsul | is_tested
-          rpm2archive - <proconsul-native-"${GITHUB_REF_NAME#v}".x86_64.rpm | tar -xzOf - ./usr/bin/proconsul | is_tested
+          sha256sum --check --strict SHA256SUMS
+          tar -xzOf "proconsul-$version-linux-x64-native.tar.gz" proconsul | is_tested
+          dpkg-deb --fsys-tarfile "proconsul-native_${version}_amd64.deb" | tar -xOf - ./usr/bin/proconsul | is_tested
+          rpm2archive - <"proconsul-native-$version.x86_64.rpm" | tar -xzOf - ./usr/bin/proconsul | is_tested
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-path: "*"
@@ -245,7 +247,8 @@ jobs:
             # Trusted publishing refuses a package that does not name this repository.
             npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
           )
-          find package -type f | sort | tar -czf package.tgz --files-from=-
+          # Without --null, tar takes a line within a file's name for an option.
+          find package -type f -print0 | sort -z | tar -czf package.tgz --null --files-from=-
           # Without --tag, npm refuses to move `latest` back to an older version.
           if [[ $GITHUB_REF_NAME == *-* ]]; then tag=(--tag next); else tag=(); fi
           npm publish ./package.tgz "${tag[@]}" --ignore-scripts

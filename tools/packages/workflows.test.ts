@@ -90,8 +90,11 @@ test.skipIf(!haveProgram("dpkg", ["--version"]) || !haveProgram("rpm", ["--versi
   } as const;
 
   for (const kind of ["deb", "rpm"] as const) makePackage(kind, { ...request, content: contentOf(kind) });
-  const archive = packFiles({ folder: contentOf("tar"), paths: ["proconsul"], timeS: 1e9 });
-  writeFileSync(join(cwd, "proconsul-1.0.0-rc.1-linux-x64-native.tar.gz"), archive);
+  // The archive of version 0 always has the tested executable, and must not stand in for the other.
+  for (const [version, kind] of Object.entries({ "1.0.0-rc.1": "tar", "0": "decoy" })) {
+    const archive = packFiles({ folder: contentOf(kind), paths: ["proconsul"], timeS: 1e9 });
+    writeFileSync(join(cwd, `proconsul-${version}-linux-x64-native.tar.gz`), archive);
+  }
   writeChecksums(cwd);
 
   const env = { GITHUB_REF_NAME: "v1.0.0-rc.1", TESTED };
@@ -142,7 +145,7 @@ test.skipIf(process.platform !== "linux").each([
   });
 
   const manifest = { name: "sample", version: released, tag: "other", publishConfig: { tag: "other" } };
-  const files = { "package.json": JSON.stringify(manifest), "bin/run": "" };
+  const files = { "package.json": JSON.stringify(manifest), "bin/run": "", "text\n--version": "" };
   const home = folderWith({
     ".npmrc": `registry=${registry.url.href}\n//${registry.url.host}/:_authToken=test\nupdate-notifier=false\n`,
   });
@@ -170,5 +173,7 @@ test.skipIf(process.platform !== "linux").each([
     { "dist-tags": { [distTag]: released }, versions: { [released]: { repository } } },
   ]);
   const tarball = Buffer.from(published[0]?._attachments[`sample-${released}.tgz`]?.data ?? "", "base64");
-  expect(tar(tarball, "-tvzf")).toMatch(/^-rwx.* package\/bin\/run\n-rw-.* package\/package\.json\n$/u);
+  expect(tar(tarball, "-tvzf")).toMatch(
+    /^-rwx.* package\/bin\/run\n-rw-.* package\/package\.json\n-rw-.* package\/text\\n--version\n$/u,
+  );
 });
