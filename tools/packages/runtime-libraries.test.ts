@@ -5,15 +5,31 @@ import { runtimeComponents } from "./runtime-libraries.ts";
 const components = runtimeComponents(process.versions);
 
 test("each library has a package URL, and a version if Bun reports one", () => {
-  for (const { purl } of components) expect(purl).toMatch(/^pkg:github\/[a-z-]+\/[a-z-]+(?:#[a-z/-]+)?$/u);
+  for (const { purl } of components)
+    expect(purl).toMatch(/^pkg:github\/[a-z\d-]+\/[a-z\d_-]+(?:#[a-z/-]+)?$/u);
 
-  const unversioned = components.filter((one) => !("version" in one));
-  expect(unversioned.map(({ name }) => name)).toEqual(["libuv", "zlib-ng", "Brotli"]);
+  expect(components.find(({ name }) => name === "c-ares")?.version).toBe(process.versions.ares);
+  expect(components.find(({ name }) => name === "Brotli")).not.toHaveProperty("version");
+});
+
+test("every library that Bun documents as linked is listed", () => {
+  const page = readFileSync(
+    new URL("../../node_modules/bun-types/docs/project/license.mdx", import.meta.url),
+    "utf8",
+  );
+  const table = page.slice(page.indexOf("## Linked libraries"), page.indexOf("## Polyfills"));
+  const documented = [...table.matchAll(/\[`(?:lib)?([\w-]+)`\]/gu)].map(([, name = ""]) =>
+    name.toLowerCase(),
+  );
+  const listed = components.map(({ name }) => name.toLowerCase());
+
+  expect(documented.length).toBeGreaterThan(20);
+  expect(documented.filter((name) => !listed.some((one) => one.includes(name)))).toEqual([]);
 });
 
 test.each([
   ["1.3.1", "1.3.1"],
-  ["1.3.2.1-motley", "1.3.2.1"],
+  ["1.3.2.1-motley", "1.3.2"],
   ["12ab".repeat(10), "*"],
 ])("the version %s is %s in a CPE", (version, release) => {
   const zlib: unknown = runtimeComponents({ ...process.versions, zlib: version }).find(

@@ -1,4 +1,4 @@
-/** Describes the native libraries inside Bun as CycloneDX components. `deploy/licenses/bun.txt` names further ones. */
+/** Describes the native libraries inside Bun as CycloneDX components. Source: `license.mdx` in the package bun-types. */
 
 type Versions = Readonly<Record<string, string | undefined>>;
 
@@ -75,6 +75,30 @@ const runtimeLibraries: readonly RuntimeLibrary[] = [
     repository: "sqlite/sqlite",
     product: "sqlite:sqlite",
   },
+  {
+    name: "uWebSockets",
+    license: "Apache-2.0",
+    key: "uwebsockets",
+    repository: "oven-sh/bun#packages/bun-uws",
+  },
+  { name: "lol-html", license: "BSD-3-Clause", key: "lolhtml", repository: "cloudflare/lol-html" },
+  { name: "picohttpparser", license: "MIT", repository: "h2o/picohttpparser" },
+  { name: "ls-hpack", license: "MIT AND BSD-2-Clause", repository: "litespeedtech/ls-hpack" },
+  { name: "ls-qpack", license: "MIT", repository: "litespeedtech/ls-qpack" },
+  { name: "lsquic", license: "MIT AND BSD-3-Clause", repository: "litespeedtech/lsquic" },
+  { name: "libarchive", license: "BSD-2-Clause AND BSD-3-Clause", repository: "libarchive/libarchive" },
+  { name: "libdeflate", license: "MIT", repository: "ebiggers/libdeflate" },
+  { name: "libbase64", license: "BSD-2-Clause", repository: "aklomp/base64" },
+  { name: "simdutf", license: "Apache-2.0", repository: "simdutf/simdutf" },
+  { name: "Highway", license: "Apache-2.0", repository: "google/highway" },
+  { name: "HdrHistogram_c", license: "CC0-1.0 OR BSD-2-Clause", repository: "hdrhistogram/hdrhistogram_c" },
+  {
+    name: "libjpeg-turbo",
+    license: "BSD-3-Clause AND IJG AND Zlib",
+    repository: "libjpeg-turbo/libjpeg-turbo",
+  },
+  { name: "libspng", license: "BSD-2-Clause AND libpng-2.0", repository: "randy408/libspng" },
+  { name: "libwebp", license: "BSD-3-Clause", repository: "webmproject/libwebp" },
 ];
 
 /** Throws if `versions` lacks a library's key, as after an upgrade of Bun that drops the library. */
@@ -99,6 +123,7 @@ export function runtimeComponents(versions: Versions): readonly RuntimeComponent
 
 /** Advisories name release numbers, so a commit or an unknown version becomes "any". */
 function cpeOf(product: string, version = ""): string {
-  const release = /^\d+(?:\.\d+)+/u.exec(version)?.[0] ?? "*";
+  // zlib labels every commit after the release X.Y.Z as X.Y.Z.1-motley, so that label proves no later fix.
+  const release = /^\d+(?:\.\d+)+/u.exec(version.replace(".1-motley", ""))?.[0] ?? "*";
   return `cpe:2.3:a:${product}:${release}:*:*:*:*:*:*:*`;
 }
