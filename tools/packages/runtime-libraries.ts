@@ -1,4 +1,4 @@
-/** Describes the native libraries inside Bun as CycloneDX components. Source: `license.mdx` in the package bun-types. */
+/** Describes the native libraries inside Bun as CycloneDX components. Source: `license.mdx` in bun-types. */
 
 type Versions = Readonly<Record<string, string | undefined>>;
 
