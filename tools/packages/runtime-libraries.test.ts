@@ -5,11 +5,14 @@ import { runtimeComponents } from "./runtime-libraries.ts";
 const components = runtimeComponents(process.versions);
 
 test("each library has a package URL, and a version if Bun reports one", () => {
-  for (const { purl } of components)
+  for (const { purl } of components) {
     expect(purl).toMatch(/^pkg:github\/[a-z\d-]+\/[a-z\d_-]+(?:#[a-z/-]+)?$/u);
+  }
 
-  expect(components.find(({ name }) => name === "c-ares")?.version).toBe(process.versions.ares);
-  expect(components.find(({ name }) => name === "Brotli")).not.toHaveProperty("version");
+  const versioned = components.filter((one) => "version" in one).map(({ name }) => name);
+  expect(versioned.join(" ")).toBe(
+    "JavaScriptCore TinyCC BoringSSL ICU zstd c-ares mimalloc zlib uSockets llhttp SQLite uWebSockets lol-html",
+  );
 });
 
 test("every library that Bun documents as linked is listed", () => {
