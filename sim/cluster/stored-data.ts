@@ -56,6 +56,19 @@ export class StoredData {
     return stored > 0 && repair === undefined && this.isUsable && !hasDamage;
   }
 
+  /** Returns an image of an undamaged directory, as a snapshot of its volume would hold it. */
+  copy(): StoredData {
+    const image = new StoredData();
+    const { hardState, firstIndex } = this.log;
+    const restartAfter = logIndex(firstIndex - 1);
+    void image.log.commit({
+      changes: [{ hardState, restartAfter, truncateFrom: undefined, entries: this.entriesFrom(firstIndex) }],
+    });
+
+    image.snapshots = this.snapshots.map((one) => ({ ...one }));
+    return image;
+  }
+
   /** Writes `peers.json`, and `recovery.json` if there is a plan. */
   writePeersFile(peers: string, plan: string | undefined): void {
     this.peersFile = {

@@ -7,12 +7,16 @@ import { kvsApply } from "../../src/wire/rpc/methods.ts";
 import { DirEntry } from "../../src/wire/kv/structs.ts";
 import { convergenceProblem } from "../cluster/convergence.ts";
 import type { SimHost, HostWorld } from "../cluster/host.ts";
-import { drawClusterPlan, healedNetwork } from "../cluster/plan.ts";
+import { managementSecret } from "../cluster/host-config.ts";
+import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../cluster/plan.ts";
 import { SimCluster } from "../agents/cluster.ts";
 
 const writeIntervalMs = 300;
 /** Gossip retries failed members only every 30 s, and the leader reconciles every minute. */
 export const healMsMax = 300_000;
+
+/** Replaces parts of the hosts' environment, and of the seed's plan. */
+type Overrides = Partial<HostWorld> & { readonly planned?: Partial<ClusterPlan> };
 
 export class QuorumWorld extends SimCluster {
   /** Keys whose writes were acknowledged. */
@@ -23,7 +27,7 @@ export class QuorumWorld extends SimCluster {
   protected override readonly taskStepMs: number = 50;
   #writeCount = 0;
 
-  constructor(seed: number, log?: (line: string) => void, overrides: Partial<HostWorld> = {}) {
+  constructor(seed: number, log?: (line: string) => void, { planned, ...overrides }: Overrides = {}) {
     const drawn = drawClusterPlan(seed, seededRng(seed).fork("plan"));
     const plan = {
       ...drawn,
@@ -31,6 +35,7 @@ export class QuorumWorld extends SimCluster {
       hasAcls: false,
       raftMultiplier: 1,
       network: healedNetwork(drawn),
+      ...planned,
     };
     // A recovery starts a second history, so the checks of one log do not apply.
     super({ seed, plan, log, hasTwoClusters: true, hostWorld: { peersAreCorrect: true, ...overrides } });
@@ -80,7 +85,7 @@ export class QuorumWorld extends SimCluster {
       Datacenter: "dc1",
       Op: "set",
       DirEnt,
-      Token: "",
+      Token: this.plan.hasAcls ? managementSecret : "",
       TTL: 0,
       ReturnsIndex: false,
       Stamp: null,

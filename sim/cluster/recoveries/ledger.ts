@@ -16,7 +16,7 @@ export class Ledger {
 
   recordEntries(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      const key = /k\/\d+/u.exec(Buffer.from(entry.data).toString("latin1"))?.[0];
+      const key = keyIn(entry);
       if (key !== undefined && isAfter(entry, this.#writes.get(key))) this.#writes.set(key, entry);
     }
   }
@@ -50,6 +50,11 @@ export class Ledger {
     if (status.lastTerm < end.term || status.lastIndex < end.index)
       throw new Violation(`${name} has discarded ${describe(end)}, which it had acknowledged`);
   }
+}
+
+/** Returns the key that an entry of the workload writes. */
+export function keyIn({ data }: Entry): string | undefined {
+  return /k\/\d+/u.exec(Buffer.from(data).toString("latin1"))?.[0];
 }
 
 function holds({ log, snapshots }: StoredData, { index, term }: LogEnd): boolean {

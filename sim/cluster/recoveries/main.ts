@@ -1,13 +1,38 @@
-/** `npm run sim -- recoveries [--seed N] [--count K] [--log]`: interrupts a recovery in K seeds, from N on. */
-import { parseSeedOptions } from "../seed-options.ts";
+/**
+ * `npm run sim -- recoveries [interrupted | sequences] [--seed N] [--count K] [--log]` runs K seeds, from N on. Each
+ * interrupts a recovery, and runs a sequence of recoveries. A word selects one of the two.
+ */
+import { parseSeedOptions, type SeedOptions } from "../seed-options.ts";
 import { cells, runRecoverySeed } from "./run.ts";
+import { renderTotals, renderVerdict } from "./sequences/report.ts";
+import { runSequenceSeed } from "./sequences/run.ts";
 import { allSteps } from "./steps.ts";
 
 /** Runs the command and returns the exit code. */
 export function runRecoveries(args: readonly string[]): number {
-  const options = parseSeedOptions("recoveries", args);
+  const parts = { interrupted: runInterruptions, sequences: runSequences };
+  const selected = Object.entries(parts).find(([name]) => name === args[0]);
+  const options = parseSeedOptions("recoveries [interrupted | sequences]", args.slice(selected ? 1 : 0));
   if (options === undefined) return 2;
 
+  return Math.max(...(selected ? [selected[1]] : Object.values(parts)).map((run) => run(options)));
+}
+
+function runSequences(options: SeedOptions): number {
+  const verdicts = options.seeds.map((seed) => {
+    const verdict = runSequenceSeed(seed, { log: options.log });
+    console.log(`seed ${seed}, ${renderVerdict(verdict)}`);
+    if (verdict.failure !== undefined) console.log(`FAILED seed ${seed}: ${verdict.failure}`);
+    return verdict;
+  });
+
+  for (const line of renderTotals(verdicts)) console.log(line);
+  const failedCount = verdicts.filter(({ failure }) => failure !== undefined).length;
+  console.log(`sequences: ${verdicts.length} seeds, ${failedCount} failed`);
+  return Math.sign(failedCount);
+}
+
+function runInterruptions(options: SeedOptions): number {
   const verdicts = options.seeds.map((seed) => {
     const verdict = runRecoverySeed(seed, options);
     if (verdict.failure !== undefined)
