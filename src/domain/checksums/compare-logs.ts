@@ -1,5 +1,8 @@
 import type { LogChecksum } from "./log-checksums.ts";
 
+/** The entries `First` through `Index`, which all belong to `Term`. Reveals nothing about their contents. */
+export type Chain = Omit<LogChecksum, "Sum">;
+
 export type LogComparison =
   /** `through` is the last checkpoint that both logs have. */
   | { readonly kind: "equal"; readonly through: number }
@@ -12,7 +15,7 @@ export type LogComparison =
 export function compareLogs(ours: readonly LogChecksum[], theirs: readonly LogChecksum[]): LogComparison {
   const keyOf = ({ Term, First, Index }: LogChecksum): string => `${Term} ${First} ${Index}`;
   const sums = new Map(theirs.map((one) => [keyOf(one), one.Sum]));
-  const conflict = firstTermConflict(chainEnds(ours), chainEnds(theirs));
+  const conflict = firstConflict(chainsOf(ours), chainsOf(theirs));
   let equalThrough = 0;
   for (const one of ours.toSorted((a, b) => a.Index - b.Index)) {
     const sum = sums.get(keyOf(one));
@@ -26,20 +29,29 @@ export function compareLogs(ours: readonly LogChecksum[], theirs: readonly LogCh
   return equalThrough === 0 ? { kind: "unknown" } : { kind: "equal", through: equalThrough };
 }
 
-function chainEnds(checksums: readonly LogChecksum[]): readonly LogChecksum[] {
-  const ends = new Map<number, LogChecksum>();
-  for (const one of checksums) if (one.Index > (ends.get(one.First)?.Index ?? 0)) ends.set(one.First, one);
-  return [...ends.values()];
+/** Returns the extent of each chain, in log order. */
+export function chainsOf(checksums: readonly LogChecksum[]): readonly Chain[] {
+  const ends = new Map<number, Chain>();
+  for (const { Term, First, Index } of checksums) {
+    if (Index > (ends.get(First)?.Index ?? 0)) ends.set(First, { Term, First, Index });
+  }
+  return [...ends.values()].sort((a, b) => a.First - b.First);
 }
 
-/** Returns the first index whose entry has different terms in the two logs, or `Infinity`. */
-function firstTermConflict(ours: readonly LogChecksum[], theirs: readonly LogChecksum[]): number {
-  let first = Infinity;
-  for (const a of ours) {
-    for (const b of theirs) {
-      const from = Math.max(a.First, b.First);
-      if (a.Term !== b.Term && from <= Math.min(a.Index, b.Index)) first = Math.min(first, from);
-    }
-  }
-  return first;
+/** Returns the first index at which the chains alone show that two logs differ, or `Infinity`. */
+export function firstConflict(ours: readonly Chain[], theirs: readonly Chain[]): number {
+  return Math.min(firstContradictedStart(ours, theirs), firstContradictedStart(theirs, ours));
+}
+
+function firstContradictedStart(chains: readonly Chain[], others: readonly Chain[]): number {
+  const contradicted = chains.find(({ Term, First }, at) =>
+    others.some((other) => {
+      if (other.Index < First) return false;
+      // Terms never decrease along a log.
+      if (other.Term < Term) return true;
+      // No chain runs across a restore. The oldest chain may instead begin after a snapshot without checksums.
+      return other.Term === Term && other.First < First && at > 0;
+    }),
+  );
+  return contradicted?.First ?? Infinity;
 }

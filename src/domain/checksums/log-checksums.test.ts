@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { compareLogs } from "./compare-logs.ts";
-import { chainsMax, LogChains } from "./log-checksums.ts";
+import { chainsMax, LogChains, restoreMark } from "./log-checksums.ts";
 
 const start = { index: 0, term: 0 };
 const utf8 = new TextEncoder();
@@ -88,4 +88,54 @@ test.each([[undefined], [apply({ through: 9 }).stored()]])(
 test("only the latest terms are kept", () => {
   const stored = apply({ through: 1_000, termOf: (index) => Math.ceil(index / 5) }).stored();
   expect([new Set(stored.map(({ Term }) => Term)).size, stored.length]).toEqual([chainsMax, 3 * chainsMax]);
+});
+
+/** Applies 30 entries, restores at `index`, and applies `count` more. */
+function restored(index: number, count: number, log: Partial<Log> = {}): LogChains {
+  const position = { index, term: 2 };
+  const checksums = [...apply({ through: 30, ...log }).stored(), restoreMark(position)];
+  return apply({ from: index + 1, through: index + count }, new LogChains({ ...position, checksums }));
+}
+
+test.each<[string, LogChains, LogChains, object]>([
+  ["the same restore", restored(900, 9), restored(900, 9), { kind: "equal", through: 909 }],
+  [
+    "a server that awaits the restore",
+    restored(900, 9),
+    apply({ through: 32 }),
+    { kind: "equal", through: 16 },
+  ],
+  [
+    "another past before a raised index",
+    restored(900, 9, { odd: 12 }),
+    apply({ through: 40 }),
+    { kind: "different", from: 9, through: 16 },
+  ],
+  [
+    "a later term that has missed a raised index",
+    restored(900, 1),
+    apply({ through: 40, termOf: secondTermAt(31) }),
+    { kind: "different", from: 31, through: 31 },
+  ],
+  [
+    "an entry at the position of a restore",
+    restored(31, 1),
+    apply({ through: 40 }),
+    { kind: "different", from: 31, through: 31 },
+  ],
+  [
+    "two restores in one term",
+    restored(31, 20),
+    restored(35, 20),
+    { kind: "different", from: 35, through: 35 },
+  ],
+  [
+    "a restore that may have failed",
+    restored(900, 0),
+    apply({ through: 40, termOf: secondTermAt(31) }),
+    { kind: "equal", through: 30 },
+  ],
+])("compares %s", (...[, one, other, expected]) => {
+  const [a, b] = [one.all(), other.all()];
+  expect<unknown>([compareLogs(a, b), compareLogs(b, a)]).toEqual([expected, expected]);
 });

@@ -10,7 +10,8 @@
  *     ● stored with a snapshot: after 2, 4, 8 … entries, and at the end      ○ recent, in memory only
  *
  * A chain begins with each term, and after a snapshot without checksums, such as Consul's. Servers with different
- * pasts therefore have a common chain after the next election, and need no log entry to agree on its start.
+ * pasts therefore have a common chain after the next election, and need no log entry to agree on its start. A chain
+ * also begins at a restore, whose position has no entry.
  */
 import { assert } from "../../lib/assert.ts";
 import { crc32 } from "../../lib/bytes/native-crc32.ts";
@@ -37,6 +38,11 @@ interface Start {
   readonly index: number;
   readonly term: number;
   readonly checksums?: readonly LogChecksum[] | undefined;
+}
+
+/** Returns the checksum that begins a chain at the position of a restored snapshot. */
+export function restoreMark({ index, term }: Omit<Start, "checksums">): LogChecksum {
+  return { Term: term, First: index, Index: index, Sum: 0 };
 }
 
 export class LogChains {
@@ -75,9 +81,13 @@ export class LogChains {
     return this.#first === 0 ? [] : [...this.#stored, this.#end()];
   }
 
-  /** Returns all checksums, in no particular order. */
+  /**
+   * Returns the checksums of all that is committed, in no particular order. A restore counts only once an entry
+   * follows it, because it may still fail.
+   */
   all(): readonly LogChecksum[] {
-    return [...this.#recent, ...this.stored()];
+    const endsWithRestore = this.#first === this.#index && this.#sum === 0;
+    return [...this.#recent, ...(endsWithRestore ? this.#stored : this.stored())];
   }
 
   #end(): LogChecksum {

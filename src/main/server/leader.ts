@@ -6,7 +6,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { AclMaintenance } from "../../server/acl/acl-maintenance.ts";
 import { AclReplicator } from "../../server/acl/replication/replicator.ts";
-import { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
+import { Autopilot, type AutopilotDeps } from "../../server/leader/autopilot/autopilot.ts";
 import { initializeAutopilot } from "../../server/leader/autopilot/autopilot-config.ts";
 import type { RootContext } from "../../server/context.ts";
 import { publishOrigin } from "../../server/catalog/coordinate.ts";
@@ -230,14 +230,12 @@ export function openAclMaintenance(
 /** Starts autopilot. It only monitors until reconciliation is enabled. */
 export function openAutopilot(
   deps: ServerDeps,
-  { consensus, store, pool }: Pick<RootContext, "consensus" | "store" | "pool">,
+  parts: Required<Pick<AutopilotDeps, "consensus" | "store" | "pool" | "verifier">>,
   isRestartWaiting: () => Promise<boolean>,
 ): Autopilot {
   const { clock, log, metrics, nodeId, cluster, config } = deps;
   return new Autopilot({
-    consensus,
-    store,
-    pool,
+    ...parts,
     clock,
     metrics,
     nodeId,

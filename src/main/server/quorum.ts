@@ -1,8 +1,7 @@
 import type { ConsensusServer, PeerPosition } from "../../ports/consensus.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import { buildInfo } from "../../runtime/build-info.ts";
-import { DataVerifier } from "../../server/checksums/data-verifier.ts";
-import type { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
+import { DataVerifier, type DataVerifierDeps } from "../../server/checksums/data-verifier.ts";
 import type { RootContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
@@ -26,7 +25,7 @@ export function openQuorum(deps: ServerDeps, context: RootContext, verifier: Dat
     ...context,
     ownId: nodeId,
     lostWrites: lostWritesFinder(deps),
-    findMismatches: (timeoutMs) => verifier.findMismatches(timeoutMs),
+    verifier,
     certificateProblems: () => deps.ownCertificates?.report(context.clock.wallMs()) ?? [],
     datacenter: config.datacenter,
     waitMs: parseGoDurationMs(config.settings.text("quorum_wait_time") ?? "0s"),
@@ -37,13 +36,15 @@ export function openQuorum(deps: ServerDeps, context: RootContext, verifier: Dat
 /** Starts to compare the server's data with its peers'. */
 export function openVerifier(
   deps: ServerDeps,
-  context: RootContext,
-  { engine, checkpoints }: { readonly engine: Engine; readonly checkpoints: StateCheckpoints },
+  parts: Pick<DataVerifierDeps, "consensus" | "store" | "pool" | "settings" | "checkpoints">,
+  engine: Engine,
 ): DataVerifier {
   return new DataVerifier({
-    ...context,
+    ...parts,
+    clock: deps.clock,
+    log: deps.log.named("server"),
+    metrics: deps.metrics,
     release: `${buildInfo().version}, feature level ${ownFeatureLevel}`,
-    checkpoints,
     logChecksums: () => engine.logChecksums(),
     call: callOneOf(deps),
   });

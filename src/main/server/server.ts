@@ -86,7 +86,10 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const settings = serverSettings(deps);
   const gated = withFeatureGate(consensus, { pool, settings, store });
 
-  const autopilot = openAutopilot(deps, { consensus: gated, store, pool }, () => quorum.isRestartWaiting());
+  const verifier = openVerifier(deps, { consensus: gated, store, pool, settings, checkpoints }, consensus);
+  const autopilot = openAutopilot(deps, { consensus: gated, store, pool, verifier }, () =>
+    quorum.isRestartWaiting(),
+  );
   const coordinates = openCoordinates(deps, gated);
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, deps, index) });
   const timers = createSessionTimers({ clock, log, consensus, expire: (id) => expireSession(context, id) });
@@ -124,7 +127,6 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   };
 
   const access = openAclMaintenance(deps, context);
-  const verifier = openVerifier(deps, context, { engine: consensus, checkpoints });
   const quorum: ServerQuorum = openQuorum(deps, context, verifier);
   const timeSync = openTimeSync(deps, context);
   const leases = new LeaseStore(context);

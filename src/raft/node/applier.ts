@@ -12,7 +12,7 @@ import { SliceBudget, type SliceBudgetDeps } from "../../lib/async/slice-budget.
 import { PausedCommand, applyAfter, type StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import { LogChains, restoreMark, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import { entryType, type Entry, type SnapshotMetadata } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
@@ -103,6 +103,11 @@ export class Applier {
   /** Returns the checksums of the applied log. */
   checksums(): readonly LogChecksum[] {
     return this.#chains.all();
+  }
+
+  /** Adds the applied log's checksums to a user snapshot, so that a server with another past still shows as such. */
+  withChecksums(restored: SnapshotMetadata): SnapshotMetadata {
+    return { ...restored, checksums: [...this.#chains.stored(), restoreMark(restored)] };
   }
 
   pushEntries(entries: readonly Entry[]): void {

@@ -292,7 +292,8 @@ export class RaftNode implements Consensus {
 
     // Apply all acknowledged writes before replacing the state.
     await this.verifyLeader();
-    const { proposalId, metadata } = await this.#planRestore(logIndex(lastIndex));
+    const { proposalId, metadata: planned } = await this.#planRestore(logIndex(lastIndex));
+    const metadata = this.#driver.applier.withChecksums(planned);
 
     let committed: Promise<unknown> | undefined;
     try {

@@ -1,7 +1,8 @@
 /** Compares the checksums of two servers. Pure. */
-import { compareLogs } from "../../domain/checksums/compare-logs.ts";
+import { compareLogs, firstConflict, type Chain } from "../../domain/checksums/compare-logs.ts";
 import {
   DataComparison,
+  type LogEnd,
   type ServerChecksums,
   type TableChecksum,
   type TokenSpan,
@@ -22,6 +23,35 @@ export function compareServers(own: ServerChecksums, other: ServerChecksums): Da
   });
 }
 
+/** One server's checksums from before a request to a peer, and from after the reply. */
+export interface OwnChecksums {
+  readonly before: ServerChecksums;
+  readonly after: ServerChecksums;
+}
+
+/** Compares the positions in two logs, which needs no common token and no common checkpoint. */
+export function comparePositions(
+  { before, after }: OwnChecksums,
+  other: ServerChecksums,
+): Partial<DataComparison> {
+  const index = Math.min(
+    firstConflict(after.Chains ?? [], other.Chains ?? []),
+    firstBeyond(other.Chains ?? [], after.LeaderEnd),
+    firstBeyond(before.Chains ?? [], other.LeaderEnd),
+  );
+  return index === Infinity ? {} : { LogEqualThrough: 0, LogDiffersFrom: index, LogDiffersThrough: index };
+}
+
+/**
+ * Only a term's leader makes its entries, so a server with more of them has followed another leader of that term.
+ * `leaderEnd` must be newer than `chains`.
+ */
+function firstBeyond(chains: readonly Chain[], leaderEnd: LogEnd | null): number {
+  if (leaderEnd === null) return Infinity;
+  const isAhead = chains.some(({ Term, Index }) => Term === leaderEnd.Term && Index > leaderEnd.Index);
+  return isAhead ? leaderEnd.Index : Infinity;
+}
+
 /**
  * Compares two servers with different management tokens, which cannot read each other's checksums. Each leader writes
  * a new token, so either one server lags, or they held both tokens at one index and their logs differ.
@@ -32,6 +62,26 @@ export function compareTokens(own: TokenSpan, other: TokenSpan): Partial<DataCom
   return {
     LogDiffersFrom: Math.min(own.Index, other.Index),
     LogDiffersThrough: Math.max(own.Index, other.Index),
+  };
+}
+
+/**
+ * Adds the known differences that a new comparison has not covered. One of the logs lasts while they are equal only
+ * before it. One of the states lasts until they are compared again, or this server's is replaced.
+ */
+export function withUnrefuted(
+  fresh: DataComparison,
+  known: DataComparison,
+  hasSameState: boolean,
+): DataComparison {
+  const { LogDiffersFrom, LogDiffersThrough, StateIndex, StateDifferences } = known;
+  const keepsLog = fresh.LogEqualThrough > 0 && fresh.LogEqualThrough < LogDiffersFrom;
+  const keepsState = fresh.StateIndex === 0 && hasSameState;
+
+  return {
+    ...fresh,
+    ...(keepsLog && { LogEqualThrough: 0, LogDiffersFrom, LogDiffersThrough }),
+    ...(keepsState && { StateIndex, StateDifferences }),
   };
 }
 

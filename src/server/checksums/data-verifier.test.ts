@@ -37,6 +37,7 @@ function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
     address: `10.0.0.${at + 1}`,
     tags: { ...template!.tags, id: name, ft_proconsul: name === "c" ? levelOfC : "11" },
   }));
+  const roles = { leader: "a" };
   let index = 0;
   const commit = (command: Uint8Array, atC = command): unknown => {
     index += 1;
@@ -66,7 +67,15 @@ function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
     fsm.onCheckpoint(checkpoints);
     const chains = new LogChains({ index: 0, term: 0 });
     const seen = { gauge: -1, errors: 0 };
-    const base = testContext(store, consensus);
+    const own = new InstantConsensus({
+      apply: (_index: number, command: Uint8Array) => commit(command),
+    } as never);
+    own.status = () => ({
+      ...consensus.status(),
+      role: name === roles.leader ? "leader" : "follower",
+      lastIndex: chains.stored().at(-1)?.Index ?? 0,
+    });
+    const base = testContext(store, own);
     const settings = { ...base.settings, nodeId: name, nodeName: name };
     const context = { ...base, settings, ...(hasAcls && { access: {} as never }) };
     const verifier: DataVerifier = new DataVerifier({
@@ -92,7 +101,7 @@ function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
     await clock.pass(20_000);
     return servers.map(({ seen }) => seen.gauge);
   };
-  return { servers, c: servers[2]!, frozen, peers, consensus, commit, verify, gauges, handle };
+  return { servers, c: servers[2]!, frozen, roles, peers, consensus, commit, verify, gauges, handle };
 }
 
 test("equal servers pass", async () => {
@@ -196,4 +205,57 @@ test("a token that the others have not applied yet is no mismatch", async () => 
   const { verify, gauges } = clusterWithTokens("next", 9);
   expect(await gauges()).toEqual([0, 0, 0]);
   expect((await verify()).Status).toBe("warning");
+});
+
+/** Gives `c` entries that no other server has, and with ACLs a token that the others never held at its indexes. */
+function withLongerLog(hasAcls: boolean) {
+  const made = hasAcls ? clusterWithTokens("other", 900) : cluster();
+  const add = (chains: LogChains, term: number, count: number): void => {
+    for (let left = count; left > 0; left -= 1)
+      chains.add({ index: chains.stored().at(-1)!.Index + 1, term, data: set("k", "same") });
+  };
+  for (const { name, chains } of made.servers) add(chains, 2, name === "c" ? 9 : 2);
+  return { ...made, add };
+}
+
+test.each([false, true])(
+  "a server that is ahead of its term's leader differs (ACLs: %p)",
+  async (hasAcls) => {
+    const { gauges, roles, servers } = withLongerLog(hasAcls);
+    expect(await gauges()).toEqual([1, 0, 1]);
+
+    // Without the leader, the logs are equal as far as they can be compared.
+    roles.leader = "";
+    expect(await gauges()).toEqual([1, 0, 1]);
+    expect(servers.map(({ seen }) => seen.errors)).toEqual([1, 0, 1]);
+  },
+);
+
+test.each([false, true])(
+  "a later term at a lower index differs without a leader (ACLs: %p)",
+  async (hasAcls) => {
+    const { gauges, roles, servers, add } = withLongerLog(hasAcls);
+    roles.leader = "";
+    expect(await gauges()).toEqual([0, 0, 0]);
+
+    add(servers[1]!.chains, 3, 1);
+    expect(await gauges()).toEqual([0, 1, 1]);
+  },
+);
+
+test("a mismatch ends once the logs are equal past it", async () => {
+  const { gauges, servers, add } = withLongerLog(false);
+  expect(await gauges()).toEqual([1, 0, 1]);
+
+  for (const { chains } of servers.slice(0, 2)) add(chains, 2, 7);
+  expect(await gauges()).toEqual([0, 0, 0]);
+});
+
+test("one peer can be compared at once, and a stranger never differs", async () => {
+  const { servers, commit } = cluster();
+  commit(set("k", "2"), set("k", "3"));
+  const { verifier, seen } = servers[0]!;
+
+  const answers = await Promise.all(["b", "c", "x"].map((id) => verifier.differsFrom(id)));
+  expect([answers, seen.gauge]).toEqual([[false, true, false], 1]);
 });

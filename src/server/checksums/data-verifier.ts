@@ -6,10 +6,11 @@
  * replies carry the log's checksums and those of the last `operator verify`.
  * Design: docs/internals/checksums.md.
  */
+import { chainsOf } from "../../domain/checksums/compare-logs.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { proposeCheckpoint } from "../../fsm/checksums/checkpoint.ts";
 import { every } from "../../lib/async/pause.ts";
-import type { ConsensusServer } from "../../ports/consensus.ts";
+import { serversFormQuorum, type ConsensusServer } from "../../ports/consensus.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -25,7 +26,14 @@ import { serverSecret, serverTokenKey } from "../acl/local-access.ts";
 import { endpoint, type AnyEndpoint, type RootContext } from "../context.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { causeOf, withTimeout, type CallOneServer } from "../quorum/survey.ts";
-import { compareServers, compareTokens, describeMismatch, isMismatch } from "./compare.ts";
+import {
+  comparePositions,
+  compareServers,
+  compareTokens,
+  describeMismatch,
+  isMismatch,
+  withUnrefuted,
+} from "./compare.ts";
 import type { StateCheckpoints } from "./state-checkpoints.ts";
 import { features } from "../../wire/gossip/features.ts";
 
@@ -72,9 +80,9 @@ export class DataVerifier implements Disposable {
         method: statusChecksums,
         ignoresToken: () => true,
         handle: async ({ access }, { StateIndex, Token }) => {
-          const { store, settings } = this.#deps;
-          if (access !== undefined && (Token === "" || Token !== serverSecret(store))) {
-            return ServerChecksums.make({ ID: settings.nodeId, OtherToken: this.#tokenSpan() });
+          if (access !== undefined && (Token === "" || Token !== serverSecret(this.#deps.store))) {
+            const { ID, Chains, LeaderEnd } = this.#own();
+            return ServerChecksums.make({ ID, Chains, LeaderEnd, OtherToken: this.#tokenSpan() });
           }
           if (StateIndex > 0) await this.#deps.checkpoints.checksumsAt(StateIndex);
           return this.#own();
@@ -101,7 +109,22 @@ export class DataVerifier implements Disposable {
     const peers = new Set(this.#peers().map(({ id }) => id));
     for (const id of this.#mismatches.keys()) if (!peers.has(id)) this.#mismatches.delete(id);
     this.#publish();
+    return this.mismatches;
+  }
+
+  /** The results of the latest comparisons that have found a mismatch. */
+  get mismatches(): readonly DataComparison[] {
     return [...this.#mismatches.values()];
+  }
+
+  /** Compares with one peer now, and reports whether a mismatch with it is known. Never rejects. */
+  async differsFrom(id: string, timeoutMs = logTimeoutMs): Promise<boolean> {
+    const peer = this.#peers().find((one) => one.id === id);
+    if (peer === undefined) return false;
+
+    await this.#compare(peer, { timeoutMs });
+    this.#publish();
+    return this.#mismatches.has(id);
   }
 
   [Symbol.dispose](): void {
@@ -139,9 +162,20 @@ export class DataVerifier implements Disposable {
   }
 
   #own(): ServerChecksums {
-    const { settings, release, logChecksums, checkpoints } = this.#deps;
-    const State = checkpoints.latest ?? null;
-    return ServerChecksums.make({ ID: settings.nodeId, Release: release, Log: logChecksums(), State });
+    const { consensus, settings, release, logChecksums, checkpoints } = this.#deps;
+    const Log = logChecksums();
+    const status = consensus.status();
+    // A follower may read an external log before its leader does.
+    const hasWholeLog = status.role === "leader" && serversFormQuorum(status);
+
+    return ServerChecksums.make({
+      ID: settings.nodeId,
+      Release: release,
+      Log,
+      State: checkpoints.latest ?? null,
+      Chains: chainsOf(Log),
+      LeaderEnd: hasWholeLog ? { Term: status.term, Index: status.lastIndex } : null,
+    });
   }
 
   #tokenSpan(): TokenSpan {
@@ -162,16 +196,21 @@ export class DataVerifier implements Disposable {
       server?.member.name ?? serverMembers(pool).find(({ info }) => info.id === id)?.member.name ?? address;
     try {
       const sentToken = this.#tokenSpan();
+      const before = this.#own();
       const other = await this.#fetch(server, query);
       if (other.OtherToken !== null) {
-        const found = compareTokens(sentToken, other.OtherToken);
+        const positions = comparePositions({ before, after: this.#own() }, other);
+        const found = { ...positions, ...compareTokens(sentToken, other.OtherToken) };
         const comparison = DataComparison.make({ ...found, ID: id, Name, Error: otherTokenText });
         if (isMismatch(comparison)) return this.#record(comparison);
         throw new RpcError(otherTokenText);
       }
       if (query.stateIndex !== undefined) await checkpoints.checksumsAt(query.stateIndex);
       const Error = other.Release === release ? "" : `it runs another release (${other.Release})`;
-      return this.#record({ ...compareServers(this.#own(), other), Name, Error });
+      const after = this.#own();
+      const compared = compareServers(after, other);
+      const positions = compared.LogDiffersFrom === 0 ? comparePositions({ before, after }, other) : {};
+      return this.#record({ ...compared, ...positions, Name, Error });
     } catch (error) {
       return DataComparison.make({ ...this.#mismatches.get(id), ID: id, Name, Error: causeOf(error) });
     }
@@ -196,15 +235,13 @@ export class DataVerifier implements Disposable {
     return reply;
   }
 
-  /** Logs each change. A difference of the states lasts until they are compared again, or this server's is replaced. */
+  /** Logs each change. */
   #record(fresh: DataComparison): DataComparison {
     const { ID, Name: peer } = fresh;
     const { log, checkpoints } = this.#deps;
     const known = this.#mismatches.get(ID);
-    const keepsState = known !== undefined && fresh.StateIndex === 0 && checkpoints.latest !== undefined;
-    const comparison = keepsState
-      ? { ...fresh, StateIndex: known.StateIndex, StateDifferences: known.StateDifferences }
-      : fresh;
+    const comparison =
+      known === undefined ? fresh : withUnrefuted(fresh, known, checkpoints.latest !== undefined);
 
     const difference = describeMismatch(comparison);
     if (difference === "") {

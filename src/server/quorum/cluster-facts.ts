@@ -90,6 +90,13 @@ export function hasOtherLog(
   );
 }
 
+/** Tests if a server or the leader reports a mismatch with the other, in the log or in the state. */
+export function hasOtherData({ ID, Report }: SurveyedServer, leader: RespondingServer): boolean {
+  const names = (report: ServerReport | null, id: string): boolean =>
+    (report?.Mismatches ?? []).some((one) => one.ID === id);
+  return names(Report, leader.ID) || names(leader.Report, ID);
+}
+
 export function namesOf(servers: readonly SurveyedServer[]): string {
   return servers.map(({ Name }) => Name).join(", ");
 }

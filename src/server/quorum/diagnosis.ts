@@ -11,6 +11,7 @@ import { certificateFindings } from "./certificate-findings.ts";
 import { clockSkewFindings } from "./clock-skew.ts";
 import {
   clusterFacts,
+  hasOtherData,
   hasOtherLog,
   otherVotersProblem,
   voterProblem,
@@ -55,6 +56,10 @@ export function diagnose(
   const problems = voterProblems(facts);
   const healthy = leader === undefined ? [] : voters.filter((one) => !problems.has(one));
 
+  // A voter with other data looks current to the others, so any election can replace the cluster's data with its own.
+  const agreeing = healthy.filter((one) => leader === undefined || !hasOtherData(one, leader));
+  const FailureTolerance = agreeing.length < healthy.length ? 0 : Math.max(0, healthy.length - quorum);
+
   const found = [
     ...divergedFindings(facts, healthy),
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
@@ -85,9 +90,9 @@ export function diagnose(
     Leader: leader?.Name ?? "",
     Voters: names(voters),
     Quorum: quorum,
-    FailureTolerance: Math.max(0, healthy.length - quorum),
+    FailureTolerance,
     Missing: names(servers.filter(({ Report }) => Report === null)),
-    Critical: healthy.length <= quorum ? names(healthy) : [],
+    Critical: agreeing.length <= quorum ? names(agreeing) : [],
     Findings: findings,
     Servers: servers,
   };

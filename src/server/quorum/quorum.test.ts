@@ -23,6 +23,9 @@ const otherLog = {
   LastIndex: 950,
   Mismatches: [DataComparison.make({ ID: "a", Name: "a", LogDiffersFrom: 27, LogDiffersThrough: 27 })],
 };
+const differsFrom = (ids: string): Partial<ServerReport> => ({
+  Mismatches: Array.from(ids, (ID) => DataComparison.make({ ID, Name: ID, LogDiffersFrom: 27 })),
+});
 const pair = { Configuration: voters("ab") };
 const withNonVoter = (ids: string, ID: string): Partial<ServerReport> => ({
   Configuration: [...(voters(ids) ?? []), { ID, Address: addressOf(ID), Voter: false }],
@@ -48,6 +51,17 @@ describe("diagnose", () => {
       },
     ]);
     expect(diagnose([up("a", ours), up("b", ours), up("c")]).Status).toBe("passing");
+  });
+
+  test("a current voter with other data leaves no failure tolerance, also among five", () => {
+    const ids = "abcde";
+    const five = { Configuration: voters(ids), Alive: [...ids] };
+    const diagnoseFive = (report: Partial<ServerReport>) =>
+      diagnose(Array.from(ids, (id) => up(id, { ...five, ...(id === "e" && report) })));
+
+    expect(diagnoseFive(differsFrom("a"))).toMatchObject({ FailureTolerance: 0, Critical: [] });
+    expect(diagnoseFive(otherLog).FailureTolerance).toBe(1);
+    expect(diagnose([up("a", differsFrom("c")), up("b"), up("c")]).Critical).toEqual(["a", "b"]);
   });
 
   const Recovery = RecoveryMarker.make({ Source: "a", Index: 800, Lost: ["c"] });
@@ -187,6 +201,10 @@ describe("judgeStop for b", () => {
     ["c is catching up", false, [up("a"), b, up("c", { LastIndex: 899 })]],
     ["c is catching up", false, [up("a"), b, up("c", { LastTerm: 1 })]],
     ["c has a log that differs", false, [up("a"), b, up("c", otherLog)]],
+    ["c has other data", false, [up("a"), b, up("c", differsFrom("a"))]],
+    ["c has other data", false, [up("a", differsFrom("c")), b, up("c")]],
+    ["2 healthy voters", true, [up("a", differsFrom("bc")), b, up("c")]],
+    ["2 healthy voters", true, [up("a", { ...differsFrom("b"), Stop: "waiting" }), b, up("c")]],
     ["c does not follow", false, [up("a"), b, idle("c")]],
     ["c has a full disk", false, [up("a"), b, up("c", { Disk: "full" })]],
     ["c is not alive in the leader's", false, [up("a", { Alive: ["a", "b"] }), b, up("c")]],

@@ -22,7 +22,7 @@ const follower: ConsensusStatus = {
 
 function setUp(isStandby = false) {
   const clock = new ManualClock();
-  const world = { status: follower, leaderIndex: 9 as number | undefined, requestCount: 0 };
+  const world = { status: follower, leaderIndex: 9 as number | undefined, requestCount: 0, differsFrom: "" };
   const freshness = new FreshnessTracker();
   const send = withLastVerdict(() =>
     checkServer({
@@ -30,6 +30,7 @@ function setUp(isStandby = false) {
       clock,
       freshness,
       consensus: { status: () => world.status },
+      differsFrom: async (id) => id === world.differsFrom,
       mayStandBy: () => isStandby,
       lastIndexAt: async () => {
         world.requestCount += 1;
@@ -57,6 +58,16 @@ test("a server is ready once it votes and has the leader's entries", async () =>
   world.leaderIndex = 50;
   expect(await verdict()).toBe("false: this server is 41 entries behind the leader");
   expect(await setUp(true).verdict({ servers: [] })).toStartWith("true");
+});
+
+test("a server is not ready while its data differs from the leader's, even if the leader is silent", async () => {
+  const { world, verdict } = setUp();
+  world.differsFrom = "c";
+  expect(await verdict()).toStartWith("true");
+
+  Object.assign(world, { differsFrom: "a", leaderIndex: undefined });
+  expect(await verdict()).toBe("false: this server's data differs from the leader's");
+  expect(await verdict({ role: "leader" })).toStartWith("true");
 });
 
 test("a server is not ready until it is current again", async () => {

@@ -36,6 +36,8 @@ export interface ServerReadinessDeps {
   readonly freshness: FreshnessTracker;
   /** Asks the server at `address` for its last log index. Returns `undefined` if it does not respond. */
   lastIndexAt(address: string): Promise<number | undefined>;
+  /** Compares this server's data with a peer's. Never rejects. */
+  differsFrom(id: string): Promise<boolean>;
   /** Reports whether this server may stay a non-voter: as a read replica, or as a standby. */
   mayStandBy(): boolean;
 }
@@ -47,13 +49,17 @@ const pollMs = 50;
 /** Compares with the leader's own index, because a follower's commit index ends at the entries that it has. */
 export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdict | undefined> {
   const { ownId, consensus, clock } = deps;
-  const { role, lastIndex, leaderAddress, isDiverged } = consensus.status();
+  const { role, lastIndex, leaderId = "", leaderAddress, isDiverged } = consensus.status();
   if (isDiverged === true) {
     return { Ready: false, Reason: "this server's snapshot contradicts the leader's log" };
   }
   if (leaderAddress === undefined) return undefined;
 
-  const target = role === "leader" ? lastIndex : await deps.lastIndexAt(leaderAddress);
+  const [target, hasOtherData] =
+    role === "leader"
+      ? [lastIndex, false]
+      : await Promise.all([deps.lastIndexAt(leaderAddress), deps.differsFrom(leaderId)]);
+  if (hasOtherData) return { Ready: false, Reason: "this server's data differs from the leader's" };
   if (target === undefined) return undefined;
   for (
     let waitedMs = 0;

@@ -8,7 +8,6 @@ import {
 import type { Log } from "../../lib/log.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { statusReport } from "../../wire/rpc/status-methods.ts";
-import type { DataComparison } from "../../wire/checksums/structs.ts";
 import {
   ServerReport,
   type QuorumDiagnosis,
@@ -16,6 +15,7 @@ import {
   type StopVerdict,
   type SurveyedServer,
 } from "../../wire/structs/quorum.ts";
+import type { DataVerifier } from "../checksums/data-verifier.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import type { FreshnessTracker } from "../freshness/tracker.ts";
 import type { ExpiryClock } from "../expiry-clock.ts";
@@ -61,8 +61,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly replicationGuard?: ReplicationGuard;
   /** Lists the snapshots of overwritten committed entries. Never rejects. */
   readonly lostWrites?: () => Promise<readonly string[]>;
-  /** Compares the data with that of the peers. Never rejects. */
-  readonly findMismatches?: (timeoutMs: number) => Promise<readonly DataComparison[]>;
+  readonly verifier?: Pick<DataVerifier, "findMismatches" | "differsFrom" | "mismatches">;
   readonly certificateProblems?: () => ServerReport["Certificates"];
   /** `quorum_wait_time`. */
   readonly waitMs: number;
@@ -75,6 +74,7 @@ export class ServerQuorum implements QuorumService {
     checkServer({
       ...this.#deps,
       lastIndexAt: (address) => lastIndexAt(this.#deps, address),
+      differsFrom: async (id) => (await this.#deps.verifier?.differsFrom(id, responseTimeoutMs)) === true,
       mayStandBy: () => this.#mayStandBy(),
     }),
   );
@@ -134,10 +134,10 @@ export class ServerQuorum implements QuorumService {
   }
 
   async #probedReport(): Promise<ServerReport> {
-    const [Unreachable, LostWrites = [], Mismatches = []] = await Promise.all([
+    const [Unreachable, LostWrites = []] = await Promise.all([
       probeServers(this.#deps, this.#report(), responseTimeoutMs),
       this.#deps.lostWrites?.(),
-      this.#deps.findMismatches?.(responseTimeoutMs),
+      this.#deps.verifier?.findMismatches(responseTimeoutMs),
     ]);
     const report = this.#report();
     const pause = report.Role === "leader" ? this.#deps.replicationGuard?.status() : undefined;
@@ -149,7 +149,6 @@ export class ServerQuorum implements QuorumService {
       Overruled: overruled?.ids ?? [],
       OverruledSpanMs: overruled?.spanMs ?? 0,
       LostWrites,
-      Mismatches,
       Certificates: this.#deps.certificateProblems?.() ?? [],
       PausedObjects: pause?.Count ?? 0,
       ...this.#sizes(),
@@ -188,6 +187,7 @@ export class ServerQuorum implements QuorumService {
       DiskShort: status.isDiskShort === true,
       Repairing: status.repairFromIndex !== undefined,
       Diverged: status.isDiverged === true,
+      Mismatches: this.#deps.verifier?.mismatches ?? [],
       MayLackWrites: status.mayLackWrites === true,
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,

@@ -5,7 +5,7 @@ import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import type { StopVerdict, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { electionMaxMs } from "../leader/absence.ts";
 import { quorumOf, tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
-import { clusterFacts, voterProblem, type ClusterFacts } from "./cluster-facts.ts";
+import { clusterFacts, hasOtherData, voterProblem, type ClusterFacts } from "./cluster-facts.ts";
 
 /** Values of `ServerReport.Stop`. A `granted` server may be gone at any moment. */
 export type StopState = "waiting" | "granted";
@@ -32,10 +32,14 @@ export function judgeStop(servers: readonly SurveyedServer[], request: StopQuery
   if (leader === undefined) return no("no leader responds: an election may be in progress");
 
   const others = voters.filter(({ ID }) => ID !== request.ownId);
+  // Several servers with other data are repaired in turn, and must not wait for each other.
+  const differs = voters.some((one) => one.ID === request.ownId && hasOtherData(one, leader));
   const problemOf = (server: SurveyedServer): string | undefined =>
-    voterProblem(server, leader, request.committedIndex);
+    voterProblem(server, leader, request.committedIndex) ??
+    (!differs && hasOtherData(server, leader) ? "has other data than the leader" : undefined);
+
   // An unhealthy server does not queue: the others wait for it, and its restart may be the repair.
-  const queues = voters.every((one) => one.ID !== request.ownId || problemOf(one) === undefined);
+  const queues = !differs && voters.every((one) => one.ID !== request.ownId || problemOf(one) === undefined);
   const problems = others.flatMap((server) => {
     const problem = stopProblem(server, queues ? request.ownId : undefined) ?? problemOf(server);
     return problem === undefined ? [] : [`${server.Name} ${problem}`];

@@ -31,6 +31,12 @@ export const ChecksumsRequest = struct("ChecksumsRequest", { StateIndex: uint, T
 const TokenSpan = struct("TokenSpan", { Index: uint, From: uint, Through: uint });
 export type TokenSpan = Infer<typeof TokenSpan>;
 
+/** See `domain/checksums/compare-logs.ts`. */
+const Chain = struct("LogChain", { Term: counter, First: counter, Index: counter });
+
+const LogEnd = struct("LogEnd", { Term: counter, Index: counter });
+export type LogEnd = Infer<typeof LogEnd>;
+
 export const ServerChecksums = struct("ServerChecksums", {
   ID: str,
   Release: str,
@@ -38,6 +44,10 @@ export const ServerChecksums = struct("ServerChecksums", {
   State: ptr(StateChecksums),
   /** Replaces the checksums if the request has another token than the server. */
   OtherToken: ptr(TokenSpan),
+  /** The positions of the applied log, for any token. Absent from earlier releases, like `LeaderEnd`. */
+  Chains: list(Chain),
+  /** The end of the server's log, if it is the leader. */
+  LeaderEnd: ptr(LogEnd),
 });
 export type ServerChecksums = Infer<typeof ServerChecksums>;
 

@@ -2,7 +2,7 @@
  * Autopilot's cluster view, as pure functions.
  *
  * A server is healthy if it is alive in gossip, has recent leader contact, has the leader's term, and trails its log by
- * little. Source: hashicorp/raft-autopilot (state.go).
+ * little. Source: hashicorp/raft-autopilot (state.go). Here, it must also have no other data than the leader.
  */
 import type { MonotonicMs, WallMs } from "../../../lib/clock.ts";
 import type { ConsensusServer } from "../../../ports/consensus.ts";
@@ -63,6 +63,8 @@ export interface ServerView extends KnownServer {
   /** False if `stats` come from a previous view. A crashed server stays healthy until gossip notices. */
   readonly hasResponded: boolean;
   readonly healthy: boolean;
+  /** Unhealthy only because its data is not the leader's. Its log looks current, so it can win an election. */
+  readonly hasOtherData: boolean;
   /** When `healthy` last changed: wall clock for display, monotonic for durations. */
   readonly stableSinceWallMs: WallMs;
   readonly stableSinceMs: MonotonicMs;
@@ -73,7 +75,7 @@ export interface ClusterView {
   /** When the first view of the current series was built. */
   readonly firstStateMs: MonotonicMs;
   readonly healthy: boolean;
-  /** Number of healthy voters that can fail without losing quorum. */
+  /** Number of healthy voters that can fail without losing quorum or data. */
   readonly failureTolerance: number;
   readonly servers: ReadonlyMap<string, ServerView>;
   /** Failed servers outside the Raft configuration. Their zones count until they leave or are reaped. */
@@ -98,6 +100,8 @@ export interface ClusterInputs {
   readonly leaderId: string | undefined;
   /** The end of this server's log, if it is the leader. */
   readonly ownLog: { readonly lastIndex: number; readonly lastTerm: number } | undefined;
+  /** Servers whose data is known to differ from the leader's. */
+  readonly differingIds?: readonly string[];
 }
 
 const noStats: ServerLogStats = { lastContactMs: 0, lastTerm: 0, lastIndex: 0 };
@@ -112,10 +116,12 @@ export function nextView(previous: ClusterView | undefined, inputs: ClusterInput
   const agrees = ({ voterIds = ids, lastIndex }: ServerLogStats): boolean =>
     lastIndex < (inputs.configurationIndex ?? 0) || areSameServers(voterIds, ids);
   const healthyVoters = voters.filter(({ healthy, stats }) => healthy && agrees(stats)).length;
+  const spareVoters = Math.max(0, healthyVoters - quorumOf(voters.length, inputs.settings));
+
   return {
     firstStateMs: previous?.firstStateMs ?? inputs.nowMs,
     healthy: views.every(({ healthy }) => healthy),
-    failureTolerance: Math.max(0, healthyVoters - quorumOf(voters.length, inputs.settings)),
+    failureTolerance: voters.some(({ hasOtherData }) => hasOtherData) ? 0 : spareVoters,
     servers,
     removed: [...inputs.known.values()].filter(
       ({ id, nodeStatus }) => nodeStatus === "failed" && !servers.has(id),
@@ -152,7 +158,9 @@ function serverView(
   const known = inputs.known.get(id) ?? forgotten(before, id);
   const stats = inputs.stats.get(id) ?? before?.stats ?? noStats;
   const { nodeStatus } = known;
-  const healthy = isHealthy({ nodeStatus, stats }, leaderLog(inputs), inputs.settings);
+  const isCurrent = isHealthy({ nodeStatus, stats }, leaderLog(inputs), inputs.settings);
+  const hasOtherData = isCurrent && inputs.differingIds?.includes(id) === true;
+  const healthy = isCurrent && !hasOtherData;
   const unchanged = before?.healthy === healthy ? before : undefined;
   const followerState = voter ? "voter" : "non-voter";
   return {
@@ -163,6 +171,7 @@ function serverView(
     stats,
     hasResponded: inputs.stats.has(id),
     healthy,
+    hasOtherData,
     stableSinceWallMs: unchanged?.stableSinceWallMs ?? inputs.wallMs,
     stableSinceMs: unchanged?.stableSinceMs ?? inputs.nowMs,
   };

@@ -10,6 +10,7 @@ import { autopilotSetConfiguration, raftConfiguration } from "../../../wire/rpc/
 import { AutopilotSetConfigRequest } from "../../../wire/structs/operator.ts";
 import { operatorEndpoints } from "../../endpoints/operator.ts";
 import { Server } from "../../server.ts";
+import { DataComparison } from "../../../wire/checksums/structs.ts";
 import { raftStatsOf } from "../../telemetry/raft-stats.ts";
 import { InstantConsensus, testContext, testPool, testServer } from "../../testing/kit.ts";
 import { initializeAutopilot } from "./autopilot-config.ts";
@@ -115,6 +116,88 @@ test.each([
   expect((await autopilot.freshView()).failureTolerance).toBe(tolerance);
 });
 
+/** Five voters. The verifier learns of the mismatches with `differing` only when it is asked to compare. */
+function withOtherData(differing: Set<string>, over: Partial<AutopilotDeps> = {}) {
+  const numbers = [2, 3, 4, 5];
+  const made = leader(
+    numbers.map((n) => peer(n)),
+    numbers.map((n) => member(n)),
+  );
+  const compared: string[] = [];
+  const verifier = {
+    mismatches: [] as DataComparison[],
+    differsFrom: async (ID: string) => {
+      compared.push(ID);
+      verifier.mismatches = verifier.mismatches.filter((one) => one.ID !== ID);
+      if (differing.has(ID)) verifier.mismatches.push(DataComparison.make({ ID, LogDiffersFrom: 1 }));
+      return differing.has(ID);
+    },
+  };
+  const autopilot = made.open({ verifier, ...over });
+  const seen = new Set<string>();
+  autopilot.onView(() => {
+    const { servers, failureTolerance } = autopilot.view!;
+    const unhealthy = [...servers.values()].filter(({ healthy }) => !healthy).map(({ id }) => id);
+    seen.add(`${unhealthy.join()} tolerates ${failureTolerance}`);
+  });
+  return { ...made, autopilot, compared, seen };
+}
+
+test("a voter with other data is never healthy, voids the failure tolerance, and keeps its vote", async () => {
+  const differing = new Set(["id-3"]);
+  const { autopilot, consensus, clock, compared, seen } = withOtherData(differing);
+  const { servers } = consensus.status();
+  const before = [...servers];
+  autopilot.enableReconciliation();
+  await clock.pass(60_000);
+  expect([[...seen], consensus.status().servers]).toEqual([["id-3 tolerates 0"], before]);
+
+  differing.clear();
+  await clock.pass(3_000);
+  expect([...seen].at(-1)).toBe(" tolerates 2");
+
+  compared.length = 0;
+  await clock.pass(60_000);
+  expect(compared).toEqual([]);
+});
+
+test("a server is compared again after it has missed a poll", async () => {
+  const differing = new Set<string>();
+  const down = new Set<string>();
+  const { consensus, clock, seen } = withOtherData(differing, {
+    raftStats: async ({ id }) => {
+      await Promise.resolve();
+      return down.has(id) ? Promise.reject(new Error("refused")) : raftStatsOf(consensus.status());
+    },
+  });
+  await clock.pass(1_000);
+  down.add("id-2");
+  await clock.pass(2_000);
+
+  down.clear();
+  differing.add("id-2");
+  await clock.pass(2_000);
+  expect([...seen]).toEqual([" tolerates 2", "id-2 tolerates 0"]);
+});
+
+test("a server with more entries of the term than its leader is unhealthy without any checksum", async () => {
+  const { consensus, clock, seen } = withOtherData(new Set(), {
+    raftStats: async ({ id }) => {
+      await Promise.resolve();
+      return { ...raftStatsOf(consensus.status()), ...(id === "id-4" && { LastIndex: 100_000_000 }) };
+    },
+  });
+  await clock.pass(1_000);
+  expect([...seen]).toEqual(["id-4 tolerates 0"]);
+});
+
+test("a follower that differs from the leader blames only itself", async () => {
+  const { consensus, clock, seen } = withOtherData(new Set(["id-2", "id-3", "id-4", "id-5"]));
+  spyOn(consensus, "status").mockReturnValue({ ...consensus.status(), role: "follower", leaderId: "id-2" });
+  await clock.pass(3_000);
+  expect([...seen].at(-1)).toBe(`${testServer.id} tolerates 0`);
+});
+
 test("Raft peers are named by ID after a replacement, a move and a rename", async () => {
   const { server } = leader(
     [peer(2), peer(3)],
@@ -182,13 +265,14 @@ test("a peer of another cluster is not promoted", async () => {
   autopilot.enableReconciliation();
   await clock.pass(30_000);
   expect(adding).not.toHaveBeenCalled();
-  reported.ClusterID = ownId;
+  Object.assign(reported, { ClusterID: ownId, LastIndex: 40 });
   await clock.pass(30_000);
   expect(adding).toHaveBeenCalledWith(peer(2));
 });
 
 test("a healthy peer that returns with another cluster ID is unhealthy", async () => {
   const { autopilot, clock, reported, ownId } = twoClusters([peer(2)]);
+  reported.LastIndex = 40;
   for (const id of [ownId, reported.ClusterID]) {
     reported.ClusterID = id;
     await clock.pass(5_000);

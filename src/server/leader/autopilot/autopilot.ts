@@ -22,10 +22,12 @@ import {
   type AutopilotSettings,
   type ClusterView,
   type KnownServer,
+  type ServerLogStats,
 } from "./autopilot-core.ts";
 import { deadServers, joinPlan, pruning, type PruneAction } from "./autopilot-pruning.ts";
 import { selectVoters } from "./autopilot-voters.ts";
 import { roleWarnings } from "./autopilot-warnings.ts";
+import type { DataVerifier } from "../../checksums/data-verifier.ts";
 import { IsolationDetector } from "../isolation.ts";
 import { nodeStatusOf, serverById, serverMembers, toKnownServer } from "../../known-servers.ts";
 import { raftStatsOf, toLogStats } from "../../telemetry/raft-stats.ts";
@@ -72,6 +74,7 @@ export interface AutopilotDeps {
   membershipOf(server: ServerInfo): Promise<ClusterMembership>;
   /** Reports whether the restart interlock delays a server that stays in the configuration. Never rejects. */
   isRestartWaiting?(): Promise<boolean>;
+  readonly verifier?: Pick<DataVerifier, "differsFrom" | "mismatches">;
 }
 
 const unknownMembership: ClusterMembership = { leader: "", peers: [] };
@@ -230,7 +233,7 @@ export class Autopilot implements Disposable {
    * After a rejection, it would keep its previous stats.
    */
   async #pollStats(server: ServerInfo): Promise<RaftStats> {
-    const stats = await this.#deps.raftStats(server);
+    const [stats] = await Promise.all([this.#deps.raftStats(server), this.#compareUnlessHealthy(server)]);
     const mismatch = this.#idMismatch(server, stats);
     if (mismatch === undefined) {
       this.#foreignServerIds.delete(server.id);
@@ -239,6 +242,28 @@ export class Autopilot implements Disposable {
     if (!this.#foreignServerIds.has(server.id)) this.#deps.log.warn(mismatch.message);
     this.#foreignServerIds.add(server.id);
     return { ...stats, LastTerm: 0, LastIndex: 0 };
+  }
+
+  /** A returning server must not count as healthy until the next periodic comparison. */
+  async #compareUnlessHealthy({ id }: ServerInfo): Promise<void> {
+    const before = this.#view?.servers.get(id);
+    if (before?.healthy !== true || !before.hasResponded) await this.#deps.verifier?.differsFrom(id);
+  }
+
+  /** Lists the servers whose data is not the leader's, as far as this server knows. */
+  #differingIds(stats: ReadonlyMap<string, ServerLogStats>): readonly string[] {
+    const { consensus, verifier, nodeId } = this.#deps;
+    const mismatched = (verifier?.mismatches ?? []).map(({ ID }) => ID);
+    const leaderId = this.#leaderId();
+    if (leaderId !== undefined && mismatched.includes(leaderId)) return [nodeId];
+
+    // Needs no checksums, so it also finds a server of an earlier release.
+    const status = consensus.status();
+    if (status.role !== "leader" || !serversFormQuorum(status)) return mismatched;
+    const ahead = [...stats].filter(
+      ([, one]) => one.lastTerm === status.term && one.lastIndex > status.lastIndex,
+    );
+    return [...mismatched, ...ahead.map(([id]) => id)];
   }
 
   #idMismatch({ name, rpc }: ServerInfo, stats: RaftStats): JoinRefusedError | undefined {
@@ -298,6 +323,7 @@ export class Autopilot implements Disposable {
       leaderId,
       // Taken before polling, so that followers do not appear to lag.
       ownLog: status.role === "leader" ? status : undefined,
+      differingIds: this.#differingIds(stats),
     });
 
     this.#view = view;
