@@ -11,7 +11,7 @@
  *
  * A chain begins with each term, and after a snapshot without checksums, such as Consul's. Servers with different
  * pasts therefore have a common chain after the next election, and need no log entry to agree on its start. A chain
- * also begins at a restore, whose position has no entry.
+ * also begins at a restore or a planned recovery, whose position has no entry.
  */
 import { assert } from "../../lib/assert.ts";
 import { crc32 } from "../../lib/bytes/native-crc32.ts";
@@ -40,7 +40,7 @@ interface Start {
   readonly checksums?: readonly LogChecksum[] | undefined;
 }
 
-/** Returns the checksum that begins a chain at the position of a restored snapshot. */
+/** Returns the checksum that begins a chain at a restored snapshot or a planned recovery. */
 export function restoreMark({ index, term }: Omit<Start, "checksums">): LogChecksum {
   return { Term: term, First: index, Index: index, Sum: 0 };
 }

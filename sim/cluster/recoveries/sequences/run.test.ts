@@ -1,0 +1,80 @@
+import { expect, setDefaultTimeout, test } from "bun:test";
+import { runSeedsUntil } from "../../../../test/support/seed.ts";
+import type { SimHost } from "../../host.ts";
+import { raiseIndex, recoverByHand, recoverByPlan } from "./actions.ts";
+import { renderVerdict } from "./report.ts";
+import { runSequence, runSequenceSeed, type Script, type SequenceVerdict } from "./run.ts";
+import type { SequenceWorld } from "./world.ts";
+
+setDefaultTimeout(600_000);
+
+const first = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(0, 1);
+const others = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(1);
+const survivor: Script[number] = ["peers-some", (world) => recoverByHand(world, first(world))];
+const reunion: Script[number] = [
+  "peers-all",
+  (world) => recoverByHand(world, [...others(world), ...first(world)]),
+];
+
+/** Runs seeds, which must pass, until the report of one has this text. */
+function runUntil(text: string, run: (seed: number) => SequenceVerdict): void {
+  runSeedsUntil([text], (seed) => {
+    const verdict = run(seed);
+    expect(verdict.failure, `seed ${seed}, ${renderVerdict(verdict)}`).toBeUndefined();
+    return [renderVerdict(verdict)];
+  });
+}
+
+test.each([
+  { serverCount: 3, hasAcls: false },
+  { serverCount: 3, hasAcls: true },
+  { serverCount: 5, hasAcls: true },
+])("a survivor with a raised index never passes for healthy among %j", (options) => {
+  runUntil("false acknowledgements", (seed) =>
+    runSequence(seed, [survivor, ["raise", raiseIndex], reunion], options),
+  );
+});
+
+test("two planned recoveries from unequal logs of one term never pass for one", () => {
+  // A follower's log lacks some entries, so its plan continues at another index, but in the same term.
+  const recoverLagging = (world: SequenceWorld): string => {
+    const { leader, hosts } = world;
+    const follower = hosts.filter((host) => host !== leader).slice(0, 1);
+    follower[0]?.crash(false);
+    world.pass(1_000);
+    const started = recoverByPlan(world, follower);
+    // Leaves the second history room to reach the same index.
+    world.pass(15_000);
+    return started;
+  };
+  const recoverOthers = (world: SequenceWorld): string =>
+    recoverByPlan(
+      world,
+      world.hosts.filter(({ isUp }) => !isUp),
+    );
+  // With equal ends, the leader sends neither a snapshot nor an entry that the first server could reject.
+  const reuniteAtOneIndex = (world: SequenceWorld): string => {
+    const isEqual = (): boolean => new Set(world.hosts.map(({ disk }) => disk.data.end.index)).size === 1;
+    world.isWriting = false;
+    for (let left = 500; left > 0 && !isEqual(); left -= 1) {
+      world.write(world.currentLeader);
+      world.pass(100);
+    }
+
+    for (const host of world.hosts) host.crash(false);
+    const hasOneEnd = isEqual() && new Set(world.hosts.map(({ disk }) => disk.data.end.term)).size === 1;
+    world.isWriting = true;
+    return `${recoverByHand(world, world.hosts)}${hasOneEnd ? " at one position" : ""}`;
+  };
+  const script: Script = [
+    ["recover", recoverLagging],
+    ["recover", recoverOthers],
+    ["peers-all", reuniteAtOneIndex],
+  ];
+
+  runUntil("at one position", (seed) => runSequence(seed, script, { serverCount: 3, hasAcls: false }));
+});
+
+test("drawn sequences keep the rules", () => {
+  runUntil(": contradicting peers", (seed) => runSequenceSeed(seed));
+});
