@@ -6,7 +6,7 @@
  * - `bun sim/main.ts federation …` freezes servers of several datacenters (cluster/federation/main.ts).
  * - `bun sim/main.ts identity …` tests the cluster ID (cluster/identity/main.ts).
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
- * - `bun sim/main.ts recoveries …` interrupts restores, repairs and other recoveries (cluster/recoveries/main.ts).
+ * - `bun sim/main.ts recoveries …` interrupts and chains restores and other recoveries (cluster/recoveries/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
  * - `bun sim/main.ts agents …`, `registry …`, `load …` and `patches …` run whole agents (agents/main.ts).
  * - `bun sim/main.ts containment …` checks that one sick machine harms no other (agents/containment/main.ts).

@@ -64,6 +64,17 @@ describe("diagnose", () => {
     expect(diagnose([up("a", differsFrom("c")), up("b"), up("c")]).Critical).toEqual(["a", "b"]);
   });
 
+  test.each<[string, SurveyedServer[]]>([
+    ["that of c, so stop c once the files are saved. Then", [up("a", differsFrom("c")), up("b"), up("c")]],
+    ["that of b, c, so do not restart the leader. Then", [up("a", differsFrom("bc")), up("b"), up("c")]],
+    ["that of c, so do not restart the leader. Then", [up("a", differsFrom("c")), down("b"), up("c")]],
+    ["is its backup. Then", [up("a"), up("b"), up("c", otherLog)]],
+    ["is its backup. Then", [idle("a", differsFrom("c")), idle("b"), idle("c")]],
+  ])("the remedy of a mismatch says %s", (text, servers) => {
+    const found = diagnose(servers).Findings?.find(({ Kind }) => Kind === "data-mismatch");
+    expect(found?.Remedy).toContain(text);
+  });
+
   const Recovery = RecoveryMarker.make({ Source: "a", Index: 800, Lost: ["c"] });
   test.each<[string, string, SurveyedServer[]]>([
     ["passing", "", [up("a"), up("b"), up("c")]],
