@@ -45,6 +45,7 @@ export function openVerifier(
     log: deps.log.named("server"),
     metrics: deps.metrics,
     release: `${buildInfo().version}, feature level ${ownFeatureLevel}`,
+    onCompared: (differingIds) => engine.avoidSuccessors?.(differingIds),
     logChecksums: () => engine.logChecksums(),
     call: callOneOf(deps),
   });

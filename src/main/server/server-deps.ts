@@ -63,6 +63,8 @@ export interface Engine extends Consensus {
   readonly reserve?: Reserve;
   /** Returns the checksums of the applied log. */
   logChecksums(): readonly LogChecksum[];
+  /** Sets the peers that a leadership transfer chooses last. Absent if all servers read one log. */
+  avoidSuccessors?(ids: readonly string[]): void;
   configureSnapshots(settings: SnapshotSettings): void;
   /** Writes the first configuration. Absent if the engine needs none. */
   bootstrap?(servers: readonly ConsensusServer[]): Promise<void>;

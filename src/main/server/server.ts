@@ -84,20 +84,18 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const { consensus, checkpoints } = await openEngine(deps, store);
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
   const settings = serverSettings(deps);
-  const gated = withFeatureGate(consensus, { pool, settings, store });
+  const replica = { consensus: withFeatureGate(consensus, { pool, settings, store }), store, pool };
 
-  const verifier = openVerifier(deps, { consensus: gated, store, pool, settings, checkpoints }, consensus);
-  const autopilot = openAutopilot(deps, { consensus: gated, store, pool, verifier }, () =>
-    quorum.isRestartWaiting(),
-  );
-  const coordinates = openCoordinates(deps, gated);
-  const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, deps, index) });
+  const verifier = openVerifier(deps, { ...replica, settings, checkpoints }, consensus);
+  const autopilot = openAutopilot(deps, { ...replica, verifier }, () => quorum.isRestartWaiting());
+  const coordinates = openCoordinates(deps, replica.consensus);
+  const gc = createTombstoneGc({ clock, reap: (at) => void reapTombstones(replica.consensus, deps, at) });
   const timers = createSessionTimers({ clock, log, consensus, expire: (id) => expireSession(context, id) });
 
   const { remoteDatacenter, primary } = datacenterClients(deps);
-  const sources = { store, consensus: gated, primary, server: (): Rpc => server };
-  const authority = openAuthority(deps, { consensus: gated, store, primary });
+  const authority = openAuthority(deps, { ...replica, primary });
   const peering = openPeering(deps, store);
+  const sources = { ...replica, primary, server: (): Rpc => server };
   const accessible = withRecorder(serverAccess(deps, sources), clock);
 
   const context: RootContext = {
@@ -133,8 +131,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
   const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
 
-  const parts = { autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync };
-  const leadership = runLeader(deps, { context, ...parts });
+  const parts = { context, autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync };
+  const leadership = runLeader(deps, parts);
   const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
   const tasks = [cleaner, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
 

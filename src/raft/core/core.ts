@@ -78,6 +78,11 @@ export class RaftCore {
     this.#state.trailingLogs = count;
   }
 
+  /** Sets the peers that a leadership transfer chooses last. */
+  avoidSuccessors(ids: readonly string[]): void {
+    this.#state.differingPeers = new Set(ids);
+  }
+
   /** Ends a sole voter's wait for its election timeout. */
   campaignIfAlone(): void {
     if (this.isAlone && this.#role() === "follower") this.#timer.expire();

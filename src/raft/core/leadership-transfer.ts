@@ -147,11 +147,12 @@ export class LeadershipTransfer {
 
   /** Returns the other voters: those with room first, then by descending match index, then those that respond. */
   #others(): readonly ServerId[] {
-    const { membership, id } = this.#state;
+    const { membership, id, differingPeers } = this.#state;
     const others = membership.voters.filter((voter) => voter !== id);
     const replicator = this.#replicator;
     return others.toSorted(
       (a, b) =>
+        Number(differingPeers.has(a)) - Number(differingPeers.has(b)) ||
         Number(replicator.lacksRoom(a)) - Number(replicator.lacksRoom(b)) ||
         replicator.matchIndex(b) - replicator.matchIndex(a) ||
         Number(replicator.isReplicating(b)) - Number(replicator.isReplicating(a)),

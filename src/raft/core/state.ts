@@ -56,6 +56,8 @@ export class RaftState {
   lastHeardMs: MonotonicMs;
   /** Number of entries that compaction retains. */
   trailingLogs: number;
+  /** Peers whose data differs from this server's. As a leader's successor, one would replace the cluster's data. */
+  differingPeers: ReadonlySet<string> = new Set();
   leader: Leader | undefined;
   /** Time of the last contact from the leader or the last granted vote. */
   lastContactMs: MonotonicMs | undefined;

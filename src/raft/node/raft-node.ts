@@ -196,6 +196,10 @@ export class RaftNode implements Consensus {
     this.#driver.compactor.configure(settings);
   }
 
+  avoidSuccessors(ids: readonly string[]): void {
+    this.#core.avoidSuccessors(ids);
+  }
+
   campaignIfAlone(): void {
     this.#core.campaignIfAlone();
     this.#driver.schedule();

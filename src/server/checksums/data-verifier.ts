@@ -53,6 +53,8 @@ export interface DataVerifierDeps extends Pick<
   readonly checkpoints: StateCheckpoints;
   readonly logChecksums: () => readonly LogChecksum[];
   readonly call: CallOneServer;
+  /** Receives the IDs of all peers with a mismatch. */
+  readonly onCompared?: (differingIds: readonly string[]) => void;
 }
 
 interface Query {
@@ -266,5 +268,6 @@ export class DataVerifier implements Disposable {
 
   #publish(): void {
     this.#deps.metrics.gauge("raft.data.mismatches", this.#mismatches.size);
+    this.#deps.onCompared?.([...this.#mismatches.keys()]);
   }
 }

@@ -55,7 +55,7 @@ describe("diagnose", () => {
 
   test("a current voter with other data leaves no failure tolerance, also among five", () => {
     const ids = "abcde";
-    const five = { Configuration: voters(ids), Alive: [...ids] };
+    const five = { Configuration: voters(ids), Alive: Array.from(ids) };
     const diagnoseFive = (report: Partial<ServerReport>) =>
       diagnose(Array.from(ids, (id) => up(id, { ...five, ...(id === "e" && report) })));
 

@@ -38,7 +38,7 @@ export const ServerHealth = struct("ServerHealth", {
 });
 export type ServerHealth = Infer<typeof ServerHealth>;
 
-/** Health of all servers; `FailureTolerance` counts servers that may still fail without loss of quorum. */
+/** Health of all servers; `FailureTolerance` counts servers that may still fail without loss of quorum or data. */
 export const OperatorHealthReply = struct("OperatorHealthReply", {
   Healthy: bool,
   FailureTolerance: int,

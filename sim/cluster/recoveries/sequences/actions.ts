@@ -65,7 +65,8 @@ export function recoverByHand(world: SequenceWorld, servers: readonly SimHost[])
   const ran = world.running;
   stopAll(world);
 
-  const peers = servers.map(({ id, address }) => ({ id, address: `${address}:8300`, non_voter: false }));
+  const listed = world.hosts.filter((host) => servers.includes(host));
+  const peers = listed.map(({ id, address }) => ({ id, address: `${address}:8300`, non_voter: false }));
   for (const { disk } of servers) disk.data.writePeersFile(JSON.stringify(peers), undefined);
 
   // The servers that ran last have the newest log, so starting them late lets the others elect without it.

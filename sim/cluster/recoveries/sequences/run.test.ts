@@ -1,5 +1,6 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { runSeedsUntil } from "../../../../test/support/seed.ts";
+import { keysOf } from "../../../quorum/recovery.ts";
 import type { SimHost } from "../../host.ts";
 import { raiseIndex, recoverByHand, recoverByPlan } from "./actions.ts";
 import { renderVerdict } from "./report.ts";
@@ -10,6 +11,7 @@ setDefaultTimeout(600_000);
 
 const first = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(0, 1);
 const others = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(1);
+// All else being equal, a leader hands over to the first server of its configuration.
 const survivor: Script[number] = ["peers-some", (world) => recoverByHand(world, first(world))];
 const reunion: Script[number] = [
   "peers-all",
@@ -33,6 +35,25 @@ test.each([
   runUntil("false acknowledgements", (seed) =>
     runSequence(seed, [survivor, ["raise", raiseIndex], reunion], options),
   );
+});
+
+test("a leader's stop beside such a survivor keeps the leader's data", () => {
+  const stopLeader = (world: SequenceWorld): string => {
+    const { leader, falseAcknowledgers } = world;
+    // An election may have ended the shared term, or given it to the survivor.
+    const [odd] = falseAcknowledgers;
+    const status = odd?.core?.consensus?.status();
+    if (odd === leader || status?.isDiverged !== false || status.lastIndex < 100_000_000) return "skipped";
+
+    const keys = keysOf(leader.store!);
+    leader.stop();
+    world.wait(60_000, () => (leader.isUp ? "the leader runs" : undefined));
+    expect(keysOf(world.leader.store!)).toEqual(expect.arrayContaining(keys));
+    return "stopped";
+  };
+  const script: Script = [survivor, ["raise", raiseIndex], reunion, ["stop", stopLeader]];
+
+  runUntil("stop(stopped)", (seed) => runSequence(seed, script, { serverCount: 3, hasAcls: false }));
 });
 
 test("two planned recoveries from unequal logs of one term never pass for one", () => {

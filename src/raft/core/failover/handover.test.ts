@@ -29,6 +29,21 @@ test("of two followers with the whole log, the one that responds takes over", ()
   expect(server.takeRequests().find(({ message }) => message.kind === "timeoutNow")?.to).toBe(serverId("n3"));
 });
 
+test.each(["n2", "n3"])("%s takes over only by name if its data differs", (differing) => {
+  const targetOf = (to?: string) => {
+    const server = new TestServer({});
+    server.elect();
+    server.sync();
+    server.acknowledge();
+    server.core.avoidSuccessors([differing]);
+    server.step({ kind: "transferLeadership", proposalId: 9, ...(to && { to: serverId(to) }) });
+    return server.takeRequests().find(({ message }) => message.kind === "timeoutNow")?.to;
+  };
+
+  expect(targetOf()).toBe(serverId(differing === "n2" ? "n3" : "n2"));
+  expect(targetOf(differing)).toBe(serverId(differing));
+});
+
 test("a transfer ends the read lease", () => {
   const server = new TestServer({});
   server.elect();
