@@ -39,13 +39,14 @@ import { OutagePoller } from "./failover/outage-poller.ts";
 import { ServerMonitor, type ServerMonitorDeps, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
-import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
+import type { WritePosition } from "../wire/rpc/writes/write-position.ts";
+import { type QueuedWrite, WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 import { noLeader } from "../domain/errors/codes.ts";
 import { hasCode } from "../domain/errors/match.ts";
 import { retryStep, type RetryFacts } from "../wire/rpc/retries/retry-step.ts";
 import { clientCallRules, saveRules } from "../wire/rpc/retries/retry-rules.ts";
-import { silenceHoldMs, waitsForSilentHop } from "../wire/rpc/retries/silence-hold.ts";
+import { holdForSilence, silenceHoldMs, waitsForSilentHop } from "../wire/rpc/retries/silence-hold.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -92,6 +93,7 @@ const pollMsPerNode = 10;
 
 interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "signal"> {
   readonly onDependency?: (dependency: Dependency, server: RpcServer) => void;
+  readonly position?: WritePosition | undefined;
 }
 
 /** The state of a call after its first failure. */
@@ -112,10 +114,10 @@ interface Choice {
   readonly retries: Retries | undefined;
 }
 
-interface HeldWrite {
-  readonly silence: Promise<void>;
-  readonly chosen: RpcServer;
+interface AttemptStart extends Omit<Choice, "list"> {
+  readonly attempt: number;
   readonly firstMs: number;
+  readonly startMs: number;
 }
 
 interface FailedAttempt {
@@ -171,20 +173,30 @@ export class ClientRpc implements Rpc {
     const { metrics, replicas } = this.#deps;
     metrics.count("client.rpc");
 
-    const call = { method, request, signal };
     const { job } = method;
-    if (job !== undefined && this.#writes.mayHold(method, request)) {
-      return this.#writes.run({
-        ...call,
-        job,
-        send: () => traceRemote(job.trace, call, this.#send(call, "any")),
-      });
+    const position = job && this.#writes.issuePosition({ method, request }, job);
+    const call = { method, request, signal, position };
+    if (position !== undefined && this.#writes.mayHold(method, request)) {
+      return this.#inOrder(call, { send: () => traceRemote(job?.trace, call, this.#send(call, "any")) });
     }
 
     const reply = suitsReplicas(replicas, method, request)
       ? this.#readFromReplica(call)
       : this.#send(call, "any");
     return traceRemote(method.job?.trace, call, reply);
+  }
+
+  async #inOrder<Q, R>(
+    call: ClientCall<Q, R>,
+    write: Pick<QueuedWrite<R>, "send" | "hasMemory">,
+  ): Promise<R> {
+    const { method, request, signal, position } = call;
+    if (position === undefined || method.job === undefined) return write.send();
+    try {
+      return await this.#writes.run({ ...write, method, request, signal, position, job: method.job });
+    } finally {
+      position.leave();
+    }
   }
 
   async #readFromReplica<Q, R>({ method, request, signal }: ClientCall<Q, R>): Promise<R> {
@@ -255,27 +267,31 @@ export class ClientRpc implements Rpc {
     );
   }
 
-  /** With `voters`, asks a read replica only after all voters have failed. */
-  async #send<Q, R>(call: ClientCall<Q, R>, to: "any" | "voters"): Promise<R> {
+  /**
+   * With `voters`, asks a read replica only after all voters have failed. `held` continues an attempt that has waited
+   * for a silent server.
+   */
+  async #send<Q, R>(call: ClientCall<Q, R>, to: "any" | "voters", held?: AttemptStart): Promise<R> {
     const { method, request, signal } = call;
     const { servers, clock, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     if (servers.joining !== undefined) await servers.joining.then(() => signal?.throwIfAborted());
 
     using list = this.#lists.begin(method, request, to);
-    const firstMs = clock.monotonicMs();
-    let retries: Retries | undefined;
+    const start = held ?? firstAttempt(to, clock.monotonicMs());
+    const { firstMs } = start;
+    let { startMs, retries } = start;
     let next: RpcServer | undefined;
 
-    for (let attempt = 1; ; attempt += 1) {
-      const chosen = next ?? this.#choose(call, { to, list, retries });
-
-      const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
-      if (next === undefined && needsAdmission(to, attempt)) admit(this.#deps, startMs);
-
-      const silence = next === undefined ? this.#pauseForSilence(call, chosen, firstMs) : undefined;
-      const server =
-        silence === undefined ? chosen : await this.#holdWrite(call, { silence, chosen, firstMs });
+    for (let attempt = start.attempt; ; attempt += 1) {
+      const server = next ?? this.#choose(call, { to, list, retries });
+      if (next === undefined) {
+        if (needsAdmission(to, attempt, held)) admit(this.#deps, startMs);
+        const silence = this.#pauseForSilence(call, server, firstMs);
+        if (silence !== undefined) {
+          return await this.#sendAfter(silence, call, { to, retries, attempt, firstMs, startMs });
+        }
+      }
 
       try {
         const onDependency =
@@ -294,6 +310,7 @@ export class ClientRpc implements Rpc {
         this.#recordFailure(server, error, list);
         retries ??= { tried: new Set(), firstMs, sinceMs: firstMs, pauseCount: 0 };
         next = await this.#retry(call, retries, { server, startMs, error });
+        startMs = clock.monotonicMs();
       }
     }
   }
@@ -308,29 +325,26 @@ export class ClientRpc implements Rpc {
 
   /** Returns a pause for a write whose server is silent, while another server could take it. */
   #pauseForSilence<Q, R>(
-    { method, request, signal }: ClientCall<Q, R>,
+    call: ClientCall<Q, R>,
     server: RpcServer,
     firstMs: number,
   ): Promise<void> | undefined {
+    const { method, signal, position } = call;
     const { servers, clock, timeouts } = this.#deps;
     if (isIdempotent(method) || servers.servers.length < 2 || signal?.aborted === true) return undefined;
     const contact = this.#monitor.awaitContact(server);
-    if (contact === undefined || !waitsForSilentHop(method, request)) return undefined;
+    if (contact === undefined || !waitsForSilentHop(call)) return undefined;
 
     const delayMs = firstMs + silenceHoldMs(timeouts.rpcHoldTimeoutMs) - clock.monotonicMs();
-    return delayMs > 0 ? pauseOrChange(whenResolved(contact), { clock, delayMs, signal }) : undefined;
+    const sleep = (end: Promise<void>): Promise<void> =>
+      pauseOrChange(whenResolved(end), { clock, delayMs, signal });
+    return delayMs > 0 ? holdForSilence(position, contact, sleep) : undefined;
   }
 
-  /** Returns the server for a held write: the silent one, or the one that has replaced it. */
-  async #holdWrite<Q, R>(call: ClientCall<Q, R>, held: HeldWrite): Promise<RpcServer> {
-    let server = held.chosen;
-    let silence: Promise<void> | undefined = held.silence;
-    while (silence !== undefined) {
-      await silence;
-      server = this.#serverFor(call.method, call.request, undefined) ?? server;
-      silence = this.#pauseForSilence(call, server, held.firstMs);
-    }
-    return server;
+  /** Continues a held write behind its caller's released ones, at the silent server or the one that has replaced it. */
+  async #sendAfter<Q, R>(silence: Promise<void>, call: ClientCall<Q, R>, held: AttemptStart): Promise<R> {
+    await silence;
+    return this.#inOrder(call, { hasMemory: true, send: () => this.#send(call, held.to, held) });
   }
 
   /** Waits until the next attempt, and returns its server if it needs a certain one. Throws if there is no next one. */
@@ -525,9 +539,13 @@ function isLocal(request: unknown, { datacenter }: RpcServer): boolean {
   return Datacenter === "" || Datacenter === (datacenter ?? Datacenter);
 }
 
-/** A read that falls back from a replica to the voters has already taken the token for its first attempt. */
-function needsAdmission(to: "any" | "voters", attempt: number): boolean {
-  return to === "any" || attempt > 1;
+function firstAttempt(to: "any" | "voters", nowMs: number): AttemptStart {
+  return { to, attempt: 1, firstMs: nowMs, startMs: nowMs, retries: undefined };
+}
+
+/** A held attempt has already taken its token. So has the first one of a read that falls back from a replica. */
+function needsAdmission(to: "any" | "voters", attempt: number, held: AttemptStart | undefined): boolean {
+  return attempt !== held?.attempt && (to === "any" || attempt > 1);
 }
 
 /** Takes a rate limit token, or throws `RateExceededError`. */

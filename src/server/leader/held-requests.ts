@@ -2,11 +2,12 @@ import { pauseOrChange, whenResolved } from "../../lib/async/pause.ts";
 import { NoLeaderError, NotLeaderError } from "../../ports/consensus.ts";
 import { wasInFlight } from "../../wire/rpc/error-text.ts";
 import type { Caller, ServerContext } from "../context.ts";
-import { HoldTime, type ForwardedCall, type Forwarder } from "../forward.ts";
+import { HoldTime, type Forwarder } from "../forward.ts";
+import type { RoutedCall } from "../routing.ts";
 import { retryStep } from "../../wire/rpc/retries/retry-step.ts";
 import { saveRules } from "../../wire/rpc/retries/retry-rules.ts";
 import { isIdempotent } from "../../wire/rpc/method.ts";
-import { silenceHoldMs, waitsForSilentHop } from "../../wire/rpc/retries/silence-hold.ts";
+import { holdForSilence, silenceHoldMs, waitsForSilentHop } from "../../wire/rpc/retries/silence-hold.ts";
 import { awaitLeaderContact } from "./silent-leader.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
@@ -16,7 +17,7 @@ const timerSlackMs = 5;
 interface Sleep {
   readonly delayMs: number;
   readonly isUrgent: boolean;
-  readonly contact?: Promise<void>;
+  readonly end?: Promise<void>;
 }
 
 /** The requests that wait for a leader between two attempts. */
@@ -90,17 +91,15 @@ export class HeldRequests {
   }
 
   /** Returns a pause for a write whose leader is silent. It has no jitter, so that writes keep their order. */
-  pauseForSilence(
-    { method, request }: ForwardedCall<unknown, unknown>,
-    caller: Partial<Caller>,
-    hold: HoldTime,
-  ): Promise<void> | undefined {
-    if (isIdempotent(method) || caller.signal?.aborted === true) return undefined;
+  pauseForSilence(call: RoutedCall, caller: Partial<Caller>, hold: HoldTime): Promise<void> | undefined {
+    if (isIdempotent(call.method) || caller.signal?.aborted === true) return undefined;
     const contact = awaitLeaderContact(this.#context, this.#forwarder);
-    if (contact === undefined || !waitsForSilentHop(method, request)) return undefined;
+    if (contact === undefined || !waitsForSilentHop(call)) return undefined;
 
     const delayMs = this.silenceLeftMs(hold);
-    return delayMs > 0 ? this.#sleep(caller, { delayMs, isUrgent: true, contact }) : undefined;
+    const sleep = (end: Promise<void>): Promise<void> =>
+      this.#sleep(caller, { delayMs, isUrgent: true, end });
+    return delayMs > 0 ? holdForSilence(call.position, contact, sleep) : undefined;
   }
 
   /** Returns how much longer a write may wait for a silent leader. A timer can fire a moment early. */
@@ -120,13 +119,13 @@ export class HeldRequests {
     });
   }
 
-  #sleep({ signal, job }: Partial<Caller>, { delayMs, isUrgent, contact }: Sleep): Promise<void> {
+  #sleep({ signal, job }: Partial<Caller>, { delayMs, isUrgent, end }: Sleep): Promise<void> {
     const { clock } = this.#context;
     const subscribe = (wake: () => void): Disposable => {
       const all = new DisposableStack();
       all.use(this.#onWake(wake));
       if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
-      if (contact !== undefined) all.use(whenResolved(contact)(wake));
+      if (end !== undefined) all.use(whenResolved(end)(wake));
       return all;
     };
     const paused = pauseOrChange(subscribe, { clock, delayMs, signal });

@@ -1,5 +1,12 @@
 /** Decides which unsent calls wait for a silent hop, and for how long. See docs/internals/rpc.md#silent-hops. */
-import { isIdempotent, type RpcMethod } from "../method.ts";
+import { isIdempotent, type RpcMethod, type WriteTarget } from "../method.ts";
+import type { WritePosition } from "../writes/write-position.ts";
+
+interface UnsentCall<Q, R> {
+  readonly method: RpcMethod<Q, R>;
+  readonly request: Q;
+  readonly position?: WritePosition | undefined;
+}
 
 /** The last sixteenth of the hold timeout remains for the write and its retries. */
 const heldShare = 15 / 16;
@@ -8,8 +15,31 @@ export function silenceHoldMs(rpcHoldTimeoutMs: number): number {
   return rpcHoldTimeoutMs * heldShare;
 }
 
-/** Other calls can be repeated elsewhere. A new TTL must reach a stalled leader before the key's timer fires. */
-export function waitsForSilentHop<Q, R>(method: RpcMethod<Q, R>, request: Q): boolean {
-  if (isIdempotent(method)) return false;
-  return (method.writeTargets?.(request as never) ?? []).every(({ renewal }) => renewal === undefined);
+/**
+ * Idempotent calls can be repeated elsewhere. A new TTL must reach a stalled leader before the key's timer fires, and
+ * so must the writes that it follows.
+ */
+export function waitsForSilentHop<Q, R>({ method, request, position }: UnsentCall<Q, R>): boolean {
+  if (isIdempotent(method) || position?.isReleased === true) return false;
+  return !setsTtl(method.writeTargets?.(request as never) ?? []);
+}
+
+export function setsTtl(targets: readonly WriteTarget[]): boolean {
+  return targets.some(({ renewal }) => renewal !== undefined);
+}
+
+/**
+ * Returns the pause of `sleep`, whose `end` resolves at the contact or at the write's release. A write with a position
+ * must then pass `WriteQueue.run`.
+ */
+export function holdForSilence(
+  position: WritePosition | undefined,
+  contact: Promise<void>,
+  sleep: (end: Promise<void>) => Promise<void>,
+): Promise<void> {
+  // Writes without a position take the same steps, so that all wake in their order.
+  const release = Promise.withResolvers<void>();
+  const hold = sleep(Promise.race([contact, release.promise]));
+  position?.trackSilenceHold(hold, release.resolve);
+  return hold;
 }

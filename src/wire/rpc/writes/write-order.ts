@@ -9,20 +9,20 @@ interface OrderedWrite {
   readonly targets: readonly WriteTarget[];
 }
 
-interface Entry {
-  readonly serial: number;
+interface Entry<W> {
+  readonly write: W;
   readonly end: Promise<void>;
 }
 
-export class WriteOrder {
+export class WriteOrder<W extends OrderedWrite = OrderedWrite> {
   /** A client agent's write has found the servers unavailable, so none waits for another's reply. */
   isSuspended = false;
   /** Monotonic time of the first refusal since the last reply. */
   refusedSinceMs: number | undefined;
   /** The writes from RPCs that keep their position until another server replies. */
-  readonly forwarded = new Set<OrderedWrite>();
+  readonly forwarded = new Set<W>();
   /** The writes to each target, sorted by serial. */
-  readonly #lines: Readonly<Record<WriteTarget["extent"], Map<string, Entry[]>>> = {
+  readonly #lines: Readonly<Record<WriteTarget["extent"], Map<string, Entry<W>[]>>> = {
     key: new Map(),
     tree: new Map(),
     node: new Map(),
@@ -34,12 +34,12 @@ export class WriteOrder {
     this.#onEmpty = onEmpty;
   }
 
-  /** Returns the ends of the nearest earlier writes that overlap. They never reject. Others may remain after them. */
-  findEarlier({ serial, targets }: OrderedWrite): Promise<void>[] {
-    const found = new Set<Promise<void>>();
-    const search = (line: readonly Entry[] = []): void => {
+  /** Returns the nearest earlier writes that overlap. Others may remain after their ends, which never reject. */
+  findEarlier({ serial, targets }: OrderedWrite): Entry<W>[] {
+    const found = new Set<Entry<W>>();
+    const search = (line: readonly Entry<W>[] = []): void => {
       const previous = line[countBefore(line, serial) - 1];
-      if (previous !== undefined) found.add(previous.end);
+      if (previous !== undefined) found.add(previous);
     };
     for (const { extent, name } of targets) {
       search(this.#lines[extent].get(name));
@@ -55,21 +55,26 @@ export class WriteOrder {
   }
 
   /** Returns a function that removes the write. Call it once. */
-  insert({ serial, targets }: OrderedWrite): () => void {
+  insert(write: W): () => void {
+    const { serial, targets } = write;
     const { promise: end, resolve } = Promise.withResolvers<void>();
+    const entry = { write, end };
     for (const { extent, name } of targets) {
-      const line = getOrCreate(this.#lines[extent], name, (): Entry[] => []);
+      const line = getOrCreate(this.#lines[extent], name, (): Entry<W>[] => []);
       const at = countBefore(line, serial);
       // A transaction may name a target twice.
-      assert(line[at]?.serial !== serial || line[at].end === end, "a write has one position in its order");
-      line.splice(at, 0, { serial, end });
+      assert(
+        line[at]?.write.serial !== serial || line[at] === entry,
+        "a write has one position in its order",
+      );
+      line.splice(at, 0, entry);
     }
     this.#count += 1;
     return () => {
       for (const { extent, name } of targets) {
         const line = this.#lines[extent].get(name) ?? [];
         const [removed] = line.splice(countBefore(line, serial), 1);
-        assert(removed?.end === end, "a write leaves its order once");
+        assert(removed === entry, "a write leaves its order once");
         if (line.length === 0) this.#lines[extent].delete(name);
       }
       this.#count -= 1;
@@ -79,11 +84,11 @@ export class WriteOrder {
   }
 }
 
-function countBefore(line: readonly Entry[], serial: number): number {
+function countBefore(line: readonly Entry<OrderedWrite>[], serial: number): number {
   let [low, high] = [0, line.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((line[middle]?.serial ?? serial) < serial) low = middle + 1;
+    if ((line[middle]?.write.serial ?? serial) < serial) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -17,11 +17,18 @@ export interface WriteCall {
   readonly request: unknown;
 }
 
+type Order = WriteOrder<WritePosition>;
+
 /** The state that the positions of one queue share. */
 export interface Positions {
   readonly clock: Clock;
   /** Has only the callers with waiting writes. An order that is closed to new writes is its own key. */
-  readonly orders: Map<string | WriteOrder, WriteOrder>;
+  readonly orders: Map<string | Order, Order>;
+  /**
+   * The writes that are held for a silent hop, by caller. They block nothing until they are released: after each short
+   * silence, a caller's writes that may pause would otherwise take a commit each, for as long as it keeps sending.
+   */
+  readonly silenceHolds: Map<string, Order>;
   lastSerial: number;
 }
 
@@ -36,8 +43,11 @@ export class WritePosition {
   #caller: string | undefined;
   #enteredMs = Infinity;
   /** Set while entered. */
-  #order: WriteOrder | undefined;
+  #order: Order | undefined;
   #remove: (() => void) | undefined;
+  #isReleased = false;
+  /** Set while held for a silent hop. */
+  #wake: (() => void) | undefined;
 
   constructor(shared: Positions, call: WriteCall, job: Job) {
     this.serial = shared.lastSerial += 1;
@@ -59,12 +69,62 @@ export class WritePosition {
     return parseOrigin(this.#address()).node !== undefined;
   }
 
+  get isEntered(): boolean {
+    return this.#order !== undefined;
+  }
+
+  /** True once a write with a TTL waits for this one, which then is not held for a silent hop. */
+  get isReleased(): boolean {
+    return this.#isReleased;
+  }
+
   findEarlier(): Promise<void>[] {
-    return (this.#order ?? this.#shared.orders.get(this.#callerName()))?.findEarlier(this) ?? [];
+    const earlier = this.#currentOrder()?.findEarlier(this) ?? [];
+    return earlier.map(({ end }) => end);
+  }
+
+  /** Lets a later write release this one until `hold` resolves. `wake` must then end the hold. */
+  trackSilenceHold(hold: Promise<void>, wake: () => void): void {
+    if (this.skipsQueue) return;
+    const { silenceHolds } = this.#shared;
+    const caller = this.#callerName();
+    const held = getOrCreate(
+      silenceHolds,
+      caller,
+      (): Order => new WriteOrder(() => silenceHolds.delete(caller)),
+    );
+    const remove = held.insert(this);
+    this.#wake = wake;
+
+    void hold.then(() => {
+      this.#wake = undefined;
+      remove();
+    });
+  }
+
+  /** Releases the caller's earlier writes to the same rows, transitively. The held ones enter the order and wake. */
+  releaseEarlier(): void {
+    const held = this.#shared.silenceHolds.get(this.#callerName());
+    const pending: WritePosition[] = [this];
+
+    for (const later of pending) {
+      const earlier = [held, later.#currentOrder()].flatMap((order) => order?.findEarlier(later) ?? []);
+      for (const { write } of earlier) {
+        if (write.#isReleased) continue;
+        write.#isReleased = true;
+        pending.push(write);
+      }
+    }
+
+    for (const write of pending) {
+      if (write.#wake === undefined) continue;
+      write.enter();
+      write.#wake();
+    }
   }
 
   /** Makes the caller's later writes to the same rows wait until `leave`. Idempotent. */
-  enter(): WriteOrder {
+  enter(): Order {
     const { orders, clock } = this.#shared;
     const caller = this.#callerName();
     const onEmpty = (): void => {
@@ -72,7 +132,7 @@ export class WritePosition {
       assert(orders.get(key) === order, "an empty order removes only itself");
       orders.delete(key);
     };
-    const order: WriteOrder = (this.#order ??= getOrCreate(orders, caller, () => new WriteOrder(onEmpty)));
+    const order: Order = (this.#order ??= getOrCreate(orders, caller, (): Order => new WriteOrder(onEmpty)));
     this.#enteredMs = Math.min(this.#enteredMs, clock.monotonicMs());
     this.#remove ??= order.insert(this);
     return order;
@@ -90,6 +150,10 @@ export class WritePosition {
     this.#remove?.();
     this.#remove = undefined;
     this.#order = undefined;
+  }
+
+  #currentOrder(): Order | undefined {
+    return this.#order ?? this.#shared.orders.get(this.#callerName());
   }
 
   /** A prioritized call runs in a job of its own, which lacks the address. */

@@ -7,6 +7,7 @@ import { AbandonedError } from "../../../lib/scheduling/callers.ts";
 import type { Claim, Job } from "../../../lib/scheduling/slicer.ts";
 import { isUnavailable } from "../error-text.ts";
 import type { WriteTarget } from "../method.ts";
+import { setsTtl } from "../retries/silence-hold.ts";
 import { type Acquisition, Acquisitions } from "./acquisitions.ts";
 import { type Positions, type WriteCall, WritePosition } from "./write-position.ts";
 
@@ -28,6 +29,8 @@ export interface QueuedWrite<R> extends WriteCall {
   readonly signal: AbortSignal | undefined;
   /** Keeps the write's position after this attempt, until its owner calls `leave`. */
   readonly position?: WritePosition;
+  /** Set for a write that returns from a silent hop's hold within the `send` of a run that has its memory. */
+  readonly hasMemory?: true;
   /** Wraps the wait and the sending of a write that must wait. */
   readonly whileHeld?: (run: () => Promise<R>) => Promise<R>;
   /** Runs after each wait, while the later writes still wait. */
@@ -57,7 +60,7 @@ export class WriteQueue {
 
   constructor(deps: WriteQueueDeps) {
     this.#deps = deps;
-    this.#positions = { clock: deps.clock, orders: new Map(), lastSerial: 0 };
+    this.#positions = { clock: deps.clock, orders: new Map(), silenceHolds: new Map(), lastSerial: 0 };
   }
 
   /** True while a write waits, or has waited and lacks its reply. */
@@ -86,7 +89,8 @@ export class WriteQueue {
   /** Returns false for a call that may skip `run`. */
   mayHold(method: WriteCall["method"], request: unknown): boolean {
     if (method.writeTargets === undefined) return false;
-    if (this.#positions.orders.size > 0 || this.#bytesOf(method, request) > 0) return true;
+    const { orders, silenceHolds } = this.#positions;
+    if (orders.size > 0 || silenceHolds.size > 0 || this.#bytesOf(method, request) > 0) return true;
     if (!this.#isLocal()) return false;
     const readsTree = method.readTargets?.(request as never).some(({ extent }) => extent === "tree");
     return readsTree === true || method.writeTargets(request as never).some(isAcquisition);
@@ -100,7 +104,9 @@ export class WriteQueue {
     const attempt: Attempt<R> = { write, position, bytes: this.#bytesOf(method, request) };
     try {
       // Writes that were refused together must all be back in their order before one is sent again.
-      const wait = position.heldSinceMs === undefined ? this.#nextWait(attempt) : this.#yield(job);
+      // A released write is in its order too, and must leave it as soon as it cannot be overtaken.
+      const isBack = position.heldSinceMs !== undefined || position.isEntered;
+      const wait = isBack ? this.#yield(job) : this.#nextWait(attempt);
       return await (wait === undefined
         ? this.#send(write)
         : whileHeld(() => this.#sendInOrder(attempt, wait)));
@@ -128,6 +134,7 @@ export class WriteQueue {
   #nextWait<R>(attempt: Attempt<R>): Promise<unknown> | undefined {
     const { write, position, bytes } = attempt;
     const { job } = write;
+    if (position.isReleased || setsTtl(position.targets)) position.releaseEarlier();
     const earlier = position.findEarlier();
     if (earlier.length > 0) {
       // An earlier write that has returned to the queue may need this memory.
@@ -150,7 +157,7 @@ export class WriteQueue {
       return room.then(() => this.#yield(job));
     }
 
-    if (bytes > 0 && attempt.claim === undefined && attempt.isOverdue !== true) {
+    if (bytes > 0 && write.hasMemory !== true && attempt.claim === undefined && attempt.isOverdue !== true) {
       attempt.claim = job.claimProposal();
       const admission = attempt.claim.acquire(bytes);
       if (admission !== undefined) return Promise.allSettled([admission]).then(() => this.#yield(job));
