@@ -61,6 +61,7 @@ const set = (Key: string, value: string) => ({ Verb: "set", Key, Value: btoa(val
 function histories(session: string): Record<string, readonly Request[]> {
   return {
     plain: [["DELETE /v1/kv/plain"], put("plain?ttl=10m", "7")],
+    keyless: [["PUT /v1/session/create"], put("keyless?ttl=10m", "7")],
     left: [["DELETE /v1/kv/left", { signal: AbortSignal.abort() }], put("left?ttl=10m", "7")],
     "tree/a": [["DELETE /v1/kv/tree/?recurse"], put("tree/a?ttl=10m", "7")],
     large: [put("large", "x".repeat(400_000)), put("large?ttl=10m", "7")],
@@ -139,6 +140,24 @@ test.each(["follower", "client's follower"] as const)(
 
     expect(statusesOf(replies)).toEqual([500, 200, 200, 500, 500, 200]);
     expect([get("a?raw"), get("b?raw"), get("tree/a?raw")]).toEqual(["other", "1", "1"]);
+    expect(cluster.claimProblem()).toBeUndefined();
+  },
+  timeoutMs,
+);
+
+test(
+  "a follower stops holding the writes of a client agent that has gone",
+  () => {
+    const { cluster, host, get, silence, send } = start("client's follower");
+    silence(5_000);
+    send([["DELETE /v1/kv/tree/?recurse"], put("tree/a?ttl=10m", "1"), put("b", "1")]);
+
+    host.crash(false);
+    cluster.pass(5_000);
+    cluster.start();
+
+    expect(statusesOf(send([put("tree/a?ttl=10m", "2"), put("b?ttl=10m", "2")])())).toEqual([200, 200]);
+    expect([get("tree/a?raw"), get("b?raw")]).toEqual(["2", "2"]);
     expect(cluster.claimProblem()).toBeUndefined();
   },
   timeoutMs,

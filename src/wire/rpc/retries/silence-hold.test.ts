@@ -136,8 +136,8 @@ describe.each(["client", "follower"] as const)("at a %s", (place) => {
   test("a write with many paths to it is released once", async () => {
     const { sent, write } = open(place);
     await write([
-      ...Array.from({ length: 40 }, (_, at) => `set ${at}, set ${at + 1}, set ${at + 2}`),
-      "set 41 ttl",
+      ...Array.from({ length: 40 }, (_, at) => `set ${at}, set ${at + 1}, set ${at + 3}`),
+      "set 42 ttl",
     ]);
     expect(sent).toHaveLength(41);
   });
