@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Transform } from "node:stream";
-import { createGunzip, createGzip } from "node:zlib";
+import { createGunzip, createGzip, type Zlib } from "node:zlib";
 import { DecodeError } from "../../lib/errors.ts";
 import type { ArchiveTools } from "../../wire/snapshot/archive.ts";
 import { tarPieces, type TarFile } from "../../wire/snapshot/tar.ts";
@@ -14,7 +14,7 @@ const chunkSize = 65_536;
 /** Archive compression and checksums. Compression runs off-thread; the rest yields to the event loop frequently. */
 export const archiveTools: ArchiveTools = {
   gzip: (pieces) => transform(pieces, () => createGzip({ chunkSize })),
-  gunzip: (packed) => transform(packed, () => createGunzip({ chunkSize })),
+  gunzip: (packed, onEnd) => transform(packed, () => createGunzip({ chunkSize }), onEnd),
   sha256: () => {
     const hash = createHash("sha256");
     return {
@@ -35,7 +35,11 @@ export function tarGz(files: readonly TarFile[], modifiedSeconds: number): Promi
 }
 
 /** Writes the pieces one by one, and never joins them by their timing: the compressed bytes depend on their ends. */
-async function* transform(pieces: ByteSource, create: () => Transform): AsyncGenerator<Uint8Array> {
+async function* transform(
+  pieces: ByteSource,
+  create: () => Transform & Zlib,
+  onEnd?: (usedBytes: number) => void,
+): AsyncGenerator<Uint8Array> {
   const stream = create();
   const feed = async (): Promise<void> => {
     for await (const piece of pieces) {
@@ -51,6 +55,7 @@ async function* transform(pieces: ByteSource, create: () => Transform): AsyncGen
 
   try {
     for await (const chunk of stream) yield chunk as Uint8Array;
+    onEnd?.(stream.bytesWritten);
   } catch (error) {
     throw toGoError(error);
   } finally {

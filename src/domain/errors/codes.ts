@@ -195,6 +195,7 @@ export const tooManyTopics: StatusCode = { text: "Too many topics", status: 400 
 export const invalidActivity: StatusCode = { text: "Invalid activity query", status: 400 };
 export const unreadableArchive: ErrorCode = { text: "failed to read snapshot file", at: "anywhere" };
 export const notAnArchive: ErrorCode = { text: "failed to decompress snapshot", at: "anywhere" };
+export const severalArchives: ErrorCode = { text: "the file holds more than one archive", at: "anywhere" };
 export const staleRestore: ErrorCode = { text: "stale not allowed for restore" };
 export const invalidIndexRaise: StatusCode = { text: "Invalid amount to raise the index by", status: 400 };
 export const unknownRelease: StatusCode = { text: "Unknown release", status: 400 };

@@ -13,6 +13,7 @@ import { encodeMsgpack, type Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { fromJsonValue, struct } from "../schema/struct.ts";
 import { RaftConfiguration } from "../structs/operator.ts";
+import { PackedInput } from "./appended-archives.ts";
 import { Chunks } from "./chunks.ts";
 import { readTar, type TarEntry } from "./read-tar.ts";
 import { tarFrame, tarPieces } from "./tar.ts";
@@ -29,8 +30,6 @@ const failures: ReadonlyMap<string, string> = new Map([
   [sumsName, "failed to read snapshot hashes"],
 ]);
 const metaVersion = 1;
-/** Shortest gzip header. */
-const gzipHeaderBytes = 10;
 /** Size limit for files other than the state. */
 const textBytesMax = 1024 * 1024;
 /** Limit on the total size of the files in an archive to restore. */
@@ -44,8 +43,11 @@ export interface ArchiveTools {
    * equal bytes. Propagates source errors.
    */
   gzip(pieces: ByteSource): AsyncIterable<Uint8Array>;
-  /** Fails with `DecodeError` unless the input is a complete gzip stream. Propagates source errors. */
-  gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
+  /**
+   * Fails with `DecodeError` unless the input is a complete gzip stream. Propagates source errors. Stops at a zero
+   * behind a gzip member. `onEnd` receives the size of the input that it has used.
+   */
+  gunzip(packed: ByteSource, onEnd?: (usedBytes: number) => void): AsyncIterable<Uint8Array>;
   sha256(): IncrementalHash;
 }
 
@@ -148,13 +150,17 @@ export async function* unpackState(
   archive: ByteSource,
   options: UnpackOptions = {},
 ): AsyncGenerator<Uint8Array, SnapshotMeta> {
-  const packed = await withErrorPrefix(notAnArchive.text, () => gzipStream(new Chunks(archive)));
+  const packed = await withErrorPrefix(notAnArchive.text, () => PackedInput.open(new Chunks(archive)));
 
-  const plain = tools.gunzip(packed)[Symbol.asyncIterator]();
+  let usedBytes = Infinity;
+  const plain = tools.gunzip(packed, (count) => (usedBytes = count))[Symbol.asyncIterator]();
   try {
-    return yield* readFiles(tools, { [Symbol.asyncIterator]: () => plain }, options);
+    const meta = yield* readFiles(tools, { [Symbol.asyncIterator]: () => plain }, options);
+    await packed.drainPadding(usedBytes);
+    return meta;
   } catch (error) {
-    throw prefixed(unreadableArchive.text, error);
+    if (!(error instanceof DecodeError)) throw error;
+    throw prefixed(unreadableArchive.text, await packed.explain(error, (bytes) => tools.gunzip(bytes)));
   } finally {
     await plain.return?.();
   }
@@ -177,17 +183,6 @@ export async function readArchive(
       await state.throw(error);
     }
   }
-}
-
-/** Checks the gzip magic bytes and returns the complete stream. */
-async function gzipStream(chunks: Chunks): Promise<AsyncIterable<Uint8Array>> {
-  const head = await chunks.exactly(gzipHeaderBytes);
-  if (head === undefined) throw new DecodeError("EOF");
-  if (head[0] !== 0x1f || head[1] !== 0x8b) throw new DecodeError("gzip: invalid header");
-  return (async function* () {
-    yield head;
-    for (let part = await chunks.next(); part !== undefined; part = await chunks.next()) yield part;
-  })();
 }
 
 async function* readFiles(

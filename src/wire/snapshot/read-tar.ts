@@ -5,6 +5,7 @@
  * that carry a size. Source: POSIX.1-2001, `pax` interchange format.
  */
 import { DecodeError } from "../../lib/errors.ts";
+import { drainTarPadding } from "./appended-archives.ts";
 import { Chunks } from "./chunks.ts";
 
 const blockBytes = 512;
@@ -73,11 +74,9 @@ export async function* readTar(source: AsyncIterable<Uint8Array>): AsyncGenerato
   for (;;) {
     const block = await chunks.exactly(blockBytes);
     const header = block === undefined ? undefined : parseHeader(block);
-    if (header === undefined) {
-      // Drain any padding after the end marker, so that the source can verify its trailer.
-      while ((await chunks.next(blockBytes)) !== undefined);
-      return;
-    }
+    // The source verifies its trailer only when it is read to the end.
+    if (header === undefined) return drainTarPadding(chunks);
+
     const size = statedSize ?? header.size;
     const fill = (blockBytes - (size % blockBytes)) % blockBytes;
     if (header.type === "x" || header.type === "g") {

@@ -53,7 +53,7 @@ const plainTools = {
   gzip: async function* (pieces: ByteSource) {
     yield new Uint8Array(gzipSync(await collectBytes(pieces)));
   },
-  gunzip: async function* (packed: AsyncIterable<Uint8Array>) {
+  gunzip: async function* (packed: AsyncIterable<Uint8Array> | Iterable<Uint8Array>) {
     yield new Uint8Array(gunzipSync(Buffer.concat(await Array.fromAsync(packed))));
   },
   sha256: () => {
