@@ -62,7 +62,7 @@ export interface HttpResponse {
 
 /** Describes a body of streamed bytes that holds a scarce resource. It is never compressed. */
 export interface Download {
-  /** Sent as `Content-Length`. A body of another size aborts the response. */
+  /** Sent as `Content-Length` to clients that enforce it. A body of another size aborts the response. */
   readonly sizeBytes: number | undefined;
   /** Idempotent. The listener calls it however the response ends, even if it never reads the body. */
   readonly release: () => void;

@@ -29,7 +29,8 @@ import { RepeatedResponse } from "./repeated-response.ts";
 import type { LastResponse } from "./last-response.ts";
 import { peerHost } from "../../lib/net.ts";
 import { startBackgroundTimer } from "../timer.ts";
-import { downloadPieces } from "./download.ts";
+import { armDownload, disarmDownload, downloadPieces } from "./download.ts";
+import { spoolDownload } from "./spool.ts";
 
 /** Pipelined bytes buffered behind a request or an unread response before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
@@ -245,7 +246,20 @@ export class HttpConnection {
       else this.#awaitResponse(request, rest, keeps);
       return;
     }
-    const sent = this.#stream(request, { response, body, keeps }).finally(response.download?.release);
+
+    const { download } = response;
+    const framing = download && armDownload(this.#socket, download, request);
+    if (download !== undefined && framing === "spooled") {
+      // The temporary file lasts as long as the connection.
+      this.#isLast = true;
+      void spoolDownload({ ...response, body, download }, this.#socket).then((one) =>
+        this.#respond(request, one),
+      );
+      return;
+    }
+
+    const sizeBytes = framing === "sized" ? download?.sizeBytes : undefined;
+    const sent = this.#stream(request, { response, body, keeps, sizeBytes }).finally(download?.release);
     this.#awaitResponse(request, sent, keeps && request.head.minor === 1);
   }
 
@@ -377,24 +391,28 @@ export class HttpConnection {
       response,
       body,
       keeps,
+      sizeBytes,
     }: {
       readonly response: HttpResponse;
       readonly body: Exclude<HttpBody, string | Uint8Array>;
       readonly keeps: boolean;
+      readonly sizeBytes: number | undefined;
     },
   ): Promise<boolean> {
     const { download } = response;
-    const length = download?.sizeBytes === undefined ? "" : `Content-Length: ${download.sizeBytes}\r\n`;
+    const length = sizeBytes === undefined ? "" : `Content-Length: ${sizeBytes}\r\n`;
     const isChunked = request.head.minor === 1 && length === "";
     const isGzip = shouldCompressParts(request, response);
     const lines =
       this.#headLines(request, response, keeps && request.head.minor === 1) +
       (isGzip ? "Content-Encoding: gzip\r\n" : "");
     this.#write(`${lines}${isChunked ? "Transfer-Encoding: chunked\r\n" : length}\r\n`);
-    if (request.method === "HEAD") return true;
 
     const parts = download === undefined ? body : downloadPieces(body, download, this.#socket);
-    return this.#writeParts(isGzip ? gzipParts(parts) : parts, isChunked);
+    const isComplete =
+      request.method === "HEAD" || (await this.#writeParts(isGzip ? gzipParts(parts) : parts, isChunked));
+    if (isComplete && download !== undefined) disarmDownload(this.#socket);
+    return isComplete;
   }
 
   async #writeParts(parts: AsyncIterable<Uint8Array | string>, isChunked: boolean): Promise<boolean> {

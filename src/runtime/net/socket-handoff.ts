@@ -5,7 +5,7 @@ import { cFunctions } from "../host/c-library.ts";
 const library = cFunctions({ fcntl: { args: ["i32", "i32", "i32"], returns: "i32" } });
 const duplicateCloseOnExec = 1030;
 
-interface NativeSocket {
+export interface NativeSocket {
   readonly _handle?: { readonly fd?: number; close(): void } | null;
 }
 

@@ -9,5 +9,14 @@ const fromSources = { ...threadProgram };
 beforeAll(async () => void Object.assign(threadProgram, await bundledThreadProgram()));
 afterAll(() => void Object.assign(threadProgram, fromSources));
 
-const names = ["listener", "listener-tls", "limits", "slow-reader", "reply-room", "http2", "transfers"];
+const names = [
+  "listener",
+  "listener-tls",
+  "limits",
+  "slow-reader",
+  "reply-room",
+  "http2",
+  "transfers",
+  "download",
+];
 for (const name of canHandOffSockets() ? names : []) await import(`../${name}.test.ts?threads`);
