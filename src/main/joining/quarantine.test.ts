@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import type { Config } from "../../config/config.ts";
+import type { RestoreListener, RestoreReport } from "../../domain/joining/restore-report.ts";
+import type { SnapshotTarget } from "../../ports/snapshots.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { Connection, Net } from "../../lib/net.ts";
 import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
@@ -23,7 +25,7 @@ async function start(dataDir: string, path: string) {
   const note = (name: string) => (): void => void passed.push(name);
   const connection = { destroy: (): void => undefined } as Connection;
   let net: Net = {
-    resolve: async (host) => [host],
+    resolve: async () => [],
     connect: async () => connection,
     listen: async (address, accept) => {
       accept(connection);
@@ -37,18 +39,20 @@ async function start(dataDir: string, path: string) {
   const rpc = { call: async () => ({}), retain: async () => ({}) };
   const snapshots = {
     save: rpc.call,
-    restore: async (archive: Uint8Array) => {
+    restore: async (archive: Uint8Array, { checkServers }: SnapshotTarget, onReport: RestoreListener) => {
       if (archive.length === 0) throw new Error("truncated");
+      await checkServers?.([]);
+      onReport({ absent: "node", warning: "First." });
     },
   };
-  const config = { dataDir, addresses: { http: [{ kind: "unix", path }] } } as unknown as Config;
-  const core = await withQuarantine(
-    { config, net, clock: new ManualClock(), log: silentLog },
-    async (deps) => {
-      ({ net } = deps);
-      return { rpc, admission: { rpc }, snapshots } as unknown as AgentCore;
-    },
-  );
+  const addresses = { http: [{ kind: "unix", path }], rpcAdvertise: at, serfLanAdvertise: at };
+  const config = { dataDir, addresses } as unknown as Config;
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (text: string) => void warnings.push(text) };
+  const core = await withQuarantine({ config, net, clock: new ManualClock(), log }, async (deps) => {
+    ({ net } = deps);
+    return { rpc, admission: { rpc }, snapshots } as unknown as AgentCore;
+  });
   const attempt = async (name: string, work: Promise<unknown> | undefined) =>
     work?.then(note(name), (error: unknown) => expect(String(error)).toContain("awaits a restore"));
   const tryAll = async (): Promise<string> => {
@@ -63,7 +67,7 @@ async function start(dataDir: string, path: string) {
     await attempt("save", core.snapshots.save(target));
     return passed.splice(0).join(" ");
   };
-  return { core, tryAll };
+  return { core, tryAll, warnings };
 }
 
 test("only a successful restore outside cluster init ends the quarantine, and for good", async () => {
@@ -86,4 +90,21 @@ test("only a successful restore outside cluster init ends the quarantine, and fo
   expect(core.pendingRestore?.()).toBeUndefined();
   expect(await tryAll()).toBe(everything);
   expect(await (await start(folder.path, "/http")).tryAll()).toBe(everything);
+});
+
+test("an awaited restore warns its caller and the log of the silent servers that the marker has by then", async () => {
+  using folder = openTempDirectory("proconsul-quarantine-");
+  await writeRestoreMarker(folder.path, { setupSocket: "/setup", formerServers: ["kept", "deleted"] });
+  const setup = await start(folder.path, "/setup");
+  const { core, warnings } = await start(folder.path, "/http");
+  await writeRestoreMarker(folder.path, { setupSocket: "/setup", formerServers: ["kept"] });
+
+  const reports: RestoreReport[] = [];
+  for (const { snapshots } of [setup.core, core, core]) {
+    await snapshots.restore([bytes], target, (report) => void reports.push(report));
+  }
+
+  const unchanged = { absent: "node", warning: "First." };
+  expect(warnings.slice(1)).toEqual([expect.stringContaining("have a log: kept. ")]);
+  expect(reports).toEqual([unchanged, { absent: "node", warning: `First. ${warnings[1]}` }, unchanged]);
 });

@@ -4,7 +4,11 @@ import { awaitsRestoreRemedies, awaitsRestoreText } from "../../domain/joining/r
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import type { Log } from "../../lib/log.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
-import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
+import {
+  readRestoreMarker,
+  removeRestoreMarker,
+  restoreMarkerPath,
+} from "../../runtime/joining/restore-marker.ts";
 import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
 import type { AgentCore } from "../agent-core.ts";
@@ -77,14 +81,29 @@ export async function withQuarantine<Deps extends QuarantineDeps>(
     save: (target) => (isOpen ? core.snapshots.save(target) : refuse()),
     authorize: (target) => core.snapshots.authorize(target),
     restore: async (archive, target, onReport) => {
-      // `cluster init` has looked for survivors itself.
-      const checkServers = async (addresses: readonly string[]): Promise<void> =>
-        isOpen || isSetup ? undefined : requireNoOtherLog(deps, addresses);
+      let warning = "";
+      let report = { absent: "", warning: "" };
+      const checkServers = async (named: readonly string[]): Promise<void> => {
+        // `cluster init` has looked for survivors itself.
+        if (isOpen || isSetup) return;
+        // Read again, since a refusal tells the operator how to edit it.
+        const remembered = (await readRestoreMarker(dataDir))?.formerServers ?? [];
+        warning = await requireNoOtherLog(deps, {
+          named,
+          remembered,
+          markerPath: restoreMarkerPath(dataDir),
+        });
+      };
       const raise = await core.snapshots.restore(
         archive,
         { ...target, isAwaited: !isOpen, checkServers },
-        onReport,
+        (given) => {
+          report = given;
+        },
       );
+
+      if (warning !== "") log.warn(warning);
+      onReport?.({ ...report, warning: `${report.warning} ${warning}`.trim() });
       if (isOpen || isSetup) return raise;
 
       // No write is acknowledged while the marker says that the log may be replaced.

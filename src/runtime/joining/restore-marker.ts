@@ -15,10 +15,10 @@ export interface RestoreMarker {
   readonly formerServers: readonly string[];
 }
 
-const pathOf = (dataDir: string): string => join(dataDir, "raft", "awaits-restore");
+export const restoreMarkerPath = (dataDir: string): string => join(dataDir, "raft", "awaits-restore");
 
 export async function readRestoreMarker(dataDir: string): Promise<RestoreMarker | undefined> {
-  const [setupSocket, ...formerServers] = (await readOwned(pathOf(dataDir)))?.split("\n") ?? [];
+  const [setupSocket, ...formerServers] = (await readOwned(restoreMarkerPath(dataDir)))?.split("\n") ?? [];
   return setupSocket === undefined ? undefined : { setupSocket, formerServers };
 }
 
@@ -27,14 +27,17 @@ export async function writeRestoreMarker(
   { setupSocket, formerServers }: RestoreMarker,
   owner?: Account,
 ): Promise<void> {
-  await createDirectory(dirname(pathOf(dataDir)), { mode: 0o700, owner });
-  await writeOwned(pathOf(dataDir), [setupSocket, ...formerServers].join("\n"), { mode: 0o600, owner });
+  await createDirectory(dirname(restoreMarkerPath(dataDir)), { mode: 0o700, owner });
+  await writeOwned(restoreMarkerPath(dataDir), [setupSocket, ...formerServers].join("\n"), {
+    mode: 0o600,
+    owner,
+  });
 }
 
 /** First closes the ACL bootstrap that an interrupted `init -restore` has opened. */
 export async function removeRestoreMarker(dataDir: string): Promise<void> {
   await rm(join(dataDir, "acl-bootstrap-reset"), { force: true });
   await syncDirectory(dataDir);
-  await rm(pathOf(dataDir), { force: true });
-  await syncDirectory(dirname(pathOf(dataDir)));
+  await rm(restoreMarkerPath(dataDir), { force: true });
+  await syncDirectory(dirname(restoreMarkerPath(dataDir)));
 }
