@@ -196,6 +196,7 @@ export const invalidActivity: StatusCode = { text: "Invalid activity query", sta
 export const unreadableArchive: ErrorCode = { text: "failed to read snapshot file", at: "anywhere" };
 export const notAnArchive: ErrorCode = { text: "failed to decompress snapshot", at: "anywhere" };
 export const severalArchives: ErrorCode = { text: "the file holds more than one archive", at: "anywhere" };
+export const nothingRestored: ErrorCode = { text: "Nothing was restored", at: "anywhere" };
 export const staleRestore: ErrorCode = { text: "stale not allowed for restore" };
 export const invalidIndexRaise: StatusCode = { text: "Invalid amount to raise the index by", status: 400 };
 export const unknownRelease: StatusCode = { text: "Unknown release", status: 400 };

@@ -44,7 +44,7 @@ async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): P
 /** Errs toward true. A status above 500 may come from a proxy. */
 function isOutcomeUnknown(error: Error): boolean {
   if (hasCode(error, codes.noLeader, codes.noServers, codes.connectionRefused)) return false;
-  if (hasCode(error, codes.unreadableArchive, codes.notAnArchive)) return false;
+  if (hasCode(error, codes.unreadableArchive, codes.notAnArchive, codes.nothingRestored)) return false;
   if (!(error instanceof StatusError)) return true;
   return error.status > 500 || (error.status === 500 && isIndefinite(error));
 }

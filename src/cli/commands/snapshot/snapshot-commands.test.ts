@@ -113,6 +113,7 @@ describe("snapshot restore", () => {
     [500, "No cluster leader", false],
     [500, "failed to read snapshot file: failed reading snapshot: unexpected EOF", false],
     [500, "failed to decompress snapshot: EOF", false],
+    [500, "10.0.0.2:8300 has a log. Nothing was restored. An invitation needs a leader.", false],
     [429, "too many connections", false],
   ])("after %d (%s), says that the restore may take effect: %p", async (status, body, isUnknown) => {
     const { exit, stderr } = await runFake(["snapshot", "restore", "f"], {
