@@ -9,6 +9,7 @@ import { openTempDirectory } from "../data/scratch-folder.ts";
 import { testCertificates } from "../testing/certificates.ts";
 import { until } from "../testing/until.ts";
 import type { ListenerTls } from "../tls/listener-tls.ts";
+import { setAbortiveClose } from "./abortive-close.ts";
 import { listenerFor } from "./testing/listen.ts";
 
 const listenHttp = listenerFor(import.meta.url);
@@ -198,4 +199,9 @@ test.if(haveLinux())("a temporary file has no name, and closes when its client l
   socket.destroy();
   await Promise.all([listener.close(), released]);
   await until("the file closes", () => spoolFiles().length === 0);
+});
+
+test("a closed socket that remembers its peer has no option to set", () => {
+  const closed = { remoteAddress: "127.0.0.1", _handle: null } as unknown as Socket;
+  expect(setAbortiveClose(closed, false)).toBe(false);
 });

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { readArchive, SnapshotMeta } from "./archive.ts";
+import { readArchive, SnapshotMeta, type ArchiveTools } from "./archive.ts";
 import { writeArchive } from "./testing/whole-archive.ts";
 import { writeTar } from "./testing/write-tar.ts";
 
@@ -87,4 +87,22 @@ test("the refusal does not wait for the end of a long file", async () => {
     for (;;) yield older;
   }
   expect(await read(endless())).toContain(several);
+});
+
+test("a failure of the listener or of the tools is not reworded", async () => {
+  const bug = new TypeError("bug");
+  const both = [join(older, newer)];
+  const fail = (): never => {
+    throw bug;
+  };
+  expect(await readArchive(archiveTools, both, { onState: fail }).catch((error: unknown) => error)).toBe(bug);
+
+  const tools: ArchiveTools = {
+    ...archiveTools,
+    gunzip: (packed, onEnd) =>
+      onEnd ? archiveTools.gunzip(packed, onEnd) : { [Symbol.asyncIterator]: fail },
+  };
+  expect(await readArchive(tools, both, { onState: () => undefined }).catch((error: unknown) => error)).toBe(
+    bug,
+  );
 });
