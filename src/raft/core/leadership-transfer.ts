@@ -9,7 +9,7 @@
  * Such a leader tries each voter with room in turn. If none takes over, it stays leader to keep serving reads.
  * Source: Ongaro 2014, §3.10.
  */
-import { assert } from "../../lib/assert.ts";
+import { assert, must } from "../../lib/assert.ts";
 import type { RefusalReason } from "./effects.ts";
 import { logIndex } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
@@ -35,6 +35,8 @@ export class LeadershipTransfer {
   #transfer: Transfer | undefined;
   /** Voters already tried in this pass. */
   readonly #offered = new Set<ServerId>();
+  /** Targets of failed transfers, the latest last. */
+  #failed: readonly ServerId[] = [];
   #passEndMs = -Infinity;
   #isStuck = false;
 
@@ -140,12 +142,16 @@ export class LeadershipTransfer {
   }
 
   #end(reason: RefusalReason): void {
-    const proposalId = this.#transfer?.proposalId;
+    const { proposalId, target } = must(this.#transfer, "only a transfer in progress ends");
     if (proposalId !== undefined) this.#state.outbox.refuse(proposalId, reason);
+    this.#failed = [...this.#failed.filter((id) => id !== target), target];
     this.#transfer = undefined;
   }
 
-  /** Returns the other voters: those with room first, then by descending match index, then those that respond. */
+  /**
+   * Returns the other voters: those with room first, then by descending match index, then those that respond. Among
+   * equals, failed targets come last, because a frozen voter of an idle cluster looks like any other.
+   */
   #others(): readonly ServerId[] {
     const { membership, id, differingPeers } = this.#state;
     const others = membership.voters.filter((voter) => voter !== id);
@@ -155,7 +161,8 @@ export class LeadershipTransfer {
         Number(differingPeers.has(a)) - Number(differingPeers.has(b)) ||
         Number(replicator.lacksRoom(a)) - Number(replicator.lacksRoom(b)) ||
         replicator.matchIndex(b) - replicator.matchIndex(a) ||
-        Number(replicator.isReplicating(b)) - Number(replicator.isReplicating(a)),
+        Number(replicator.isReplicating(b)) - Number(replicator.isReplicating(a)) ||
+        this.#failed.indexOf(a) - this.#failed.indexOf(b),
     );
   }
 }

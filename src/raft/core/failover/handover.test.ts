@@ -53,3 +53,22 @@ test("a transfer ends the read lease", () => {
   server.step({ kind: "transferLeadership", proposalId: 9 });
   expect(server.core.status().leadsUntilMs).toBe(-Infinity);
 });
+
+test("among equal followers, the next transfer passes over the one that has failed", () => {
+  const server = new TestServer({});
+  server.elect();
+  server.sync();
+  server.acknowledge();
+
+  const targets = [7, 8, 9].map((proposalId) => {
+    server.step({ kind: "transferLeadership", proposalId });
+    const target = server.takeRequests().find(({ message }) => message.kind === "timeoutNow")?.to;
+    for (let round = 0; round < 11; round += 1) {
+      server.pass(100);
+      server.acknowledge();
+    }
+    return target;
+  });
+
+  expect(targets).toEqual(["n2", "n3", "n2"].map(serverId));
+});
