@@ -49,6 +49,8 @@ export class ConnectionServers {
   readonly #bodies: SharedBodies | undefined;
   readonly #unknownFields: UnknownFieldReporter;
   readonly #healthFilter: HealthFilter;
+  readonly #sessions = new Map<Connection, YamuxConnection>();
+  #isGoingAway = false;
 
   constructor(deps: ServingDeps, limits: ServingLimits) {
     this.#deps = deps;
@@ -66,7 +68,7 @@ export class ConnectionServers {
     const shared = { ...this.#streamDeps(service, connection), tickets, lists };
     const from = hostPort(connection.remote);
 
-    new YamuxConnection(
+    const session = new YamuxConnection(
       {
         connection,
         role: "acceptor",
@@ -79,6 +81,7 @@ export class ConnectionServers {
             close: () => stream.end(),
           }),
         closed: (problem) => {
+          this.#sessions.delete(connection);
           tickets?.close();
           lists?.close();
           this.#bodies?.clear();
@@ -87,6 +90,21 @@ export class ConnectionServers {
       },
       rest,
     );
+
+    // Invalid bytes in `rest` have already closed it.
+    if (session.isClosed) return;
+    this.#sessions.set(connection, session);
+    if (this.#isGoingAway) session.goAway();
+  }
+
+  /** See `RpcListener.goAway`. */
+  goAway(): void {
+    this.#isGoingAway = true;
+    for (const session of this.#sessions.values()) session.goAway();
+  }
+
+  get isGoAwayPending(): boolean {
+    return [...this.#sessions.values()].some((session) => session.isGoAwayPending);
   }
 
   /** Serves requests one after another. */

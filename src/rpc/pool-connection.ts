@@ -74,6 +74,8 @@ export class PoolConnection {
 
   /** Returns a stream that releases itself after one RPC, or `undefined` if no more streams can be opened. */
   take(request?: unknown): ClientStream | undefined {
+    // Not an idle stream either: after its go-away, a server may exit before it reads the request.
+    if (!this.#yamux.canOpen) return undefined;
     this.#usedMs = this.#deps.clock.monotonicMs();
     if (this.#usedMs >= this.#sampleAtMs) this.ping();
 
@@ -83,7 +85,6 @@ export class PoolConnection {
       return stream;
     }
 
-    if (!this.#yamux.canOpen) return undefined;
     this.#busyCount += 1;
     // After an election, a write must not queue behind all the blocking queries that move.
     const priority = isBlocking(request) ? "low" : "normal";

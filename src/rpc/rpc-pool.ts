@@ -300,7 +300,7 @@ export class RpcPool {
     const stream = connection.take(request);
     if (stream !== undefined) return { server, connection, stream };
 
-    // The connection closed right after the dial. Retry once on a new one.
+    // The server has sent a go-away, or the connection closed right after the dial. Retry once on a new one.
     this.#forget(server, connection);
     const second = await connect();
     const again = second.take(request);

@@ -122,6 +122,16 @@ export class RpcListener {
     this.#clients.limit(max);
   }
 
+  /** Asks Proconsul agents to send no more requests on their pooled connections. Those that still arrive are served. */
+  goAway(): void {
+    this.#servers.goAway();
+  }
+
+  /** True while a connected agent has yet to acknowledge `goAway`. */
+  get isGoAwayPending(): boolean {
+    return this.#servers.isGoAwayPending;
+  }
+
   /** Closes every connection, including those handed off. */
   close(): void {
     this.#isClosed = true;

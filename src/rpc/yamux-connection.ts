@@ -55,6 +55,7 @@ export class YamuxConnection {
   #blockedBytes = 0;
   #isClosed = false;
   #lastReceivedMs = -Infinity;
+  #goAway: "unwanted" | "wanted" | "sent" | "acknowledged" = "unwanted";
   #nextReceive: ReturnType<typeof Promise.withResolvers<boolean>> | undefined;
 
   /** Takes ownership of the connection. `rest` holds bytes already read. */
@@ -77,12 +78,21 @@ export class YamuxConnection {
     return !this.#isClosed && this.#session.canOpen;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   get streamCount(): number {
     return this.#session.streamCount;
   }
 
   get lastReceivedMs(): number {
     return this.#lastReceivedMs;
+  }
+
+  /** True from a sent go-away until the peer has read it. Requests may be on their way for that long. */
+  get isGoAwayPending(): boolean {
+    return this.#goAway === "sent";
   }
 
   ping(): void {
@@ -106,10 +116,21 @@ export class YamuxConnection {
     return stream;
   }
 
-  /** Asks the peer to open no more streams. */
+  /**
+   * Asks the peer to send no more requests, as soon as it is known to be Proconsul. Consul would redial, and retries no
+   * request after a refused dial. Requires that this side sends no other `ping`.
+   */
   goAway(): void {
+    this.#goAway = "wanted";
+    this.#sendGoAway();
+  }
+
+  #sendGoAway(): void {
+    if (this.#goAway !== "wanted" || !this.#session.isPeerProconsul) return;
+    this.#goAway = "sent";
     this.#session.goAway();
-    this.#scheduleFlush();
+    // Yamux does not acknowledge a go-away, but the peer reads its frames in order.
+    this.ping();
   }
 
   /** Drops the connection and every stream. */
@@ -153,6 +174,7 @@ export class YamuxConnection {
     this.#nextReceive = undefined;
 
     this.#session.receive(bytes, nowMs);
+    this.#sendGoAway();
     this.#dispatch();
     if (this.#session.hasOutput) this.#scheduleFlush();
   }
@@ -182,6 +204,7 @@ export class YamuxConnection {
         this.#handlers.get(event.streamId)?.drained?.();
         return;
       case "measured":
+        if (this.#goAway === "sent") this.#goAway = "acknowledged";
         return this.#deps.measured?.(event.roundTripMs);
       case "goAway":
         return;

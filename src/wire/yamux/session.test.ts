@@ -272,6 +272,13 @@ describe("protocol violations", () => {
     expect(client.takeEvents().at(-1)?.kind).toBe("failed");
   });
 
+  test("a stream that crosses a go-away is accepted", () => {
+    const server = session("acceptor");
+    server.goAway();
+    server.receive(frame(frameType.windowUpdate, frameFlag.syn, 1), start);
+    expect(server.takeEvents()).toEqual([{ kind: "opened", streamId: 1 }]);
+  });
+
   test("arbitrary input at worst fails the session", () => {
     const header = fc
       .record({

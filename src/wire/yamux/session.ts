@@ -27,7 +27,7 @@ import { StreamState } from "./stream-state.ts";
 
 /** Highest stream ID. After it, the session cannot open more streams. */
 const streamIdMax = 0xffff_fffd;
-/** Opaque value of a timed ping. Keepalives count up from 1. */
+/** Opaque value of a timed ping, which only Proconsul sends. Keepalives count up, in Consul too. */
 const timedPingId = 0xffff_ffff;
 /** Data waits in its streams once the output has this much, so that the socket can push back in between. */
 const outputBytesMax = 1024 * 1024;
@@ -78,6 +78,7 @@ export class YamuxSession {
   #pingSentMs: MonotonicMs | undefined;
   #nextPingMs: number;
   #timedPingSentMs: MonotonicMs | undefined;
+  #isPeerProconsul = false;
 
   /** The dialler opens odd streams, the acceptor even ones. */
   constructor(role: "dialler" | "acceptor", options: YamuxOptions, nowMs: MonotonicMs) {
@@ -88,6 +89,11 @@ export class YamuxSession {
 
   get canOpen(): boolean {
     return !this.#isClosed && !this.#goAwayReceived && this.#nextId <= streamIdMax;
+  }
+
+  /** True once the peer has sent a timed ping, as Proconsul does before its first request. */
+  get isPeerProconsul(): boolean {
+    return this.#isPeerProconsul;
   }
 
   get streamCount(): number {
@@ -217,7 +223,7 @@ export class YamuxSession {
     if (wasAnnounced) this.#sendReset(streamId);
   }
 
-  /** Asks the peer to open no more streams, and resets any that it still opens. */
+  /** Asks the peer to open no more streams. Any that cross this frame are still accepted. */
   goAway(): void {
     if (this.#goAwaySent || this.#isClosed) return;
     this.#goAwaySent = true;
@@ -294,7 +300,7 @@ export class YamuxSession {
       return false;
     }
     const { backlogMax, peerStreamsMax, windowBytes } = this.#options;
-    if (this.#goAwaySent || this.#offeredCount >= backlogMax || this.#peerStreamCount >= peerStreamsMax) {
+    if (this.#offeredCount >= backlogMax || this.#peerStreamCount >= peerStreamsMax) {
       this.#sendReset(streamId);
       return true;
     }
@@ -361,6 +367,7 @@ export class YamuxSession {
 
   #ping({ flags, length }: FrameHeader, nowMs: MonotonicMs): void {
     if ((flags & frameFlag.syn) !== 0) {
+      this.#isPeerProconsul ||= length === timedPingId;
       this.#control({ type: frameType.ping, flags: frameFlag.ack, streamId: 0, length });
     } else if (length === timedPingId && this.#timedPingSentMs !== undefined) {
       this.#events.push({ kind: "measured", roundTripMs: nowMs - this.#timedPingSentMs });
