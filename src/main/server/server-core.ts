@@ -116,7 +116,7 @@ async function assemble(
   deps: ServerCoreDeps & Pick<ServerDeps, "external">,
   { lan, wan, federation, opened }: Transports,
 ): Promise<AgentCore> {
-  const { config, clock, log } = deps;
+  const { config, log } = deps;
   const net = rpcNet(deps);
   const pool = openRpcPool({ ...deps, net }, { lan, federation });
   const grpc = lazyGrpcCaller(net);
@@ -183,7 +183,7 @@ async function assemble(
     reload: (next) => reload(next, { limiter, rpcListener, timeouts, running }),
     leave: () => leave(deps, running, { lan, wan }),
     close: async () => {
-      await handOver({ ...running, service, listener, clock, log: log.named("server") });
+      await handOver({ ...deps, ...running, service, listener, rpcListener, log: log.named("server") });
       await opened.closeAll();
     },
   };

@@ -10,9 +10,11 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 
 const server = (id: string): ConsensusServer => ({ id, address: `${id}:8300`, voter: true });
 
+const failure = "failed to transfer leadership";
+
 class Member extends InstantConsensus {
   role: ConsensusStatus["role"];
-  transferFails = false;
+  failingTransfers = 0;
   constructor(role: ConsensusStatus["role"], ids: readonly string[]) {
     super(stateMachine(new StateStore()), ids.map(server));
     this.role = role;
@@ -21,7 +23,8 @@ class Member extends InstantConsensus {
     return { ...super.status(), role: this.role };
   }
   override transferLeadership(): Promise<void> {
-    if (this.transferFails) return Promise.reject(new Error("nobody is fit"));
+    this.failingTransfers -= 1;
+    if (this.failingTransfers >= 0) return Promise.reject(new Error("nobody is fit"));
     this.role = "follower";
     return Promise.resolve();
   }
@@ -69,11 +72,19 @@ test("a leader transfers leadership, leaves and waits for its removal", async ()
 
 test("a leader that cannot transfer leadership removes itself", async () => {
   const consensus = new Member("leader", ["a", "b", "c"]);
-  consensus.transferFails = true;
+  consensus.failingTransfers = Infinity;
   const { steps, tookMs, ids } = await leave(consensus);
-  expect(steps).toEqual(["failed to transfer leadership", "wan", "lan", "refuse"]);
+  expect(steps).toEqual([failure, failure, "wan", "lan", "refuse"]);
   expect(ids).toEqual(["b", "c"]);
   expect(tookMs).toBeLessThan(5_100);
+});
+
+test("a leader retries a failed transfer before it removes itself", async () => {
+  const consensus = new Member("leader", ["a", "b", "c"]);
+  consensus.failingTransfers = 1;
+  const { steps } = await leave(consensus);
+  expect(steps).toEqual([failure, "wan", "lan", "refuse"]);
+  expect(consensus.role).toBe("follower");
 });
 
 test("the only server just leaves", async () => {

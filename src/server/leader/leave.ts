@@ -9,6 +9,7 @@ import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { pause } from "../../lib/async/pause.ts";
+import { transferToAnyVoter } from "./transfer.ts";
 
 /** Time to wait for the leader to remove this server. */
 const removalGraceMs = 5_000;
@@ -49,15 +50,11 @@ export async function leaveServer(deps: LeaveDeps): Promise<void> {
 }
 
 /** Gives up leadership if there are other voters. Returns true if it removed itself from the configuration. */
-async function stepDown({ consensus, log, nodeId }: LeaveDeps): Promise<boolean> {
+async function stepDown(deps: LeaveDeps): Promise<boolean> {
+  const { consensus, log, nodeId } = deps;
   const { role, servers } = consensus.status();
   if (role !== "leader" || servers.filter(({ voter }) => voter).length < 2) return false;
-  try {
-    await consensus.transferLeadership();
-    return false;
-  } catch (error) {
-    log.warn("failed to transfer leadership", { error: String(error) });
-  }
+  if (await transferToAnyVoter(deps)) return false;
   return attempt(log, "failed to remove ourself as raft peer", () => consensus.removeServer(nodeId));
 }
 

@@ -1,5 +1,8 @@
 import { expect, test } from "bun:test";
-import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { noMetrics, type MetricLabel, type Metrics } from "../../lib/metrics.ts";
+import { testMethod, testService } from "../../rpc/testing/kit.ts";
+import { internalEventFire } from "../../wire/rpc/gossip-methods.ts";
 import type { RpcService } from "../../rpc/service.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { catalogRegister, healthServiceNodes, kvsGet } from "../../wire/rpc/methods.ts";
@@ -10,7 +13,7 @@ import {
 } from "../../wire/structs/catalog.ts";
 import { IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
 import { MeteredService } from "./metered-service.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
+import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { discoveryChainGet } from "../../wire/rpc/discovery-chain-methods.ts";
 import { DiscoveryChainRequest } from "../../wire/structs/discovery-chain.ts";
 
@@ -87,4 +90,18 @@ test("reads, blocking queries and writes are counted", async () => {
   inner.call = () => Promise.reject(new RpcError("No path to datacenter"));
   await service.call(catalogRegister, remote).catch(String);
   expect(taken().slice(1)).toEqual(["rpc.server.call Catalog.Register true write net/rpc true  forwarded"]);
+});
+
+test("after `refuseWrites`, only reads reach the server", async () => {
+  const methods = [catalogRegister, internalEventFire, kvsGet] as readonly RpcMethod<unknown, unknown>[];
+  const service = new MeteredService(
+    testService(methods.map((method) => testMethod(method, () => Promise.resolve("served")))),
+    { clock: new ManualClock(), metrics: noMetrics, isLeader: () => true, datacenter: "dc1" },
+  );
+
+  service.refuseWrites();
+  const outcomes = methods.map((method) => service.call(method, method.request.zero).catch(messageOf));
+
+  expect(await Promise.all(outcomes)).toEqual(["No cluster leader", "No cluster leader", "served"]);
+  expect(service.writeCount).toBe(0);
 });

@@ -1,7 +1,8 @@
 /** RPC service wrapper that records request metrics for all transports. */
 import type { MetricLabel } from "../../lib/metrics.ts";
+import { NoLeaderError } from "../../ports/consensus.ts";
 import type { RpcService } from "../../rpc/service.ts";
-import type { RpcMethod } from "../../wire/rpc/method.ts";
+import { isIdempotent, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../../wire/rpc/dependency.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
 import { measureCall, type CallFields, type CallMeter, type EndedCall } from "./call-metrics.ts";
@@ -66,6 +67,7 @@ export class MeteredService implements RpcService {
   readonly #deps: CallMeter;
   #blockingCount = 0;
   #writeCount = 0;
+  #refusesWrites = false;
   /** One label array per service, so that its series is found by identity. */
   readonly #labels = new Map<string, readonly MetricLabel[]>();
   #labelsSinceMs = 0;
@@ -78,6 +80,11 @@ export class MeteredService implements RpcService {
   /** Writes in flight. */
   get writeCount(): number {
     return this.#writeCount;
+  }
+
+  /** Lets `writeCount` drain: refuses new writes before any effect, with the error that all callers retry. */
+  refuseWrites(): void {
+    this.#refusesWrites = true;
   }
 
   methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {
@@ -95,7 +102,7 @@ export class MeteredService implements RpcService {
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     const { clock, metrics } = this.#deps;
     const seen = request as SeenRequest;
-    const isWrite = method.kind === "write";
+    const isWrite = method.kind === "write" || !isIdempotent(method);
     const isBlocking = (seen.MinQueryIndex ?? 0) > 0;
 
     // The counter covers each request with query options, whatever its kind.
@@ -106,6 +113,7 @@ export class MeteredService implements RpcService {
     const startMs = clock.monotonicMs();
     let failure: unknown;
     try {
+      if (isWrite && this.#refusesWrites) throw new NoLeaderError();
       const reply = await this.#inner.call(method, request, signal);
       if (seen.RequireConsistent === true) metrics.timer("rpc.consistentRead", clock.monotonicMs() - startMs);
       this.#countServiceQuery(method.name, seen, isEmpty(reply));
