@@ -167,6 +167,8 @@ test.each([
     cluster.pass(attemptsMs + 400);
 
     expect(leaderOf(running)).toBeDefined();
+    // The frozen servers resume, and read their outdated requests to take over.
+    cluster.pass(1_000);
     awaitExit(cluster, leader);
     expect(writers.finish()).toEqual([]);
     expect(cluster.term).toBe(term + 1);
