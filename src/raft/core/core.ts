@@ -227,17 +227,22 @@ export class RaftCore {
         return outbox.reply(inboundId, decidePreVote(this.#state, message, this.#timer.isSyncing));
       case "timeoutNow":
         outbox.reply(inboundId, { kind: "timeoutNowResponse", header: this.#state.header });
-        if (
-          this.#leading === undefined &&
-          !this.#state.isDiskStuck &&
-          this.#state.membership.isVoter(this.#state.id)
-        ) {
-          this.#campaign("vote", true);
-        }
+        if (this.#mayTakeOver(message.header.id)) this.#campaign("vote", true);
         return;
       default:
         return unreachable(message);
     }
+  }
+
+  /**
+   * TimeoutNow has no term. One that arrives after its sender has turned to another voter would depose that successor,
+   * so it is ignored under another leader, and during a later election.
+   */
+  #mayTakeOver(senderId: ServerId | undefined): boolean {
+    const { leader, log, term, isDiskStuck, membership, id } = this.#state;
+    if (this.#leading !== undefined || isDiskStuck || !membership.isVoter(id)) return false;
+    if (leader === undefined) return log.lastTerm === term;
+    return senderId === undefined || leader.id === undefined || leader.id === senderId;
   }
 
   /** Follows the sender, unless it is deposed, or its log contradicts the snapshot (R16) or a committed entry (R6). */

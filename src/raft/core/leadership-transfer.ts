@@ -149,7 +149,7 @@ export class LeadershipTransfer {
   }
 
   /**
-   * Returns the other voters: those with room first, then by descending match index, then those that respond. Among
+   * Returns the other voters: those with the leader's data and with room first, then by descending match index, then those that respond. Among
    * equals, failed targets come last, because a frozen voter of an idle cluster looks like any other.
    */
   #others(): readonly ServerId[] {

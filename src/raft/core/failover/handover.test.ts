@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { serverId } from "../entry.ts";
-import { TestServer } from "../testing/cluster.ts";
+import { appendFrom, TestServer, voteFrom } from "../testing/cluster.ts";
 
 test("a transfer waits until the writes in flight are committed", () => {
   const server = new TestServer({});
@@ -71,4 +71,16 @@ test("among equal followers, the next transfer passes over the one that has fail
   });
 
   expect(targets).toEqual(["n2", "n3", "n2"].map(serverId));
+});
+
+test.each([
+  ["its sender leads", true, appendFrom({ term: 2, from: "n2" })],
+  ["another voter has taken over", false, appendFrom({ term: 3, from: "n3" })],
+  ["another voter is being elected", false, voteFrom({ term: 3, from: "n3", last: [1, 1] })],
+])("if %s, TimeoutNow starts a campaign: %p", (_, campaigns, earlier) => {
+  const server = new TestServer({});
+  server.send(earlier);
+  server.send({ kind: "timeoutNow", header: appendFrom({ term: 2, from: "n2" }).header });
+
+  expect(server.core.status().role).toBe(campaigns ? "candidate" : "follower");
 });
