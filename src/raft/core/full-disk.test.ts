@@ -95,6 +95,16 @@ describe("short of space", () => {
     return server;
   }
 
+  test("a leader hands over to a voter with other data only once it cannot write", () => {
+    const server = report(leader("n1", "n2", "n3"), "n2");
+    server.core.avoidSuccessors(["n3"]);
+    server.step(short);
+    expect(offers(server)).toEqual([]);
+
+    server.step(full);
+    expect(offers(server)).toEqual(["n3"]);
+  });
+
   test.each([short, full])("after $kind, a leader hands over only to a voter with room", (input) => {
     const [some, none] = [["n2"], ["n2", "n3"]].map((lacking) => {
       const server = report(leader("n1", "n2", "n3"), ...lacking);

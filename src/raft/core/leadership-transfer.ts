@@ -109,10 +109,14 @@ export class LeadershipTransfer {
     this.#offered.clear();
   }
 
-  /** Any voter is better than a stalled leader. A leader that still writes interrupts that only for a live one. */
+  /**
+   * Any voter is better than a stalled leader. A leader that still writes interrupts that only for a live one with the
+   * same data.
+   */
   #maySucceed(id: ServerId): boolean {
-    const { isDiskHung, isDiskFull } = this.#state;
+    const { isDiskHung, isDiskFull, differingPeers } = this.#state;
     if (isDiskHung) return true;
+    if (!isDiskFull && differingPeers.has(id)) return false;
     return !this.#replicator.lacksRoom(id) && (isDiskFull || this.#replicator.isReplicating(id));
   }
 
@@ -149,8 +153,9 @@ export class LeadershipTransfer {
   }
 
   /**
-   * Returns the other voters: those with the leader's data and with room first, then by descending match index, then those that respond. Among
-   * equals, failed targets come last, because a frozen voter of an idle cluster looks like any other.
+   * Returns the other voters: those with the leader's data first, then those with room, then by descending match index,
+   * then those that respond. Among equals, failed targets come last, because a frozen voter of an idle cluster looks
+   * like any other.
    */
   #others(): readonly ServerId[] {
     const { membership, id, differingPeers } = this.#state;

@@ -67,16 +67,16 @@ export function compareTokens(own: TokenSpan, other: TokenSpan): Partial<DataCom
 
 /**
  * Adds the known differences that a new comparison has not covered. One of the logs lasts while they are equal only
- * before it. One of the states lasts until they are compared again, or this server's is replaced.
+ * before it. One of the states lasts until they are compared again, or one of them is replaced.
  */
 export function withUnrefuted(
   fresh: DataComparison,
   known: DataComparison,
-  hasSameState: boolean,
+  hasSameStates: boolean,
 ): DataComparison {
   const { LogDiffersFrom, LogDiffersThrough, StateIndex, StateDifferences } = known;
   const keepsLog = fresh.LogEqualThrough > 0 && fresh.LogEqualThrough < LogDiffersFrom;
-  const keepsState = fresh.StateIndex === 0 && hasSameState;
+  const keepsState = fresh.StateIndex === 0 && hasSameStates;
 
   return {
     ...fresh,

@@ -27,7 +27,7 @@ const set = (key: string, text: string) =>
   encodeCommand(kvsCommand, KVSRequest.make({ Op: "set", DirEnt: entry(key, text) }));
 
 /** Three servers that apply one log, with `a` as the leader. */
-function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
+function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false, startedEmpty = false } = {}) {
   const clock = new ManualClock();
   const frozen = new Set<string>();
   const [template] = testPool.members();
@@ -73,7 +73,7 @@ function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
     own.status = () => ({
       ...consensus.status(),
       role: name === roles.leader ? "leader" : "follower",
-      lastIndex: chains.stored().at(-1)?.Index ?? 0,
+      lastIndex: chains.stored().at(-1)?.Index ?? Number(!startedEmpty),
     });
     const base = testContext(store, own);
     const settings = { ...base.settings, nodeId: name, nodeName: name };
@@ -137,6 +137,16 @@ test("a row that changed outside the log is named by its table, and reported unt
   c.fsm.restore(Buffer.concat([...servers[0]!.fsm.snapshot()]));
   expect(await gauges()).toEqual([1, 1, 0]);
   expect((await verify()).Status).toBe("passing");
+  expect(await gauges()).toEqual([0, 0, 0]);
+});
+
+test("a difference of the state ends without another verification once an emptied server has a new one", async () => {
+  const { servers, c, verify, gauges } = cluster({ startedEmpty: true });
+  kvs.put(c.store, 1, entry("other", "1"));
+  await verify();
+  expect(await gauges()).toEqual([1, 1, 2]);
+
+  c.fsm.restore(Buffer.concat([...servers[0]!.fsm.snapshot()]));
   expect(await gauges()).toEqual([0, 0, 0]);
 });
 
@@ -211,8 +221,9 @@ test("a token that the others have not applied yet is no mismatch", async () => 
 function withLongerLog(hasAcls: boolean) {
   const made = hasAcls ? clusterWithTokens("other", 900) : cluster();
   const add = (chains: LogChains, term: number, count: number): void => {
-    for (let left = count; left > 0; left -= 1)
+    for (let left = count; left > 0; left -= 1) {
       chains.add({ index: chains.stored().at(-1)!.Index + 1, term, data: set("k", "same") });
+    }
   };
   for (const { name, chains } of made.servers) add(chains, 2, name === "c" ? 9 : 2);
   return { ...made, add };

@@ -68,10 +68,12 @@ export class DataVerifier implements Disposable {
   readonly #timer: Disposable;
   /** By server ID. A mismatch lasts while its peer is unreachable. */
   readonly #mismatches = new Map<string, DataComparison>();
+  readonly #hasStartedEmpty: boolean;
   #verifying: Promise<Verification> | undefined;
 
   constructor(deps: DataVerifierDeps) {
     this.#deps = deps;
+    this.#hasStartedEmpty = deps.consensus.status().lastIndex === 0;
     this.#timer = every(deps.clock, compareIntervalMs, () => void this.findMismatches(logTimeoutMs));
     this.#publish();
   }
@@ -175,6 +177,7 @@ export class DataVerifier implements Disposable {
       Release: release,
       Log,
       State: checkpoints.latest ?? null,
+      StartedEmpty: this.#hasStartedEmpty,
       Chains: chainsOf(Log),
       LeaderEnd: hasWholeLog ? { Term: status.term, Index: status.lastIndex } : null,
     });
@@ -212,7 +215,8 @@ export class DataVerifier implements Disposable {
       const after = this.#own();
       const compared = compareServers(after, other);
       const positions = compared.LogDiffersFrom === 0 ? comparePositions({ before, after }, other) : {};
-      return this.#record({ ...compared, ...positions, Name, Error });
+      const isRebuilt = other.StartedEmpty && other.State === null;
+      return this.#record({ ...compared, ...positions, Name, Error }, { isRebuilt });
     } catch (error) {
       return DataComparison.make({ ...this.#mismatches.get(id), ID: id, Name, Error: causeOf(error) });
     }
@@ -238,12 +242,14 @@ export class DataVerifier implements Disposable {
   }
 
   /** Logs each change. */
-  #record(fresh: DataComparison): DataComparison {
+  #record(fresh: DataComparison, { isRebuilt = false } = {}): DataComparison {
     const { ID, Name: peer } = fresh;
     const { log, checkpoints } = this.#deps;
     const known = this.#mismatches.get(ID);
     const comparison =
-      known === undefined ? fresh : withUnrefuted(fresh, known, checkpoints.latest !== undefined);
+      known === undefined
+        ? fresh
+        : withUnrefuted(fresh, known, checkpoints.latest !== undefined && !isRebuilt);
 
     const difference = describeMismatch(comparison);
     if (difference === "") {

@@ -48,6 +48,8 @@ export const ServerChecksums = struct("ServerChecksums", {
   Chains: list(Chain),
   /** The end of the server's log, if it is the leader. */
   LeaderEnd: ptr(LogEnd),
+  /** The process has started without a log. Unless it has `State`, its data is newer than any `operator verify`. */
+  StartedEmpty: bool,
 });
 export type ServerChecksums = Infer<typeof ServerChecksums>;
 
