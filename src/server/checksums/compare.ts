@@ -29,27 +29,33 @@ export interface OwnChecksums {
   readonly after: ServerChecksums;
 }
 
-/** Compares the positions in two logs, which needs no common token and no common checkpoint. */
+/**
+ * Compares the positions in two logs, which needs no common token and no common checkpoint. The logs are known to be
+ * equal through `equalThrough`.
+ */
 export function comparePositions(
   { before, after }: OwnChecksums,
   other: ServerChecksums,
+  equalThrough = 0,
 ): Partial<DataComparison> {
-  const index = Math.min(
-    firstConflict(after.Chains ?? [], other.Chains ?? []),
-    firstBeyond(other.Chains ?? [], after.LeaderEnd),
-    firstBeyond(before.Chains ?? [], other.LeaderEnd),
-  );
-  return index === Infinity ? {} : { LogEqualThrough: 0, LogDiffersFrom: index, LogDiffersThrough: index };
+  const index = firstConflict(after.Chains ?? [], other.Chains ?? []);
+  if (index < Infinity) return { LogEqualThrough: 0, LogDiffersFrom: index, LogDiffersThrough: index };
+
+  const term =
+    termBeyond(other.Chains ?? [], after.LeaderEnd) ?? termBeyond(before.Chains ?? [], other.LeaderEnd);
+  if (term === undefined) return {};
+  const from = Math.min(Math.max(term.First, equalThrough + 1), term.Index);
+  return { LogEqualThrough: 0, LogDiffersFrom: from, LogDiffersThrough: term.Index };
 }
 
 /**
  * Only a term's leader makes its entries, so a server with more of them has followed another leader of that term.
- * `leaderEnd` must be newer than `chains`.
+ * Returns the term's range through the leader's end in that case. `leaderEnd` must be newer than `chains`.
  */
-function firstBeyond(chains: readonly Chain[], leaderEnd: LogEnd | null): number {
-  if (leaderEnd === null) return Infinity;
-  const isAhead = chains.some(({ Term, Index }) => Term === leaderEnd.Term && Index > leaderEnd.Index);
-  return isAhead ? leaderEnd.Index : Infinity;
+function termBeyond(chains: readonly Chain[], leaderEnd: LogEnd | null): Chain | undefined {
+  const [first, ...later] = chains.filter(({ Term }) => Term === leaderEnd?.Term);
+  if (leaderEnd === null || first === undefined) return undefined;
+  return (later.at(-1) ?? first).Index > leaderEnd.Index ? { ...first, Index: leaderEnd.Index } : undefined;
 }
 
 /**

@@ -214,7 +214,10 @@ export class DataVerifier implements Disposable {
       const Error = other.Release === release ? "" : `it runs another release (${other.Release})`;
       const after = this.#own();
       const compared = compareServers(after, other);
-      const positions = compared.LogDiffersFrom === 0 ? comparePositions({ before, after }, other) : {};
+      const positions =
+        compared.LogDiffersFrom === 0
+          ? comparePositions({ before, after }, other, compared.LogEqualThrough)
+          : {};
       const isRebuilt = other.StartedEmpty && other.State === null;
       return this.#record({ ...compared, ...positions, Name, Error }, { isRebuilt });
     } catch (error) {

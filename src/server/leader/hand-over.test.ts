@@ -18,6 +18,8 @@ interface Scene {
   readonly holdsMs?: number;
   readonly writesMs?: number;
   readonly acknowledgedMs?: number;
+  /** Time from the start for which the server knows no leader. */
+  readonly electionMs?: number;
 }
 
 /** Returns the shutdown events, each with its time. */
@@ -30,10 +32,13 @@ async function stopping(scene: Scene): Promise<readonly string[]> {
   const record = (event: string): void => void happened.push(`${event} ${elapsedMs()}`);
 
   const servers = ids.map((id) => ({ id, address: "", voter: true }));
+  const leaderId = (): string | undefined => {
+    if (elapsedMs() < (scene.electionMs ?? 0)) return undefined;
+    return scene.role === "leader" ? "a" : "b";
+  };
   let failuresLeft = scene.failureCount ?? 0;
   const consensus = {
-    status: () =>
-      ({ leaderId: scene.role === "leader" ? "a" : "b", ...scene, servers }) as unknown as ConsensusStatus,
+    status: () => ({ leaderId: leaderId(), ...scene, servers }) as unknown as ConsensusStatus,
     transferLeadership: async () => {
       record("transfer");
       if (transferMs > 0) await pause(clock, transferMs);
@@ -82,6 +87,14 @@ test.each([
   { role: "leader", ids: ["a"], order: ["close 0", "release", "exit 250"] },
 ] as const)("a $role in a cluster of $ids", async ({ role, ids, order }) => {
   expect(await stopping({ role, ids, writesMs: 300 })).toEqual([...order]);
+});
+
+test("a leader keeps its port open for its successor's election, for a limited time", async () => {
+  expect(await stopping({ role: "leader", electionMs: 200 })).toContain("close 200");
+  expect(await stopping({ role: "leader", electionMs: Infinity })).toContain("close 5000");
+  expect(await stopping({ role: "leader", electionMs: Infinity, failureCount: Infinity })).toContain(
+    "close 0",
+  );
 });
 
 test("a leader forwards its waiting writes first, for a limited time", async () => {

@@ -88,7 +88,10 @@ async function stepDown(deps: HandOverDeps): Promise<boolean> {
   if (consensus.status().isCutOff !== true) await wait(Math.max(0, endMs - clock.monotonicMs()));
 
   // The waiting writes go to the successor from here, since their senders would retry them in any order.
-  await waitWhile(clock, () => server.isHoldingWrites, Math.min(endMs, clock.monotonicMs() + writesMs));
+  // A transfer ends with the successor's higher term, before its request for this server's vote, which it may need.
+  const isNeeded = (): boolean =>
+    server.isHoldingWrites || (hasSuccessor && consensus.status().leaderId === undefined);
+  await waitWhile(clock, isNeeded, Math.min(endMs, clock.monotonicMs() + writesMs));
   return hasSuccessor;
 }
 

@@ -28,9 +28,11 @@ export function clusterFacts(servers: readonly SurveyedServer[]): ClusterFacts {
   return { servers, responding, leader, configuration, voters };
 }
 
-/** Omits diverged servers, whose indexes belong to another history. */
+/** Omits the servers whose indexes belong to another history than the leader's. */
 export function highestCommitIndex(servers: readonly SurveyedServer[]): number {
-  return Math.max(0, ...servers.map(({ Report }) => (Report?.Diverged === false ? Report.CommitIndex : 0)));
+  const { responding, leader } = clusterFacts(servers);
+  const agreeing = responding.filter((one) => !one.Report.Diverged && !hasOtherData(one, leader));
+  return Math.max(0, ...agreeing.map(({ Report }) => Report.CommitIndex));
 }
 
 /** Orders logs as an election does: by last term, then by last index. Diverged servers come last. */
@@ -91,7 +93,8 @@ export function hasOtherLog(
 }
 
 /** Tests if a server or the leader reports a mismatch with the other, in the log or in the state. */
-export function hasOtherData({ ID, Report }: SurveyedServer, leader: RespondingServer): boolean {
+export function hasOtherData({ ID, Report }: SurveyedServer, leader: RespondingServer | undefined): boolean {
+  if (leader === undefined) return false;
   const names = (report: ServerReport | null, id: string): boolean =>
     (report?.Mismatches ?? []).some((one) => one.ID === id);
   return names(Report, leader.ID) || names(leader.Report, ID);

@@ -57,7 +57,7 @@ export function diagnose(
   const healthy = leader === undefined ? [] : voters.filter((one) => !problems.has(one));
 
   // A voter with other data looks current to the others, so any election can replace the cluster's data with its own.
-  const agreeing = healthy.filter((one) => leader === undefined || !hasOtherData(one, leader));
+  const agreeing = healthy.filter((one) => !hasOtherData(one, leader));
   const FailureTolerance = agreeing.length < healthy.length ? 0 : Math.max(0, healthy.length - quorum);
 
   const found = [

@@ -5,6 +5,7 @@ import type { Member } from "../../ports/members.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { RecoveryMarker, ServerReport, type SurveyedServer } from "../../wire/structs/quorum.ts";
+import { highestCommitIndex } from "./cluster-facts.ts";
 import { diagnose } from "./diagnosis.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
 import { judgeStop, type StopQuery } from "./stop-rules.ts";
@@ -73,6 +74,18 @@ describe("diagnose", () => {
   ])("the remedy of a mismatch says %s", (text, servers) => {
     const found = diagnose(servers).Findings?.find(({ Kind }) => Kind === "data-mismatch");
     expect(found?.Remedy).toContain(text);
+  });
+
+  test("a server with other data gets no advice that assumes the leader's, and its index is no target", () => {
+    const servers = [
+      up("a", { ...differsFrom("c"), ...withNonVoter("ab", "c") }),
+      up("b", withNonVoter("ab", "c")),
+      up("c", { CommitIndex: 9_000, LastIndex: 9_000 }),
+    ];
+
+    const findings = diagnose(servers).Findings?.map(({ Severity, Kind }) => `${Severity} ${Kind}`);
+    expect(findings).toEqual(["critical data-mismatch", "info non-voter"]);
+    expect(highestCommitIndex(servers)).toBe(900);
   });
 
   const Recovery = RecoveryMarker.make({ Source: "a", Index: 800, Lost: ["c"] });

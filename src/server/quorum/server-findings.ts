@@ -7,6 +7,7 @@ import { mismatchFindings } from "../checksums/mismatch-findings.ts";
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
 import {
   countsOtherVoters,
+  hasOtherData,
   namesOf,
   newestLogFirst,
   type ClusterFacts,
@@ -89,10 +90,12 @@ function membershipFindings({
     return [twoClustersFinding(configured, `The servers form separate clusters. The voters are ${text}.`)];
   }
 
-  // A leader sends nothing to a server that it has removed.
+  // A leader sends nothing to a server that it has removed. One with other data has a finding of its own.
   const peers = configured.filter(
-    ({ ID, Report }) =>
-      !Report.Diverged && (leader === undefined || configuration.some((one) => one.ID === ID)),
+    (server) =>
+      !server.Report.Diverged &&
+      !hasOtherData(server, leader) &&
+      (leader === undefined || configuration.some(({ ID }) => ID === server.ID)),
   );
   if (!peers.some((a) => peers.some((b) => countsOtherVoters(a, b)))) return [];
   return [
@@ -179,7 +182,7 @@ function linkFindings({ responding }: ClusterFacts, from: RespondingServer): rea
 function lostWritesFindings({ Name, Report }: RespondingServer): readonly QuorumFinding[] {
   return (Report.LostWrites ?? []).map((path) =>
     finding("warning", "lost-writes", {
-      fact: `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
+      fact: `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory, or from another recovery. ${Name} had them, and saved its state as ${path}.`,
       remedy: `These commands need a leader, and a management token if ACLs are on. On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
     }),
   );
@@ -280,12 +283,15 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
 }
 
 /** A standby is normal, but below three voters autopilot promotes every server, and the cluster needs that. */
-function nonVoterFinding(
-  { voters, leader }: ClusterFacts,
-  { Name, Report }: RespondingServer,
-): QuorumFinding {
-  // Waiting does not help a diverged server, whose own finding has the remedy.
-  if (leader === undefined || Report.Diverged || voters.length >= tolerantVotersMin) {
+function nonVoterFinding({ voters, leader }: ClusterFacts, server: RespondingServer): QuorumFinding {
+  const { Name, Report } = server;
+  // Waiting does not help a server with other data, whose own finding has the remedy.
+  if (
+    leader === undefined ||
+    Report.Diverged ||
+    hasOtherData(server, leader) ||
+    voters.length >= tolerantVotersMin
+  ) {
     return finding("info", "non-voter", { fact: `${Name} is not a voter.` });
   }
   return finding("warning", "non-voter", {

@@ -2,7 +2,7 @@
 import type { AutopilotSettings } from "./autopilot-core.ts";
 import { parseUpgradeVersion, type Candidate, type VoterSelection } from "./autopilot-voters.ts";
 
-/** Returns one sentence for each problem; none for a cluster without replicas, zones and versions. */
+/** Returns one sentence for each problem; none for a cluster with equal data, and without replicas, zones and versions. */
 export function roleWarnings({ candidates }: VoterSelection, settings: AutopilotSettings): string[] {
   const { redundancyZoneTag: zoneTag, upgradeVersionTag: versionTag } = settings;
   const migrates = versionTag !== "" && !settings.disableUpgradeMigration;
@@ -24,6 +24,10 @@ export function roleWarnings({ candidates }: VoterSelection, settings: Autopilot
       ({ keepsRoles, isReadReplica, isVoter }) =>
         features.length > 0 && !keepsRoles && (isVoter || !isReadReplica),
       `Servers that run Consul or an older Proconsul ignore ${features.join(", ")}, and promote every server while they lead`,
+    ),
+    ...about(
+      ({ hasOtherData }) => hasOtherData,
+      'Servers with other data than the leader are unhealthy and get no new vote (run "proconsul operator diagnose")',
     ),
     ...about(({ isReadReplica, isVoter }) => isReadReplica && isVoter, "Read replicas have a vote"),
     ...about(

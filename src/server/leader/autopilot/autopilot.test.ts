@@ -14,6 +14,7 @@ import { DataComparison } from "../../../wire/checksums/structs.ts";
 import { raftStatsOf } from "../../telemetry/raft-stats.ts";
 import { InstantConsensus, testContext, testPool, testServer } from "../../testing/kit.ts";
 import { initializeAutopilot } from "./autopilot-config.ts";
+import { stateReply } from "./autopilot-reports.ts";
 import { Autopilot, type AutopilotDeps } from "./autopilot.ts";
 
 const self = testPool.localMember();
@@ -151,6 +152,8 @@ test("a voter with other data is never healthy, voids the failure tolerance, and
   autopilot.enableReconciliation();
   await clock.pass(60_000);
   expect([[...seen], consensus.status().servers]).toEqual([["id-3 tolerates 0"], before]);
+
+  expect(stateReply(autopilot.view!).Warnings).toEqual([expect.stringMatching(/other data.*: n3$/u)]);
 
   differing.clear();
   await clock.pass(3_000);
