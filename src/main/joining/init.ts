@@ -138,8 +138,9 @@ async function createCluster(
   });
 
   const remembered = await rememberedServers(machine);
+  const retryJoin = [...previous.strings("retry_join"), ...config.join.retryLan];
   await requireNoSurvivor(machine, config, {
-    retry_join: [...previous.strings("retry_join"), ...config.join.retryLan],
+    retry_join: retryJoin,
     "the data directory": isRebuild && !awaitsRestore ? remembered : [],
     "the snapshot": backup?.servers ?? [],
   });
@@ -163,7 +164,7 @@ async function createCluster(
     ...secrets,
   });
 
-  const formerServers = [...new Set([...remembered, ...previous.strings("retry_join")])];
+  const formerServers = [...new Set([...remembered, ...retryJoin])];
   await bootstrap(machine, { managementToken, backup, formerServers: isRebuild ? formerServers : undefined });
   if (isRebuild && !awaitsRestore) await removeRestoreMarker(dataDir);
   await saveProgress(machine, { ...started, completedBy: "init" });

@@ -89,6 +89,7 @@ test.each<[string, Scenario, string]>([
   ["has no log", { lastIndex: 0 }, "no warning"],
   ["is this one", { lastIndex: 1, ownHost: "10.0.0.1", address: "10.0.0.1" }, "no warning"],
   ["is a cloud query, which may hold secrets", { address: "provider=aws secret_access_key=a" }, "no warning"],
+  ["is a cloud query of two lines", { address: "provider=aws\nsecret_access_key=a" }, "no warning"],
   ["has been deleted from the marker", { address: "" }, "no warning"],
   ["is down", { address: "10.0.0.1:1" }, silent("10.0.0.1:1")],
   ["is down with many others", { address: many.join("\n") }, "10.0.0.1:20, and more."],

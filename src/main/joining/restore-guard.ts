@@ -6,7 +6,6 @@
  * this server's own TLS settings, so under TLS it comes from a server of this CA and datacenter.
  */
 import type { Config } from "../../config/config.ts";
-import { isCloudQuery } from "../../config/join-query.ts";
 import { survivorRemedy } from "../../domain/joining/remedies.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -23,6 +22,7 @@ import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 const timeoutMs = 3_000;
 /** Dial errors that this host causes, and that say nothing about the server. */
 const localErrors = new Set(["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL", "EADDRINUSE"]);
+const addressPattern = /^[\w.:%[\]-]+$/u;
 /** Bounds an HTTP header. */
 const addressesShownMax = 20;
 
@@ -54,7 +54,8 @@ export async function requireNoOtherLog(
   { named, remembered, markerPath }: FormerServers,
 ): Promise<string> {
   const { nodeName } = deps.config;
-  const lines = remembered.filter((line) => line !== "" && !isCloudQuery(line));
+  // Any other line is part of a cloud auto-join string, and may hold a secret.
+  const lines = remembered.filter((line) => addressPattern.test(line));
   const [ofSnapshot, ofLines] = await Promise.all([
     Promise.all([...new Set(named)].map((address) => probe(deps, address))),
     Promise.all(lines.map((line) => probeRemembered(deps, line))),

@@ -28,7 +28,9 @@ export async function writeRestoreMarker(
   owner?: Account,
 ): Promise<void> {
   await createDirectory(dirname(restoreMarkerPath(dataDir)), { mode: 0o700, owner });
-  await writeOwned(restoreMarkerPath(dataDir), [setupSocket, ...formerServers].join("\n"), {
+  // A cloud auto-join string may span lines.
+  const lines = [setupSocket, ...formerServers.map((entry) => entry.replaceAll(/[\r\n]+/gu, " "))];
+  await writeOwned(restoreMarkerPath(dataDir), lines.join("\n"), {
     mode: 0o600,
     owner,
   });

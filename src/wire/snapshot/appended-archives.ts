@@ -37,10 +37,8 @@ export async function drainTarPadding(chunks: Chunks): Promise<void> {
   const scanners = signatures.map((signature) => new SignatureScanner(signature));
   for (let part = await chunks.next(); part !== undefined; part = await chunks.next()) {
     for (const scanner of scanners) scanner.scan(part);
-    if (scanners.some((one) => one.matches.some((match) => !one.isSampling(match)))) break;
+    if (scanners.some((one) => one.hasWholeMatch)) throw new DecodeError(severalArchivesText());
   }
-
-  if (scanners.some((one) => one.matches.length > 0)) throw new DecodeError(severalArchivesText());
 }
 
 /** The compressed bytes of an archive. Stays open if its consumer stops. */

@@ -23,6 +23,11 @@ export class SignatureScanner {
     return this.#matches;
   }
 
+  /** True if a whole signature is among the matches. */
+  get hasWholeMatch(): boolean {
+    return this.#matches.some(({ sample }) => sample.length >= this.#signature.length);
+  }
+
   /** Returns true if further bytes would extend the match's sample. */
   isSampling(match: SignatureMatch): boolean {
     return match.sample.length < sampleBytes && this.#matches.includes(match);
@@ -47,6 +52,9 @@ export class SignatureScanner {
   }
 
   #isMatch(bytes: ArrayLike<number>, start: number): boolean {
-    return this.#signature.every((byte, at) => (bytes[start + at] ?? byte) === byte);
+    const signature = this.#signature;
+    const length = Math.min(signature.length, bytes.length - start);
+    for (let at = 0; at < length; at += 1) if (bytes[start + at] !== signature[at]) return false;
+    return true;
   }
 }
