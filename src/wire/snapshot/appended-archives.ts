@@ -5,8 +5,8 @@
  *     gzip(tar) zeros gzip(tar)             zlib stops at the zeros: `PackedInput.drainPadding`
  *     gzip(ta   gzip(tar)                   zlib fails: `PackedInput.explain` adds the cause
  *
- * A further gzip member alone proves nothing, since bgzip splits one tar into many. Trailing bytes that begin no
- * archive are padding.
+ * A further gzip member alone proves nothing, since bgzip splits one tar into many. Bytes behind the tar or
+ * behind zeros are padding unless they begin an archive.
  */
 import { severalArchives } from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
