@@ -2,7 +2,7 @@
 import type { AutopilotSettings } from "./autopilot-core.ts";
 import { parseUpgradeVersion, type Candidate, type VoterSelection } from "./autopilot-voters.ts";
 
-/** Returns one sentence for each problem; none for a cluster with equal data, and without replicas, zones and versions. */
+/** Returns one sentence for each problem; none for servers with equal data, and no replicas, zones or versions. */
 export function roleWarnings({ candidates }: VoterSelection, settings: AutopilotSettings): string[] {
   const { redundancyZoneTag: zoneTag, upgradeVersionTag: versionTag } = settings;
   const migrates = versionTag !== "" && !settings.disableUpgradeMigration;
