@@ -1,7 +1,11 @@
 import { expect, test } from "bun:test";
 import { silentLog, type Log, type LogLevel } from "../lib/log.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
+import type { AuditLog } from "../ports/audit.ts";
+import { areas, entriesOf } from "../wire/api/table.ts";
+import { auditedApp } from "./audited-app.ts";
 import { RequestLog, redactedUrl } from "./request-log.ts";
+import { plainResponse } from "./respond.ts";
 import type { HttpRequest } from "./types.ts";
 
 test.each([
@@ -14,6 +18,10 @@ test.each([
   ["/v1/agent/maintenance?reason=disk", "/v1/agent/maintenance?reason=disk"],
   ["/v1/acl/token/secret-1", "/v1/acl/token/<hidden>"],
   ["/v1/acl/token/self", "/v1/acl/token/self"],
+  ["/v1/acl/record/12345678-secret?for=1h", "/v1/acl/record/12345678<hidden>?for=1h"],
+  ["/v1/acl/explain?%61ccessor=12345678-secret&a=b", "/v1/acl/explain?%61ccessor=12345678<hidden>&a=b"],
+  ["/v1/acl/explain&accessor=12345678-secret", "/v1/acl/explain&accessor=12345678<hidden>"],
+  ["/v1/acl/explain?accessor=12345678", "/v1/acl/explain?accessor=12345678"],
   ["/v1/acl/tokens", "/v1/acl/tokens"],
 ])("%s", (url, shown) => {
   const [path = "", search = ""] = url.split("?");
@@ -93,4 +101,35 @@ test("a cancelled request is not logged as an error", () => {
   expect(lines).toEqual([
     "debug Request cancelled method=GET url=/v1/kv/a from=127.0.0.1:4000 error=canceled",
   ]);
+});
+
+test("no log has a secret given as an accessor parameter of the route table", async () => {
+  const secret = "3f2b7a1c-aaaa-bbbb-cccc-dddddddddddd";
+  const error = `No such token: ${secret}`;
+  const sent = areas.flatMap(entriesOf).flatMap(({ method, path, operation }) => {
+    const names = Object.keys(operation.query ?? {}).filter((name) => /accessor/iu.test(name));
+    const filled = path.replace(/\{[^}]*accessor[^}]*\}/iu, secret);
+    const inPath = filled === path ? [] : [request({ method, path: filled })];
+    return [...inPath, ...names.map((name) => request({ method, path, search: `${name}=${secret}` }))];
+  });
+  expect(sent.map(({ path }) => path)).toContainValues(["/v1/acl/explain", `/v1/acl/record/${secret}`]);
+
+  const { log, lines } = recordingLog(["debug"]);
+  const audit: AuditLog = {
+    wants: () => true,
+    begin: ({ endpoint, query }) => ({
+      admitted: undefined,
+      end: (_, text) => void lines.push(`audit ${endpoint} ${query} ${text}`),
+    }),
+  };
+  const requests = new RequestLog(log, undefined);
+  for (const one of sent) {
+    requests.begin(one)?.();
+    requests.failed(one, error);
+    await auditedApp(() => plainResponse(404, error), audit)(one);
+  }
+
+  expect(lines).toHaveLength(3 * sent.length);
+  expect(lines.filter((line) => line.includes(secret.slice(0, 9)))).toEqual([]);
+  expect(lines.filter((line) => line.startsWith("audit") && !line.includes("3f2b7a1c<hidden>"))).toEqual([]);
 });

@@ -13,6 +13,11 @@ const hidden = "<hidden>";
 const aclPath = /^(\/v1\/acl\/(?:create|update|destroy|info|clone|list|token)\/)(?!self$)(.+)$/u;
 /** Matches `token` in any case and percent-encoding, also after a mistyped separator. */
 const tokenParam = /(^|[&?;])((?:t|%74)(?:o|%6f)(?:k|%6b)(?:e|%65)(?:n|%6e)=)([^&]*)/giu;
+/** Match the `accessor` parameters of the route table, where a caller may put the token's secret by mistake. */
+const accessorPath = /^(\/v1\/acl\/(?:record|token)\/)([^/]+)/u;
+const accessorParam = /((?:^|[&?;])(?:a|%61)(?:c|%63){2}(?:e|%65)(?:s|%73){2}(?:o|%6f)(?:r|%72)=)([^&]*)/giu;
+/** Enough to identify a token. */
+const accessorLengthMax = 8;
 /** The reason of a failed attempt is a worker's output. It needs `key:read`, and the log only `agent:read`. */
 const queuePath = /^\/v1\/queue\//u;
 const reasonParam = /((?:^|&)reason=)[^&]*/gu;
@@ -32,13 +37,26 @@ export function redactedUrl({ path, search }: Pick<HttpRequest, "path" | "search
   return search === "" ? shown : `${shown}?${redactedQuery({ path, search })}`;
 }
 
-/** Hides a token parameter that a missing `?` has left in the path. */
+/** Shortens an accessor ID, and redacts the parameters that a missing `?` has left in the path. */
 export function redactedPath(path: string): string {
-  return path.includes("=") ? path.replace(tokenParam, `$1$2${hidden}`) : path;
+  return shortenMatches(path.includes("=") ? redactedParams(path) : path, accessorPath);
+}
+
+function redactedParams(text: string): string {
+  return shortenMatches(text.replace(tokenParam, `$1$2${hidden}`), accessorParam);
+}
+
+/** Shortens the second group of each match. */
+function shortenMatches(text: string, pattern: RegExp): string {
+  return text.replace(pattern, (_, before: string, accessor: string) => before + shortened(accessor));
+}
+
+function shortened(accessor: string): string {
+  return accessor.length > accessorLengthMax ? accessor.slice(0, accessorLengthMax) + hidden : accessor;
 }
 
 export function redactedQuery({ path, search }: Pick<HttpRequest, "path" | "search">): string {
-  const shown = search.replace(tokenParam, `$1$2${hidden}`);
+  const shown = redactedParams(search);
   return queuePath.test(path) ? shown.replace(reasonParam, `$1${hidden}`) : shown;
 }
 
@@ -119,11 +137,19 @@ export function withoutSecrets(text: string, request: HttpRequest): string {
   const inPath = aclPath.exec(request.path)?.[2];
   const bearer = request.header("authorization")?.replace(/^bearer\s+/iu, "");
   const secrets = [request.header("x-consul-token"), bearer, ...inQuery, decoded(inPath ?? "")];
-  return [...new Set(secrets)].reduce<string>(
+  const redacted = [...new Set(secrets)].reduce<string>(
     (shown, secret) =>
       secret === undefined || secret.length < secretMin ? shown : shown.replaceAll(secret, hidden),
     clipped(text),
   );
+  return accessorsOf(request).reduce((shown, one) => shown.replaceAll(one, () => shortened(one)), redacted);
+}
+
+/** Returns the decoded `accessor` parameters that are long enough to be shortened. */
+function accessorsOf({ path, search }: HttpRequest): readonly string[] {
+  const matches = [accessorPath.exec(path), ...`${path}&${search}`.matchAll(accessorParam)];
+  const values = new Set(matches.map((match) => decoded(match?.[2] ?? "")));
+  return [...values].filter((value) => value.length > accessorLengthMax);
 }
 
 function decoded(value: string): string {
