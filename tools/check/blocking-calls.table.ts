@@ -142,7 +142,7 @@ export const blockingExceptions: readonly BlockingException[] = [
     functions: {
       "runtime/checks/dial.ts": ["portOf"],
       "runtime/envoy/system-roots.ts": ["readBundle"],
-      "runtime/tls/system-authorities.ts": ["listedAuthorities"],
+      "runtime/tls/system-authorities.ts": ["listedAuthorities", "readAuthorities"],
     },
   },
   {

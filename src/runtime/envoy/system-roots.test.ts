@@ -13,7 +13,7 @@ test("the host's bundle replaces the runtime's roots, unless it has no certifica
   const { env } = process;
   cleanup.defer(() => void (process.env = env));
   const file = join(folder, "bundle.pem");
-  process.env = { ...env, SSL_CERT_FILE: file };
+  process.env = { ...env, SSL_CERT_FILE: file, SSL_CERT_DIR: "" };
   const [root = ""] = rootCertificates;
   writeFileSync(file, `# A comment\n${root}\n`);
   expect(openSystemRoots()()).toEqualIgnoringWhitespace(root);

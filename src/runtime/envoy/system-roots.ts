@@ -3,11 +3,15 @@ import { rootCertificates } from "node:tls";
 import { systemCaPaths } from "../../lib/tls/system-ca.ts";
 import { readTextOrEmpty } from "../host/read-text.ts";
 import { splitPlainCertificates } from "../../lib/tls/pem.ts";
+import { exclusiveAuthorities } from "../tls/system-authorities.ts";
 
-/** Returns a function that reads the host's bundle on first use. The fallback is the runtime's Mozilla roots. */
+/**
+ * Returns a function that reads the host's bundle on first use. The fallback is the runtime's Mozilla roots, unless the
+ * environment replaces them.
+ */
 export function openSystemRoots(): () => string {
   let roots: string | undefined;
-  return () => (roots ??= readBundle() ?? rootCertificates.join("\n"));
+  return () => (roots ??= readBundle() ?? (exclusiveAuthorities() ?? rootCertificates).join("\n"));
 }
 
 function readBundle(): string | undefined {

@@ -8,7 +8,7 @@ import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import { networkErrorMessage } from "../checks/error-messages.ts";
 import type { TlsMaterial } from "../checks/tls.ts";
 import { secureClient } from "../tls/handshakes.ts";
-import { tlsOptions } from "../tls/options.ts";
+import { clientTlsOptions } from "../tls/options.ts";
 import { toDuplex } from "./connection-duplex.ts";
 import { widenWindow, windowBytes } from "./http2-window.ts";
 import { openSession } from "./http2-client.ts";
@@ -62,7 +62,7 @@ async function dial(
   assert(connection instanceof SocketConnection, "TLS requires a native socket");
   const rules = { minVersion: "TLS_AUTO", cipherSuites: [] } as const;
   try {
-    const context = createSecureContext(tlsOptions(rules, tls));
+    const context = createSecureContext(clientTlsOptions(rules, tls));
     const secured = await secureClient(connection.release(new Uint8Array(0)), {
       context,
       serverName: tls.serverName,

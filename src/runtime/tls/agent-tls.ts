@@ -15,7 +15,7 @@ import type { TlsMaterial, TlsReader } from "../checks/tls.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { secureClient } from "./handshakes.ts";
 import type { PresentedCertificate } from "./listener-tls.ts";
-import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
+import { clientTlsOptions, readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
 import { PushedAuthorities } from "./pushed-authorities.ts";
 import { RpcAcceptor } from "./rpc-acceptor.ts";
 import { findSigningAuthority, type SigningAuthority } from "./signing-authority.ts";
@@ -364,7 +364,7 @@ function callsOf({ rules, material, isIssued, issued }: CallFacts): Current["cal
   const isSecure = rules.verifyOutgoing || issued !== undefined;
   const isPlain = !isSecure && material.cert === undefined && ca.ca === undefined;
   const make = (): SecureContext =>
-    createSecureContext(tlsOptions(rules, { ...pairOf(pair.cert, pair.key), ...ca }));
+    createSecureContext(clientTlsOptions(rules, { ...pairOf(pair.cert, pair.key), ...ca }));
   // Validates configured TLS material eagerly.
   let made = isPlain ? undefined : make();
   return {

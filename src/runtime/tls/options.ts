@@ -6,6 +6,7 @@ import { readTlsMaterial, type TlsFiles, type TlsMaterial, type TlsReader } from
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { checkCertificateSet } from "./certificate-set/check.ts";
 import { renderProblem } from "./certificate-set/problem.ts";
+import { exclusiveAuthorities } from "./system-authorities.ts";
 
 /** A TLS configuration that cannot be used. */
 export class TlsSetupError extends ProconsulError {
@@ -56,6 +57,12 @@ export function readTlsFiles(tls: TlsFiles, readTls: TlsReader = readTlsMaterial
       cause,
     });
   }
+}
+
+/** Like `tlsOptions`, for a client. Without CAs it has the runtime's default, unless the environment replaces that. */
+export function clientTlsOptions(...[rules, material]: Parameters<typeof tlsOptions>): TlsOptions {
+  const ca = material.ca ?? exclusiveAuthorities();
+  return tlsOptions(rules, ca === undefined ? material : { ...material, ca });
 }
 
 /** Throws `TlsSetupError` if the key does not match the certificate, or a CA is not a certificate. */
