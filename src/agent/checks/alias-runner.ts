@@ -2,7 +2,12 @@
  * Alias checks: mirror the health of a local service through a watch, or of a remote one through a blocking query.
  *
  * Node checks count too, except other aliases, which could keep each other and themselves unhealthy forever.
+ *
+ * The servers filter a remote target by the alias's token. A local target always passes on its status, but the name and
+ * output of a failing check only if that token may read them.
  */
+import type { Access } from "../../acl/access.ts";
+import { allowAll, type Authorizer } from "../../acl/authorizer.ts";
 import { noServers } from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { localOwnerId } from "../../domain/local-ids.ts";
@@ -13,6 +18,7 @@ import { catalogNodeServices, healthNodeChecks } from "../../wire/rpc/methods.ts
 import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
+import { isSidecarOf } from "../registry/sidecar.ts";
 import type { PollResult } from "./poll.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
 import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
@@ -23,6 +29,7 @@ const backoff = { firstMs: 1_000, maxMs: 60_000 };
 const queryTimeNs = 60e9;
 /** Maximum staleness of a response. */
 const staleMaxNs = 15e9;
+const hiddenOutput = "Aliased check failing. Its output is hidden unless this check's token may read it.";
 
 export interface AliasOptions {
   readonly checkId: string;
@@ -54,6 +61,8 @@ class LocalAlias implements CheckRunner {
   #drainWatch: Disposable | undefined;
   #stopped = false;
   #pending = false;
+  #isResolving = false;
+  #reported: PollResult | undefined;
 
   constructor(deps: RunnerDeps, options: AliasOptions) {
     this.#deps = deps;
@@ -105,15 +114,68 @@ class LocalAlias implements CheckRunner {
   #evaluate(): void {
     this.#pending = false;
     if (this.#stopped) return;
-    const { state, clock } = this.#deps;
+    this.#timer = this.#deps.clock.after(refreshMs, () => this.#evaluate());
+
+    const restricted = this.#resultFor(undefined);
+    if (restricted.output !== hiddenOutput) return this.#report(restricted);
+
+    const { access } = this.#deps;
+    if (access === undefined) return this.#report(this.#resultFor(allowAll));
+    try {
+      const authorizer = access.authorizerNow(this.#options.token);
+      if (authorizer !== undefined) return this.#report(this.#resultFor(authorizer));
+    } catch (error) {
+      this.#logUnresolved(error);
+      return this.#report(restricted);
+    }
+
+    // A new status must not wait for the servers. Otherwise the output stays, or each expiry of the cache would flip it.
+    if (restricted.status !== this.#reported?.status) this.#report(restricted);
+    if (!this.#isResolving) void this.#resolveAndReport(access);
+  }
+
+  /** Never rejects. */
+  async #resolveAndReport(access: Access): Promise<void> {
+    this.#isResolving = true;
+    const authorizer = await access.authorizer(this.#options.token).catch((error: unknown) => {
+      this.#logUnresolved(error);
+      return undefined;
+    });
+    this.#isResolving = false;
+    if (!this.#stopped) this.#report(this.#resultFor(authorizer));
+  }
+
+  #logUnresolved(error: unknown): void {
+    const fields = { check: this.#options.checkId, error: messageOf(error) };
+    this.#deps.log.debug("failed to resolve the token of an alias check", fields);
+  }
+
+  #report(result: PollResult): void {
+    const wasHidden = this.#reported?.output === hiddenOutput;
+    this.#reported = result;
+    report(this.#deps, this.#options, result);
+    // The catalog would otherwise keep the previous output for `check_update_interval`.
+    if (wasHidden !== (result.output === hiddenOutput)) this.#deps.state.flushCheck(this.#options.checkId);
+  }
+
+  /** Without an authorizer, only a sidecar reads anything: the checks of the instance that defines it. */
+  #resultFor(authorizer: Authorizer | undefined): PollResult {
+    const { state } = this.#deps;
     const { serviceId, checkId } = this.#options;
     const target = localTarget(this.#options);
-    const exists = state.service(target) !== undefined;
-    const ownNode = state.check(checkId)?.Node ?? "";
+    const instance = state.service(target);
+    const own = state.check(checkId);
+
+    const reader = authorizer?.in(splitQualifiedId(checkId).Namespace);
+    const isSidecar = own !== undefined && isSidecarOf(state.service(localOwnerId(own)), instance);
+    const mayRead = ({ Node, ServiceID, ServiceName }: HealthCheck): boolean =>
+      ServiceID === ""
+        ? reader?.may("node:read", Node) === true
+        : isSidecar || reader?.may("service:read", ServiceName) === true;
+
     const checks = [...state.checksOf(target, true), ...this.#followDrain()];
-    const result = aliasStatus(checks, { serviceId, node: "", exists, ownNode });
-    this.#timer = clock.after(refreshMs, () => this.#evaluate());
-    report(this.#deps, this.#options, result);
+    const exists = instance !== undefined;
+    return aliasStatus(checks, { serviceId, node: "", exists, ownNode: own?.Node ?? "", mayRead });
   }
 }
 
@@ -212,6 +274,8 @@ interface AliasTarget {
   readonly exists: boolean;
   /** Node of the alias check itself. */
   readonly ownNode: string;
+  /** Reports whether the output may quote a check. Default: it may. */
+  readonly mayRead?: (check: HealthCheck) => boolean;
 }
 
 /** Aggregates the aliased checks into one status and output. */
@@ -234,9 +298,7 @@ export function aliasStatus(
     found ||= isOfService;
     if (check.Status === "critical" || check.Status === "warning") {
       status = check.Status;
-      const prefix = `Aliased check ${JSON.stringify(check.Name)} failing: `;
-      // In a cycle of aliases, each longer output would start another round.
-      output = check.Output.includes(prefix) ? check.Output : prefix + check.Output;
+      output = target.mayRead?.(check) === false ? hiddenOutput : quoted(check);
       if (check.Status === "critical") break;
     } else if (status === "passing") output = "All checks passing.";
   }
@@ -246,4 +308,10 @@ export function aliasStatus(
     status: "critical",
     output: `Service ${target.serviceId} could not be found on node ${target.node}`,
   };
+}
+
+function quoted({ Name, Output }: HealthCheck): string {
+  const prefix = `Aliased check ${JSON.stringify(Name)} failing: `;
+  // In a cycle of aliases, each longer output would start another round.
+  return Output.includes(prefix) ? Output : prefix + Output;
 }

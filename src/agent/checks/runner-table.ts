@@ -69,6 +69,7 @@ export class RunnerTable {
       state: {
         check: (id) => state.check(id),
         checksOf: (id, withNodeChecks) => state.checksOf(id, withNodeChecks),
+        flushCheck: (id) => state.flushCheck(id),
         service: (id) => state.service(id),
         watchService: (id, changed) => state.watchService(id, changed),
         updateCheck: (id, status, output) => {

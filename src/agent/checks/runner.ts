@@ -1,4 +1,5 @@
 /** Keeps one check's status up to date. There is one runner per check, and `stop` is final. */
+import type { Access } from "../../acl/access.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
@@ -18,7 +19,12 @@ export interface RunnerDeps {
   readonly log: Log;
   readonly rpc: Rpc;
   readonly io: CheckIo;
-  readonly state: Pick<LocalState, "check" | "checksOf" | "service" | "updateCheck" | "watchService">;
+  readonly state: Pick<
+    LocalState,
+    "check" | "checksOf" | "flushCheck" | "service" | "updateCheck" | "watchService"
+  >;
   readonly datacenter: string;
+  /** `undefined` if ACLs are disabled. */
+  readonly access?: Access | undefined;
   readonly drains?: DrainWatch;
 }

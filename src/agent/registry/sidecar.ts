@@ -45,6 +45,24 @@ export function sidecarOf(parent: NodeService, token: string): Sidecar | undefin
   };
 }
 
+/** Reports whether a service stems from the `sidecar_service` block of an instance. */
+export function isSidecarOf(service: NodeService | undefined, instance: NodeService | undefined): boolean {
+  return (
+    instance !== undefined &&
+    service?.LocallyRegisteredAsSidecar === true &&
+    service.ID === sidecarId(instance.ID)
+  );
+}
+
+/**
+ * Reports whether a proxy may stand for the instance that its destination ID names. The ID alone proves nothing: ACLs
+ * guard only the destination name, and only that of a `connect-proxy`.
+ */
+export function isProxyOf(proxy: NodeService | undefined, instance: NodeService | undefined): boolean {
+  const isNamed = proxy?.Kind === "connect-proxy" && proxy.Proxy.DestinationServiceName === instance?.Service;
+  return isNamed || isSidecarOf(proxy, instance);
+}
+
 function proxyOf(parent: NodeService, base: NodeService): NodeService["Proxy"] {
   // A sidecar that forwards to a socket or to another port does not reach the service at its registered ports.
   const inheritsPorts =
