@@ -1,11 +1,16 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
+import { silentLog, type Log } from "../../lib/log.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { ConnectProxyConfig, ExposeConfig } from "../../wire/definitions/proxy.ts";
-import type { ServiceDefinition } from "../../wire/definitions/service.ts";
-import { addService, testAgent, type TestAgent } from "../testing/kit.ts";
+import { ServiceConnect, ServiceDefinition } from "../../wire/definitions/service.ts";
+import { exposedChecksSource } from "../mesh/exposed-checks.ts";
+import { addService, MemoryFiles, testAgent, type TestAgent } from "../testing/kit.ts";
 
 let world: TestAgent;
 let requests: string[];
+let files: MemoryFiles;
+/** The proxies named in warnings. */
+let ignored: unknown[];
 const record =
   (status: number) =>
   (probe: {
@@ -17,10 +22,21 @@ const record =
     return Promise.reject(new Error(String(status)));
   };
 
+function newAgent(): TestAgent {
+  const exposedPorts = { min: 21_500, max: 21_501 };
+  const log: Log = {
+    ...silentLog,
+    named: () => log,
+    warn: (_, fields = {}) => void ("proxy" in fields && ignored.push(fields["proxy"])),
+  };
+  return testAgent({ settings: { exposedPorts }, io: { http: record(1), grpc: record(2) }, files, log });
+}
+
 beforeEach(() => {
   requests = [];
-  const exposedPorts = { min: 21_500, max: 21_501 };
-  world = testAgent({ settings: { exposedPorts }, io: { http: record(1), grpc: record(2) } });
+  ignored = [];
+  files = new MemoryFiles();
+  world = newAgent();
 });
 afterEach(() => world.agent.registrar.stop());
 
@@ -57,6 +73,7 @@ async function checkRoutes(): Promise<readonly unknown[]> {
   return [[...new Set(requests)].toSorted(), ports];
 }
 
+const proxied = { serviceId: "web", proxyId: "web-proxy" };
 const web = [
   { CheckID: "h", HTTP: "http://localhost:8080/health?full" },
   { CheckID: "g", GRPC: "localhost:9090/shop" },
@@ -76,12 +93,12 @@ test("checks go through their service's proxy while it exposes them", async () =
   await proxy(true, { Address: "10.0.0.7" });
   expect(await checkRoutes()).toEqual(led);
   const { registrar } = world.agent;
-  const open = registrar.exposedChecks("web");
+  const open = registrar.exposedChecks(proxied);
   expect(open.map(({ ProxyHTTP, ProxyGRPC }) => ProxyHTTP + ProxyGRPC)).toEqual([
     "http://10.0.0.7:21500/health?full",
     "10.0.0.7:21501/shop",
   ]);
-  expect(registrar.exposedChecks("web")).toBe(open);
+  expect(registrar.exposedChecks(proxied)).toBe(open);
   await register({ ID: "web", Name: "web" }, web);
   expect(await checkRoutes()).toEqual(led);
   await proxy(false, { Address: "10.0.0.7" });
@@ -90,7 +107,7 @@ test("checks go through their service's proxy while it exposes them", async () =
   expect(await checkRoutes()).toEqual(led);
   await registrar.removeService("web-proxy");
   expect(await checkRoutes()).toEqual(direct);
-  expect(registrar.exposedChecks("web")).toEqual([]);
+  expect(registrar.exposedChecks(proxied)).toEqual([]);
 });
 
 test("a check probes the service directly if no port is left", async () => {
@@ -109,4 +126,92 @@ test("an exposed check keeps the credentials of its URL", async () => {
   await register({ ID: "web", Name: "web" }, [{ CheckID: "h", HTTP: "http://u:p@localhost:8080/" }]);
   await proxy(true, { Address: "10.0.0.7" });
   expect(await checkRoutes()).toEqual([["http://u:p@10.0.0.7:21500/"], [21_500]]);
+});
+
+const ofOtherService = ConnectProxyConfig.make({
+  DestinationServiceName: "other",
+  DestinationServiceID: "web",
+  Expose: ExposeConfig.make({ Checks: true }),
+});
+const foreign = {
+  Kind: "connect-proxy",
+  ID: "foreign",
+  Name: "foreign",
+  Port: 21_001,
+  Proxy: ofOtherService,
+};
+
+test.each(["before", "after"])(
+  "another service's proxy registered %s the instance is ignored",
+  async (order) => {
+    if (order === "before") await register(foreign);
+    await register({ ID: "web", Name: "web" }, web);
+    await register(foreign);
+    await register({ ID: "web", Name: "web" }, web);
+    expect(await checkRoutes()).toEqual(direct);
+    expect(ignored).toEqual(["foreign"]);
+
+    await world.agent.registrar.stop();
+    world = newAgent();
+    await world.agent.registrar.start();
+    expect(await checkRoutes()).toEqual(direct);
+    expect(ignored).toEqual(["foreign", "foreign"]);
+  },
+);
+
+test("reloads do not repeat the warning of an ignored proxy", async () => {
+  for (const Port of [1, 2, 2]) {
+    const services = [
+      { ...foreign, Port },
+      { ID: "web", Name: "web", Port },
+    ];
+    await world.agent.reload({
+      services: services.map((one) => ServiceDefinition.make(one)),
+      checks: [],
+    });
+  }
+  expect(ignored).toEqual(["foreign"]);
+});
+
+test.each([
+  ["of another service", foreign],
+  ["with the ID of a sidecar", { ...foreign, ID: "web-sidecar-proxy" }],
+  [
+    "that is an ordinary service",
+    { ...foreign, Kind: "", Proxy: { ...ofOtherService, DestinationServiceName: "web" } },
+  ],
+])("a later proxy %s neither displaces the instance's own nor learns its checks", async (_, other) => {
+  await register({ ID: "web", Name: "web" }, web);
+  await proxy(true, { Address: "10.0.0.7" });
+  await register(other);
+  expect(await checkRoutes()).toEqual(led);
+  expect(world.agent.registrar.exposedChecks({ serviceId: "web", proxyId: other.ID })).toEqual([]);
+});
+
+test("a sidecar_service exposes the checks under any destination name", async () => {
+  const SidecarService = ServiceDefinition.make({ Address: "10.0.0.7", Proxy: ofOtherService });
+  await register({ ID: "web", Name: "web", Connect: ServiceConnect.make({ SidecarService }) }, web);
+  expect(await checkRoutes()).toEqual(led);
+  expect(ignored).toEqual([]);
+});
+
+test("a renamed instance leaves its proxy", async () => {
+  await register({ ID: "web", Name: "web" }, web);
+  await proxy(true, { Address: "10.0.0.7" });
+  await register({ ID: "web", Name: "shop" });
+  expect(await checkRoutes()).toEqual(direct);
+  expect(ignored).toEqual(["web-proxy"]);
+});
+
+test("a running proxy loses the checks when its destination name changes", async () => {
+  const { state, registrar } = world.agent;
+  await register({ ID: "web", Name: "web" }, web);
+  await proxy(true);
+  await proxy(true, { ID: "second" });
+  const provider = { state, exposedChecks: registrar.exposedChecks.bind(registrar) };
+  using held = exposedChecksSource(provider, proxied).hold(() => undefined);
+  expect(held.reply).toHaveLength(2);
+
+  await proxy(true, { Proxy: ofOtherService });
+  expect(held.reply).toEqual([]);
 });

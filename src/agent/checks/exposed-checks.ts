@@ -4,12 +4,16 @@
  * A mesh service may accept traffic only from its proxy. With `expose.checks`, the proxy exposes each HTTP and gRPC
  * check path to this agent on its own port. Source: Consul's rerouteExposedChecks.
  */
-import { localCheckId } from "../../domain/local-ids.ts";
+import { localCheckId, localServiceId } from "../../domain/local-ids.ts";
 import type { Log } from "../../lib/log.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { isExposable } from "../../wire/definitions/check-kinds.ts";
 import type { LocalState } from "../registry/local-state.ts";
+import { isProxyOf } from "../registry/sidecar.ts";
 import type { RunnerTable, StartCheck } from "./runner-table.ts";
+
+const ignoredText =
+  "ignoring a proxy for the instance in its destination_service_id: it is no connect-proxy for that service's name";
 
 export interface PortRange {
   readonly min: number;
@@ -22,6 +26,12 @@ export interface ExposedChecksDeps {
   readonly log: Log;
   /** `undefined` disables port allocation. */
   readonly ports: PortRange | undefined;
+}
+
+/** Local IDs of a proxy and of the instance that it names. */
+export interface ProxiedService {
+  readonly serviceId: string;
+  readonly proxyId: string;
 }
 
 interface RoutedCheck {
@@ -40,6 +50,8 @@ export class ExposedChecks implements Disposable {
   /** Exposed checks by service ID. */
   readonly #exposed = new Map<string, readonly CheckType[]>();
   readonly #ports = new Map<string, number>();
+  /** IDs of the proxies that were logged as ignored, by the ID of the instance that they name. */
+  readonly #ignored = new Map<string, ReadonlySet<string>>();
   readonly #watching: Disposable;
 
   constructor(deps: ExposedChecksDeps) {
@@ -51,8 +63,10 @@ export class ExposedChecks implements Disposable {
     this.#watching[Symbol.dispose]();
   }
 
-  /** Returns the checks that the service's proxy exposes. The array keeps its identity while they are unchanged. */
-  of(serviceId: string): readonly CheckType[] {
+  /** Returns the service's checks that a proxy must expose. The array keeps its identity while they are unchanged. */
+  of({ serviceId, proxyId }: ProxiedService): readonly CheckType[] {
+    const { state } = this.#deps;
+    if (!isProxyOf(state.service(proxyId), state.service(serviceId))) return none;
     return this.#exposed.get(serviceId) ?? none;
   }
 
@@ -72,6 +86,7 @@ export class ExposedChecks implements Disposable {
   }
 
   #proxyChanged(serviceId: string): void {
+    this.#warnOfIgnored(serviceId);
     for (const check of this.#deps.state.checksOf(serviceId, false)) {
       const routed = this.#routed.get(localCheckId(check));
       if (routed === undefined) continue;
@@ -79,6 +94,32 @@ export class ExposedChecks implements Disposable {
       const isSame = type.ProxyHTTP === routed.type.ProxyHTTP && type.ProxyGRPC === routed.type.ProxyGRPC;
       if (!isSame) this.#reroute(serviceId, routed.wanted);
     }
+  }
+
+  /** Warns once for a proxy, however often it or the instance registers. */
+  #warnOfIgnored(serviceId: string): void {
+    const { state, log } = this.#deps;
+    const instance = state.service(serviceId);
+    const warned = this.#ignored.get(serviceId);
+    const ignored = new Set<string>();
+
+    for (const proxy of state.proxiesNaming(serviceId)) {
+      const id = localServiceId(proxy);
+      if (isProxyOf(proxy, instance)) continue;
+      if (warned?.has(id) === true) ignored.add(id);
+      else if (instance !== undefined) {
+        ignored.add(id);
+        log.warn(ignoredText, {
+          service: serviceId,
+          service_name: instance.Service,
+          proxy: proxy.ID,
+          destination_service_name: proxy.Proxy.DestinationServiceName,
+        });
+      }
+    }
+
+    if (ignored.size === 0) this.#ignored.delete(serviceId);
+    else this.#ignored.set(serviceId, ignored);
   }
 
   #reroute(serviceId: string, wanted: StartCheck): void {

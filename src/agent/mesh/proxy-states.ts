@@ -24,6 +24,7 @@ import type { NodeService } from "../../wire/definitions/service.ts";
 import type { ServiceConfigResponse } from "../../wire/structs/service-config.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import type { LeafCertificates } from "../leaf-certificates/leaf-certificates.ts";
+import type { ProxiedService } from "../checks/exposed-checks.ts";
 import type { LocalState } from "../registry/local-state.ts";
 import type { Input, ReadInput, Source } from "./dependencies.ts";
 import { DerivedUpstreams } from "./derived-upstreams.ts";
@@ -52,7 +53,7 @@ export interface ProxyStatesDeps extends IntentionSettings {
   readonly state: LocalState;
   readonly staleProxies: StaleProxies;
   readonly advertiseAddress: string;
-  exposedChecks(serviceId: string): readonly CheckType[];
+  exposedChecks(proxied: ProxiedService): readonly CheckType[];
   /** Returns a local proxy without its central defaults, if those apply to it. */
   unmergedProxy(id: QualifiedId): NodeService | undefined;
   /** Resolves tokens. Absent if ACLs are disabled. */

@@ -1,4 +1,5 @@
 /** Builds the state of a sidecar proxy. */
+import { localServiceId } from "../../domain/local-ids.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import type { SidecarState } from "../../mesh/proxy-state.ts";
 import { identityOf } from "../../mesh/service-names.ts";
@@ -29,10 +30,11 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
   const implied = isTransparent ? impliedUpstreams(deps) : [];
   const destinations = isTransparent ? destinationStates(deps) : [];
 
+  const serviceId = qualifiedId(namespaceOf(deps.service), id);
   const checks =
     agent === undefined || !Expose.Checks
       ? undefined
-      : read(exposedChecksSource(agent, qualifiedId(namespaceOf(deps.service), id)));
+      : read(exposedChecksSource(agent, { serviceId, proxyId: localServiceId(deps.service) }));
 
   if (common === undefined || leaf === undefined || intentions === undefined) return undefined;
   return {

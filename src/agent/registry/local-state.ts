@@ -11,6 +11,7 @@ import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { sameService } from "../same.ts";
+import { isProxyOf } from "./sidecar.ts";
 import { Spellings } from "./spellings.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 
@@ -91,9 +92,14 @@ export class LocalState {
     return row === undefined || row.deleted ? undefined : row.value;
   }
 
+  /** Returns the services that have the instance as their destination ID, in the order of their registration. */
+  proxiesNaming(serviceId: string): NodeService[] {
+    return (this.#proxies.get(serviceId) ?? []).flatMap((id) => this.service(id) ?? []);
+  }
+
   /** Returns the most recently registered proxy of a service. */
   proxyFor(serviceId: string): NodeService | undefined {
-    return this.service(this.#proxies.get(serviceId)?.at(-1) ?? "");
+    return this.proxiesNaming(serviceId).findLast((proxy) => isProxyOf(proxy, this.service(serviceId)));
   }
 
   check(id: string): HealthCheck | undefined {
@@ -188,6 +194,10 @@ export class LocalState {
     if (beside !== "") this.#proxies.set(beside, [...(this.#proxies.get(beside) ?? []), id]);
     this.#notify(id);
     this.#notifyOfProxies(before, service);
+    // The instance's name decides which proxies count.
+    if (before?.Service !== service.Service && this.#proxies.has(id)) {
+      for (const fn of this.#proxyWatchers) fn(id);
+    }
     this.#deps.changed();
   }
 
@@ -314,7 +324,7 @@ export class LocalState {
     };
   }
 
-  /** Calls `fn` with the ID of a service whose proxy was added, changed or removed. */
+  /** Calls `fn` with the ID of a service whose proxy was added, changed or removed, or may be another now. */
   watchProxies(fn: (serviceId: string) => void): Disposable {
     this.#proxyWatchers.add(fn);
     return { [Symbol.dispose]: () => void this.#proxyWatchers.delete(fn) };

@@ -45,6 +45,7 @@ import { Updater } from "./updater.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf } from "./admission.ts";
 import { type LocalName, type QualifiedId, qualifiedId } from "../../domain/qualified-name.ts";
+import type { ProxiedService } from "../checks/exposed-checks.ts";
 import { DrainWatch } from "../checks/drain-watch.ts";
 
 export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "defaults" | "userToken"> {
@@ -150,9 +151,9 @@ export class Registrar {
     return { monitors: runners.count("script"), ttls: runners.count("ttl") };
   }
 
-  /** Returns the checks that the service's proxy exposes. The array keeps its identity while they are unchanged. */
-  exposedChecks(serviceId: string): readonly CheckType[] {
-    return this.#writer.exposed.of(serviceId);
+  /** Returns the service's checks that a proxy must expose. The array keeps its identity while they are unchanged. */
+  exposedChecks(proxied: ProxiedService): readonly CheckType[] {
+    return this.#writer.exposed.of(proxied);
   }
 
   unmergedProxy(id: string): NodeService | undefined {

@@ -28,19 +28,38 @@ export async function sidecarOf(client: HttpClient, service: string): Promise<st
     services(client),
     (reason) => `Failed looking up sidecar proxy info for ${service}: ${reason}`,
   );
-  const ids = all
-    .filter(({ Kind, Proxy }) => {
-      if (Kind !== "connect-proxy") return false;
-      return (Proxy?.DestinationServiceID ?? "").toLowerCase() === service.toLowerCase();
-    })
-    .map((one) => one.ID);
+  const naming = all.filter(
+    ({ Kind, Proxy }) => Kind === "connect-proxy" && isSameId(Proxy?.DestinationServiceID ?? "", service),
+  );
+  const instance = all.find(({ ID }) => ID === service) ?? all.find(({ ID }) => isSameId(ID, service));
+  const ids = (instance === undefined ? naming : proxiesOf(instance, naming)).map((one) => one.ID);
+
   const [id] = ids;
-  if (id === undefined) throw new CommandFailure(`No sidecar proxy registered for ${service}`);
+  if (id === undefined) {
+    const ignored = naming.map((one) => one.ID).join(", ");
+    const hint =
+      ignored &&
+      `.\n    These have another destination service name, and start only with -proxy-id: ${ignored}`;
+    throw new CommandFailure(`No sidecar proxy registered for ${service}${hint}`);
+  }
   if (ids.length === 1) return id;
   throw new CommandFailure(
     `More than one sidecar proxy registered for ${service}.\n` +
       `    Start proxy with -proxy-id and one of the following IDs: ${ids.join(", ")}`,
   );
+}
+
+function isSameId(one: string, other: string): boolean {
+  return one.toLowerCase() === other.toLowerCase();
+}
+
+/**
+ * Drops the proxies of other services. The API marks a `sidecar_service` only by its ID, which any registration may
+ * take, so one with another destination name comes last.
+ */
+function proxiesOf(instance: Registration, naming: readonly Registration[]): readonly Registration[] {
+  const named = naming.filter(({ Proxy }) => Proxy?.DestinationServiceName === instance.Service);
+  return named.length > 0 ? named : naming.filter(({ ID }) => ID === `${instance.ID}-sidecar-proxy`);
 }
 
 /** Returns the agent's only gateway of a kind. Rejects with `CommandFailure`. */

@@ -154,7 +154,7 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps
     staleProxies: agent.staleProxies,
     advertiseAddress,
     unmergedProxy: (id) => agent.registrar.unmergedProxy(id),
-    exposedChecks: (serviceId) => agent.registrar.exposedChecks(serviceId),
+    exposedChecks: (proxied) => agent.registrar.exposedChecks(proxied),
     access,
     intentionPolicy: settings.intentionPolicy,
     userToken,

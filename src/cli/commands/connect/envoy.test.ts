@@ -32,6 +32,31 @@ test("finds the sidecar and points Envoy at the agent's gRPC port", async () => 
   expect(stdout).toContain('"port_value": 8502');
 });
 
+describe("-sidecar-for beside a proxy with another destination name", () => {
+  const other = { ...proxy, Proxy: { ...proxy.Proxy, DestinationServiceName: "other" } };
+  const run = (proxies: readonly object[]): ReturnType<typeof runFake> => {
+    const rows = [{ ID: "web", Service: "web" }, ...proxies];
+    const body = JSON.stringify(Object.fromEntries(rows.entries()));
+    return runFake(["connect", "envoy", "-sidecar-for", "web", "-bootstrap"], {
+      respond: (sent) => (sent.target.startsWith("/v1/agent/services") ? { body } : agent(sent)),
+    });
+  };
+
+  test.each([
+    ["web-sidecar-proxy", [{ ...other, ID: "foreign" }, proxy]],
+    ["web-sidecar-proxy", [{ ...other, ID: "foreign" }, other]],
+    ["own", [other, { ...proxy, ID: "own" }]],
+  ])("chooses %s", async (id, proxies) => {
+    expect(JSON.parse((await run(proxies)).stdout)).toMatchObject({ node: { id } });
+  });
+
+  test("names the ignored proxy if there is no other", async () => {
+    const { exit, stderr } = await run([{ ...other, ID: "foreign" }]);
+    expect(exit).toBe(1);
+    expect(stderr).toContain("start only with -proxy-id: foreign");
+  });
+});
+
 test("uses the gRPC TLS port when a CA is configured", async () => {
   const { stdout } = await runFake(["connect", "envoy", "-proxy-id", "web-sidecar-proxy", "-bootstrap"], {
     respond: agent,
