@@ -186,7 +186,7 @@ class World {
     const seen = {
       // An exposed check keeps the port that it has.
       probes: this.#probes.map((text) => text.replaceAll(/215\d\d/gu, "PORT")).toSorted(),
-      exposed: agent.registrar.exposedChecks("web").length,
+      exposed: agent.registrar.exposedChecks({ serviceId: "web", proxyId: "web-sidecar-proxy" }).length,
       queries: [...queries].flatMap(([signal, text]) => (signal.aborted ? [] : text)).toSorted(),
       timers: clock.timerCount,
       stats: agent.stats(),

@@ -132,7 +132,7 @@ test.skipIf(process.platform !== "linux")(
     const { port } = server.address() as AddressInfo;
     const target = { address: { host: "127.0.0.1", port }, tls: { serverName: "localhost" } };
     const script = `const { dialSession } = await import("../../src/runtime/net/grpc-dial.ts");
-    const { systemNet } = await import("../../src/runtime/net/NETFILE");
+    const { systemNet } = await import("../../src/runtime/net/system-net.ts");
     await dialSession(systemNet, ${JSON.stringify(target)}, 20_000);
     process.exit(0);`;
     const env = { SSL_CERT_FILE: join(folder, "missing"), SSL_CERT_DIR: folder };

@@ -129,7 +129,7 @@ class LocalAlias implements CheckRunner {
       return this.#report(restricted);
     }
 
-    // A new status must not wait for the servers. Otherwise the output stays, or each expiry of the cache would flip it.
+    // A new status must not wait for the servers. Otherwise the output stays, or a cache expiry would flip it.
     if (restricted.status !== this.#reported?.status) this.#report(restricted);
     if (!this.#isResolving) void this.#resolveAndReport(access);
   }

@@ -161,14 +161,12 @@ test.each(["before", "after"])(
 
 test("reloads do not repeat the warning of an ignored proxy", async () => {
   for (const Port of [1, 2, 2]) {
+    const common = { Port, Weights: { Passing: 1, Warning: 1 }, Checks: [] };
     const services = [
-      { ...foreign, Port },
-      { ID: "web", Name: "web", Port },
+      { ...foreign, ...common },
+      { Name: "web", ...common },
     ];
-    await world.agent.reload({
-      services: services.map((one) => ServiceDefinition.make(one)),
-      checks: [],
-    });
+    await world.agent.reload({ services, checks: [] });
   }
   expect(ignored).toEqual(["foreign"]);
 });

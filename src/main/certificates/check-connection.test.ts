@@ -5,7 +5,7 @@ import { createSecureServer, type SecureServerOptions } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { getCACertificates, type TLSSocket } from "node:tls";
+import type { TLSSocket } from "node:tls";
 import { grpcPoll, h2pingPoll } from "../../agent/checks/network-polls.ts";
 import { httpPoll, tcpPoll } from "../../agent/checks/poll-runner.ts";
 import { testLoad } from "../../config/testing/kit.ts";
@@ -13,6 +13,7 @@ import { must } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { systemCheckIo } from "../../runtime/checks/io.ts";
 import { grpcAuthority, peerNames } from "../../runtime/checks/peer-names.ts";
+import { systemAuthorities } from "../../runtime/tls/system-authorities.ts";
 import { loadTlsMaterial } from "../../runtime/checks/tls.ts";
 import { testCertificates } from "../../runtime/testing/certificates.ts";
 import type { DynamicTls } from "../../runtime/tls/agent-tls.ts";
@@ -87,7 +88,7 @@ test("a certificate that is issued later applies, and the system's CAs stay trus
   expect(certificates.material.cert).toBeUndefined();
   tls.given = given;
   expect(certificates.material.cert).toBe(leaf.cert);
-  expect(certificates.material.ca).toContain(getCACertificates()[0] ?? "");
+  expect(certificates.material.ca).toContain(must(systemAuthorities()[0], "the host has a CA"));
 });
 
 test.each([...kinds])("%s keeps to the agent's versions, suites and curves", async (kind) => {

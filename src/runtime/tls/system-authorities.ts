@@ -27,8 +27,8 @@ export function systemAuthorities(): string[] {
 }
 
 /**
- * Returns the CAs of `SSL_CERT_FILE`, `SSL_CERT_DIR` and `NODE_EXTRA_CA_CERTS` if they replace the built-in roots. As in
- * Go, that takes both of the first two, on Linux. An empty list trusts nothing.
+ * Returns the CAs of `SSL_CERT_FILE`, `SSL_CERT_DIR` and `NODE_EXTRA_CA_CERTS` if they replace the built-in roots.
+ * As in Go, that takes both of the first two, on Linux. An empty list trusts nothing.
  */
 export function exclusiveAuthorities(): string[] | undefined {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders } = process.env;
