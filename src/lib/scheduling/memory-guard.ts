@@ -9,6 +9,7 @@ const collectShare = 0.95;
 /** Smaller inputs always pass, so that a nearly full server can still go back to a small state. */
 const guardedBytesMin = 1024 * 1024;
 const measureIntervalMs = 2;
+const limitIntervalMs = 1_000;
 
 export class MemoryLimitError extends ProconsulError {
   readonly code = "memory-limit";
@@ -30,6 +31,7 @@ export class MemoryGuard {
   readonly #beforeBytes: number;
   #inputBytes = 0;
   #measuredMs = -Infinity;
+  #limit = { bytes: 0, readMs: -Infinity };
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -52,7 +54,9 @@ export class MemoryGuard {
     if (nowMs - this.#measuredMs < measureIntervalMs) return;
     this.#measuredMs = nowMs;
 
-    const { limitBytes } = heap;
+    if (nowMs - this.#limit.readMs >= limitIntervalMs)
+      this.#limit = { bytes: heap.limitBytes, readMs: nowMs };
+    const limitBytes = this.#limit.bytes;
     if (heap.usedBytes() < collectShare * limitBytes) return;
 
     heap.collect();

@@ -7,8 +7,16 @@ const garbageBytesMax = 12 * 1024 * 1024;
 
 /** Requests no background collections on Node, whose collector counts buffers itself. */
 export class ProcessHeap implements Heap {
-  readonly limitBytes: number = memoryLimitBytes();
+  readonly #readLimitBytes: () => number;
   #garbageBytes = 0;
+
+  constructor(readLimitBytes: () => number = memoryLimitBytes) {
+    this.#readLimitBytes = readLimitBytes;
+  }
+
+  get limitBytes(): number {
+    return this.#readLimitBytes();
+  }
 
   usedBytes(): number {
     const kibibytes = /^RssAnon:\s+(\d+)/mu.exec(readTextOrEmpty("/proc/self/status"))?.[1];
