@@ -29,6 +29,7 @@ import {
 } from "./catalog-comparison.ts";
 import { DeniedRows, type DeniedRowsDeps } from "./denied-rows.ts";
 import { FirstSync, lastResults } from "./first-sync.ts";
+import { HiddenRows } from "./hidden-rows.ts";
 import { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, Row, ServiceRow } from "./registry/local-state.ts";
 import { checkToken, registrationToken } from "./registry/registration-token.ts";
@@ -82,6 +83,7 @@ export class AntiEntropy {
   readonly #deps: AntiEntropyDeps;
   readonly #fallback: OlderServerFallback;
   readonly #denied: DeniedRows;
+  readonly #hidden: HiddenRows;
   #node: NodeFacts;
   /** A write of this full sync failed for lack of a server. Refusals do not count, since they may never end. */
   #isInterrupted = false;
@@ -111,6 +113,7 @@ export class AntiEntropy {
     this.#deps = deps;
     this.#fallback = new OlderServerFallback({ rpc: deps.updates, log: deps.log });
     this.#denied = new DeniedRows(deps);
+    this.#hidden = new HiddenRows({ ...deps, hasAcls: deps.access !== undefined });
     this.#node = deps.node;
   }
 
@@ -265,6 +268,7 @@ export class AntiEntropy {
       const row = state.services.get(localServiceId(remote));
       if (row?.inSync === true && row.value !== undefined) this.#fallback.compare(row.value, remote);
     }
+    this.#hidden.report(copy);
     markDifferences(state, copy, { isFirst });
   }
 
@@ -283,7 +287,8 @@ export class AntiEntropy {
     const method = inNamespace(catalogNodeServiceList, anyNamespace);
     const reply = await this.#deps.rpc.call(method, this.#nodeRequest(mode));
     const [node, services] = [reply.NodeServices.Node, withOwnerWeights(reply)];
-    return { node, services, checks: await this.#readChecks(mode), isStale: mode.allowStale };
+    const checks = await this.#readChecks(mode);
+    return { node, services, checks, isStale: mode.allowStale, isFiltered: reply.ResultsFilteredByACLs };
   }
 
   async #readChecks(mode: ReadMode): Promise<readonly HealthCheck[]> {

@@ -31,6 +31,8 @@ export interface CatalogCopy {
   readonly checks: readonly HealthCheck[];
   /** True if stale reads were allowed. */
   readonly isStale: boolean;
+  /** True if the servers say that ACLs hid the node or some of its services. */
+  readonly isFiltered: boolean;
 }
 
 interface Comparison {
