@@ -259,7 +259,7 @@ export class Agent {
         this.#nodeMeta = withBuiltinMeta({ ...this.settings, nodeMeta });
         this.#sync.setNodeMeta(this.#nodeMeta);
       }
-      if (tokens !== undefined) this.tokens.reload(tokens, this.#log);
+      if (tokens !== undefined) this.tokens.reload(tokens);
       applied?.();
     });
   }

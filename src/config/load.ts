@@ -11,6 +11,7 @@ import { checkConfig } from "./build/cross-checks.ts";
 import { defaultSettings, devInternalSettings, devSettings, internalSettings } from "./defaults.ts";
 import { enterpriseWarnings } from "./keys/enterprise.ts";
 import { ignoredKeyWarnings } from "./keys/ignored-keys.ts";
+import { storedKeys } from "./keys/keys.ts";
 import { mergeSettings } from "./merge.ts";
 import { migrateOlderSettings, precedenceWarnings } from "./older-settings.ts";
 import { Problems } from "./problems.ts";
@@ -63,6 +64,8 @@ export interface LoadedConfig {
   readonly config: Config;
   /** Input for the agent's token store. `config` has none of them. */
   readonly tokens: TokenSecrets;
+  /** Paths of the `storedKeys` that a file or a flag sets. */
+  readonly explicitKeys: readonly string[];
   readonly warnings: readonly string[];
   /** Files and directories that it was read from, for watching. */
   readonly paths: readonly string[];
@@ -98,7 +101,7 @@ function mergeSources(
   sources: ConfigSources,
   files: readonly ConfigSource[],
   problems: Problems,
-): SettingTree {
+): { readonly merged: SettingTree; readonly explicitKeys: readonly string[] } {
   const { args } = sources;
   const fragments = args.fragments.map((text, index): ConfigSource => {
     return { name: `flags-${index}.hcl`, format: "hcl", text };
@@ -116,13 +119,11 @@ function mergeSources(
     return flags;
   };
 
+  const explicit = [args.lists, ...files.map(parse), given(args.values), ...fragments.map(parse)];
   const trees = [
     ...(args.devMode ? [devSettings] : []),
     sources.learned ?? {},
-    args.lists,
-    ...files.map(parse),
-    given(args.values),
-    ...fragments.map(parse),
+    ...explicit,
     internalSettings(),
     ...(args.devMode ? [devInternalSettings] : []),
     versionSettings(sources.version),
@@ -134,7 +135,12 @@ function mergeSources(
   );
 
   for (const warning of precedenceWarnings(written, merged)) problems.warn(warning);
-  return environmentSettings(migrateOlderSettings(merged, problems, written), sources, problems);
+  return {
+    merged: environmentSettings(migrateOlderSettings(merged, problems, written), sources, problems),
+    explicitKeys: storedKeys
+      .map(({ path }) => path)
+      .filter((path) => explicit.some((tree) => settingAt(tree, path) !== undefined)),
+  };
 }
 
 function checkHost({ problems, settings }: BuildContext, sources: ConfigSources, config: Config): void {
@@ -166,7 +172,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   const files = found.sources.map((file) =>
     withCurrentAddress(file, sources.network, (text) => problems.warn(text)),
   );
-  const { tokens, rest } = splitTokens(mergeSources(sources, files, problems));
+  const { merged, explicitKeys } = mergeSources(sources, files, problems);
+  const { tokens, rest } = splitTokens(merged);
   const settings = new Settings(rest);
   const context: BuildContext = { settings, problems, network: sources.network };
   const config = buildConfig(context, {
@@ -179,7 +186,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   problems.throwIfAny();
   freezeDeep(config);
   const detected = findDetectedAddress(found.sources, sources.network);
-  return { config, tokens, warnings: problems.warnings, paths: args.configPaths, detected };
+  return { config, tokens, explicitKeys, warnings: problems.warnings, paths: args.configPaths, detected };
 }
 
 /** Like `loadConfig`, but also rejects service and check definitions that the agent could not register. */

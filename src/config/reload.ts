@@ -32,11 +32,16 @@ function restartKeys(current: Config, next: Config): readonly string[] {
 
 /**
  * Returns a warning for each key that differs in `next` and needs a restart. Values are omitted, since some are secret.
+ * `overridden` lists the keys for which a restart would keep the stored value.
  */
-export function restartWarnings(current: Config, next: Config): readonly string[] {
-  return restartKeys(current, next).map(
-    (path) => `The value of '${path}' changed, but takes effect only when the agent is restarted`,
-  );
+export function restartWarnings(
+  current: Config,
+  next: Config,
+  overridden: readonly string[] = [],
+): readonly string[] {
+  return restartKeys(current, next)
+    .filter((path) => !overridden.includes(path))
+    .map((path) => `The value of '${path}' changed, but takes effect only when the agent is restarted`);
 }
 
 /** Reports whether a shared gRPC port refuses plaintext, which would bypass required client certificates. */

@@ -3,6 +3,7 @@
  *
  * Exit codes match Consul: 0 after a graceful leave, 2 after SIGQUIT, 1 otherwise. See also `stopExitCode`.
  */
+import type { AgentTokens } from "../agent/access/tokens.ts";
 import { metricsText } from "../agent/metrics/metrics-text.ts";
 import { flagAdvice } from "../cli/help/guessed-flags.ts";
 import type { CliHost } from "../cli/host.ts";
@@ -58,6 +59,7 @@ import { levelOf, startAgentProcess, type AgentProcess } from "./agent-process.t
 import { AutoReload, secretFilesOf, tlsStanzasOf } from "./auto-reload.ts";
 import { configHost, preloadConfig } from "./config-host.ts";
 import { systemHost } from "./process-host.ts";
+import { StoredSettings } from "./stored-settings/stored-settings.ts";
 import { requireServerSupport } from "../runtime/windows/system.ts";
 import { describeStartFailure } from "./joining/start-failure.ts";
 
@@ -172,6 +174,7 @@ class Session implements Disposable {
   /** Reloads run in turn, so that the files that were read last take effect. */
   readonly #reloads = new Semaphore(1);
   #process: AgentProcess | undefined;
+  #stored: StoredSettings | undefined;
   #levelSinks: Disposable[] = [];
   #stdoutLines: LineBatcher | undefined;
   #logFile: LogFile | undefined;
@@ -232,7 +235,7 @@ class Session implements Disposable {
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
 
-    const { config, tokens } = this.#loaded;
+    const { config } = this.#loaded;
     const previousId = config.dataDir === undefined ? undefined : previousNodeId(config.dataDir);
     const nodeId = nodeIdOf(config);
     const takeOverPidFile = this.#writePidFile(config);
@@ -245,7 +248,7 @@ class Session implements Disposable {
     this.#process = await startAgentProcess({
       host: systemHost(config),
       config,
-      tokens: await openTokens(config, tokens, this.#log),
+      tokens: await this.#openTokens(nodeId),
       nodeId,
       build: this.#build,
       debugConfig: () =>
@@ -267,6 +270,7 @@ class Session implements Disposable {
     });
 
     takeOverPidFile?.();
+    this.#stored?.attach(this.#process);
     if (this.#isReloadPending) this.#reloadNow();
     this.#undo.add(
       releaseMemoryWhenIdle(systemClock, () => this.#process?.consensus?.status().appliedIndex ?? 0),
@@ -286,6 +290,16 @@ class Session implements Disposable {
     await notifyService("stopping");
     await this.#process.stop();
     return code;
+  }
+
+  /** Also warns of overridden tokens at once, since a wrong one can keep a client from starting. */
+  async #openTokens(nodeId: string): Promise<AgentTokens> {
+    const { config, tokens: configured } = this.#loaded;
+    const tokens = await openTokens(config, configured, this.#log);
+    const local = { started: config, tokens, nodeId, hostId: hostNodeId() };
+    this.#stored = new StoredSettings({ ...local, log: this.#log, clock: systemClock }, this.#loaded);
+    this.#undo.add(this.#stored);
+    return tokens;
   }
 
   /** Prints the banner, and logs the warnings about the configuration and the host. */
@@ -409,7 +423,7 @@ class Session implements Disposable {
     const { config } = this.#loaded;
     const warned = ignoredKeyWarnings(config);
     const idle = ignoredKeyWarnings(next.config).filter((warning) => !warned.includes(warning));
-    const waiting = restartWarnings(config, next.config);
+    const waiting = restartWarnings(config, next.config, this.#stored?.overriddenKeys(next.config));
     for (const warning of [...next.warnings, ...idle, ...waiting]) this.#log.warn(warning);
     await this.#logFile?.reopen();
     // Also if the reload fails: a certificate that is missing may be written next.
@@ -423,6 +437,7 @@ class Session implements Disposable {
       this.#reloaded = next.config;
       this.#debugConfig = undefined;
     });
+    this.#stored?.reload(next);
     this.#log.info("Configuration reloaded");
   }
 

@@ -8,6 +8,7 @@ import type { XdsStreamLimiter } from "../mesh/xds-stream-limiter.ts";
 import type { NodeFilter, QuorumService } from "../server/quorum/server-quorum.ts";
 import type { OutageSource } from "../ports/server-outage.ts";
 import type { AdmitRequest, Rpc } from "../wire/rpc/method.ts";
+import type { Scope } from "../state/store/scope.ts";
 import type { AgentPools } from "./agent-host.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
 import type { AuditLog } from "../ports/audit.ts";
@@ -36,6 +37,8 @@ export interface AgentCore {
   readonly pools: AgentPools;
   /** Servers only. */
   readonly consensus: Consensus | undefined;
+  /** The local copy of the replicated state. Servers only. */
+  readonly store?: Scope | undefined;
   readonly quorum: QuorumService;
   /** Asks each server directly, since a client's own server may be frozen or older. Clients only. */
   readonly gatherLoad?: GatherLoad | undefined;

@@ -78,7 +78,7 @@ export interface AgentProcessDeps {
   readonly ended?: Promise<unknown>;
 }
 
-export interface AgentProcess extends Pick<AgentCore, "quorum"> {
+export interface AgentProcess extends Pick<AgentCore, "quorum" | "pools" | "store"> {
   readonly agent: Agent;
   readonly consensus: AgentCore["consensus"];
   /** Resolves when requests are no longer held for a sole voter's election. Never rejects. */
@@ -315,6 +315,8 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   return {
     agent,
     quorum: core.quorum,
+    pools: core.pools,
+    store: core.store,
     consensus: core.consensus,
     serving,
     reload: (next, applied) => applyReload(next, running, applied),

@@ -144,7 +144,7 @@ class World {
     const settings = { definitions: config, nodeMeta: config.nodeMeta, checks };
     this.#parts = testAgent({ settings, io, catalog: this.#servers, files: this.#files });
     const { agent, clock } = this.#parts;
-    agent.tokens.reload(tokens, silentLog);
+    agent.tokens.reload(tokens);
     this.#watches = new AgentWatches({
       tokens: agent.tokens,
       clock,

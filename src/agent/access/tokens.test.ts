@@ -28,7 +28,7 @@ test("a token set through the API overrides the configured one across restart an
     expect(statSync(file).mode & 0o777).toBe(0o600);
     const second = new AgentTokens({ agent: "configured" }, openPrivateFile(folder, "acl-tokens.json"));
     await second.load(silentLog);
-    second.reload({ agent: "another" }, silentLog);
+    second.reload({ agent: "another" });
     expect(second.agent).toBe("set");
   });
 });
@@ -82,7 +82,7 @@ test.each([
     );
     for (const [source, agent = ""] of steps.split(" ").map((step) => step.split(":"))) {
       if (source === "api") await tokens.set("agent", agent);
-      else tokens.reload({ agent }, silentLog);
+      else tokens.reload({ agent });
     }
     seen.push(tokens.agent, notified);
   }

@@ -47,9 +47,6 @@ export class AgentTokens {
     } catch (error) {
       log.warn("unable to load persisted tokens", { error: messageOf(error) });
     }
-    for (const kind of tokenKinds) {
-      if (this.#isPersisted(kind) && (this.#configured[kind] ?? "") !== "") warnOverridden(log, kind);
-    }
   }
 
   /** Returns "" if unset. */
@@ -95,15 +92,14 @@ export class AgentTokens {
     await this.#file?.write(JSON.stringify(Object.fromEntries(persisted)));
   }
 
-  /** Replaces the configured tokens. Warns of a new value that a persisted token overrides. */
-  reload(configured: TokenSecrets, log: Log): void {
+  /** Replaces the configured tokens. */
+  reload(configured: TokenSecrets): void {
     const before = tokenKinds.map((kind) => this.of(kind));
     for (const kind of tokenKinds) {
       const secret = configured[kind] ?? "";
       if (secret === "" || secret === this.#configured[kind]) continue;
-      const { [kind]: fromApi, ...others } = this.#fromApi;
-      if (!this.#isPersisted(kind)) this.#fromApi = others;
-      else if (fromApi !== secret) warnOverridden(log, kind);
+      const { [kind]: _, ...others } = this.#fromApi;
+      if (!this.isPersisted(kind)) this.#fromApi = others;
     }
     this.#configured = configured;
     if (tokenKinds.some((kind, at) => this.of(kind) !== before[at])) this.#notify();
@@ -129,15 +125,10 @@ export class AgentTokens {
     for (const listener of this.#listeners) listener();
   }
 
-  #isPersisted(kind: TokenKind): boolean {
+  /** Reports whether a persisted token overrides the configuration. */
+  isPersisted(kind: TokenKind): boolean {
     return this.#file !== undefined && (this.#fromApi[kind] ?? "") !== "";
   }
-}
-
-function warnOverridden(log: Log, kind: TokenKind): void {
-  log.warn(
-    `"${kind}" token present in both the configuration and persisted token store, using the persisted token`,
-  );
 }
 
 /** Throws `DecodeError`. */

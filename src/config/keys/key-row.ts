@@ -29,6 +29,15 @@ export type KeyType =
  */
 export type KeyReload = "reload" | "restart" | "internal";
 
+/** A key that decides only until the log or the agent has stored a value. See `stored-keys.ts`. */
+export interface StoredKey {
+  readonly store: "autopilot" | "ca" | "entries" | "keyring" | "node-id" | "tokens";
+  /** Applies while nothing is stored. */
+  readonly reload: "reload" | "restart";
+  /** Changes the stored value: an imperative clause, with commands in backticks. */
+  readonly remedy: string;
+}
+
 /** No default: the key is absent unless configured. */
 export const unset = undefined;
 
@@ -49,7 +58,7 @@ export type KeyRow = readonly [
   path: string,
   type: KeyType,
   defaultValue: KeyDefault,
-  reload: KeyReload,
+  reload: KeyReload | StoredKey,
   debugName: string,
   help: string,
   flag?: string,

@@ -1,5 +1,6 @@
 /** Keys for the agent's identity, storage, logging and registrations. See `KeyRow` for the columns. */
 import { unset, type KeyRow } from "./key-row.ts";
+import { inNodeId } from "./stored-keys.ts";
 
 // Hand-formatted table: two lines per key.
 // oxfmt-ignore
@@ -90,7 +91,7 @@ export const agentKeys = [
     "Accepted for compatibility, with no effect: Proconsul sends no usage data or signature."],
   ["disable_coordinates", "bool", false, "restart", "DisableCoordinates",
     "Stops publishing this node's network coordinate, and disables `/v1/coordinate`. Gossip still measures round trips."],
-  ["disable_host_node_id", "bool", true, "restart", "DisableHostNodeID",
+  ["disable_host_node_id", "bool", true, inNodeId, "DisableHostNodeID",
     "Generates a random node ID instead of deriving one from the host.", "disable-host-node-id"],
   ["disable_http_unprintable_char_filter", "bool", false, "restart", "DisableHTTPUnprintableCharFilter",
     "Accepts unprintable characters in HTTP paths."],

@@ -1,5 +1,6 @@
 /** Keys for gossip, Raft and server operation. See `KeyRow` for the columns. */
 import { unset, type KeyRow } from "./key-row.ts";
+import { inAutopilot, inConfigEntries } from "./stored-keys.ts";
 
 // Hand-formatted table: two lines per key.
 // oxfmt-ignore
@@ -36,21 +37,21 @@ export const clusterKeys = [
     "Keepalive interval of idle gRPC connections; at least 1s."],
   ["performance.grpc_keepalive_timeout", "duration", "20s", "restart", "GRPCKeepaliveTimeout",
     "Timeout of a gRPC keepalive ping; at least 1s."],
-  ["autopilot.cleanup_dead_servers", "bool", true, "restart", "AutopilotCleanupDeadServers",
+  ["autopilot.cleanup_dead_servers", "bool", true, inAutopilot("cleanup-dead-servers"), "AutopilotCleanupDeadServers",
     "Demotes a dead server from voter if the remaining servers can do without it."],
-  ["autopilot.last_contact_threshold", "duration", "200ms", "restart", "AutopilotLastContactThreshold",
+  ["autopilot.last_contact_threshold", "duration", "200ms", inAutopilot("last-contact-threshold"), "AutopilotLastContactThreshold",
     "Maximum time without leader contact before a server is unhealthy."],
-  ["autopilot.max_trailing_logs", "int", 250, "restart", "AutopilotMaxTrailingLogs",
+  ["autopilot.max_trailing_logs", "int", 250, inAutopilot("max-trailing-logs"), "AutopilotMaxTrailingLogs",
     "Maximum number of log entries that a healthy server may lag behind."],
-  ["autopilot.min_quorum", "uint", 0, "restart", "AutopilotMinQuorum",
+  ["autopilot.min_quorum", "uint", 0, inAutopilot("min-quorum"), "AutopilotMinQuorum",
     "Minimum number of servers that dead server cleanup leaves."],
-  ["autopilot.server_stabilization_time", "duration", "10s", "restart", "AutopilotServerStabilizationTime",
+  ["autopilot.server_stabilization_time", "duration", "10s", inAutopilot("server-stabilization-time"), "AutopilotServerStabilizationTime",
     "Time for which a new server must be healthy before it becomes a voter."],
-  ["autopilot.disable_upgrade_migration", "bool", unset, "restart", "AutopilotDisableUpgradeMigration",
+  ["autopilot.disable_upgrade_migration", "bool", unset, inAutopilot("disable-upgrade-migration"), "AutopilotDisableUpgradeMigration",
     "Promotes servers of a new version at once, even with `upgrade_version_tag`."],
-  ["autopilot.redundancy_zone_tag", "string", unset, "restart", "AutopilotRedundancyZoneTag",
-    "Key in `node_meta` that holds a server's zone. One server per zone votes. In a file, it applies only to a new cluster."],
-  ["autopilot.upgrade_version_tag", "string", unset, "restart", "AutopilotUpgradeVersionTag",
+  ["autopilot.redundancy_zone_tag", "string", unset, inAutopilot("redundancy-zone-tag"), "AutopilotRedundancyZoneTag",
+    "Key in `node_meta` that holds a server's zone. One server per zone votes."],
+  ["autopilot.upgrade_version_tag", "string", unset, inAutopilot("upgrade-version-tag"), "AutopilotUpgradeVersionTag",
     "Key in `node_meta` that holds a server's version. Turns on upgrade migration. A version is `X`, `X.Y` or `X.Y.Z`; a leading `v` and a suffix such as `-rc1` are ignored. A missing or invalid version counts as the oldest. The highest version is the target, and all others are old."],
   ["gossip_lan.gossip_nodes", "int", 3, "restart", "GossipLANGossipNodes",
     "Number of members to gossip to in each round."],
@@ -92,7 +93,7 @@ export const clusterKeys = [
     "Values of that field that also drop instances in the warning state."],
   ["use_streaming_backend", "bool", true, "restart", "UseStreamingBackend",
     "Selects streaming in Consul. Proconsul's agents always send each other only the changed rows of long lists."],
-  ["config_entries.bootstrap", "objects", [], "reload", "ConfigEntryBootstrap",
+  ["config_entries.bootstrap", "objects", [], inConfigEntries, "ConfigEntryBootstrap",
     "Config entries that a new leader writes if they do not exist."],
   ["consul.coordinate.update_batch_size", "int", 128, "internal", "ConsulCoordinateUpdateBatchSize",
     "Maximum coordinates per Raft write."],

@@ -1,5 +1,6 @@
 /** Keys for the UI, telemetry, the service mesh and editions. See `KeyRow` for the columns. */
 import { unset, type KeyRow } from "./key-row.ts";
+import { inCaConfig } from "./stored-keys.ts";
 
 // Hand-formatted table: two lines per key.
 // oxfmt-ignore
@@ -88,10 +89,10 @@ export const featureKeys = [
     "Circonus: submission URL."],
   ["connect.enabled", "bool", true, "restart", "ConnectEnabled",
     "Enables the service mesh."],
-  ["connect.ca_provider", "string", unset, "restart", "ConnectCAProvider",
+  ["connect.ca_provider", "string", unset, inCaConfig, "ConnectCAProvider",
     "CA provider for service certificates: `consul` (the default), `vault` or `aws-pca`. See [Certificate authority](../mesh/certificate-authority.md)."],
-  ["connect.ca_config", "object", {}, "restart", "ConnectCAConfig",
-    "[Settings of the CA provider](http-api.md#ca-settings), also in snake case: `leaf_cert_ttl`. Applied only when the first leader initializes the CA."],
+  ["connect.ca_config", "object", {}, inCaConfig, "ConnectCAConfig",
+    "[Settings of the CA provider](http-api.md#ca-settings), also in snake case: `leaf_cert_ttl`. Nothing changes a stored `cluster_id`."],
   ["connect.enable_mesh_gateway_wan_federation", "bool", false, "restart", "ConnectMeshGatewayWANFederationEnabled",
     "Federates datacenters through mesh gateways."],
   ["connect.test_ca_leaf_root_change_spread", "duration", "0s", "internal", "ConnectTestCALeafRootChangeSpread",

@@ -1,10 +1,11 @@
 /** Keys that Consul added in 1.17 to 2.1. See `KeyRow` for the columns. Source: Consul's manual and changelog. */
 import { unset, type KeyRow } from "./key-row.ts";
+import { inTokenFile } from "./stored-keys.ts";
 
 // Hand-formatted table: two lines per key. The warning for an ignored key quotes its help text.
 // oxfmt-ignore
 export const newerKeys = [
-  ["acl.tokens.dns", "string", unset, "reload", "",
+  ["acl.tokens.dns", "string", unset, inTokenFile("dns"), "",
     "Token for DNS queries. Defaults to `acl.tokens.default`."],
   ["default_intention_policy", "string", unset, "restart", "",
     "Decision when no intention matches: `allow` or `deny`. If unset, `acl.default_policy`, or `allow` without ACLs."],

@@ -1,5 +1,6 @@
 /** Keys for ACLs and encryption. See `KeyRow` for the columns. */
 import { unset, type KeyRow } from "./key-row.ts";
+import { inKeyring, inTokenFile } from "./stored-keys.ts";
 
 // Hand-formatted table: two lines per key.
 // oxfmt-ignore
@@ -25,16 +26,16 @@ export const securityKeys = [
   ["acl.msp_disable_bootstrap", "bool", unset, "restart", "",
     "Enterprise only."],
   ["acl.tokens.initial_management", "string", unset, "reload", "ACLInitialManagementToken",
-    "Management token that is created when ACLs are first initialized."],
-  ["acl.tokens.default", "string", unset, "reload", "ACLTokens.ACLDefaultToken",
+    "Management token that the primary datacenter's leader creates if it is missing. The token of an earlier value stays valid until it is deleted."],
+  ["acl.tokens.default", "string", unset, inTokenFile("default"), "ACLTokens.ACLDefaultToken",
     "Token used for requests without a token."],
-  ["acl.tokens.agent", "string", unset, "reload", "ACLTokens.ACLAgentToken",
+  ["acl.tokens.agent", "string", unset, inTokenFile("agent"), "ACLTokens.ACLAgentToken",
     "Token for the agent's internal operations."],
-  ["acl.tokens.agent_recovery", "string", unset, "reload", "ACLTokens.ACLAgentRecoveryToken",
+  ["acl.tokens.agent_recovery", "string", unset, inTokenFile("recovery"), "ACLTokens.ACLAgentRecoveryToken",
     "Token for this agent's endpoints while the servers are unreachable."],
-  ["acl.tokens.replication", "string", unset, "reload", "ACLTokens.ACLReplicationToken",
+  ["acl.tokens.replication", "string", unset, inTokenFile("replication"), "ACLTokens.ACLReplicationToken",
     "Token for replication from the primary datacenter."],
-  ["acl.tokens.config_file_service_registration", "string", unset, "reload", "ACLTokens.ACLConfigFileRegistrationToken",
+  ["acl.tokens.config_file_service_registration", "string", unset, inTokenFile("config_file_service_registration"), "ACLTokens.ACLConfigFileRegistrationToken",
     "Token for services and checks from configuration files."],
   ["acl.tokens.managed_service_provider[].accessor_id", "string", unset, "reload", "",
     "Enterprise only."],
@@ -44,7 +45,7 @@ export const securityKeys = [
     "Deprecated name of `acl.tokens.initial_management`."],
   ["acl.tokens.agent_master", "string", unset, "reload", "",
     "Deprecated name of `acl.tokens.agent_recovery`."],
-  ["encrypt", "string", unset, "restart", "EncryptKey",
+  ["encrypt", "string", unset, inKeyring, "EncryptKey",
     "Gossip encryption key: 16, 24 or 32 bytes in base64.", "encrypt"],
   ["encrypt_verify_incoming", "bool", true, "restart", "StaticRuntimeConfig.EncryptVerifyIncoming",
     "Rejects unencrypted incoming gossip."],

@@ -1,5 +1,5 @@
 import type { tokenKeys, TokenKind } from "../../domain/agent-tokens.ts";
-import type { KeyReload, KeyRow, KeyType, KeyDefault } from "./key-row.ts";
+import type { KeyReload, KeyRow, KeyType, KeyDefault, StoredKey } from "./key-row.ts";
 import { agentKeys } from "./keys-agent.ts";
 import { clusterKeys } from "./keys-cluster.ts";
 import { externalKeys } from "./keys-external.ts";
@@ -49,6 +49,7 @@ export interface KeyInfo {
   readonly type: KeyType;
   readonly defaultValue: KeyDefault;
   readonly reload: KeyReload;
+  readonly stored: StoredKey | undefined;
   /** Dotted path in `DebugConfig`; "" if the key has none. */
   readonly debugName: string;
   readonly help: string;
@@ -56,10 +57,18 @@ export interface KeyInfo {
   readonly flag: string | undefined;
 }
 
-function keyInfo(row: KeyRow): KeyInfo {
-  const [path, type, defaultValue, reload, debugName, help, flag] = row;
-  return { path, type, defaultValue, reload, debugName, help, flag };
+export function keyInfo(row: KeyRow): KeyInfo {
+  const [path, type, defaultValue, effect, debugName, help, flag] = row;
+  const [reload, stored] = typeof effect === "string" ? [effect, undefined] : [effect.reload, effect];
+  return { path, type, defaultValue, reload, stored, debugName, help, flag };
 }
 
 /** Every key, in the order of the tables. */
 export const allKeys: readonly KeyInfo[] = keyGroups.flatMap((group) => group.rows.map(keyInfo));
+
+export type StoredKeyInfo = KeyInfo & { readonly stored: StoredKey };
+
+/** The keys whose stored value overrides the configuration. */
+export const storedKeys: readonly StoredKeyInfo[] = allKeys.filter(
+  (key): key is StoredKeyInfo => key.stored !== undefined,
+);

@@ -86,6 +86,10 @@ export class GossipNode implements MemberPool {
     return this.#running.keys.keyring?.primary;
   }
 
+  hasKey(key: Uint8Array): boolean {
+    return this.#running.keys.keyring?.has(key) === true;
+  }
+
   /** One error for each address that failed in the latest join. */
   get joinProblems(): readonly string[] {
     return this.#joinProblems;

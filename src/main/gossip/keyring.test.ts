@@ -7,7 +7,7 @@ import { rejection } from "../../lib/testing/rejection.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { openKeyring } from "./keyring.ts";
 
-test("the keyring file wins, and a missing configured key is logged without its value", async () => {
+test("the keyring file wins, unless it is damaged", async () => {
   const folder = mkdtempSync(join(tmpdir(), "gossip-keyring-"));
   const path = join(folder, "local.keyring");
   const lines: string[] = [];
@@ -18,7 +18,7 @@ test("the keyring file wins, and a missing configured key is logged without its 
   const key = toBase64(new Uint8Array(32).fill(1));
   const other = toBase64(new Uint8Array(32).fill(2));
   const open = async (configured: string | undefined): Promise<string | undefined> => {
-    const keyring = await openKeyring({ configured, path, pool: "LAN", log });
+    const keyring = await openKeyring({ configured, path, log });
     return keyring === undefined ? undefined : toBase64(keyring.primary);
   };
   expect(await open(undefined)).toBeUndefined();
@@ -27,13 +27,9 @@ test("the keyring file wins, and a missing configured key is logged without its 
   expect(await open(undefined)).toBe(key);
   expect(lines).toEqual([]);
   expect(await open(other)).toBe(key);
-  expect(lines).toEqual([
-    `keyring doesn't include key provided with -encrypt, using keyring${JSON.stringify({ keyring: "LAN" })}`,
-  ]);
 
   writeFileSync(path, `\ufeff${readFileSync(path, "utf8")}`);
   expect(await open(undefined)).toBe(key);
-  lines.length = 0;
   writeFileSync(path, '["cut');
   expect(await rejection(open(undefined))).toThrow(`${path}: keyring: the file is not valid JSON`);
   expect(await open(other)).toBe(other);

@@ -10,7 +10,6 @@ export interface KeyringStart {
   readonly configured: string | undefined;
   /** Path of the keyring file; `undefined` disables persistence. */
   readonly path: string | undefined;
-  readonly pool: "LAN" | "WAN";
   readonly log: Log;
 }
 
@@ -18,22 +17,11 @@ export interface KeyringStart {
  * Loads the keyring file if it exists. Otherwise uses the configured key and writes the file. Returns `undefined` if
  * the pool is not encrypted.
  */
-export async function openKeyring({
-  configured,
-  path,
-  pool,
-  log,
-}: KeyringStart): Promise<Keyring | undefined> {
+export async function openKeyring({ configured, path, log }: KeyringStart): Promise<Keyring | undefined> {
   const key = configured === undefined ? undefined : fromBase64(configured);
   const stored =
     path === undefined ? undefined : await readKeyringFile(path, { mayDoWithout: key !== undefined, log });
-  if (stored !== undefined) {
-    // Keys legitimately differ after a rotation, but warn in case the operator expects the configured key to apply.
-    if (key !== undefined && !stored.has(key)) {
-      log.warn("keyring doesn't include key provided with -encrypt, using keyring", { keyring: pool });
-    }
-    return stored;
-  }
+  if (stored !== undefined) return stored;
   if (key === undefined) return undefined;
   const keyring = Keyring.of([key]);
   if (path !== undefined) await openKeyringFile(path).write(renderKeyringFile(keyring));

@@ -122,7 +122,6 @@ async function openPool(deps: PoolDeps, plan: PoolPlan): Promise<GossipNode> {
   const keyring = await openKeyring({
     configured: config.gossip.encryptKey,
     path: keyringPath,
-    pool: plan.scope === "lan" ? "LAN" : "WAN",
     log,
   });
 

@@ -175,6 +175,7 @@ async function assemble(
     snapshots,
     pools: { lan, wan },
     consensus: running.consensus,
+    store,
     quorum: running.quorum,
     ...loadBalancing(running, opened, deps.config),
     ...(running.peerStreams === undefined ? {} : { peerStreams: running.peerStreams }),

@@ -1,7 +1,7 @@
 /** Generates `docs/reference/configuration.md` from the key tables, so that it stays up to date. */
 import { agentFlags } from "../../../src/config/agent-flags.ts";
 import { isIgnoredKey } from "../../../src/config/keys/ignored-keys.ts";
-import type { KeyReload, KeyRow } from "../../../src/config/keys/key-row.ts";
+import type { KeyRow, StoredKey } from "../../../src/config/keys/key-row.ts";
 import {
   checkFields,
   newerServiceFields,
@@ -11,7 +11,7 @@ import {
 } from "../../../src/config/keys/keys-definitions.ts";
 import { deprecatedKeys } from "../../../src/config/keys/keys-deprecated.ts";
 import { removedKeys, version8AclsEffect } from "../../../src/config/keys/keys-removed.ts";
-import { keyGroups } from "../../../src/config/keys/keys.ts";
+import { keyGroups, keyInfo, storedKeys, type KeyInfo } from "../../../src/config/keys/keys.ts";
 import { notesOf } from "../notes.ts";
 import { cloudJoinSection } from "./cloud-join.ts";
 import { snapshotAgentSection } from "./snapshot-agent.ts";
@@ -105,12 +105,19 @@ The Reload column of the tables below shows when a change takes effect.
 |---|---|
 | yes | \`proconsul reload\` or SIGHUP applies the change |
 | no | the change requires a restart |
+| until stored | the key applies only [until a value is stored](#stored-settings) |
 | fixed | the key is accepted, but the agent sets the value itself |
 | no effect | the key is accepted and validated, but ignored in this version; the agent logs a warning |
 
 A reload reads and validates everything first. If a certificate, watch or definition is invalid, or the log file cannot
 be reopened, the reload fails and changes nothing.
 
+## Stored settings
+
+Once these keys have a stored value, neither a reload nor a restart changes it. If a file or a flag sets another value,
+the agent warns once, at its start or at a reload, and shows neither value. Only servers compare what the log stores.
+
+${storedTable()}
 ## Development mode
 
 \`-dev\` starts one server that keeps all state in memory. It sets \`bind_addr\` to 127.0.0.1, \`ui_config.enabled\` and
@@ -129,23 +136,40 @@ function defaultText(value: KeyRow[2]): string {
 
 const reloadTexts = { reload: "yes", restart: "no", internal: "fixed" } as const;
 
-function effectText(path: string, reload: KeyReload): string {
+function effectText({ path, reload, stored }: KeyInfo): string {
+  if (stored !== undefined) return "until stored";
   return reload !== "internal" && isIgnoredKey(path) ? "no effect" : reloadTexts[reload];
 }
 
 function keyTable(rows: readonly KeyRow[]): string {
-  const lines = rows.map(([path, type, value, reload, , help, flag]) => {
+  const lines = rows.map(keyInfo).map((key) => {
+    const { path, type, defaultValue, help, flag } = key;
     const cells = [
       `\`${path}\``,
       type,
-      defaultText(value),
-      effectText(path, reload),
+      defaultText(defaultValue),
+      effectText(key),
       flag === undefined ? "" : `\`-${flag}\``,
       cell(help),
     ];
     return `| ${cells.join(" | ")} |`;
   });
   return `| Key | Type | Default | Reload | Flag | Meaning |\n|---|---|---|---|---|---|\n${lines.join("\n")}\n`;
+}
+
+function storedTable(): string {
+  const stores: Record<StoredKey["store"], string> = {
+    autopilot: "the log, by the first leader",
+    ca: "the log, by the first leader",
+    entries: "the log, for each entry that exists",
+    keyring: "`serf/*.keyring`, unless `disable_keyring_file` is set",
+    "node-id": "`node-id`, at the first start",
+    tokens: "`acl-tokens.json`, with `acl.enable_token_persistence`",
+  };
+  const lines = storedKeys.map(
+    ({ path, stored }) => `| \`${path}\` | ${stores[stored.store]} | ${stored.remedy} |`,
+  );
+  return `| Key | Stored in | To change it |\n|---|---|---|\n${lines.join("\n")}\n`;
 }
 
 function fieldTable(rows: readonly FieldRow[]): string {
