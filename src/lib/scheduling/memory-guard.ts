@@ -54,8 +54,9 @@ export class MemoryGuard {
     if (nowMs - this.#measuredMs < measureIntervalMs) return;
     this.#measuredMs = nowMs;
 
-    if (nowMs - this.#limit.readMs >= limitIntervalMs)
+    if (nowMs - this.#limit.readMs >= limitIntervalMs) {
       this.#limit = { bytes: heap.limitBytes, readMs: nowMs };
+    }
     const limitBytes = this.#limit.bytes;
     if (heap.usedBytes() < collectShare * limitBytes) return;
 

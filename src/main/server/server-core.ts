@@ -174,9 +174,7 @@ async function assemble(
     attachAudit: joining.attachAudit,
     snapshots,
     pools: { lan, wan },
-    consensus: running.consensus,
-    store,
-    quorum: running.quorum,
+    ...replicaParts(running),
     ...loadBalancing(running, opened, deps.config),
     ...(running.peerStreams === undefined ? {} : { peerStreams: running.peerStreams }),
     ...(firstElection === undefined ? {} : { firstElection }),
@@ -188,6 +186,14 @@ async function assemble(
       await opened.closeAll();
     },
   };
+}
+
+function replicaParts({
+  consensus,
+  context,
+  quorum,
+}: RunningServer): Pick<AgentCore, "consensus" | "store" | "quorum"> {
+  return { consensus, store: context.store, quorum };
 }
 
 function openDatacenters(

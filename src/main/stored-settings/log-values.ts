@@ -15,7 +15,7 @@ import { qualifiedNameOf } from "../../wire/structs/config/references.ts";
 import { isSameEntry } from "../../wire/structs/config/rules/entry-rules.ts";
 import type { Difference } from "./difference.ts";
 
-const autopilotFields: Readonly<Record<string, keyof AutopilotSettings>> = {
+const autopilotFields: Readonly<Record<string, keyof AutopilotSettings & keyof Config["autopilot"]>> = {
   "autopilot.cleanup_dead_servers": "cleanupDeadServers",
   "autopilot.last_contact_threshold": "lastContactThresholdMs",
   "autopilot.max_trailing_logs": "maxTrailingLogs",

@@ -156,12 +156,21 @@ test("a stopped agent compares nothing", async () => {
 const key = (fill: number): SettingTree => ({ encrypt: gossipKey(fill) });
 const inMemory = { disable_keyring_file: true };
 
-test.each<[string, SettingTree, SettingTree, Partial<ConsensusStatus>?]>([
-  ["the first gossip key", {}, key(1), {}],
-  ["a gossip key without a keyring file", { ...key(1), ...inMemory }, { ...key(2), ...inMemory }, {}],
-  ["a server without a log", quorum(3), quorum(5), { lastIndex: 0, leaderId: undefined }],
-  ["another node ID", {}, { node_id: hostId }, {}],
-])("a restart applies %s", async (_, first, next, status) => {
+test.each<{ name: string; first: SettingTree; next: SettingTree; status?: Partial<ConsensusStatus> }>([
+  { name: "the first gossip key", first: {}, next: key(1) },
+  {
+    name: "a key without a keyring file",
+    first: { ...key(1), ...inMemory },
+    next: { ...key(2), ...inMemory },
+  },
+  {
+    name: "a server without a log",
+    first: quorum(3),
+    next: quorum(5),
+    status: { lastIndex: 0, leaderId: undefined },
+  },
+  { name: "another node ID", first: {}, next: { node_id: hostId } },
+])("a restart applies $name", async ({ first, next, status }) => {
   const { lines, reload } = await restarted(first, first, status);
   reload(next);
   expect(lines).toEqual([expect.stringContaining("when the agent is restarted")]);

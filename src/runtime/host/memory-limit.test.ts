@@ -1,5 +1,8 @@
 import { expect, test } from "bun:test";
+import { MemoryGuard, MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { cgroupLimitBytes } from "./memory-limit.ts";
+import { ProcessHeap } from "./process-heap.ts";
 
 const [v1, v2] = ["4:memory:/a/b:c\n0::/\n", "0::/a/b:c\n"];
 
@@ -33,4 +36,27 @@ test.each<[string, string, Record<string, string>, number]>([
   const read = (path: string): string =>
     path === "/proc/self/cgroup" ? groups : (files[path.replace("/sys/fs/cgroup/", "")] ?? "");
   expect(cgroupLimitBytes(read)).toBe(bytes);
+});
+
+test("a guard follows a changed memory limit, and reads it once a second", async () => {
+  const limit = { bytes: 1, readCount: 0 };
+  const heap = new ProcessHeap(() => {
+    limit.readCount += 1;
+    return limit.bytes;
+  });
+  const clock = Object.assign(new ManualClock(), { heap });
+  const step = (guard: MemoryGuard): void => {
+    guard.recordBytes(2 ** 20);
+    guard.requireRoom();
+  };
+  expect(() => step(new MemoryGuard(clock))).toThrow(MemoryLimitError);
+
+  Object.assign(limit, { bytes: Infinity, readCount: 0 });
+  const guard = new MemoryGuard(clock);
+  for (let count = 0; count < 5; count += 1) step(guard);
+  expect(limit.readCount).toBe(1);
+
+  limit.bytes = 1;
+  await clock.pass(1_000);
+  expect(() => step(guard)).toThrow(MemoryLimitError);
 });

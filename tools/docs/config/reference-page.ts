@@ -105,7 +105,7 @@ The Reload column of the tables below shows when a change takes effect.
 |---|---|
 | yes | \`proconsul reload\` or SIGHUP applies the change |
 | no | the change requires a restart |
-| until stored | the key applies only [until a value is stored](#stored-settings) |
+| reload or restart, unless stored | that applies the change only [until a value is stored](#stored-settings) |
 | fixed | the key is accepted, but the agent sets the value itself |
 | no effect | the key is accepted and validated, but ignored in this version; the agent logs a warning |
 
@@ -137,7 +137,7 @@ function defaultText(value: KeyRow[2]): string {
 const reloadTexts = { reload: "yes", restart: "no", internal: "fixed" } as const;
 
 function effectText({ path, reload, stored }: KeyInfo): string {
-  if (stored !== undefined) return "until stored";
+  if (stored !== undefined) return `${reload}, unless stored`;
   return reload !== "internal" && isIgnoredKey(path) ? "no effect" : reloadTexts[reload];
 }
 
