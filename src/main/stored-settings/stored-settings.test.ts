@@ -228,3 +228,10 @@ test("a deprecated name counts as its key", async () => {
   const { lines } = await restarted(file("acl.tokens.agent", "a"), { acl_agent_token: "b" });
   expect(lines).toEqual([expect.stringContaining("set-agent-token agent SECRET")]);
 });
+
+test("with etcd, a restart applies last_contact_threshold to the polling", async () => {
+  const { stored } = await restarted({}, {});
+  const { config } = load({ consensus: "etcd", etcd: { endpoints: ["http://127.0.0.1:2379"] } });
+  expect(stored.overriddenKeys(config)).toContain("autopilot.min_quorum");
+  expect(stored.overriddenKeys(config)).not.toContain("autopilot.last_contact_threshold");
+});
