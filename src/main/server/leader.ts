@@ -15,7 +15,6 @@ import {
   defaultCoordinateLimits,
   type CoordinateBatchLimits,
 } from "../../server/catalog/coordinate-batch.ts";
-import { resetProvenance } from "../../server/federation/guard/provenance.ts";
 import { runLeaderLoop } from "../../server/leader/leader-loop.ts";
 import {
   configEntryReplication,
@@ -109,7 +108,7 @@ export function runLeader(
       autopilot.enableReconciliation();
       if (deps.config.coordinates) await publishOrigin({ server: context, scope: store });
       await writeBootstrapEntries(context, configEntries, log);
-      await (context.replicationGuard?.initialize() ?? resetProvenance(consensus, store));
+      await context.replicationGuard?.initialize();
       for (const work of background) work.start();
       authority?.start();
     },

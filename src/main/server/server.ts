@@ -8,10 +8,12 @@ import { soloPool } from "../../ports/solo-pool.ts";
 import { SoloEventPool } from "../../ports/user-events.ts";
 import { systemUuid } from "../../runtime/random.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
+import type { AclMaintenance } from "../../server/acl/acl-maintenance.ts";
 import { aclRecordEndpoints } from "../../server/acl/record.ts";
 import type { AnyEndpoint, RootContext, ServerSettings } from "../../server/context.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { datacenterMaps } from "../../server/federation/datacenter-maps.ts";
+import { resetProvenance } from "../../server/federation/guard/provenance.ts";
 import { gossipEndpoints, type GossipDependencies } from "../../server/endpoints/gossip.ts";
 import { reapTombstones } from "../../server/leader/leader-loop.ts";
 import { createLockDelays } from "../../server/locks/lock-delays.ts";
@@ -117,7 +119,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     joining: deps.joining,
     survey: () => quorum.survey(),
     ...accessible,
-    prepareToLead: (cause) => recordLeadership(context, timeSync, cause).then(() => access.start()),
+    prepareToLead: (cause) =>
+      recordLeadership(context, timeSync, cause).then(() => startAcls(context, access)),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering, peerStates: peerStatesOf(deps, () => server) }),
@@ -298,6 +301,15 @@ function serverSettings({ config, nodeId }: ServerDeps): ServerSettings {
     kvValueBytesMax: config.limits.kvMaxValueSize,
     rpcHoldTimeoutMs: config.limits.rpcHoldTimeoutMs,
   };
+}
+
+/** The records of replication are reset last, because they show that the ACL bootstrap must be closed. */
+async function startAcls(
+  { consensus, store, replicationGuard }: RootContext,
+  access: AclMaintenance,
+): Promise<void> {
+  await access.start();
+  if (replicationGuard === undefined) await resetProvenance(consensus, store);
 }
 
 async function recordLeadership(

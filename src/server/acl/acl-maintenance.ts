@@ -18,6 +18,7 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/o
 import { managementToken } from "./bootstrap.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "./common.ts";
 import { serverTokenKey } from "./local-access.ts";
+import { closeReplicatedBootstrap } from "./promotion.ts";
 import { isInUse } from "./token-writer.ts";
 import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
@@ -55,11 +56,12 @@ export class AclMaintenance {
    * fails.
    */
   async start(): Promise<void> {
-    const { context } = this.#deps;
+    const { context, log } = this.#deps;
     if (context.access === undefined) return;
     this.stop();
     const ends = this.#ends;
     if (isPrimary(context)) {
+      await closeReplicatedBootstrap(context, log);
       for (const policy of builtInPolicies) await this.#writePolicy(policy);
       const writing = this.#writeInitialToken();
       if (ends === this.#ends) this.#initialWrite = writing;

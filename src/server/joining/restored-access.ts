@@ -9,6 +9,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
+import { hasReplicatedAcls } from "../acl/promotion.ts";
 import type { Machines } from "./restore.ts";
 import { isPermanentManagement, listMachineTokens } from "./tokens.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
@@ -30,6 +31,11 @@ interface RestoreCall {
   readonly initialSecret?: string | undefined;
 }
 
+/** The leader closes the bootstrap before it serves the restored state. */
+const replicatedAclsText =
+  "The snapshot's ACLs were replicated from another datacenter, so the ACL bootstrap stays closed. " +
+  'If you have none of its management tokens, "proconsul acl bootstrap" names the index for the reset file.';
+
 /**
  * Handles a snapshot whose ACL bootstrap is open. In a cluster from `cluster init`, adds the caller's token and closes
  * the bootstrap, so that both take effect with the restore. Throws `RpcError` if that would lock the operator out.
@@ -49,7 +55,7 @@ export function* closeBootstrap(
   const token = aclTokens.byAlias(store, secret);
   const policy = aclPolicies.get(store, globalManagement.id);
   if (token === undefined || policy === undefined || !mayKeep(token)) {
-    if (!isFromInit) return [openBootstrapText];
+    if (!isFromInit) return [hasReplicatedAcls(restored) ? replicatedAclsText : openBootstrapText];
     throw new RpcError(
       "the snapshot's ACL bootstrap is open, so the restore would keep your token as the management token. " +
         "Use one that has the global-management policy and never expires, and that is not from a login or a machine, such as management.token. Nothing was restored",
