@@ -14,6 +14,7 @@ import type { CaManager } from "../../server/authority/authority.ts";
 import type { PrimaryCaClient } from "../../server/authority/secondary.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { CaConfiguration, IssuedCert } from "../../wire/structs/connect-ca.ts";
+import type { ReportedCertificate } from "../../wire/structs/quorum.ts";
 import type { Proposer } from "../../fsm/propose.ts";
 
 export interface AuthorityDeps {
@@ -31,6 +32,7 @@ export interface AuthorityDeps {
 export class ServerCa implements CaService {
   readonly #deps: AuthorityDeps;
   #loaded: Promise<CaManager> | undefined;
+  #started: CaManager | undefined;
   #isLeading = false;
 
   constructor(deps: AuthorityDeps) {
@@ -41,13 +43,16 @@ export class ServerCa implements CaService {
   start(): void {
     this.#isLeading = true;
     void this.#load().then((authority) => {
-      if (this.#isLeading) authority.start();
+      if (!this.#isLeading) return;
+      authority.start();
+      this.#started = authority;
     });
   }
 
   /** Safe to call if it was never started. */
   stop(): void {
     this.#isLeading = false;
+    this.#started = undefined;
     void this.#loaded?.then((authority) => {
       if (!this.#isLeading) authority.stop();
     });
@@ -63,6 +68,10 @@ export class ServerCa implements CaService {
 
   async configure(wanted: CaConfiguration): Promise<void> {
     await (await this.#load()).configure(wanted);
+  }
+
+  problems(): readonly ReportedCertificate[] {
+    return this.#started?.problems() ?? [];
   }
 
   #load(): Promise<CaManager> {

@@ -26,7 +26,10 @@ export function openQuorum(deps: ServerDeps, context: RootContext, verifier: Dat
     ownId: nodeId,
     lostWrites: lostWritesFinder(deps),
     verifier,
-    certificateProblems: () => deps.ownCertificates?.report(context.clock.wallMs()) ?? [],
+    certificateProblems: () => [
+      ...(deps.ownCertificates?.report(context.clock.wallMs()) ?? []),
+      ...(context.authority?.problems() ?? []),
+    ],
     datacenter: config.datacenter,
     waitMs: parseGoDurationMs(config.settings.text("quorum_wait_time") ?? "0s"),
     call: callOneOf(deps),

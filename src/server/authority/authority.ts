@@ -15,12 +15,14 @@ import { hexText } from "../../lib/bytes/hex-text.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { pause } from "../../lib/async/pause.ts";
+import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import { trustDomainOf } from "../../domain/spiffe.ts";
 import { IssuedCert, type CaConfiguration, type CaRoot } from "../../wire/structs/connect-ca.ts";
+import type { ReportedCertificate } from "../../wire/structs/quorum.ts";
 import { subjectHosts } from "../../wire/x509/certified-hosts.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
-import { readRequest } from "../../wire/x509/requests.ts";
+import { readRequest, type ParsedCsr } from "../../wire/x509/requests.ts";
 import { chainOf, isSignerValid, type Chain } from "./chain.ts";
 import { reportExpiry, type ExpiryDeps } from "./expiry.ts";
 import { checkLeafNames, type NameRules } from "./leaf-names.ts";
@@ -29,9 +31,12 @@ import { CaError, type CaStore } from "./ca-store.ts";
 import type { CaProvider, OpenProvider } from "./provider.ts";
 import { retainedRoots, withLineEnd } from "./roots.ts";
 import { SignLimits } from "./sign-limits.ts";
+import { SigningProblems } from "./signing-problems.ts";
 
 /** The CA operations that differ between primary and secondary datacenters. */
 export interface CaRole {
+  /** Time from an election during which `initialize` may fail in an ordinary start. */
+  readonly graceMs: number;
   /** Brings the replicated state in line with the configuration. */
   initialize(): Promise<Signing>;
   configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing>;
@@ -72,6 +77,8 @@ export class CaManager {
   #signing: Signing | undefined;
   /** Cached across signing requests. */
   #chain: { readonly root: CaRoot; readonly chain: Chain } | undefined;
+  /** Present during a leadership. */
+  #problems: SigningProblems | undefined;
   #reporting: Disposable | undefined;
   #timer: Disposable | undefined;
   /** Leadership generation. Work begun in an earlier one is discarded. */
@@ -91,9 +98,8 @@ export class CaManager {
   start(): void {
     this.stop();
     this.#isLeading = true;
-    this.#reporting = reportExpiry(this.#deps, () =>
-      this.#signing === undefined ? undefined : this.#chainOf(this.#signing.root),
-    );
+    this.#problems = new SigningProblems(this.#deps.clock, this.#deps.role.graceMs);
+    this.#reporting = reportExpiry(this.#deps, () => this.#activeChain());
     void this.#setUp(this.#generation, 0);
   }
 
@@ -103,12 +109,23 @@ export class CaManager {
     this.#ending.abort();
     this.#ending = new AbortController();
     this.#isLeading = false;
+    this.#problems = undefined;
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
     this.#reporting?.[Symbol.dispose]();
     this.#signing?.provider.stop();
     this.#signing = undefined;
     for (const wake of this.#waiting) wake();
+  }
+
+  /** Returns the reason why this leader cannot sign, if there is one. Quotes no error and no setting. */
+  problems(): readonly ReportedCertificate[] {
+    const found = this.#problems?.find(this.#activeChain());
+    return found === undefined ? [] : [found];
+  }
+
+  #activeChain(): Chain | undefined {
+    return this.#signing === undefined ? undefined : this.#chainOf(this.#signing.root);
   }
 
   async #setUp(generation: number, retry: number): Promise<void> {
@@ -122,6 +139,7 @@ export class CaManager {
       void this.#watchPrimaryRoots(generation);
     } catch (error) {
       if (generation !== this.#generation) return;
+      this.#problems?.recordInitFailure(error);
       log.error("Failed to initialize Connect CA", { error: messageOf(error) });
       this.#timer = clock.after(backoffMs(backoff, retry), () => void this.#setUp(generation, retry + 1));
     }
@@ -143,6 +161,7 @@ export class CaManager {
         return;
       }
       if (this.#signing?.provider !== next.provider) this.#signing?.provider.stop();
+      if (this.#signing !== next) this.#problems?.clearSignFailure();
       this.#signing = next;
       for (const wake of this.#waiting) wake();
     });
@@ -226,9 +245,25 @@ export class CaManager {
       const chain = this.#chainOf(signing.root);
       checkNotExpired(chain, clock.wallMs());
       // Concurrent, so that both log entries share an fsync. An unused index is harmless.
-      const [leaf, index] = await Promise.all([signing.provider.sign(request), caStore.nextLeafIndex()]);
+      const [leaf, index] = await Promise.all([this.#signWith(signing, request), caStore.nextLeafIndex()]);
       return describeLeaf({ id, chain, leaf, index });
     });
+  }
+
+  async #signWith({ provider }: Signing, request: ParsedCsr): Promise<string> {
+    try {
+      const leaf = await provider.sign(request);
+      this.#problems?.clearSignFailure();
+      return leaf;
+    } catch (error) {
+      // Neither the end of a leadership nor a replaced provider says anything about the next request.
+      const isDeposed = error instanceof NotLeaderError || error instanceof LeadershipLostError;
+      const isCurrent = !isDeposed && this.#signing?.provider === provider;
+      if (isCurrent && this.#problems?.recordSignFailure() === true) {
+        this.#deps.log.error("CA provider failed to sign", { error: messageOf(error) });
+      }
+      throw error;
+    }
   }
 
   #chainOf(root: CaRoot): Chain {

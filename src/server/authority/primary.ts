@@ -13,6 +13,7 @@ import { CaError, type CaStore } from "./ca-store.ts";
 import { isSignerDue } from "./chain.ts";
 import { stopOnFailure, type CaProvider, type OpenProvider } from "./provider.ts";
 import { describeRoot, rotatedRoots, withSigner } from "./roots.ts";
+import { ForeignRootError } from "./signing-problems.ts";
 
 export interface RoleDeps {
   readonly datacenter: string;
@@ -31,7 +32,13 @@ const noCrossSigning =
   "You can try again with ForceWithoutCrossSigningSet but this may cause " +
   "disruption - see documentation for more.";
 
+const noOldProvider =
+  "internal error: CA provider is nil: the active root cannot cross-sign a new one. " +
+  "If its key is lost, try again with -force-without-cross-signing";
+
 export class PrimaryCa implements CaRole {
+  /** Covers the first retry. */
+  readonly graceMs = 5_000;
   readonly #deps: RoleDeps;
 
   constructor(deps: RoleDeps) {
@@ -51,7 +58,7 @@ export class PrimaryCa implements CaRole {
     const active = caStore.activeRoot();
     if (active !== undefined && (await isSigner(provider, active))) {
       if (active.ID !== next.ID) {
-        throw new CaError(`stored CA root "${next.ID}" is not the active root (${active.ID})`);
+        throw new ForeignRootError(`stored CA root "${next.ID}" is not the active root (${active.ID})`);
       }
       log.info("initialized primary datacenter CA from existing CARoot with provider", {
         provider: config.Provider,
@@ -155,7 +162,7 @@ export class PrimaryCa implements CaRole {
       this.#deps.log.warn("ForceWithoutCrossSigning set, CA reconfiguration skipping cross-signing");
       return next;
     }
-    if (now === undefined) throw new CaError("internal error: CA provider is nil");
+    if (now === undefined) throw new CaError(noOldProvider);
     if (!now.provider.supportsCrossSigning) throw new CaError(noCrossSigning);
     return { ...next, IntermediateCerts: [await now.provider.crossSign(next.RootCert)] };
   }

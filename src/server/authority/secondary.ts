@@ -25,6 +25,8 @@ export interface PrimaryCaClient {
 }
 
 export class SecondaryCa implements CaRole {
+  /** A new datacenter must first join the WAN pool, and the primary may be starting too. */
+  readonly graceMs = 45_000;
   readonly #deps: RoleDeps;
   readonly #primary: PrimaryCaClient;
   /** Index of the last replicated roots. */

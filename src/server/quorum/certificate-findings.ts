@@ -1,5 +1,5 @@
-/** Findings about certificates that expire soon, or that peers refuse. */
-import type { QuorumFinding, ReportedCertificate } from "../../wire/structs/quorum.ts";
+/** Findings about certificates that expire soon, or that peers refuse, and about a CA that cannot sign. */
+import { cannotSignKind, type QuorumFinding, type ReportedCertificate } from "../../wire/structs/quorum.ts";
 import { finding } from "./finding.ts";
 
 export function certificateFindings(
@@ -8,7 +8,10 @@ export function certificateFindings(
 ): readonly QuorumFinding[] {
   return problems.map(({ Kind, Stanzas, Fact, Remedy }) =>
     finding("warning", `certificate-${Kind}`, {
-      fact: `In ${(Stanzas ?? []).join(", ")} of ${node}, ${Fact}.`,
+      fact:
+        Kind === cannotSignKind
+          ? `On the leader ${node}, ${Fact}.`
+          : `In ${(Stanzas ?? []).join(", ")} of ${node}, ${Fact}.`,
       remedy: Remedy,
     }),
   );

@@ -8,6 +8,9 @@ import { DataComparison } from "../checksums/structs.ts";
 /** Kind of the finding to which the HTTP API adds the names of the objects. */
 export const replicationPausedKind = "replication-paused";
 
+/** Kind of the certificate problem that a leader reports for the service mesh CA. */
+export const cannotSignKind = "ca-cannot-sign";
+
 /** Record of a recovery. The recovered cluster's log begins after `Index` and `Term`. */
 export const RecoveryMarker = struct("RecoveryMark", {
   Plan: str,
@@ -26,7 +29,7 @@ export type ConfiguredServer = Infer<typeof ConfiguredServer>;
 const FailedProbe = struct("FailedProbe", { ID: str, Error: str });
 const RefusedServer = struct("RefusedServer", { ID: str, Kinds: list(str), Remedies: list(str) });
 
-/** A certificate that expires soon, or that peers refuse. */
+/** A certificate that expires soon, or that peers refuse, or a CA that cannot sign. */
 const ReportedCertificate = struct("ReportedCertificate", {
   Kind: str,
   Stanzas: list(str),

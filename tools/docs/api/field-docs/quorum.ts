@@ -52,7 +52,7 @@ HasCAKey: True if the server has the CA's key, and so renews its own certificate
 DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
 Mismatches: Raft peers whose data differs from that of this server.
-Certificates: Problems of the server's TLS certificates.
+Certificates: Problems of the server's TLS certificates, and on the leader of the service mesh CA.
 WasOverdue: True if the server has returned from an outage longer than server_rejoin_age_max.
 ClockOffsetMs: Milliseconds by which its wall clock is ahead of the cluster time; null if it does not know that time.
 Stop: 'waiting' or 'granted' during a request to stop.
@@ -80,7 +80,7 @@ Term: Term of that index.
 Lost: IDs of the servers that were declared lost.
 
 [ReportedCertificate]
-Kind: Stable identifier, such as 'expiring' or 'key-usage'.
+Kind: Stable identifier, such as 'expiring', 'key-usage' or 'ca-cannot-sign'.
 Stanzas: Sections of the configuration that use the certificate, such as 'tls.https'.
 Fact: Description of the problem.
 Remedy: Step that resolves it.
