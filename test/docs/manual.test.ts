@@ -22,8 +22,12 @@ const agentOfApi = [`proconsul agent -dev -hcl='acl { enabled = true ${tokens} }
   (command) => ({ location: "before", command, shown: undefined }),
 );
 
-/** These need several machines: `packages/production-cluster.ts` runs them. */
-const production = new Set(["docs/start/production-cluster.md", "docs/secure/offline-ca.md"]);
+/** These need several machines: `packages/production-cluster.ts` and `cluster/primary-datacenter.test.ts` run them. */
+const production = new Set([
+  "docs/start/production-cluster.md",
+  "docs/secure/offline-ca.md",
+  "docs/operate/primary-datacenter.md",
+]);
 
 const startsAgent = (steps: readonly Step[]): boolean =>
   steps.some(({ command }) => /\bproconsul agent (?!-dev$)/mu.test(command));
