@@ -29,7 +29,7 @@ import type { OpenMirrorSource } from "../ports/mirror-source.ts";
 import { requireDiskSpace } from "./space/admission.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { JoiningHost } from "../ports/joining.ts";
-import type { ReportedCertificate, SurveyedServer } from "../wire/structs/quorum.ts";
+import type { SurveyedServer } from "../wire/structs/quorum.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -135,8 +135,6 @@ export interface CaService {
   sign(request: string, authorizer: Authorizer): Promise<IssuedCert>;
   signIntermediate(request: string): Promise<string>;
   configure(wanted: CaConfiguration): Promise<void>;
-  /** Returns the reason why the CA cannot sign; empty on a follower. Holds no secret. */
-  problems(): readonly ReportedCertificate[];
 }
 
 /** Access to other datacenters for prepared queries. */

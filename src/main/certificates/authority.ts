@@ -70,6 +70,7 @@ export class ServerCa implements CaService {
     await (await this.#load()).configure(wanted);
   }
 
+  /** Returns the reason why the CA cannot sign; empty on a follower. Holds no secret. */
   problems(): readonly ReportedCertificate[] {
     return this.#started?.problems() ?? [];
   }

@@ -7,6 +7,7 @@ import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
 import { TimeSync } from "../../server/quorum/time-sync.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
+import type { ServerCa } from "../certificates/authority.ts";
 import { lostWritesFinder } from "./lost-writes.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
@@ -19,7 +20,11 @@ export function openTimeSync({ cluster, nodeId }: ServerDeps, context: RootConte
 }
 
 /** Builds a server's quorum diagnosis and restart interlock. */
-export function openQuorum(deps: ServerDeps, context: RootContext, verifier: DataVerifier): ServerQuorum {
+export function openQuorum(
+  deps: ServerDeps,
+  context: RootContext,
+  { verifier, authority }: { readonly verifier: DataVerifier; readonly authority: ServerCa | undefined },
+): ServerQuorum {
   const { config, nodeId } = deps;
   return new ServerQuorum({
     ...context,
@@ -28,7 +33,7 @@ export function openQuorum(deps: ServerDeps, context: RootContext, verifier: Dat
     verifier,
     certificateProblems: () => [
       ...(deps.ownCertificates?.report(context.clock.wallMs()) ?? []),
-      ...(context.authority?.problems() ?? []),
+      ...(authority?.problems() ?? []),
     ],
     datacenter: config.datacenter,
     waitMs: parseGoDurationMs(config.settings.text("quorum_wait_time") ?? "0s"),

@@ -119,8 +119,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     joining: deps.joining,
     survey: () => quorum.survey(),
     ...accessible,
-    prepareToLead: (cause) =>
-      recordLeadership(context, timeSync, cause).then(() => startAcls(context, access)),
+    prepareToLead: (cause) => prepareToLead(context, { timeSync, access }, cause),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering, peerStates: peerStatesOf(deps, () => server) }),
@@ -128,7 +127,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   };
 
   const access = openAclMaintenance(deps, context);
-  const quorum: ServerQuorum = openQuorum(deps, context, verifier);
+  const quorum: ServerQuorum = openQuorum(deps, context, { verifier, authority });
   const timeSync = openTimeSync(deps, context);
   const leases = new LeaseStore(context);
   const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
@@ -303,21 +302,16 @@ function serverSettings({ config, nodeId }: ServerDeps): ServerSettings {
   };
 }
 
-/** The records of replication are reset last, because they show that the ACL bootstrap must be closed. */
-async function startAcls(
-  { consensus, store, replicationGuard }: RootContext,
-  access: AclMaintenance,
-): Promise<void> {
-  await access.start();
-  if (replicationGuard === undefined) await resetProvenance(consensus, store);
-}
-
-async function recordLeadership(
+async function prepareToLead(
   context: RootContext,
-  timeSync: TimeSync,
+  { timeSync, access }: { readonly timeSync: TimeSync; readonly access: AclMaintenance },
   cause: { readonly isRestored: boolean },
 ): Promise<void> {
   await timeSync.prepareToLead();
   announceLeadership(context, cause);
-  return ensureHistoryId(context, cause);
+  await ensureHistoryId(context, cause);
+
+  await access.start();
+  // Last, because these records show that the ACL bootstrap must be closed.
+  if (context.replicationGuard === undefined) await resetProvenance(context.consensus, context.store);
 }

@@ -18,7 +18,7 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/o
 import { managementToken } from "./bootstrap.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "./common.ts";
 import { serverTokenKey } from "./local-access.ts";
-import { closeReplicatedBootstrap } from "./promotion.ts";
+import { closeReplicatedBootstrap } from "./replication/promotion.ts";
 import { isInUse } from "./token-writer.ts";
 import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";

@@ -9,7 +9,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
-import { hasReplicatedAcls } from "../acl/promotion.ts";
+import { hasReplicatedAcls } from "../acl/replication/promotion.ts";
 import type { Machines } from "./restore.ts";
 import { isPermanentManagement, listMachineTokens } from "./tokens.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";

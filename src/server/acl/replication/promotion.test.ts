@@ -1,26 +1,26 @@
 import { expect, test } from "bun:test";
-import { anonymousSecret } from "../../acl/access.ts";
+import { anonymousSecret } from "../../../acl/access.ts";
 import {
   builtInPolicies,
   globalManagement,
   globalReadOnly,
   type BuiltInPolicy,
-} from "../../acl/rules/built-in.ts";
-import { anonymousId } from "../../domain/well-known-names.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
-import { propose } from "../../fsm/propose.ts";
-import { systemMetadataCommand } from "../../fsm/system-commands.ts";
-import { silentLog } from "../../lib/log.ts";
-import { rejection } from "../../lib/testing/rejection.ts";
-import { aclTokens, bootstrapIndex } from "../../state/acl/tables.ts";
-import { aclBootstrap } from "../../wire/rpc/acl-methods.ts";
-import { AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
-import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
-import { writeProvenance } from "../federation/guard/provenance.ts";
-import { snapshotsOf } from "../snapshot/testing/kit.ts";
-import { AclMaintenance } from "./acl-maintenance.ts";
-import { serverTokenKey } from "./local-access.ts";
-import { AclWorld, rootSecret } from "./testing/kit.ts";
+} from "../../../acl/rules/built-in.ts";
+import { anonymousId } from "../../../domain/well-known-names.ts";
+import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
+import { propose } from "../../../fsm/propose.ts";
+import { systemMetadataCommand } from "../../../fsm/system-commands.ts";
+import { silentLog } from "../../../lib/log.ts";
+import { rejection } from "../../../lib/testing/rejection.ts";
+import { aclTokens, bootstrapIndex } from "../../../state/acl/tables.ts";
+import { aclBootstrap } from "../../../wire/rpc/acl-methods.ts";
+import { AclPolicy, AclRole, AclToken } from "../../../wire/structs/acl.ts";
+import { SystemMetadataEntry, SystemMetadataRequest } from "../../../wire/structs/operator.ts";
+import { writeProvenance } from "../../federation/guard/provenance.ts";
+import { snapshotsOf } from "../../snapshot/testing/kit.ts";
+import { AclMaintenance } from "../acl-maintenance.ts";
+import { serverTokenKey } from "../local-access.ts";
+import { AclWorld, rootSecret } from "../testing/kit.ts";
 
 type Write = (world: AclWorld) => Promise<unknown>;
 

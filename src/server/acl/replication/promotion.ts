@@ -2,21 +2,21 @@
  * Keeps the ACL bootstrap closed in a former secondary datacenter. Replication copies the primary's ACLs, but not its
  * bootstrap index, so any caller could otherwise claim a management token after the promotion.
  */
-import { globalManagement, globalReadOnly } from "../../acl/rules/built-in.ts";
-import { tokenHash } from "../../acl/hashes.ts";
-import { anonymousId, reservedIdPrefix } from "../../domain/well-known-names.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
-import type { Log } from "../../lib/log.ts";
-import { aclPolicies, aclRoles, aclTokens, bootstrapIndex } from "../../state/acl/tables.ts";
-import type { Scope } from "../../state/store/scope.ts";
-import { exactOfMs } from "../../wire/schema/time.ts";
-import { AclToken } from "../../wire/structs/acl.ts";
-import type { RootContext } from "../context.ts";
-import { readProvenance } from "../federation/guard/provenance.ts";
-import { unlessRefused } from "../refused.ts";
-import { freshId } from "./common.ts";
-import { serverSecret } from "./local-access.ts";
-import { isInUse } from "./token-writer.ts";
+import { globalManagement, globalReadOnly } from "../../../acl/rules/built-in.ts";
+import { tokenHash } from "../../../acl/hashes.ts";
+import { anonymousId, reservedIdPrefix } from "../../../domain/well-known-names.ts";
+import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
+import type { Log } from "../../../lib/log.ts";
+import { aclPolicies, aclRoles, aclTokens, bootstrapIndex } from "../../../state/acl/tables.ts";
+import type { Scope } from "../../../state/store/scope.ts";
+import { exactOfMs } from "../../../wire/schema/time.ts";
+import { AclToken } from "../../../wire/structs/acl.ts";
+import type { RootContext } from "../../context.ts";
+import { readProvenance } from "../../federation/guard/provenance.ts";
+import { unlessRefused } from "../../refused.ts";
+import { freshId } from "../common.ts";
+import { serverSecret } from "../local-access.ts";
+import { isInUse } from "../token-writer.ts";
 
 /** Tests if a state that was never bootstrapped has ACLs from another datacenter. Takes the default namespace. */
 export function hasReplicatedAcls(scope: Scope): boolean {
@@ -41,7 +41,7 @@ function hasListedPrimary(scope: Scope): boolean {
 
 /**
  * A primary's leader, also Consul's, writes each built-in policy in an entry of its own, then the anonymous token, and
- * then the server token. Replication writes the policies in one entry, and without token replication no anonymous token.
+ * then the server token. Replication writes the policies in one entry, and may bring no anonymous token.
  */
 function hasReplicatedBuiltIns(scope: Scope): boolean {
   const management = aclPolicies.get(scope, globalManagement.id);
