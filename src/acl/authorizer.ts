@@ -99,6 +99,22 @@ export function isStranger(authorizer: Authorizer, namespace: string): boolean {
   return authorizer.tokenNamespace !== namespace && !authorizer.in(namespace).mayNamespace("read");
 }
 
+/**
+ * Tests if the token is a stranger to the bound namespace, and has the permission for no name there. A stranger can
+ * have one, if a rule denies only the namespace's definition.
+ */
+export function isStrangerWithout(authorizer: Authorizer, permission: Permission): boolean {
+  return isStranger(authorizer, authorizer.namespace) && !authorizer.maySome(permission);
+}
+
+/**
+ * Throws `PermissionDeniedError` for a stranger without the permission. A write that addresses a row by ID calls it
+ * before the lookup, so that the refusal shows neither the row's existence nor its owner.
+ */
+export function refuseStrangerWithout(authorizer: Authorizer, permission: Permission): void {
+  if (isStrangerWithout(authorizer, permission)) throw permissionDenied(authorizer, permission);
+}
+
 export function strangerDenied({ accessor }: Authorizer, namespace: string): PermissionDeniedError {
   return new PermissionDeniedError(
     `token with AccessorID '${accessor}' has no permission in namespace "${namespace}"`,

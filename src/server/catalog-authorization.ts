@@ -5,7 +5,12 @@
  * nothing about stored rows: services and checks are addressed by ID, nodes by ID or case-insensitive name.
  */
 import * as codes from "../domain/errors/codes.ts";
-import { requirePermission, permissionDenied, type Authorizer } from "../acl/authorizer.ts";
+import {
+  isStrangerWithout,
+  requirePermission,
+  permissionDenied,
+  type Authorizer,
+} from "../acl/authorizer.ts";
 import { reserversOf } from "../acl/reserved-checks.ts";
 import { requireServiceWrite } from "../acl/service-permissions.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
@@ -133,6 +138,21 @@ export function authorizeRegistration(scope: Scope, authorizer: Authorizer, requ
   for (const check of request.Checks ?? []) if (check !== null) catalogAuthorizer.writeCheck(check);
 }
 
+/**
+ * Throws `PermissionDeniedError` for the checks that a stranger cannot register. It precedes their validation, whose
+ * errors show which instances and checks exist.
+ */
+export function refuseStrangersChecks(authorizer: Authorizer, request: RegisterRequest): void {
+  if (!isStrangerWithout(authorizer, "service:write")) return;
+  const checks = [request.Check, ...(request.Checks ?? [])].filter((check) => check !== null);
+  if (checks.length === 0) return;
+
+  if (request.Service !== null) requireServiceWrite(authorizer, request.Service);
+  const owned = checks.find(({ ServiceID }) => ServiceID !== "");
+  if (owned !== undefined) throw permissionDenied(authorizer, "service:write", owned.ServiceName);
+  requirePermission(authorizer, "node:write", request.Node);
+}
+
 function changesNode(known: Node | undefined, request: RegisterRequest): boolean {
   if (known === undefined) return true;
   if (request.SkipNodeUpdate) return false;
@@ -159,6 +179,7 @@ export function authorizeDeregistration(
 ): void {
   const node = storedNodeName(scope, request.Node);
   if (authorizer.may("node:write", node)) return;
+  if (isStrangerWithout(authorizer, "service:write")) throw permissionDenied(authorizer, "node:write", node);
   if (request.ServiceID !== "") {
     const service = getService(scope, node, request.ServiceID);
     if (service === undefined) throw new RpcError(`${codes.unknownService.text} ID '${request.ServiceID}'`);

@@ -75,6 +75,34 @@ test.each([
   expect([status, text.includes("has no permission in namespace")]).toEqual([403, isConfined]);
 });
 
+const addressedWrites = [
+  ["PUT catalog/deregister", { Node: "n", CheckID: "c" }],
+  ["PUT catalog/deregister", { Node: "n", ServiceID: "web" }],
+  ["PUT catalog/register", { Node: "n", SkipNodeUpdate: true, Check: { CheckID: "d", ServiceID: "web" } }],
+] as const;
+
+async function addInstance({ send }: HttpWorld): Promise<void> {
+  const rows = { Service: { Service: "web" }, Check: { CheckID: "c", ServiceID: "web" } };
+  await send("PUT catalog/register?ns=a", { Node: "n", Address: "192.0.2.1", ...rows });
+}
+
+test.each(addressedWrites)(
+  "%s of %j refuses a stranger whether or not the row exists",
+  async (line, body) => {
+    const world = await open();
+    const missing = await world.send(`${line}?ns=a`, body, "|");
+    await addInstance(world);
+    expect(await world.send(`${line}?ns=a`, body, "|")).toMatchObject({ status: 403, text: missing.text });
+  },
+);
+
+test.each(addressedWrites)("%s of %j needs no access to the namespace's definition", async (line, body) => {
+  const world = await open();
+  await addInstance(world);
+  const token = '|namespace "a" { policy = "deny" service "web" { policy = "write" } }';
+  expect(await world.send(`${line}?ns=a`, body, token)).toMatchObject({ status: 200 });
+});
+
 test("a service's check in a namespace needs no permission on the default namespace's check of that ID", async () => {
   const { send } = await open();
   const body = {

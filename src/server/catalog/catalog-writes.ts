@@ -4,7 +4,11 @@ import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
-import { authorizeDeregistration, authorizeRegistration } from "../catalog-authorization.ts";
+import {
+  authorizeDeregistration,
+  authorizeRegistration,
+  refuseStrangersChecks,
+} from "../catalog-authorization.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
@@ -29,6 +33,7 @@ const register = endpoint({
   isUnmetered: reportsFailure,
   handle: async (server, request, caller) => {
     const { authorizer, scope } = caller;
+    refuseStrangersChecks(authorizer, request);
     checkRegisteredChecks(scope, request);
     const given = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
     checkServicesOfChecks(scope, given);

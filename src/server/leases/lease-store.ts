@@ -5,7 +5,7 @@
  * renewal is in memory. Operations on one node run in order, so an expiry never overtakes an acknowledged renewal.
  */
 import * as codes from "../../domain/errors/codes.ts";
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { refuseStrangerWithout, type Authorizer } from "../../acl/authorizer.ts";
 import { renderDuration } from "../../lib/duration.ts";
 import { foldName, isSameName } from "../../state/store/fold-name.ts";
 import { expiredLeaseText, isExpiredLease } from "../../wire/external/marks.ts";
@@ -194,6 +194,7 @@ export class LeaseStore {
   }
 
   #find({ Node, ServiceID, Namespace = "" }: LeaseName, authorizer: Authorizer): HealthCheck | undefined {
+    refuseStrangerWithout(authorizer, "service:write");
     const store = this.#server.store.in(Namespace);
     const lease = findLease(store, Node, ServiceID);
     if (lease !== undefined) new CatalogAuthorizer(store, authorizer).writeCheck(lease);

@@ -41,7 +41,7 @@ import { checkRowSize } from "../namespaces/row-limits.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { sessionRead, sessionWrite } from "../../wire/acl/row-checks.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { refuseStrangerWithout, type Authorizer } from "../../acl/authorizer.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { sessions } from "../../state/sessions/table.ts";
@@ -98,6 +98,7 @@ function checkedOperation(
   switch (Op) {
     case "destroy": {
       if (Session.ID === "") throw new RpcError("Must provide ID");
+      refuseStrangerWithout(authorizer, "session:write");
       const existing = sessionGet(scope, Session.ID);
       if (existing !== undefined) enforce(authorizer, sessionWrite, existing.Node);
       return existing !== undefined;
@@ -190,6 +191,7 @@ async function renew(
   caller: Caller,
 ): Promise<IndexedSessions> {
   const startMs = server.clock.monotonicMs();
+  refuseStrangerWithout(caller.authorizer, "session:write");
   const session = sessionGet(caller.scope, idOf(request));
   if (session !== undefined) {
     enforce(caller.authorizer, sessionWrite, session.Node);

@@ -1,5 +1,10 @@
 /** The leader's validation and normalization of transaction operations. Source: Consul's txn preCheck. */
-import { isStranger, requirePermission, strangerDenied } from "../../acl/authorizer.ts";
+import {
+  isStranger,
+  refuseStrangerWithout,
+  requirePermission,
+  strangerDenied,
+} from "../../acl/authorizer.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
 import { sessionGet } from "../../state/sessions/session.ts";
@@ -122,6 +127,7 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
   }
 
   if (op.Session !== null) {
+    refuseStrangerWithout(caller.authorizer, "session:write");
     const { Node } = sessionGet(caller.scope, op.Session.Session.ID) ?? op.Session.Session;
     requirePermission(caller.authorizer, "session:write", Node);
   }

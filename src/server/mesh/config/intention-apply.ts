@@ -1,6 +1,6 @@
 /** `Intention.Apply` writes or deletes one intention. Source: Consul's intention_endpoint.go. */
 import * as codes from "../../../domain/errors/codes.ts";
-import type { Authorizer } from "../../../acl/authorizer.ts";
+import { isStrangerWithout, type Authorizer } from "../../../acl/authorizer.ts";
 import { joinName, splitQualified } from "../../../domain/qualified-name.ts";
 import { readConfigEntry, readWrittenEntry } from "../../../state/mesh/config-entries.ts";
 import { destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
@@ -18,7 +18,7 @@ import { endpoint, type ServerContext, type ScopedContext } from "../../context.
 import { proposeConfigEntry, proposeIntention } from "../../../fsm/mesh/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { changeStamp } from "../../change-stamp.ts";
-import { namespaceOf } from "../../../domain/namespaces.ts";
+import { foldNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 import { permits } from "../../../acl/declared-checks.ts";
@@ -139,11 +139,18 @@ function* present(
   operation: { readonly id: string; readonly verb: string },
 ): SlicedWork<Intention> {
   const found = yield* intentionById(scope, operation.id);
-  if (found === undefined) {
+  if (found === undefined || isHidden(authorizer, found)) {
     throw new RpcError(`Cannot ${operation.verb} non-existent intention: '${operation.id}'`);
   }
   demandWrite(authorizer, found);
   return found;
+}
+
+/** IDs are unique in the cluster, so the lookup also finds the intentions of namespaces that the caller cannot read. */
+function isHidden(authorizer: Authorizer, { DestinationNS }: Intention): boolean {
+  return (
+    DestinationNS !== "*" && isStrangerWithout(authorizer.in(foldNamespace(DestinationNS)), "intention:write")
+  );
 }
 
 function* update(
