@@ -3,7 +3,7 @@
  *
  * While the other namespace is filled and emptied, every response to the administrator must stay the same, with its
  * index, and no blocking query or stream may return. The reads come from the route table, so a new one is covered. A
- * new write fails the test until `writes.ts` has a sample.
+ * new write fails the test until `writes.ts` has a sample, or `two-teams.ts` for a route of the whole cluster.
  */
 import { expect, test } from "bun:test";
 import { namespaceCommand } from "../../src/fsm/namespaces/namespace-command.ts";
@@ -13,90 +13,18 @@ import { rootSecret } from "../../src/server/acl/testing/kit.ts";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import { Namespace } from "../../src/wire/namespaces/structs.ts";
-import { PermissionDeniedError } from "../../src/wire/rpc/method.ts";
-import { inNamespace, tokenNamespace } from "../../src/wire/rpc/namespaces.ts";
+import { inNamespace } from "../../src/wire/rpc/namespaces.ts";
 import { streamRead } from "../../src/wire/rpc/stream-methods.ts";
 import { StreamRequest } from "../../src/wire/structs/stream.ts";
-import { routeReads } from "../secret-reads/reads.ts";
-import { probesOf, routeOf, streamTopics, type Ids } from "../wake-ups/probes.ts";
-import { World, type Answer, type Sender, type TestRequest } from "../wake-ups/world.ts";
-import { prepare } from "../wake-ups/writes.ts";
-import { dataWrites, accessAndMeshWrites, removals, withoutSample, type Write } from "./writes.ts";
-
-/** Returns all reads of the rows with these IDs, without the tokens that some samples bring. */
-function readsOf(ids: Ids): readonly TestRequest[] {
-  const all = [...probesOf(ids), ...routeReads({ ...ids, query: "a" }, "a")];
-  // Certificates are issued on a timer, the OpenAPI document is a large constant, and login methods are public.
-  return all.filter(({ path }) => !/token=|\/ca\/leaf\/|openapi|oidc-auth-methods/u.test(path));
-}
-
-class Neighbors extends World {
-  /** The samples name these values of the other namespace. */
-  readonly #learned = { version: "", item: "" };
-
-  /** Creates a namespace with its first rows. */
-  async open(namespace: string): Promise<Ids> {
-    this.sender = { token: rootSecret, namespace };
-    return prepare(this);
-  }
-
-  async write([line, body]: Write, sender: Sender): Promise<Answer> {
-    const [method = "", target = ""] = line.split(" ");
-    const path = `/v1/${target.replace(/\{(\w+)\}/u, (_, name: "version" | "item") => this.#learned[name])}`;
-    return this.send({ method, path, body: JSON.stringify(body), sender });
-  }
-
-  /** Performs a write with the management token. */
-  async apply(write: Write, namespace: string): Promise<void> {
-    const { status, text } = await this.write(write, { token: rootSecret, namespace });
-    expect(`${status} ${text}`, write[0]).toStartWith("200");
-    if (write[0] === "PUT kv/k/a") this.#learned.version = String(this.context.consensus.status().lastIndex);
-    this.#learned.item = /k\/q\/\d+/u.exec(text)?.[0] ?? this.#learned.item;
-  }
-
-  async administrator(namespace: string): Promise<string> {
-    const { text } = await this.write(["PUT acl/token", { Policies: [{ Name: "namespace-management" }] }], {
-      token: rootSecret,
-      namespace,
-    });
-    return (JSON.parse(text) as { SecretID: string }).SecretID;
-  }
-
-  async readAll(requests: readonly TestRequest[]): Promise<readonly Answer[]> {
-    await this.settle();
-    const answers: Answer[] = [];
-    for (const request of requests) answers.push(await this.send(request));
-    return answers;
-  }
-
-  /** Calls `woken` if a stream returns. */
-  async follow({ token: Token, namespace }: Sender, woken: (topic: string) => void): Promise<void> {
-    const method = inNamespace(streamRead, namespace || tokenNamespace);
-    for (const topic of Object.values(streamTopics)) {
-      const request = StreamRequest.make({ Token, Topics: [utf8ByteString(topic)] });
-      try {
-        const { Index: MinQueryIndex, Epoch, Events } = await this.server.call(method, request);
-        if (namespace !== "") expect(Events).toEqual([]);
-        void this.server
-          .call(method, { ...request, Resume: true, MinQueryIndex, Epoch })
-          .then(() => woken(topic));
-      } catch (error) {
-        if (namespace === "" || !(error instanceof PermissionDeniedError)) throw error;
-      }
-    }
-  }
-}
+import { routeOf } from "../wake-ups/probes.ts";
+import type { TestRequest } from "../wake-ups/world.ts";
+import { nameOf, Neighbors, readsOf, viewsOf, writesOf } from "./neighbors.ts";
+import { clusterWrites, needingAgent } from "./two-teams.ts";
+import { removals, withoutSample, type Write } from "./writes.ts";
 
 /** The mesh is one graph with one index. Another namespace's change raises it, but wakes nobody. */
 const sharesIndex =
   /\/(?:config|connect|discovery-chain|ingress|gateway-intentions|service-topology)\/|exported-services|merge-central/u;
-
-const nameOf = ({ method, path, sender }: TestRequest): string =>
-  `${method} ${path} in "${sender?.namespace}"`;
-const writesOf = (ids: Ids, namespace: string): readonly Write[] => [
-  ...dataWrites(ids),
-  ...accessAndMeshWrites(ids, namespace),
-];
 
 test.each(["red", "default"])(
   "nothing in %s shows to or wakes the administrator of blue",
@@ -148,24 +76,7 @@ test.each(["red", "default"])(
     await world.open("blue");
     const ids = await world.open(other);
     const token = await world.administrator("blue");
-    const views = [
-      "kv/?recurse",
-      "kv/k/a?versions",
-      "locks/?recurse",
-      "session/list",
-      "health/service/a",
-      "health/floors",
-      "agent/services",
-      "agent/checks",
-      "config/service-defaults",
-      "config/service-intentions",
-      "acl/tokens",
-      "acl/policies",
-      "acl/roles",
-      "acl/auth-methods",
-      "acl/binding-rules",
-      `namespace/${other}`,
-    ].map((path) => ({ method: "GET", path: `/v1/${path}` }));
+    const views = viewsOf(other);
     const view = async (): Promise<readonly string[]> => (await world.readAll(views)).map(({ text }) => text);
     const writes = [
       ...writesOf(ids, other),
@@ -189,29 +100,36 @@ test.each(["red", "default"])(
       ["PUT catalog/deregister", { Node: "n1", CheckID: "host" }],
     ] as const)
       expect((await world.write(write, { token, namespace: "" })).status, write[0]).toBe(403);
+  },
+  120_000,
+);
 
-    const sent = [
-      ...writes.map(([line]) => line.replace(" ", " /v1/")),
-      ...readsOf(ids).map(({ method, path }) => `${method} ${path}`),
-    ];
+test("every route that writes has a sample", async () => {
+  const world = new Neighbors();
+  await world.start();
+  const ids = await world.open("red");
+  const writes = [...writesOf(ids, "red"), ...removals(ids)];
+  const reads = readsOf(ids).map(({ method, path }) => `${method} ${path}`);
+  const uncovered = (samples: readonly Write[], isNamespaced: boolean): readonly string[] => {
+    const sent = samples.map(([line]) => line.replace(/ (?!\/)/u, " /v1/"));
     const covered = new Set(
-      sent.map((line) => {
+      [...sent, ...reads].map((line) => {
         const [method = "", path = ""] = line.split(/[ ?]/u);
         return `${method} ${findOperation(method, path)?.path}`;
       }),
     );
-    const routes = areas
+    return areas
       .flatMap(entriesOf)
-      .filter(({ method, operation }) => method !== "GET" && operation.tenancy === "namespace");
-    expect(
-      routes
-        .map(routeOf)
-        .filter((route) => !covered.has(route))
-        .sort(),
-    ).toEqual(Object.keys(withoutSample).sort());
-  },
-  120_000,
-);
+      .filter(
+        ({ method, operation }) => method !== "GET" && (operation.tenancy === "namespace") === isNamespaced,
+      )
+      .map(routeOf)
+      .filter((route) => !covered.has(route))
+      .sort();
+  };
+  expect(uncovered(writes, true)).toEqual(Object.keys(withoutSample).sort());
+  expect(uncovered(clusterWrites, false)).toEqual(needingAgent.toSorted());
+});
 
 test("a stream shows nothing of an earlier namespace of the same name", async () => {
   const world = new Neighbors();
