@@ -6,7 +6,8 @@ import type { PushedConfig } from "../wire/structs/auto-config.ts";
 import { oldTlsVersions } from "./keys/deprecated.ts";
 import type { SettingTree } from "./settings.ts";
 
-export function autoConfigSettings(config: PushedConfig): SettingTree {
+export function autoConfigSettings(config: PushedConfig | null): SettingTree {
+  if (config === null) return {};
   return {
     ...given({
       datacenter: config.Datacenter,

@@ -52,11 +52,11 @@ import {
 } from "../runtime/host/service-notify.ts";
 import { openSyslog, type Syslog } from "../runtime/logging/syslog.ts";
 import { LogHub, renderJsonLine, renderText } from "../runtime/logging/text-log.ts";
-import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openTokens } from "./access-control.ts";
 import { agentBanner } from "./agent-banner.ts";
 import { levelOf, startAgentProcess, type AgentProcess } from "./agent-process.ts";
 import { AutoReload, secretFilesOf, tlsStanzasOf } from "./auto-reload.ts";
+import type { Enrolment } from "./client/auto-config.ts";
 import { configHost, preloadConfig } from "./config-host.ts";
 import { systemHost } from "./process-host.ts";
 import { StoredSettings } from "./stored-settings/stored-settings.ts";
@@ -326,31 +326,26 @@ class Session implements Disposable {
   }
 
   /** Runs auto-config if it is enabled. Returns an exit code if the agent was stopped meanwhile. */
-  async #runAutoConfig(
-    config: Config,
-    ended: Promise<number>,
-  ): Promise<AutoConfigResponse | undefined | number> {
+  async #runAutoConfig(config: Config, ended: Promise<number>): Promise<Enrolment | undefined | number> {
     if (config.settings.bool("auto_config.enabled") !== true) return undefined;
-    const { getConfigured } = await import("./client/auto-config.ts");
+    const { enrol } = await import("./client/enrol.ts");
     const ending = new AbortController();
     const rng = systemRng();
     const log = this.#log.named("auto_config");
     const random = (limit: number): number => rng.below(limit);
-    const configuring = getConfigured(
-      { config, net: systemNet, clock: systemClock, log, random },
-      ending.signal,
-    );
-    const first = await Promise.race([configuring, ended]);
+    const deps = { config, net: systemNet, clock: systemClock, log, random };
+    const loadWith: Enrolment["loadWith"] = ({ Config }) => this.#load(autoConfigSettings(Config));
+    const first = await Promise.race([enrol(deps, loadWith, ending.signal), ended]);
     ending.abort();
     if (typeof first === "number" || first === undefined) return first;
-    if (first.Config !== null) this.#autoConfigSettings = autoConfigSettings(first.Config);
+    this.#autoConfigSettings = autoConfigSettings(first.Config);
     this.#loaded = await this.#load();
-    return first;
+    return { response: first, loadWith };
   }
 
-  async #load(): Promise<LoadedConfig> {
+  async #load(learned = this.#autoConfigSettings): Promise<LoadedConfig> {
     const host = configHost(await preloadConfig(this.#args));
-    return loadAgentConfig({ ...host, args: this.#args, learned: this.#autoConfigSettings });
+    return loadAgentConfig({ ...host, args: this.#args, learned });
   }
 
   /** Handles a leave requested over HTTP. Resolves once the agent has left, and then shuts down. */

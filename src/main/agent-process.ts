@@ -22,7 +22,6 @@ import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
-import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { programRunner } from "../runtime/run-program.ts";
 import type { TlsReader } from "../runtime/checks/tls.ts";
 import { hostExposure } from "../runtime/host/exposure.ts";
@@ -32,7 +31,7 @@ import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text
 import { createAgentHost, type AgentHostDeps } from "./agent-host.ts";
 import { agentReload, agentSettings, type ReloadInput } from "./agent-settings.ts";
 import type { AgentCore } from "./agent-core.ts";
-import { issuedTls } from "./client/auto-config.ts";
+import { issuedTls, type Enrolment } from "./client/auto-config.ts";
 import { createAgentWatches } from "./agent-watches.ts";
 import { CertificateExpiry } from "./certificates/expiry.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
@@ -67,7 +66,7 @@ export interface AgentProcessDeps {
   /** Lists the files that may contain secrets. */
   secretFiles(config: Config): Promise<readonly string[]>;
   /** The `auto_config` response, already merged into `config`. */
-  readonly configured?: AutoConfigResponse;
+  readonly configured?: Enrolment;
   /** Handles a leave requested over HTTP. Resolves once the agent has left the cluster, and then stops it. */
   leave(): Promise<void>;
   reload(): Promise<void>;
@@ -120,7 +119,7 @@ async function startCore(
   const { registry } = telemetry;
   const { rng } = host;
   const { configured, tokens } = deps;
-  if (configured !== undefined) tls.use(issuedTls(configured));
+  if (configured !== undefined) tls.use(issuedTls(configured.response));
 
   const files = host.openFiles(log);
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.

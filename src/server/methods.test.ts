@@ -95,6 +95,7 @@ const ownMethods = new Set([
   "Operator.ResumeReplication",
   "Operator.ReportBackup",
   "Operator.WriteGate",
+  "Status.ACLPolicy",
   "Stream.Read",
   "Stream.Snapshot",
   "ACL.BrowserMethods",

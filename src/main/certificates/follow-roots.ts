@@ -39,6 +39,8 @@ export interface AgentIdentity {
   useRoots(roots: IndexedCaRoots): Promise<void>;
   /** True if the servers refuse the certificate. Absent if a renewal needs the old one. */
   isRefused?(): Promise<boolean>;
+  /** True if the first certificate has other names than the configured ones. */
+  readonly hasOtherNames?: boolean;
   /** Requests a new certificate, and puts it to use. */
   renew(signal: AbortSignal): Promise<void>;
 }
@@ -55,6 +57,7 @@ export async function followRoots(
   let index = 0;
   let hasFailed = false;
   let attemptCount = 0;
+  let needsNames = identity.hasOtherNames === true;
   /** The agent token at the last success. */
   let token = tokens.agent;
 
@@ -62,6 +65,7 @@ export async function followRoots(
     const used = tokens.agent;
     await identity.renew(signal);
     token = used;
+    needsNames = false;
     scheduledMs = clock.wallMs();
     dueMs = Math.max(dueOf(deps, identity), clock.wallMs() + lifeMinMs);
     log.info("renewed the certificate of this agent");
@@ -98,6 +102,13 @@ export async function followRoots(
       if (isOther) dueMs = Math.min(dueMs, clock.wallMs() + deps.random(rotationSpreadMs));
       if (roots.Index !== index || isOther) await identity.useRoots(roots);
       index = roots.Index;
+
+      // Comes last, because a refused name must not keep the agent from following the roots.
+      if (needsNames) {
+        await renew().catch((error: unknown) =>
+          log.warn("the certificate keeps its old names, will retry", { error: messageOf(error) }),
+        );
+      }
     },
 
     failed: (error) => {

@@ -6,7 +6,7 @@ import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { isServer, joinAddresses } from "../../wire/gossip/agent-tags.ts";
 import { connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import { pushedCertificate, pushedRoots, type AutoConfigResponse } from "../../wire/structs/auto-config.ts";
-import { certificateRequest, issuedTls, persistAutoConfig } from "../client/auto-config.ts";
+import { certificateRequest, hasOtherNames, issuedTls, persistAutoConfig } from "../client/auto-config.ts";
 import { followRoots, type AgentIdentity, type RenewalDeps } from "./follow-roots.ts";
 
 export interface AutoConfigRenewalDeps extends RenewalDeps {
@@ -14,18 +14,36 @@ export interface AutoConfigRenewalDeps extends RenewalDeps {
   readonly lan: Pick<MemberPool, "members" | "onMember">;
 }
 
+/** The content of `auto-config.json`. A failed write is logged, and rejects nothing. */
+export interface StoredResponse {
+  current(): AutoConfigResponse;
+  update(change: (known: AutoConfigResponse) => AutoConfigResponse): Promise<void>;
+  /** Repeats the last write if it has failed. */
+  flush(): Promise<void>;
+}
+
 /** Starts from the auto-config response and runs until disposed. */
-export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfigResponse): Disposable {
+export function renewCertificates(
+  deps: AutoConfigRenewalDeps,
+  first: AutoConfigResponse,
+): StoredResponse & Disposable {
   const { config, lan, log, tls } = deps;
   let known = first;
+  let hasFailed = false;
   const writer = new Semaphore(1);
   // A full disk must not repeat a renewal that has succeeded.
   const persist = (): Promise<void> =>
-    writer
-      .run(() => persistAutoConfig(config, refreshed(deps, known)))
-      .catch((error: unknown) =>
-        log.warn("failed to store the auto-config response", { error: messageOf(error) }),
-      );
+    writer.run(async () => {
+      try {
+        await persistAutoConfig(config, refreshed(deps, known));
+        hasFailed = false;
+      } catch (error) {
+        log[hasFailed ? "debug" : "warn"]("failed to store the auto-config response", {
+          error: messageOf(error),
+        });
+        hasFailed = true;
+      }
+    });
 
   const use = (change: Partial<AutoConfigResponse>): Promise<void> => {
     const next = { ...known, ...change };
@@ -36,6 +54,7 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
   const identity: AgentIdentity = {
     activeRootId: () => known.CARoots?.ActiveRootID,
     validity: () => known.Certificate,
+    hasOtherNames: hasOtherNames(config, first.Certificate?.CertPEM ?? ""),
     useRoots: (roots) => use({ CARoots: pushedRoots(roots) }),
     renew: async (signal) => use({ Certificate: await renewed(deps, signal) }),
   };
@@ -49,6 +68,12 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
   });
 
   return {
+    current: () => known,
+    update: (change) => {
+      known = change(known);
+      return persist();
+    },
+    flush: () => (hasFailed ? persist() : Promise.resolve()),
     [Symbol.dispose]: () => {
       ending.abort();
       following[Symbol.dispose]();

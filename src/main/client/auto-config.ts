@@ -6,9 +6,11 @@
  */
 import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
+import type { LoadedConfig } from "../../config/load.ts";
 import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
+import { parseIp, unpackIp } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -20,6 +22,7 @@ import { AgentTls, type IssuedTls } from "../../runtime/tls/agent-tls.ts";
 import { autoConfigInitial } from "../../wire/rpc/auto-config-methods.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { AutoConfigRequest, AutoConfigResponse } from "../../wire/structs/auto-config.ts";
+import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 
@@ -35,6 +38,13 @@ export interface AutoConfigDeps {
   readonly log: Log;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
+}
+
+/** The response with which a client has started. */
+export interface Enrolment {
+  readonly response: AutoConfigResponse;
+  /** Loads the configuration that a start with `response` would have. Rejects with `ConfigError`. */
+  readonly loadWith: (response: AutoConfigResponse) => Promise<LoadedConfig>;
 }
 
 /** The intro token is unavailable, or the servers' response is unusable. */
@@ -165,22 +175,45 @@ async function buildRequest(
 }
 
 /** Generates a private key and a CSR. The servers fill in the trust domain. */
-export async function certificateRequest({
-  datacenter,
-  nodeName: agent,
-  settings,
-}: Config): Promise<{ readonly key: string; readonly request: string }> {
-  const names =
-    settings.bool("auto_encrypt.tls") === true
-      ? { dns: settings.strings("auto_encrypt.dns_san"), ip: settings.strings("auto_encrypt.ip_san") }
-      : { dns: settings.strings("auto_config.dns_sans"), ip: settings.strings("auto_config.ip_sans") };
+export async function certificateRequest(
+  config: Config,
+): Promise<{ readonly key: string; readonly request: string }> {
+  const { datacenter, nodeName: agent } = config;
   // Import lazily: the certificate library is slow to load.
   const { leafTools } = await import("../../runtime/certificates/leaf-tools.ts");
   return leafTools.request({
     uri: renderSpiffeId({ kind: "agent", host: "unknown", partition: "default", datacenter, agent }),
-    dnsNames: ["localhost", ...names.dns],
-    ipAddresses: ["127.0.0.1", "::1", ...names.ip],
+    ...requestedNames(config),
   });
+}
+
+function requestedNames({ settings }: Config): Record<"dnsNames" | "ipAddresses", readonly string[]> {
+  const names =
+    settings.bool("auto_encrypt.tls") === true
+      ? { dns: settings.strings("auto_encrypt.dns_san"), ip: settings.strings("auto_encrypt.ip_san") }
+      : { dns: settings.strings("auto_config.dns_sans"), ip: settings.strings("auto_config.ip_sans") };
+  return { dnsNames: ["localhost", ...names.dns], ipAddresses: ["127.0.0.1", "::1", ...names.ip] };
+}
+
+/** Tests whether a certificate's SANs differ from the configured ones. False if it cannot be parsed. */
+export function hasOtherNames(config: Config, pem: string): boolean {
+  const render = (names: readonly string[], addresses: readonly Uint8Array[]): string =>
+    [...new Set([...names.map((name) => name.toLowerCase()), ...addresses.map((ip) => unpackIp(ip) ?? "")])]
+      .toSorted()
+      .join();
+  const { dnsNames, ipAddresses } = requestedNames(config);
+  const wanted = render(
+    dnsNames,
+    ipAddresses.map((text) => parseIp(text)).filter((ip) => ip !== undefined),
+  );
+
+  try {
+    const { names } = readLeaf(pem);
+    return render(names?.dnsNames ?? [], names?.addresses ?? []) !== wanted;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return false;
+  }
 }
 
 async function introToken({ settings }: Config): Promise<string> {
@@ -194,7 +227,11 @@ async function introToken({ settings }: Config): Promise<string> {
   return token;
 }
 
-async function addressesOf({ config, net }: AutoConfigDeps, text: string): Promise<readonly NetAddress[]> {
+/** Resolves an RPC address, whose port is optional. */
+export async function addressesOf(
+  { config, net }: AutoConfigDeps,
+  text: string,
+): Promise<readonly NetAddress[]> {
   const given = parseHostPort(text) ?? { host: text.replace(/^\[|\]$/gu, ""), port: config.ports.server };
   return (await net.resolve(given.host)).map((host) => ({ host, port: given.port }));
 }

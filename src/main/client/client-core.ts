@@ -17,9 +17,10 @@ import { statusLeader } from "../../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { withLastVerdict } from "../../server/quorum/readiness.ts";
 import type { SurveyDeps } from "../../server/quorum/survey.ts";
-import type { AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { clientAccess, withRecorder } from "../access-control.ts";
 import type { AgentCore } from "../agent-core.ts";
+import type { Enrolment } from "./auto-config.ts";
+import { AclPolicyFollower, type AclPolicyDeps } from "./follow-acl-policy.ts";
 import { autoEncryption, type AutoEncryptionDeps } from "./auto-encrypt.ts";
 import { renewCertificates, type AutoConfigRenewalDeps } from "../certificates/renewal.ts";
 import { trackServerFailures } from "../gossip/follow-members.ts";
@@ -38,8 +39,8 @@ import { nameAt, openClusterGuard, withChoice } from "./cluster-guard.ts";
 import { requireCompleteGzip } from "../../runtime/net/complete-gzip.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
-  /** The `auto_config` response. */
-  readonly configured?: AutoConfigResponse;
+  /** Set with `auto_config`. */
+  readonly configured?: Enrolment;
   readonly retention?: Retention;
   readonly clusterIdFile?: PrivateFile | undefined;
 }
@@ -88,7 +89,17 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
 
   const polling = ungated.startPolling();
   const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
-  const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, guard, lan, log, random });
+  const certifying = keepCertified({
+    ...deps,
+    rpc,
+    pool,
+    net: bound,
+    servers: router,
+    guard,
+    lan,
+    log,
+    random,
+  });
 
   return {
     rpc,
@@ -123,12 +134,19 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
 
 /** Starts `auto_config`'s renewals or `auto_encrypt`, which exclude each other. */
 function keepCertified(
-  deps: ClientCoreDeps & Omit<AutoEncryptionDeps & AutoConfigRenewalDeps, "tls">,
+  deps: ClientCoreDeps &
+    Omit<AutoEncryptionDeps & AutoConfigRenewalDeps & AclPolicyDeps, "tls" | "configured">,
 ): Disposable | undefined {
   const { config, configured, tls } = deps;
   if (tls === undefined) return undefined;
-  if (configured !== undefined) return renewCertificates({ ...deps, tls }, configured);
-  return config.settings.bool("auto_encrypt.tls") === true ? autoEncryption({ ...deps, tls }) : undefined;
+  if (configured === undefined) {
+    return config.settings.bool("auto_encrypt.tls") === true ? autoEncryption({ ...deps, tls }) : undefined;
+  }
+
+  const parts = new DisposableStack();
+  const stored = parts.use(renewCertificates({ ...deps, tls }, configured.response));
+  parts.use(new AclPolicyFollower({ ...deps, configured }, stored));
+  return parts;
 }
 
 function trackReplicas(

@@ -3,6 +3,7 @@ import { missesPeers, rediscoverServers, type RediscoveryOptions } from "../../a
 import { noServersToJoin, retryJoin } from "../../agent/servers/retry-join.ts";
 import type { Config } from "../../config/config.ts";
 import type { Log } from "../../lib/log.ts";
+import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import type { AgentCore } from "../agent-core.ts";
 import type { ProcessHost } from "../process-host.ts";
@@ -101,15 +102,36 @@ async function joinLanPool(
 
   const isSoleServer = (): boolean => core.consensus?.status().servers.length === 1;
   using sources = new LanSources({ config, lan, known, clock, signal, isSoleServer, findConfigured, join });
-  const joinOne = (): Promise<number> => sources.join();
+  // Only after a failure: two sources at once could merge two clusters.
+  const orConfigServers = async (error: unknown): Promise<number> => {
+    const addresses = signal.aborted ? [] : await findConfigServers(joining);
+    if (addresses.length === 0) throw error;
+    return join(addresses);
+  };
+  const joinOne = (): Promise<number> => sources.join().catch(orConfigServers);
 
   // Only an attempt that needs the cloud queries expands them.
   const retry = { addresses: retryLan, intervalMs, attemptsMax, find: () => Promise.resolve(retryLan) };
-  const joinChanged = async (): Promise<number> => join(await findConfigured());
+  const joinChanged = async (): Promise<number> => join(await findConfigured()).catch(orConfigServers);
   await retryJoin({ clock, log }, { ...retry, join: known.isChanged ? joinChanged : joinOne }, signal);
   joined();
 
   await rediscoverServers(clock, serversOf(joining, config.server ? joinAll : joinOne), signal);
+}
+
+/** Returns the gossip addresses of `auto_config.server_addresses` that `retry_join` lacks. */
+async function findConfigServers({ config, host, log, signal }: JoinDeps): Promise<readonly string[]> {
+  if (config.settings.bool("auto_config.enabled") !== true) return [];
+  const { configServers, retryLan } = config.join;
+  // The addresses have RPC ports. New servers probably gossip on the port of the stored ones.
+  const ports = retryLan.map((text) => parseHostPort(text)?.port ?? config.ports.serfLan);
+
+  const found = await resolveJoinAddresses({ clock: host.clock, log, signal }, configServers);
+  const addresses = found.flatMap((text) => {
+    const name = parseHostPort(text)?.host ?? text.replace(/^\[|\]$/gu, "");
+    return ports.map((port) => hostPort({ host: name, port }));
+  });
+  return [...new Set(addresses)].filter((address) => !retryLan.includes(address));
 }
 
 /** Builds the options with which a client rejoins when it knows no server, and a server when it misses peers. */

@@ -1,6 +1,7 @@
 /** The `Status.*` endpoints, which need no leader. Source: Consul's Status service. */
+import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import * as methods from "../../wire/rpc/methods.ts";
-import { statusPing, statusRaftStats } from "../../wire/rpc/status-methods.ts";
+import { statusAclPolicy, statusPing, statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { raftStatsOf } from "../telemetry/raft-stats.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 
@@ -29,4 +30,22 @@ const raftStats = endpoint({
   },
 });
 
-export const statusEndpoints: readonly AnyEndpoint[] = [leader, peers, ping, raftStats];
+const aclPolicy = endpoint({
+  method: statusAclPolicy,
+  ...unauthenticated,
+  handle: async ({ access }) => {
+    if (access === undefined) return statusAclPolicy.reply.zero;
+    const { defaultPolicy, downPolicy, keyListPolicy, ttlMs } = access.settings;
+    return {
+      Enabled: true,
+      DefaultPolicy: defaultPolicy,
+      DownPolicy: downPolicy,
+      EnableKeyListPolicy: keyListPolicy,
+      TokenTTL: renderDuration(ttlMs.token * millisecondNs),
+      PolicyTTL: renderDuration(ttlMs.policy * millisecondNs),
+      RoleTTL: renderDuration(ttlMs.role * millisecondNs),
+    };
+  },
+});
+
+export const statusEndpoints: readonly AnyEndpoint[] = [leader, peers, ping, raftStats, aclPolicy];

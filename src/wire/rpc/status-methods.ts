@@ -65,6 +65,27 @@ export const statusReadIndex = leaderRead("Status.ReadIndex", {
   rateClass: "exempt",
 });
 
+/** A server's ACL settings, with the field names of the auto-config response. It has no token. */
+const AclPolicySettings = struct("ACLPolicySettings", {
+  Enabled: bool,
+  DefaultPolicy: str,
+  DownPolicy: str,
+  EnableKeyListPolicy: bool,
+  TokenTTL: str,
+  PolicyTTL: str,
+  RoleTTL: str,
+});
+export type AclPolicySettings = Infer<typeof AclPolicySettings>;
+
+/** A Proconsul extension, for clients with `auto_config`. No feature level tells which servers have it. */
+export const statusAclPolicy = local("Status.ACLPolicy", {
+  request: Empty,
+  reply: AclPolicySettings,
+  access: { open: "A client that enrolled without ACLs has no token, and the reply has no secret." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+
 /** The cluster time in Unix milliseconds, with the clock steps through `Index`. `TimeMs` is 0 if it is unknown. */
 const ClusterTime = struct("ClusterTime", { TimeMs: int, Index: uint });
 

@@ -13,6 +13,7 @@ export interface LeafCertInfo {
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly uris: readonly string[];
+  readonly names: ParsedSans | undefined;
   /** Empty if absent. */
   readonly subjectKeyId: Uint8Array;
   /** Empty if absent. */
@@ -36,7 +37,8 @@ export function readLeaf(pem: string): LeafCertInfo {
     if (type === contextTag(3)) extensions = readExtensions(new DerReader(content));
   }
 
-  const names = extensions.get(extensionIds.subjectAltName);
+  const encodedNames = extensions.get(extensionIds.subjectAltName);
+  const names = encodedNames && readNames(encodedNames);
   return {
     serial: serial.subarray(
       Math.max(
@@ -46,7 +48,8 @@ export function readLeaf(pem: string): LeafCertInfo {
     ),
     notBeforeMs,
     notAfterMs,
-    uris: names === undefined ? [] : readNames(names).uris,
+    uris: names?.uris ?? [],
+    names,
     subjectKeyId: ownKeyIdOf(extensions.get(extensionIds.subjectKeyId)),
     authorityKeyId: keyIdOf(extensions.get(extensionIds.authorityKeyId)),
   };
