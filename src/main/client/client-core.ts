@@ -89,26 +89,14 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
 
   const polling = ungated.startPolling();
   const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
-  const certifying = keepCertified({
-    ...deps,
-    rpc,
-    pool,
-    net: bound,
-    servers: router,
-    guard,
-    lan,
-    log,
-    random,
-  });
+  const parts = { rpc, pool, guard, lan, log, random };
+  const certifying = keepCertified({ ...deps, ...parts, net: bound, servers: router });
 
   return {
     rpc,
     outages: ungated.outages,
     ...withRecorder(clientAccess(deps, { rpc, outages: ungated.outages }), clock),
-    snapshots: routedSnapshots(
-      new SnapshotClient({ pool, clock, requireComplete: requireCompleteGzip, silenceMs: snapshotSilenceMs }),
-      (transfer) => ungated.transfer(transfer),
-    ),
+    snapshots: clientSnapshots(deps, pool, ungated),
     pools: { lan, wan: undefined },
     consensus: undefined,
     quorum: clientQuorum(deps, { lan, pool, rpc }, guard),
@@ -147,6 +135,13 @@ function keepCertified(
   const stored = parts.use(renewCertificates({ ...deps, tls }, configured.response));
   parts.use(new AclPolicyFollower({ ...deps, configured }, stored));
   return parts;
+}
+
+function clientSnapshots({ clock }: ClientCoreDeps, pool: RpcPool, rpc: ClientRpc): AgentCore["snapshots"] {
+  return routedSnapshots(
+    new SnapshotClient({ pool, clock, requireComplete: requireCompleteGzip, silenceMs: snapshotSilenceMs }),
+    (transfer) => rpc.transfer(transfer),
+  );
 }
 
 function trackReplicas(

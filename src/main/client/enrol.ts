@@ -47,7 +47,7 @@ export async function enrol(
   return next;
 }
 
-/** Calls all servers at once, since any may be frozen. Returns the first reply, or `undefined` if none comes in time. */
+/** Calls all servers at once, since any may be frozen. Returns the first reply that comes in time. */
 async function fetchPolicy(
   deps: AutoConfigDeps,
   response: AutoConfigResponse,

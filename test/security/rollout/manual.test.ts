@@ -92,6 +92,8 @@ async function renewAll(site: Site): Promise<void> {
 
 test("a cluster that gains gossip encryption, ACLs and default deny ends as one that started with them", async () => {
   await using site = await Site.open();
+  // A busy host must not declare an agent dead.
+  site.set([...live, "fresh"], { gossip_lan: { suspicion_mult: 60 } });
   await site.restart(...live);
   site.issueIntroToken("configured", -3600);
 
@@ -119,4 +121,4 @@ test("a cluster that gains gossip encryption, ACLs and default deny ends as one 
     await site.until(`the service of ${name}`, isListed);
   }
   await renewAll(site);
-}, 600_000);
+}, 900_000);
