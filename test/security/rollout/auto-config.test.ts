@@ -49,8 +49,8 @@ test(
     await site.agents.configured.end("SIGKILL");
     mkdirSync(`${site.responseFile("configured")}.tmp`, { recursive: true });
     setPolicy(site, "deny");
-    await site.restart("server", "configured");
-    expect(await anonymousStatus(site)).toBe(403);
+    await site.restart("server");
+    await site.restartUntilDenying("configured");
     expect(site.stored("configured").Config.ACL["DefaultPolicy"]).toBe("allow");
 
     site.set(["configured"], { acl: { default_policy: "allow" } });

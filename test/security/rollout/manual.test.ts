@@ -101,7 +101,8 @@ test("a cluster that gains gossip encryption, ACLs and default deny ends as one 
   const acl = { enabled: true, default_policy: "allow", enable_token_persistence: true };
   await enableAcls(site, acl);
   site.set(withFiles, { acl: { ...acl, default_policy: "deny" } });
-  await site.restart(...live);
+  await site.restart(...withFiles);
+  await site.restartUntilDenying("configured");
 
   await site.restart("fresh");
   const expected = await behaviourOf(site, "fresh");

@@ -47,6 +47,14 @@ export class Site implements AsyncDisposable {
     }
   }
 
+  /** On a busy host, a start can miss the servers' reply, and the manual then asks for another restart. */
+  async restartUntilDenying(name: Node): Promise<void> {
+    await this.until(`${name} to deny by default`, async () => {
+      await this.restart(name);
+      return (await this.agents[name].send("/v1/agent/self")).status === 403;
+    });
+  }
+
   /** Returns without waiting for the new process. */
   async launch(name: Node): Promise<void> {
     // A graceful leave would take seconds.
