@@ -333,6 +333,11 @@ describe("errors in Go's wording", () => {
       errno: "DEPTH_ZERO_SELF_SIGNED_CERT",
       text: "tls: failed to verify certificate: x509: certificate signed by unknown authority",
     },
+    {
+      where: tcp,
+      errno: "CERT_SIGNATURE_FAILURE",
+      text: "tls: failed to verify certificate: x509: certificate signed by unknown authority",
+    },
     { where: unix, errno: "ENOENT", text: "dial unix /s: connect: no such file or directory" },
   ])("$errno: $text", ({ where, errno, message = "", address, text }) => {
     const failure = new NetworkError(message, { errno, address, cause: undefined });
