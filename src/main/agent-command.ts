@@ -34,7 +34,7 @@ import {
   previousNodeId,
   writePidFile,
 } from "../runtime/data/data-dir.ts";
-import { hostNodeId } from "../runtime/host/id.ts";
+import { hostNodeId, stableHostNodeId } from "../runtime/host/id.ts";
 import { releaseMemoryWhenIdle } from "../runtime/host/memory-release.ts";
 import { onSignals } from "../runtime/host/signals.ts";
 import { LineBatcher } from "../runtime/logging/line-batcher.ts";
@@ -296,7 +296,7 @@ class Session implements Disposable {
   async #openTokens(nodeId: string): Promise<AgentTokens> {
     const { config, tokens: configured } = this.#loaded;
     const tokens = await openTokens(config, configured, this.#log);
-    const local = { started: config, tokens, nodeId, hostId: hostNodeId() };
+    const local = { started: config, tokens, nodeId, hostId: stableHostNodeId() };
     this.#stored = new StoredSettings({ ...local, log: this.#log, clock: systemClock }, this.#loaded);
     this.#undo.add(this.#stored);
     return tokens;

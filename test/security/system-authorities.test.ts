@@ -82,6 +82,7 @@ describe.skipIf(process.platform !== "linux").each(["bun", "node"])("under %s", 
     [both, [2, 2, 1]],
     [{ ...both, NODE_EXTRA_CA_CERTS: "extra.pem" }, [3, 3, 1]],
     [{ ...both, SSL_CERT_FILE: "missing" }, [1, 1, 1]],
+    [{ ...both, SSL_CERT_FILE: "damaged.pem" }, [2, 2, 2]],
     [{ SSL_CERT_FILE: "missing", SSL_CERT_DIR: "missing" }, [0, 0, 0]],
     [{ ...both, SSL_CERT_DIR: "" }, ["many", "many", 1]],
     [{ ...both, SSL_CERT_FILE: "" }, ["many", "many", "many"]],
@@ -96,6 +97,8 @@ describe.skipIf(process.platform !== "linux").each(["bun", "node"])("under %s", 
       for (const name of ["file.pem", "certs/one.pem", "extra.pem"]) {
         writeFileSync(join(cwd, name), testCertificates(["127.0.0.1"]).authority.cert);
       }
+      const damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
+      writeFileSync(join(cwd, "damaged.pem"), damaged + testCertificates(["127.0.0.1"]).authority.cert);
 
       const entry = join(cwd, "entry.js");
       writeFileSync(entry, listStores.replaceAll("../..", join(import.meta.dir, "../..")));

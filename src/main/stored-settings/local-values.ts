@@ -12,7 +12,7 @@ export interface LocalValues {
   readonly started: Config;
   readonly tokens: Pick<AgentTokens, "isPersisted" | "of">;
   readonly nodeId: string;
-  /** The node ID that derives from this host, if any. */
+  /** The node ID that derives from this host, if that outlasts a reboot. */
   readonly hostId: string | undefined;
 }
 

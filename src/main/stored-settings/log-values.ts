@@ -12,7 +12,7 @@ import { readWrittenEntry } from "../../state/mesh/config-entries.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { isJsonArray, type JsonObject, type JsonValue } from "../../wire/schema/codec.ts";
 import { qualifiedNameOf } from "../../wire/structs/config/references.ts";
-import { isSameEntry } from "../../wire/structs/config/rules/entry-rules.ts";
+import { isEquivalentEntry } from "../../wire/structs/config/rules/entry-rules.ts";
 import type { Difference } from "./difference.ts";
 
 const autopilotFields: Readonly<Record<string, keyof AutopilotSettings & keyof Config["autopilot"]>> = {
@@ -47,7 +47,9 @@ export function compareEntries(scope: Scope, { configEntries }: Config): readonl
   return configEntries.flatMap((configured) => {
     const named = { kind: configured.Kind, name: qualifiedNameOf(configured) };
     const stored = readWrittenEntry(scope, named);
-    return stored === undefined || isSameEntry(stored, configured) ? [] : [{ configured, fields: named }];
+    return stored === undefined || isEquivalentEntry(stored, configured)
+      ? []
+      : [{ configured, fields: named }];
   });
 }
 

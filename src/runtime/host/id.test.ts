@@ -2,7 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hostNodeId } from "./id.ts";
+import { hostNodeId, stableHostNodeId } from "./id.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "host-id-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -29,10 +29,11 @@ test.each([
   ["the boot's", [undefined, "short\n", "b\n"], "52677688-22ee-624d-48fc-e15ec5ca79cb"],
   ["none", [undefined, undefined, undefined], undefined],
 ] as const)("%s", (_, [product, machine, boot], id) => {
-  const found = hostNodeId({
+  const files = {
     product: file("product", product),
     machine: file("machine", machine),
     boot: file("boot", boot),
-  });
-  expect(found).toBe(id as never);
+  };
+  expect(hostNodeId(files)).toBe(id as never);
+  expect(stableHostNodeId(files)).toBe((machine?.length === 33 ? id : undefined) as never);
 });

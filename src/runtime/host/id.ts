@@ -32,6 +32,11 @@ export function hostNodeId(files: HostIdFiles = linuxFiles): string | undefined 
   return asUuid(hex);
 }
 
+/** Like `hostNodeId`, but `undefined` also if the ID would change with each boot. */
+export function stableHostNodeId(files: HostIdFiles = linuxFiles): string | undefined {
+  return hostNodeId({ ...files, boot: "" });
+}
+
 function hostId({ product, machine, boot }: HostIdFiles): string | undefined {
   const board = firstLine(product);
   if (board !== "") return board;

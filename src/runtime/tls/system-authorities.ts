@@ -33,13 +33,12 @@ export function systemAuthorities(): string[] {
 export function exclusiveAuthorities(): string[] | undefined {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders } = process.env;
   if (process.platform !== "linux" || !file || !folders) return undefined;
-  if (process.versions["bun"] === undefined) return [...readAuthoritiesOnce()];
-  return [...new Set([...tls.getCACertificates("system"), ...tls.getCACertificates("extra")])];
+  return [...readAuthoritiesOnce()];
 }
 
 const readAuthoritiesOnce = once(readAuthorities);
 
-/** Reads what Bun lists by itself. Skips unreadable files and damaged certificates. */
+/** Skips unreadable files and damaged certificates, as Go does. Bun's own list would end at a damaged one. */
 function readAuthorities(): readonly string[] {
   const {
     SSL_CERT_FILE: file = "",

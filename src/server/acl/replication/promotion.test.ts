@@ -8,6 +8,7 @@ import {
 } from "../../../acl/rules/built-in.ts";
 import { anonymousId } from "../../../domain/well-known-names.ts";
 import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
+import { proposeFederationState } from "../../../fsm/federation/federation-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../../fsm/system-commands.ts";
 import { silentLog } from "../../../lib/log.ts";
@@ -15,6 +16,7 @@ import { rejection } from "../../../lib/testing/rejection.ts";
 import { aclTokens, bootstrapIndex } from "../../../state/acl/tables.ts";
 import { aclBootstrap } from "../../../wire/rpc/acl-methods.ts";
 import { AclPolicy, AclRole, AclToken } from "../../../wire/structs/acl.ts";
+import { FederationState } from "../../../wire/structs/federation-state.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../../wire/structs/operator.ts";
 import { writeProvenance } from "../../federation/guard/provenance.ts";
 import { snapshotsOf } from "../../snapshot/testing/kit.ts";
@@ -50,6 +52,10 @@ const follows =
     const record = { datacenter: "dc0", origin: "", bootstrapId: "", foreign: new Set<string>() };
     return writeProvenance(context.consensus, "policies", { ...record, ...identity });
   };
+const federationState: Write = ({ context }) => {
+  const State = FederationState.make({ Datacenter: "dc0", PrimaryModifyIndex: 900 });
+  return proposeFederationState(context.consensus, { Op: "upsert", State });
+};
 const anonymous = token({ AccessorID: anonymousId, SecretID: anonymousSecret });
 
 /** Runs a primary's leader without an initial management token. */
@@ -74,6 +80,7 @@ test.each<[string, readonly Write[]]>([
   ["only built-in policies", replicated],
   ["only built-in policies, promoted by an earlier release", [...replicated, anonymous]],
   ["the only built-in policy of an old Consul", [serverToken, policies(globalManagement)]],
+  ["that policy, by a Consul without a server token", [federationState, policies(globalManagement)]],
   ["a global token", [elect, token({ AccessorID: "a", SecretID: "s" })]],
   ["a policy", [elect, policies({ id: "p", name: "p", rules: "" })]],
   ["a role", [elect, role]],

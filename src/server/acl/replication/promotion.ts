@@ -12,7 +12,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { exactOfMs } from "../../../wire/schema/time.ts";
 import { AclToken } from "../../../wire/structs/acl.ts";
 import type { RootContext } from "../../context.ts";
-import { readProvenance } from "../../federation/guard/provenance.ts";
+import { hasReplicatedFederationStates, readProvenance } from "../../federation/guard/provenance.ts";
 import { unlessRefused } from "../../refused.ts";
 import { freshId } from "../common.ts";
 import { serverSecret } from "../local-access.ts";
@@ -47,7 +47,9 @@ function hasReplicatedBuiltIns(scope: Scope): boolean {
   const management = aclPolicies.get(scope, globalManagement.id);
   if (management === undefined) return false;
   if (management.CreateIndex === aclPolicies.get(scope, globalReadOnly.id)?.CreateIndex) return true;
-  return serverSecret(scope) !== "" && aclTokens.get(scope, anonymousId) === undefined;
+  // Old versions of Consul have no server token.
+  const hasServed = serverSecret(scope) !== "" || hasReplicatedFederationStates(scope);
+  return hasServed && aclTokens.get(scope, anonymousId) === undefined;
 }
 
 /**

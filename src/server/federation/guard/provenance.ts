@@ -51,13 +51,17 @@ export async function writeProvenance(
   await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
 }
 
+/** In a primary datacenter, the two indexes of every federation state are equal. */
+export function hasReplicatedFederationStates(scope: Scope): boolean {
+  return readFederationStates(scope).value.some((one) => one.PrimaryModifyIndex !== one.ModifyIndex);
+}
+
 /** Infers a missing record, so that a secondary that Consul or an older release has filled keeps following. */
 export function inferProvenance(scope: Scope, kind: GuardedKind, primaryDatacenter: string): Provenance {
   const states = readFederationStates(scope).value;
-  // In a primary datacenter, the two indexes of every federation state are equal.
   const hasReplicated =
     states.some(({ Datacenter }) => lowerName(Datacenter) === lowerName(primaryDatacenter)) &&
-    states.some(({ PrimaryModifyIndex, ModifyIndex }) => PrimaryModifyIndex !== ModifyIndex);
+    hasReplicatedFederationStates(scope);
   // Only a datacenter that has bootstrapped its ACLs can have ACL objects of its own.
   const isReplica = hasReplicated || (kind !== "entries" && scope.maxIndex(bootstrapIndex) === 0);
   return { datacenter: isReplica ? primaryDatacenter : "", origin: "", bootstrapId: "", foreign: new Set() };

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { JsonObject } from "../../../schema/codec.ts";
 import { entryFromJson } from "../from-json.ts";
-import { entryProblem, normalizeEntry } from "./entry-rules.ts";
+import { entryProblem, isEquivalentEntry, normalizeEntry } from "./entry-rules.ts";
 
 const problemOf = (entry: JsonObject): string | undefined =>
   entryProblem(normalizeEntry(entryFromJson(entry)));
@@ -65,4 +65,17 @@ test.each<[JsonObject]>([
   [extension("otel-access-logging", { Config: { GrpcService, BufferFlushInterval: 1_000_000_000 } })],
 ])("%j is accepted", (entry) => {
   expect(problemOf(entry)).toBeUndefined();
+});
+
+test("proxy defaults from an older Consul equal the configured ones, unless a value differs", () => {
+  const Config = { protocol: "http", local_connect_timeout_ms: 1_000 };
+  const configured = normalizeEntry(entryFromJson({ Kind: "proxy-defaults", Name: "global", Config }));
+  const stored = (timeout: bigint) =>
+    ({
+      ...configured,
+      Protocol: "",
+      Config: { ...Config, local_connect_timeout_ms: timeout },
+    }) as typeof configured;
+
+  expect([1_000n, 2_000n].map((ms) => isEquivalentEntry(stored(ms), configured))).toEqual([true, false]);
 });

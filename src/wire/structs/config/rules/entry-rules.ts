@@ -31,12 +31,22 @@ export function isSameEntry(one: ConfigEntry, other: ConfigEntry): boolean {
   return Buffer.compare(contentOf(one), contentOf(other)) === 0;
 }
 
+/** Like `isSameEntry`, for one that any release has stored: ignores derived fields, and the encoding of numbers. */
+export function isEquivalentEntry(stored: ConfigEntry, normalized: ConfigEntry): boolean {
+  const textOf = (entry: ConfigEntry): string => AnyConfigEntry.json(withoutBookkeeping(entry));
+  return isSameEntry(stored, normalized) || textOf(normalizeEntry(stored)) === textOf(normalized);
+}
+
+function withoutBookkeeping(entry: ConfigEntry): ConfigEntry {
+  return { ...withoutStatus(entry), Hash: 0n, CreateIndex: 0, ModifyIndex: 0 };
+}
+
 function withoutStatus(entry: ConfigEntry): ConfigEntry {
   return "Status" in entry ? { ...entry, Status: { Conditions: null } } : entry;
 }
 
 function contentOf(entry: ConfigEntry): Uint8Array {
-  return encodeMsgpack(AnyConfigEntry, { ...withoutStatus(entry), Hash: 0n, CreateIndex: 0, ModifyIndex: 0 });
+  return encodeMsgpack(AnyConfigEntry, withoutBookkeeping(entry));
 }
 
 /** Validates the name of a normalized entry, for writes and deletions. */
