@@ -9,7 +9,8 @@ export function inAutopilot(flag: string): StoredKey {
 export const inCaConfig: StoredKey = {
   store: "ca",
   reload: "restart",
-  remedy: "run `proconsul connect ca set-config -config-file=FILE`",
+  remedy:
+    "edit what `proconsul connect ca get-config` prints, and run `proconsul connect ca set-config -config-file=FILE`",
 };
 
 export const inConfigEntries: StoredKey = {
