@@ -186,7 +186,7 @@ test("a client without a token changes nothing until it has one", async () => {
     expect.stringMatching(/no agent token.*auto-config.json.* acl.enabled=true acl.default_policy=deny$/),
   ]);
 
-  client.tokens.reload({ agent: "secret" }, silentLog);
+  client.tokens.reload({ agent: "secret" });
   await client.until(
     "the advice to restart",
     () => client.warnings.at(-1)?.includes("restart this") === true,
