@@ -4,7 +4,7 @@ import { ManualClock } from "../lib/testing/manual-clock.ts";
 import type { AuditLog } from "../ports/audit.ts";
 import { areas, entriesOf } from "../wire/api/table.ts";
 import { auditedApp } from "./audited-app.ts";
-import { RequestLog, redactedUrl } from "./request-log.ts";
+import { RequestLog, redactedUrl, withoutSecrets } from "./request-log.ts";
 import { plainResponse } from "./respond.ts";
 import type { HttpRequest } from "./types.ts";
 
@@ -132,4 +132,15 @@ test("no log has a secret given as an accessor parameter of the route table", as
   expect(lines).toHaveLength(3 * sent.length);
   expect(lines.filter((line) => line.includes(secret.slice(0, 9)))).toEqual([]);
   expect(lines.filter((line) => line.startsWith("audit") && !line.includes("3f2b7a1c<hidden>"))).toEqual([]);
+});
+
+test.each([
+  ["token=AAAAAA&token=hidden&token=%3Chidde", "AAAAAAAAAAAA", "<hidden><hidden>"],
+  ["accessor=AAAAAAAAA&accessor=A%3Chidden%3E", "AAAAAAAAA", "AAAAAAAA<hidden>"],
+  ["token=a.c(e[g&token=a.c(e[g-2", "a.c(e[g-2 abc(e[g", "<hidden> abc(e[g"],
+  ["token=secret-one&accessor=secret-one", "no secret-one", "no <hidden>"],
+  [Array.from({ length: 65 }, (_, at) => `token=secret${at}`).join("&"), "any text", "<hidden>"],
+])("the values of a request never match their own replacements: %#", (search, text, expected) => {
+  const request = { path: "/v1/x", search, header: () => undefined } as unknown as HttpRequest;
+  expect(withoutSecrets(text, request)).toBe(expected);
 });

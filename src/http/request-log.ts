@@ -23,6 +23,8 @@ const queuePath = /^\/v1\/queue\//u;
 const reasonParam = /((?:^|&)reason=)[^&]*/gu;
 /** Shorter secrets are not redacted: they would match parts of ordinary words. */
 const secretMin = 6;
+/** With more secrets and accessors in one request, its error message is hidden as a whole. */
+const secretsMax = 64;
 /** Longest URL and error message in a log line. Any caller chooses them, and escaping multiplies their size. */
 const loggedLengthMax = 4096;
 
@@ -137,12 +139,23 @@ export function withoutSecrets(text: string, request: HttpRequest): string {
   const inPath = aclPath.exec(request.path)?.[2];
   const bearer = request.header("authorization")?.replace(/^bearer\s+/iu, "");
   const secrets = [request.header("x-consul-token"), bearer, ...inQuery, decoded(inPath ?? "")];
-  const redacted = [...new Set(secrets)].reduce<string>(
-    (shown, secret) =>
-      secret === undefined || secret.length < secretMin ? shown : shown.replaceAll(secret, hidden),
-    clipped(text),
-  );
-  return accessorsOf(request).reduce((shown, one) => shown.replaceAll(one, () => shortened(one)), redacted);
+
+  const replacements = new Map(accessorsOf(request).map((one) => [one, shortened(one)]));
+  for (const secret of secrets) {
+    if (secret !== undefined && secret.length >= secretMin) replacements.set(secret, hidden);
+  }
+  return replacements.size > secretsMax ? hidden : replaceInOnePass(clipped(text), replacements);
+}
+
+/** Prefers the longest value. In several passes, a caller's values could match the replacements and multiply them. */
+function replaceInOnePass(text: string, replacements: ReadonlyMap<string, string>): string {
+  const values = [...replacements.keys()].filter((value) => text.includes(value));
+  if (values.length === 0) return text;
+
+  const escaped = values
+    .sort((a, b) => b.length - a.length)
+    .map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&"));
+  return text.replaceAll(new RegExp(escaped.join("|"), "gu"), (value) => replacements.get(value) ?? hidden);
 }
 
 /** Returns the decoded `accessor` parameters that are long enough to be shortened. */
