@@ -193,6 +193,13 @@ test("a sidecar_service exposes the checks under any destination name", async ()
   expect(ignored).toEqual([]);
 });
 
+test("a destination name in another case is the instance's", async () => {
+  await register({ ID: "web", Name: "Web" }, web);
+  await proxy(true, { Address: "10.0.0.7" });
+  expect(await checkRoutes()).toEqual(led);
+  expect(ignored).toEqual([]);
+});
+
 test("a renamed instance leaves its proxy", async () => {
   await register({ ID: "web", Name: "web" }, web);
   await proxy(true, { Address: "10.0.0.7" });

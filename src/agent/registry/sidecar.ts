@@ -1,5 +1,6 @@
 /** Sidecar proxies that are registered as part of their service. Source: Consul's sidecar_service. */
 import { localServiceId } from "../../domain/local-ids.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 import { serviceMetaProblem } from "../../domain/metadata-rules.ts";
 import { withNamespace } from "../../domain/namespaces.ts";
 import { sidecarSuffix } from "../../domain/well-known-names.ts";
@@ -59,7 +60,11 @@ export function isSidecarOf(service: NodeService | undefined, instance: NodeServ
  * guard only the destination name, and only that of a `connect-proxy`.
  */
 export function isProxyOf(proxy: NodeService | undefined, instance: NodeService | undefined): boolean {
-  const isNamed = proxy?.Kind === "connect-proxy" && proxy.Proxy.DestinationServiceName === instance?.Service;
+  if (proxy === undefined || instance === undefined) return false;
+  // Names that differ only in case are one service in the catalog.
+  const isNamed =
+    proxy.Kind === "connect-proxy" &&
+    lowerName(proxy.Proxy.DestinationServiceName) === lowerName(instance.Service);
   return isNamed || isSidecarOf(proxy, instance);
 }
 

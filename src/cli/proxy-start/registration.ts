@@ -29,9 +29,11 @@ export async function sidecarOf(client: HttpClient, service: string): Promise<st
     (reason) => `Failed looking up sidecar proxy info for ${service}: ${reason}`,
   );
   const naming = all.filter(
-    ({ Kind, Proxy }) => Kind === "connect-proxy" && isSameId(Proxy?.DestinationServiceID ?? "", service),
+    ({ Kind, Proxy }) =>
+      Kind === "connect-proxy" && equalsIgnoringCase(Proxy?.DestinationServiceID ?? "", service),
   );
-  const instance = all.find(({ ID }) => ID === service) ?? all.find(({ ID }) => isSameId(ID, service));
+  const instance =
+    all.find(({ ID }) => ID === service) ?? all.find(({ ID }) => equalsIgnoringCase(ID, service));
   const ids = (instance === undefined ? naming : proxiesOf(instance, naming)).map((one) => one.ID);
 
   const [id] = ids;
@@ -49,7 +51,7 @@ export async function sidecarOf(client: HttpClient, service: string): Promise<st
   );
 }
 
-function isSameId(one: string, other: string): boolean {
+function equalsIgnoringCase(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }
 
@@ -58,7 +60,9 @@ function isSameId(one: string, other: string): boolean {
  * take, so one with another destination name comes last.
  */
 function proxiesOf(instance: Registration, naming: readonly Registration[]): readonly Registration[] {
-  const named = naming.filter(({ Proxy }) => Proxy?.DestinationServiceName === instance.Service);
+  const named = naming.filter(({ Proxy }) =>
+    equalsIgnoringCase(Proxy?.DestinationServiceName ?? "", instance.Service),
+  );
   return named.length > 0 ? named : naming.filter(({ ID }) => ID === `${instance.ID}-sidecar-proxy`);
 }
 

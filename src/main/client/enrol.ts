@@ -4,6 +4,7 @@ import { isCloudQuery } from "../../config/join-query.ts";
 import { waitForWake, whenResolved } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { clientPoolOptions, RpcPool } from "../../rpc/rpc-pool.ts";
 import { AgentTls } from "../../runtime/tls/agent-tls.ts";
@@ -60,8 +61,12 @@ async function fetchPolicy(
   using timeout = new RequestTimeout(clock, stopping, timeoutMs);
   const { signal } = timeout;
 
+  // A server may be both configured and stored, and an older one logs an error for each call.
+  const calls = new Map<string, Promise<AclPolicySettings>>();
   const call = (rpc: NetAddress): Promise<AclPolicySettings> =>
-    pool.call({ name: hostPort(rpc), rpc }, { method: statusAclPolicy, request: {}, signal });
+    getOrCreate(calls, hostPort(rpc), () =>
+      pool.call({ name: hostPort(rpc), rpc }, { method: statusAclPolicy, request: {}, signal }),
+    );
   let policy: AclPolicySettings | undefined;
   const fetching = Promise.any(
     serverAddresses(deps, response).map(async (text) =>
