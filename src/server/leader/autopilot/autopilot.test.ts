@@ -194,6 +194,18 @@ test("a server with more entries of the term than its leader is unhealthy withou
   expect([...seen]).toEqual(["id-4 tolerates 0"]);
 });
 
+test("a follower takes no server that is ahead of it for one with other data", async () => {
+  const { consensus, clock, seen } = withOtherData(new Set(), {
+    raftStats: async () => {
+      await Promise.resolve();
+      return { ...raftStatsOf(consensus.status()), LastIndex: 9 };
+    },
+  });
+  spyOn(consensus, "status").mockReturnValue({ ...consensus.status(), role: "follower", leaderId: "id-2" });
+  await clock.pass(3_000);
+  expect([...seen].at(-1)).toBe(" tolerates 2");
+});
+
 test("a follower that differs from the leader blames only itself", async () => {
   const { consensus, clock, seen } = withOtherData(new Set(["id-2", "id-3", "id-4", "id-5"]));
   spyOn(consensus, "status").mockReturnValue({ ...consensus.status(), role: "follower", leaderId: "id-2" });
