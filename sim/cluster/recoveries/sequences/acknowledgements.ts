@@ -34,8 +34,8 @@ export function withAcknowledgementProbe(plain: ServerHost, deps: ProbeDeps): Se
 
 function checked(deps: ProbeDeps, request: RaftRequest, reply: TransportReply): TransportReply {
   const isAccepted = reply.kind === "response" && "success" in reply.message && reply.message.success;
-  // The same commit may have stored a later leader's entries over these.
   if (!isAccepted || request.kind !== "appendEntries") return reply;
+  // The same commit may have stored a later leader's entries over these.
   if (deps.host.disk.data.log.hardState.term > request.term) return reply;
 
   if (!request.entries.every((entry) => holds(deps, entry))) deps.report();

@@ -11,7 +11,7 @@ setDefaultTimeout(600_000);
 
 const first = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(0, 1);
 const others = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(1);
-// All else being equal, a leader hands over to the first server of its configuration.
+// The survivor is the first server, to which a leader would hand over if all else were equal.
 const survivor: Script[number] = ["peers-some", (world) => recoverByHand(world, first(world))];
 const reunion: Script[number] = [
   "peers-all",
