@@ -8,7 +8,7 @@
  * token of their own. `--at-leader` sends the noise straight to the leader. `topRank` is the noisy token's place in
  * `proconsul top` during the noise, or 0. It leaves out the management token, which has just loaded the data.
  */
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { must } from "../../src/lib/assert.ts";
@@ -46,7 +46,7 @@ async function startCluster(cluster: Cluster): Promise<void> {
   await cluster.start({ program: resolve(options.program), clientCount: 2, isSecured: true });
   const { http } = await cluster.leader();
   const rules = ["key", "session", "service", "node"].map((kind) => `${kind}_prefix "" { policy = "write" }`);
-  await http.put("/v1/acl/policy", { Name: "app", Rules: rules.join("\n") });
+  await http.put("/v1/acl/policy", { Name: "app", Rules: [...rules, 'acl = "write"'].join("\n") });
   const Value = btoa("v".repeat(100));
   await transact(http, Number(options.keys), (at) => [{ KV: { Verb: "set", Key: `tree/${at}`, Value } }]);
   const Checks = Array.from({ length: 10 }, (_, at) => ({ CheckID: `c${at}`, Name: "c", Status: "passing" }));
@@ -58,6 +58,11 @@ async function startCluster(cluster: Cluster): Promise<void> {
       Checks,
     }),
   );
+
+  for (const Node of ["long-output-1", "long-output-2"]) {
+    const Check = { CheckID: "c", Name: "c", Status: "warning", Output: randomBytes(2_000).toString("hex") };
+    await http.put("/v1/catalog/register", { Node, Address: "192.0.2.1", Check });
+  }
 }
 
 async function applicationAt({ url, http }: Member): Promise<Application & { readonly accessor: string }> {
@@ -67,16 +72,29 @@ async function applicationAt({ url, http }: Member): Promise<Application & { rea
   return { url, token, accessor };
 }
 
-function watchMemory(members: readonly Member[]): Disposable & { peakMib(): number } {
+interface MemoryWatch extends Disposable {
+  peakMib(): number;
+  /** The largest rise of one member. */
+  growthMib(): number;
+}
+
+function watchMemory(members: readonly Member[]): MemoryWatch {
+  const before = members.map(({ agent }) => ({ agent, beforeMib: memoryMibOf(agent.pid, "private") }));
   let peakMib = 0;
+  let growthMib = 0;
   const timer = setInterval(() => {
-    for (const { agent } of members) {
+    for (const { agent, beforeMib } of before) {
       const mib = agent.isRunning ? memoryMibOf(agent.pid, "private") : 0;
       peakMib = Math.max(peakMib, mib);
+      growthMib = Math.max(growthMib, mib - beforeMib);
       if (mib > memoryMibMax) void agent.end("SIGKILL");
     }
   }, 200);
-  return { peakMib: () => Math.round(peakMib), [Symbol.dispose]: () => clearInterval(timer) };
+  return {
+    peakMib: () => Math.round(peakMib),
+    growthMib: () => Math.round(growthMib),
+    [Symbol.dispose]: () => clearInterval(timer),
+  };
 }
 
 type Probes = readonly { readonly kind: string; readonly sent: readonly Promise<Timed>[] }[];
@@ -140,11 +158,12 @@ async function measure(name: string): Promise<object> {
   const noisy = await applicationAt(options["at-leader"] ? await cluster.leader() : noisyAgent);
   const bystander = await applicationAt(quietAgent);
   const { ID } = await jsonOf<{ ID: string }>(quietAgent.http.put("/v1/session/create", { TTL: "10s" }));
+  const policy = await jsonOf<{ ID: string }>(quietAgent.http.put("/v1/acl/policy", { Name: "teams" }));
   const firstTerm = await cluster.term();
   using serverMemory = watchMemory(servers);
   using agentMemory = watchMemory([noisyAgent]);
   const [noise, probes, topRank] = await Promise.all([
-    name in noises ? makeNoise({ name, ...noisy, ...size }) : Promise.resolve({}),
+    name in noises ? makeNoise({ name, ...noisy, ...size, policyId: policy.ID }) : Promise.resolve({}),
     sendProbes(bystander, ID),
     rankInTop(quietAgent, noisy.accessor),
   ]);
@@ -157,6 +176,7 @@ async function measure(name: string): Promise<object> {
     ended,
     elections,
     serverMiB: serverMemory.peakMib(),
+    serverGrowthMiB: serverMemory.growthMib(),
     noisyAgentMiB: agentMemory.peakMib(),
   };
 }

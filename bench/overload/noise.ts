@@ -25,14 +25,18 @@ export interface Timed {
 interface Noise extends Application {
   readonly name: string;
   readonly nodeCount: number;
+  readonly policyId: string;
   readonly connections: number;
   readonly seconds: number;
 }
 
 const agent = new Agent({ keepAlive: true });
 const large = "x".repeat(400_000);
+const rules = Array.from({ length: 8_000 }, (_, at) => `key_prefix "team/${at}/" { policy = "write" }`).join(
+  "\n",
+);
 
-export const noises: Readonly<Record<string, (serial: number, nodeCount: number) => Call>> = {
+export const noises: Readonly<Record<string, (serial: number, noise: Noise) => Call>> = {
   "small writes": (serial) => ({ path: `kv/noise/${serial % 1_000}`, body: `${serial}` }),
   "transactions of 64 writes": (serial) => {
     const operations = Array.from({ length: 64 }, (_, at) => ({
@@ -43,9 +47,17 @@ export const noises: Readonly<Record<string, (serial: number, nodeCount: number)
   "values of 400 kB": (serial) => ({ path: `kv/noise/${serial % 20}`, body: `${serial}${large}` }),
   "polls a changing tree": () => ({ path: "kv/tree/?recurse" }),
   "the same, gives up after 1 s": () => ({ path: "kv/tree/?recurse", timeoutMs: 1_000 }),
-  "a filter for each node": (serial, nodeCount) => ({
+  "a filter for each node": (serial, { nodeCount }) => ({
     path: `health/state/any?filter=${encodeURIComponent(`Node == "host-${serial % nodeCount}"`)}`,
   }),
+  "policies of 8,000 rules": (serial, { policyId }) => ({
+    path: `acl/policy/${policyId}`,
+    body: JSON.stringify({ Name: "teams", Rules: `# ${serial}\n${rules}` }),
+  }),
+  "costly filters": (serial) => {
+    const patterns = [30, 31, 32, 33].map((gap) => `Output matches "[0-7].{${gap}}[x-z]{2}${serial}?"`);
+    return { path: `health/state/warning?filter=${encodeURIComponent(patterns.join(" or "))}` };
+  },
 };
 
 /** Discards the response's body. Never rejects. */
@@ -91,7 +103,7 @@ async function run(port: MessagePort, noise: Noise): Promise<void> {
   let serial = 0;
   const repeat = async (): Promise<void> => {
     while (performance.now() < endMs) {
-      const { status } = await timeCall(noise, callOf(serial++, noise.nodeCount));
+      const { status } = await timeCall(noise, callOf(serial++, noise));
       statuses[status] = (statuses[status] ?? 0) + 1;
       if (status !== 200) await Bun.sleep(100);
     }

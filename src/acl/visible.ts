@@ -14,9 +14,11 @@ export function derivedFilter<T>(filter: RowFilter<never>, test: (row: T) => boo
   return Object.assign(test, { isCostly: filter?.isCostly === true });
 }
 
-/** Applies a filter in slices. A costly one takes a step for each row. */
+/** Applies a filter in slices. A costly one takes a step for each row, and even the first waits for a turn. */
 export function* filterRows<T>(rows: readonly T[], filter: RowFilter<T>): SlicedWork<readonly T[]> {
   if (filter === undefined) return rows;
+  if (filter.isCostly === true && rows.length > 0) yield;
+
   const rowsPerYield = filter.isCostly === true ? 1 : stepsPerYield;
   return yield* collectSliced(rows, (row) => (filter(row) ? row : undefined), rowsPerYield);
 }

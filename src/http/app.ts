@@ -267,7 +267,8 @@ function dispatch(request: HttpRequest, target: Target, setUp: SetUp): Promise<H
   if (route.methods.length > 0 && !route.methods.includes(method)) return otherMethod(method, route);
   checkWrite(request);
   const routed = new Routed(request, target, setUp);
-  return route.handle(routed, routed.context);
+  const turn = target.running.start();
+  return turn?.then(() => route.handle(routed, routed.context)) ?? route.handle(routed, routed.context);
 }
 
 /** Returns the exact match, or else the longest prefix. */

@@ -1,7 +1,10 @@
 import { expect, test } from "bun:test";
 import { RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { DirEntry } from "../wire/kv/structs.ts";
-import { txnRead } from "../wire/rpc/methods.ts";
+import { fillAdmissions } from "../lib/testing/backlog.ts";
+import { aclPolicySet, aclTokenRead } from "../wire/rpc/acl-methods.ts";
+import type { RpcMethod } from "../wire/rpc/method.ts";
+import { catalogRegister, kvsApply, kvsGet, sessionRenew, txnRead } from "../wire/rpc/methods.ts";
 import { str } from "../wire/schema/scalars.ts";
 import { list } from "../wire/schema/collections.ts";
 import { struct } from "../wire/schema/struct.ts";
@@ -62,4 +65,75 @@ test("a long reply to a transaction arrives whole, or fails like a short one", a
   expect(await pool.call(server, { method: txnRead, request })).toEqual(reply);
   const method = { ...txnRead, reply: struct("TxnReadResponse", { Results: list(str) }) };
   expect(await rejection(pool.call(server, { method, request }))).toThrow(RpcConnectionError);
+});
+
+type AnyMethod = RpcMethod<unknown, unknown>;
+
+/** Replies take a second. */
+async function startSlow(given: object) {
+  const method = given as AnyMethod;
+  const calls = { started: 0, running: 0, runningMax: 0 };
+  const handler = testMethod(method, async () => {
+    calls.started += 1;
+    calls.runningMax = Math.max(calls.runningMax, (calls.running += 1));
+    await new Promise<void>((resolve) => void clock.after(1_000, resolve));
+    calls.running -= 1;
+    return method.reply.zero;
+  });
+  const { pool, server, clock } = await startTestRpcServer({ methods: [handler] });
+
+  const send = (bytes: number, signal?: AbortSignal) =>
+    pool.call(server, {
+      method,
+      request: { ...(method.request.zero as object), Token: "x".repeat(bytes) },
+      signal,
+    });
+  return { calls, clock, send, sender: clock.slicer.startJob("10.0.0.2@") };
+}
+
+test.each([
+  { name: "a small policy", bytes: 7_000, method: aclPolicySet, started: 1 },
+  { name: "a large policy", bytes: 9_000, method: aclPolicySet, started: 0 },
+  { name: "an agent's update", bytes: 60_000, method: catalogRegister, started: 1 },
+  { name: "a large registration", bytes: 70_000, method: catalogRegister, started: 0 },
+  { name: "a write of a key", bytes: 400_000, method: kvsApply, started: 1 },
+  { name: "a renewal", bytes: 70_000, method: sessionRenew, started: 1 },
+  { name: "a token's resolution", bytes: 70_000, method: aclTokenRead, started: 1 },
+  { name: "a read, which may block", bytes: 70_000, method: kvsGet, started: 1 },
+])("beside a backlog, $name of $bytes bytes starts $started times", async ({ bytes, method, started }) => {
+  const { calls, clock, send, sender } = await startSlow(method);
+  const backlog = fillAdmissions(sender);
+  const reply = send(bytes);
+  await clock.pass(100);
+  expect(calls.started).toBe(started);
+
+  backlog[Symbol.dispose]();
+  await clock.pass(1_100);
+  await reply;
+  expect(clock.slicer.claimCount).toBe(0);
+});
+
+test("a backlog runs two requests at a time, and counts the bytes of the others", async () => {
+  const { calls, clock, send } = await startSlow(aclPolicySet);
+  const replies = Array.from({ length: 20 }, () => send(400_000));
+  await clock.pass(100);
+  expect(clock.slicer.budgets().transfers.heldBytes).toBeGreaterThan(18 * 400_000);
+
+  await clock.pass(11_000);
+  await Promise.all(replies);
+  expect(calls).toEqual({ started: 20, running: 0, runningMax: 2 });
+});
+
+test("a waiting request whose stream is reset never runs", async () => {
+  const { calls, clock, send, sender } = await startSlow(aclPolicySet);
+  const backlog = fillAdmissions(sender);
+  const caller = new AbortController();
+  const reply = send(9_000, caller.signal).catch(() => "canceled");
+  await clock.pass(100);
+  caller.abort();
+  await clock.pass(100);
+
+  backlog[Symbol.dispose]();
+  await clock.pass(100);
+  expect([await reply, calls.started, clock.slicer.claimCount]).toEqual(["canceled", 0, 0]);
 });

@@ -21,14 +21,14 @@ import {
   writeReply,
 } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
-import { type RpcMethod, isRead } from "../wire/rpc/method.ts";
+import { type RpcMethod, isRead, smallBytesMaxOf } from "../wire/rpc/method.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
 import { prepareLongReply, type LongReply } from "./replies/long-lists.ts";
 import type { SharedBodies } from "./replies/shared-bodies.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
-import type { Job } from "../lib/scheduling/slicer.ts";
+import type { Admission, Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import type { ConnectionBudget } from "./connection-budget.ts";
 import { originOf } from "./origins.ts";
@@ -118,6 +118,8 @@ export class RequestStream {
   #isClosed = false;
   /** The last request. It keeps its memory until the peer has read the reply. */
   #job: Job | undefined;
+  /** Ends with the reply. */
+  #admission: Admission | undefined;
   /** Ends with the job. */
   #listRead: ListRead | undefined;
   #unreadTimer: Disposable | undefined;
@@ -203,27 +205,39 @@ export class RequestStream {
     const trace = this.#trace;
     job.trace = trace;
     if (trace !== undefined) trace.bytes += pair.length;
-    if (method.isPrioritized === true) job.prioritize();
+    const needsAdmission = pair.length > smallBytesMaxOf(method);
+    if (method.isPrioritized === true && !needsAdmission) job.prioritize();
     if (isRead(method)) job.startRead(this.#gone);
 
     const received = { pair, reader, header, method: { ...method, job }, job, run };
-    const isLarge = pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined;
-    if (isLarge) void this.#serveLarge(received);
-    else this.#dispatch(received);
+    if (needsAdmission) void this.#serveAfter(received, () => this.#awaitAdmission(received));
+    else if (pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined) {
+      void this.#serveAfter(received, () => job.run(decodeSliced(method.request, reader)));
+    } else this.#dispatch(received);
     trace?.endStep();
   }
 
-  /** Counts as a request in progress while it decodes. Never rejects. */
-  async #serveLarge(received: Received): Promise<void> {
+  /** A read may block, so it takes only a turn. */
+  async #awaitAdmission({ pair, method, job }: Received): Promise<void> {
+    using upload = job.claimUpload();
+    upload.resize(pair.length);
+
+    if (isRead(method)) return await job.checkpoint("requests");
+    this.#admission = job.admit(pair.length, this.#gone);
+    await this.#admission.ready;
+  }
+
+  /** Counts as a request in progress during `prepare`, which may return the decoded request. Never rejects. */
+  async #serveAfter(received: Received, prepare: () => unknown): Promise<void> {
     const { budget } = this.#deps;
-    const { header, method, reader } = received;
+    const { header, job } = received;
     this.#waitBytes = 0;
     if (!budget.begin(this.#waitBytes)) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
 
     let request: unknown;
     try {
-      request = await received.job.run(decodeSliced(method.request, reader));
+      request = await prepare();
     } catch (error) {
       if (!(error instanceof DecodeError)) return this.#failed(header, error);
       if (!this.#isClosed) this.#refuse(header, error.message);
@@ -232,7 +246,9 @@ export class RequestStream {
 
     this.#isBusy = false;
     budget.end(this.#waitBytes);
+    job.trace?.beginStep();
     if (!this.#isClosed) this.#dispatch(received, request);
+    job.trace?.endStep();
     this.#next();
   }
 
@@ -263,6 +279,7 @@ export class RequestStream {
     const read = lists?.begin(header, method, request);
     this.#listRead = read;
     const send = (reply: unknown, dependency?: Dependency): void => {
+      this.#admission?.end(true);
       job.trace?.beginStep();
       const full = { reply: filter === undefined ? reply : filter(reply), dependency };
       if (read === undefined || this.#isClosed) this.#replyWith(received, full);
@@ -484,6 +501,8 @@ export class RequestStream {
     this.#listRead = undefined;
     this.#unreadTimer?.[Symbol.dispose]();
     this.#unreadTimer = undefined;
+    this.#admission?.end(false);
+    this.#admission = undefined;
     this.#job?.[Symbol.dispose]();
   }
 

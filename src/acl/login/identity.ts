@@ -75,8 +75,8 @@ export class IdentityFields<T> {
     if (selector === "") return { test: () => true };
     try {
       let current: MatchGuard | undefined;
-      const test = compileExpression(parseFilter(selector), this.#codec, (text, pattern) =>
-        current?.(text, pattern),
+      const test = compileExpression(parseFilter(selector), this.#codec, (text, pattern, regexp) =>
+        current?.(text, pattern, regexp),
       );
       return {
         test: (fields, guard) => {

@@ -114,9 +114,5 @@ export async function matchingRows<T>(
   list: GuardedRows<T> & { readonly filter: RowFilter<T> },
 ): Promise<FilteredRows<T>> {
   const { rows, headers } = readableRows(request, authorizer, list);
-
-  // A pattern caches up to 8 MiB of DFA states, from its first row on. So it waits for memory before that row.
-  if (list.filter?.isCostly === true) await request.job.reserve();
-
   return { rows: await request.job.run<readonly T[]>(filterRows(rows, list.filter)), headers };
 }

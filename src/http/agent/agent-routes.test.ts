@@ -323,6 +323,7 @@ test("registrations store the token that a request presents, and never the defau
 test.each(["members", "checks", "services"])("a costly filter of the %s lets timers run", async (list) => {
   const events: string[] = [];
   const slowRow = (): boolean => {
+    events.push("row");
     fixture.clock.spend(100);
     fixture.clock.after(0, () => events.push("timer"));
     return true;
@@ -337,28 +338,35 @@ test.each(["members", "checks", "services"])("a costly filter of the %s lets tim
   void fixture.send("GET", `/v1/agent/${list}?filter=x`).then(({ status }) => events.push(String(status)));
   await fixture.clock.pass(1_000);
 
-  expect(events).toEqual(["timer", "timer", "200"]);
+  expect(events.slice(0, 3)).toEqual(["row", "timer", "row"]);
+  expect(events).toContain("200");
 });
 
-test("of one caller's 100 costly filters, at most two have started and not ended", async () => {
-  const unfinished = new Set<object>();
-  let unfinishedMax = 0;
-  const fixture = setup(undefined, () => {
-    const slowRow = (row: object): boolean => {
-      fixture.clock.spend(10);
-      unfinishedMax = Math.max(unfinishedMax, unfinished.add(slowRow).size);
-      if ("CheckID" in row && row.CheckID === "last") unfinished.delete(slowRow);
-      return true;
-    };
-    return Object.assign(slowRow, { isCostly: true });
-  });
-  for (const Name of ["first", "last"]) {
-    await fixture.send("PUT", "/v1/agent/check/register", { Name, TTL: "1h" });
-  }
+test("timers run between the first rows of costly filters that arrive together", async () => {
+  const events: string[] = [];
+  const slowRow = (): boolean => {
+    events.push("row");
+    fixture.clock.spend(10);
+    fixture.clock.after(0, () => events.push("timer"));
+    return true;
+  };
+  const fixture = setup(undefined, () => Object.assign(slowRow, { isCostly: true }));
+  await fixture.send("PUT", "/v1/agent/check/register", { Name: "only", TTL: "1h" });
 
   const responses = Array.from({ length: 100 }, () => fixture.send("GET", "/v1/agent/checks?filter=x"));
   await fixture.clock.pass(10_000);
 
   expect(new Set((await Promise.all(responses)).map(({ status }) => status))).toEqual(new Set([200]));
-  expect(unfinishedMax).toBeWithin(1, 3);
+  expect(events.join()).not.toContain("row,row,row");
+});
+
+test("a cheap pattern needs no memory, which the caller's unread replies may hold", async () => {
+  const fixture = setup(undefined, () => Object.assign(() => true, { isCostly: true }));
+  await fixture.send("PUT", "/v1/agent/service/register", { Name: "web" });
+  for (let count = 0; count < 64; count += 1) fixture.clock.slicer.startJob("").hold(Infinity);
+
+  let status = 0;
+  void fixture.send("GET", "/v1/agent/services?filter=x").then((response) => (status = response.status));
+  await fixture.clock.pass(10);
+  expect(status).toBe(200);
 });

@@ -1,6 +1,7 @@
-/** Ties an HTTP request to its job: names its caller, counts its upload, and keeps its memory until it is answered. */
+/** Ties an HTTP request to its job: names its caller, admits its upload, and keeps its memory until it is answered. */
 import { hashText } from "../../lib/retention/recurrence.ts";
-import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
+import { smallRequestBytesMax } from "../../lib/scheduling/admissions.ts";
+import type { Admission, Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
 import type { HttpRequest, HttpResponse } from "../types.ts";
 import { callerAddress } from "../../lib/scheduling/callers.ts";
 import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
@@ -9,12 +10,20 @@ import { admitLarge } from "./large-body.ts";
 /** The connection buffers this much unasked. */
 const smallBodyBytesMax = 64 * 1024;
 
+/**
+ * These routes need no admission. Writes of keys take their place in the write order before any wait, and then wait for
+ * memory there. The others are heartbeats and renewals.
+ */
+const unadmittedPaths =
+  /^\/v1\/(?:kv\/|kv-batch$|txn$|agent\/check\/(?:update|pass|warn|fail)\/|(?:lease|session)\/renew\/)/u;
+
 type OnProgress = ((bytes: number) => void) | undefined;
 
 export class RequestJob {
   readonly job: Job;
   readonly #request: HttpRequest;
   #upload: Claim | undefined;
+  #admission: Admission | undefined;
 
   constructor(slicer: Slicer, request: HttpRequest) {
     const { remoteAddress } = request;
@@ -29,10 +38,41 @@ export class RequestJob {
     if (secret !== "") this.job.principal ||= `#${hashText(secret)}`;
   }
 
-  /** Never waits for memory: the keys of an unread body are unknown, so later writes could not keep their order. */
+  /** Call before the route's handler. Returns a promise if a long URL, which may hold a filter, waits for its turn. */
+  start(): Promise<void> | undefined {
+    const { method, path, search } = this.#request;
+    if (method === "GET") {
+      return search.length > smallRequestBytesMax ? this.job.checkpoint("requests") : undefined;
+    }
+
+    // Of the routes without admission, only a transaction can write the same rows as an admitted request.
+    const passes = unadmittedPaths.test(path)
+      ? path === "/v1/txn"
+      : this.#declaredBytes() <= smallRequestBytesMax;
+    if (passes) this.job.overtake();
+    return undefined;
+  }
+
+  /** Resolves when the body may be decoded. */
   readBody(bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
+    const reading = this.#receive(bytesMax, onProgress);
+    if (unadmittedPaths.test(this.#request.path)) return reading;
+
+    return reading.then((body) => {
+      if (body.length <= smallRequestBytesMax) return body;
+      this.#admission ??= this.job.admit(body.length, new HttpReader(this.#request));
+      return this.#admission.ready.then(() => body);
+    });
+  }
+
+  #declaredBytes(): number {
+    return Number(this.#request.header("content-length") ?? 0);
+  }
+
+  /** Never waits for memory: the keys of an unread body are unknown, so later writes could not keep their order. */
+  #receive(bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
     const request = this.#request;
-    const length = Number(request.header("content-length") ?? 0);
+    const length = this.#declaredBytes();
     const isSmall = length <= smallBodyBytesMax && request.header("transfer-encoding") === undefined;
     const { trace } = this.job;
     if (trace !== undefined && isSmall) trace.bytes += length;
@@ -81,6 +121,7 @@ export class RequestJob {
     const { body } = response;
     const isWhole = typeof body === "string" || body instanceof Uint8Array;
     this.#upload?.[Symbol.dispose]();
+    this.#admission?.end(response.status < 400);
 
     const { trace } = job;
     if (trace !== undefined) {

@@ -43,6 +43,12 @@ export class GoRegexp {
     return compiled instanceof GoRegexp ? undefined : compiled?.problem;
   }
 
+  /** Estimated size of the DFA states that `test` has cached: at most 8 MiB. */
+  get cacheBytes(): number {
+    const dfa = this.#compiled.re2().lazyDFA as { stateBudget: number; memBudget: number } | null;
+    return dfa === null ? 0 : dfa.stateBudget - dfa.memBudget;
+  }
+
   /** Reports whether the pattern matches anywhere in the string. */
   test(text: string): boolean {
     return this.#compiled.test(text);

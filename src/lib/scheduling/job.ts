@@ -1,8 +1,10 @@
 /** Runs one request's long work in its caller's turns, and holds the memory for its reply. */
 import { isSliced, type MaybeSliced, type SlicedWork } from "../async/sliced-work.ts";
+import type { Admissions } from "./admissions.ts";
 import { AbandonedError } from "./callers.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
-import type { Claim, Job, ReadCaller, SharedBytes, SlicerQueue } from "./slicer.ts";
+import type { ScratchBudget } from "./scratch-budget.ts";
+import type { Admission, Claim, Job, ReadCaller, SharedBytes, SlicerQueue } from "./slicer.ts";
 import type { TimeSlices } from "./time-slices.ts";
 import type { LoadMonitor } from "../load/load-monitor.ts";
 import type { RequestTrace } from "../load/request-trace.ts";
@@ -20,6 +22,9 @@ export interface Resources {
   /** For replies and uploads. */
   readonly transfers: MemoryBudget;
   readonly proposals: MemoryBudget;
+  /** Takes its memory from `proposals`. */
+  readonly admissions: Admissions;
+  readonly scratch: ScratchBudget;
   readonly load: LoadMonitor;
 }
 
@@ -52,6 +57,10 @@ export class ScheduledJob implements Job {
 
   startJob(address: string, principal = ""): Job {
     return new ScheduledJob(this.#resources, address, principal);
+  }
+
+  get scratch(): ScratchBudget {
+    return this.#resources.scratch;
   }
 
   prioritize(): void {
@@ -158,6 +167,16 @@ export class ScheduledJob implements Job {
 
   claimProposal(): Claim {
     return this.#traced(this.#resources.proposals.open(this.#caller, () => true));
+  }
+
+  admit(bytes: number, sender: ReadCaller): Admission {
+    const takeTurn = (): Promise<void> => this.checkpoint("requests");
+    return this.#resources.admissions.enter(this.#caller, { bytes, sender, trace: this.trace, takeTurn });
+  }
+
+  overtake(): void {
+    const { admissions } = this.#resources;
+    if (!admissions.isEmpty) admissions.overtake(this.#caller);
   }
 
   [Symbol.dispose](): void {

@@ -1,13 +1,17 @@
 /** Shares the thread and the memory of one process among its callers. See docs/internals/scheduler.md. */
 import { monotonicMs, wallMs, type BaseClock, type Clock } from "../clock.ts";
+import { Admissions } from "./admissions.ts";
 import { ScheduledJob, type Resources } from "./job.ts";
 import { MemoryBudget, type BudgetUsage } from "./memory-budget.ts";
+import { ScratchBudget } from "./scratch-budget.ts";
 import { TimeSlices } from "./time-slices.ts";
 import { LoadMonitor } from "../load/load-monitor.ts";
 
 const budgetBytesMax = 128 * 1024 * 1024;
 /** Every write waits for the proposals before it, so their part of the budget is small. */
 const proposalPart = 1 / 32;
+/** Fits three patterns with full DFAs. With less, a filter could spend its CPU time on rebuilding them. */
+const scratchBytesMax = 32 * 1024 * 1024;
 
 export interface SchedulerOptions {
   readonly memoryLimitBytes?: number;
@@ -21,11 +25,14 @@ export class Scheduler extends ScheduledJob {
 
   constructor(clock: BaseClock, { memoryLimitBytes = Infinity, stepsMax = 256 }: SchedulerOptions = {}) {
     const budgetBytes = Math.min(budgetBytesMax, memoryLimitBytes / 16);
+    const proposals = new MemoryBudget(clock, budgetBytes * proposalPart);
     const resources = {
       load: new LoadMonitor(clock),
       slices: new TimeSlices(clock, stepsMax),
       transfers: new MemoryBudget(clock, budgetBytes * (1 - proposalPart)),
-      proposals: new MemoryBudget(clock, budgetBytes * proposalPart),
+      proposals,
+      admissions: new Admissions(clock, proposals),
+      scratch: new ScratchBudget(Math.min(scratchBytesMax, budgetBytes)),
     };
     super(resources, "", "");
     this.#resources = resources;

@@ -2,9 +2,10 @@
 import type { MaybeSliced } from "../async/sliced-work.ts";
 import type { LoadMonitor } from "../load/load-monitor.ts";
 import type { RequestTrace } from "../load/request-trace.ts";
+import type { ScratchBudget } from "./scratch-budget.ts";
 
 /** A kind of long work with a queue of its own, so that its backlog does not delay the same caller's other kinds. */
-export type SlicerQueue = "queries" | "transactions" | "computations" | "renderings";
+export type SlicerQueue = "requests" | "queries" | "transactions" | "computations" | "renderings";
 
 /** Runs long work in time slices, with I/O in between. The default queue is `computations`. */
 export interface Slicer {
@@ -15,6 +16,7 @@ export interface Slicer {
   /** Returns the slicer of a new request. `address` is "" for this host. */
   startJob(address: string, principal?: string): Job;
   readonly load: LoadMonitor;
+  readonly scratch: ScratchBudget;
 }
 
 /** One request in one process. It runs in the turns of its caller: `principal` together with `address`. */
@@ -48,6 +50,17 @@ export interface Job extends Slicer, Disposable {
   claimFrozenState(): Claim;
   /** Opens a claim for a command on its way through the log. */
   claimProposal(): Claim;
+  /** Queues a large request that is not decoded yet. */
+  admit(bytes: number, sender: ReadCaller): Admission;
+  /** Announces a write that starts without admission. Drops the caller's abandoned requests that it passes. */
+  overtake(): void;
+}
+
+export interface Admission {
+  /** Resolves in the caller's turn. Rejects with `AbandonedError` if the request is dropped. */
+  readonly ready: Promise<void>;
+  /** Releases the memory, once the reply is known. Idempotent. */
+  end(hasSucceeded: boolean): void;
 }
 
 /** The rows or the encoding that replies are sent from. One object counts once toward the whole budget. */

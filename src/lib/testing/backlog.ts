@@ -6,3 +6,9 @@ export function fillProposals(job: Job): Disposable {
   for (const claim of claims) claim.resize(Infinity);
   return { [Symbol.dispose]: () => claims.forEach((claim) => claim[Symbol.dispose]()) };
 }
+
+/** Takes all of the caller's memory for large requests, so that they wait undecoded until this is disposed. */
+export function fillAdmissions(job: Job): Disposable {
+  const admissions = [0, 1].map(() => job.admit(Infinity, { signal: undefined }));
+  return { [Symbol.dispose]: () => admissions.forEach((admission) => admission.end(true)) };
+}

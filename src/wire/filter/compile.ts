@@ -24,7 +24,7 @@ export function compileFilter<T>(expression: string, codec: Codec<T>): (value: T
 }
 
 /** Called with each text before a pattern is matched against it. May throw, or ask for `GoRegexp.testSteadily`. */
-export type MatchGuard = (text: string, pattern: string) => "steadily" | undefined;
+export type MatchGuard = (text: string, pattern: string, regexp: GoRegexp) => "steadily" | undefined;
 /** `alternatives` are further literals, any of which the value may equal. */
 type MergedMatch = Match & { readonly alternatives?: readonly string[] };
 type GuardedMatch = MergedMatch & { readonly guard: MatchGuard };
@@ -140,7 +140,7 @@ function positive(match: GuardedMatch, shape: Shape): Test {
       const regexp = regexpOf(match);
       return (value) => {
         if (typeof value !== "string") return false;
-        return match.guard(value, match.value) === "steadily"
+        return match.guard(value, match.value, regexp) === "steadily"
           ? regexp.testSteadily(value)
           : regexp.test(value);
       };

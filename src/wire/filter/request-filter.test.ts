@@ -1,9 +1,12 @@
 import { expect, test } from "bun:test";
 import { monotonicMs, type MonotonicMs } from "../../lib/clock.ts";
+import { ScratchBudget, type Scratch } from "../../lib/scheduling/scratch-budget.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 import { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import { compileRequestFilter, compileSinglePassFilter } from "./request-filter.ts";
 
-const stopped = { monotonicMs: () => monotonicMs(0) };
+const slicer = untimedSlicer();
+const stopped = { slicer, monotonicMs: () => monotonicMs(0) };
 const anyOf = (count: number, part: (at: number) => string): string =>
   Array.from({ length: count }, (_, at) => part(at)).join(" or ");
 
@@ -40,7 +43,7 @@ test("ends an evaluation after half a second, but not a filter that is used agai
   let nowMs = 0;
   let calls = 0;
   // Each row takes 10 ms.
-  const clock = { monotonicMs: () => monotonicMs((calls += 1) % 2 === 1 ? (nowMs += 10) : nowMs) };
+  const clock = { slicer, monotonicMs: () => monotonicMs((calls += 1) % 2 === 1 ? (nowMs += 10) : nowMs) };
   const passes = compileRequestFilter('Node matches "a"', HealthCheck, { clock });
   const evaluate = (rows: number): void => {
     for (let at = 0; at < rows; at += 1) passes(HealthCheck.zero);
@@ -57,6 +60,7 @@ test("pauses within one pass do not restore the budget", () => {
   // Each row takes 100 ms, and so does each pause.
   const passes = compileSinglePassFilter('Node matches "a"', HealthCheck, {
     clock: {
+      slicer,
       monotonicMs: () => monotonicMs((nowMs += 100)),
     },
   });
@@ -76,7 +80,7 @@ test.each([
   stack.defer(() => void Reflect.deleteProperty(globalThis, "PROCONSUL_IS_NATIVE"));
 
   let nowMs = 0;
-  const context = { tokenNamespace, clock: { monotonicMs: () => monotonicMs((nowMs += 10)) } };
+  const context = { tokenNamespace, clock: { slicer, monotonicMs: () => monotonicMs((nowMs += 10)) } };
   const compile = () => compileSinglePassFilter('Output matches "a.{1000}b"', HealthCheck, context);
 
   const passes = compile();
@@ -95,6 +99,7 @@ test("does not count the time in which a busy machine runs other processes", () 
   const monotonic = (): MonotonicMs => monotonicMs((calls += 1) % 2 === 1 ? (nowMs += 10) : nowMs);
   const passes = compileRequestFilter('Node matches "a"', HealthCheck, {
     clock: {
+      slicer,
       monotonicMs: monotonic,
       cpuMs: () => nowMs / 10,
     },
@@ -130,4 +135,41 @@ test("lets each inequality find its own element of a list", () => {
     clock: stopped,
   });
   expect(passes(CheckServiceNode.make({ Checks }))).toBe(true);
+});
+
+/** Compiles filters under a budget of their own, and records its charges and drops. */
+function withScratch(bytesMax: number) {
+  const budget = new ScratchBudget(bytesMax);
+  const seen = { lastBytes: 0, dropCount: 0 };
+  const open = (scratch: Scratch) => {
+    const charge = budget.open({ drop: () => ((seen.dropCount += 1), scratch.drop()) });
+    return (bytes: number) => charge((seen.lastBytes = bytes));
+  };
+  const clock = { ...stopped, slicer: { scratch: { open } } as never };
+  return { seen, compile: (filter: string) => compileRequestFilter(filter, HealthCheck, { clock }) };
+}
+
+const squares = Array.from({ length: 1_000 }, (_, at) => (at * at).toString(16)).join("");
+const costly = 'Output matches "[0-7].{30}[x-z]{2}"';
+
+test("counts the DFA states of a filter, which loses them to a later one and still works", () => {
+  const { seen, compile } = withScratch(2_500_000);
+  const [waiting, later] = [compile(costly), compile(costly)];
+  expect(waiting(HealthCheck.make({ Output: squares }))).toBe(false);
+  expect(seen.lastBytes).toBeWithin(1_250_000, 2_500_000);
+  expect(seen.dropCount).toBe(0);
+
+  later(HealthCheck.make({ Output: squares }));
+  expect(seen.dropCount).toBe(1);
+  expect(waiting(HealthCheck.make({ Output: `${"0".repeat(31)}xy` }))).toBe(true);
+  expect(seen.lastBytes).toBeLessThan(100_000);
+});
+
+test("counts a long filter before its first row, and never drops an ordinary one", () => {
+  const { seen, compile } = withScratch(0);
+  compile('Output matches "(?i)timeout|refused"')(HealthCheck.make({ Output: squares }));
+  expect(seen.dropCount).toBe(0);
+
+  compile(anyOf(300, (at) => `Node matches "^h${at}.*"`));
+  expect(seen.dropCount).toBe(1);
 });

@@ -6,11 +6,12 @@
  * which other processes do not use up.
  */
 import type { Clock } from "../../lib/clock.ts";
-import { costOf, partsMax } from "../../lib/go/regexp.ts";
+import { costOf, partsMax, type GoRegexp } from "../../lib/go/regexp.ts";
 import { isNativeBuild } from "../../lib/native-build.ts";
 import { RpcError } from "../rpc/method.ts";
 import type { Codec } from "../schema/codec.ts";
 import { compileExpression } from "./compile.ts";
+import { DroppableFilter, type CompiledFilter } from "./droppable-filter.ts";
 import type { Expression, Match } from "./expression.ts";
 import { FilterError } from "./filter-error.ts";
 import { parseFilter } from "./parse.ts";
@@ -19,6 +20,9 @@ const lengthMax = 64 * 1024;
 const comparisonsMax = 1024;
 /** A filter with up to this many comparisons and no pattern costs less than rendering its rows. */
 const untimedComparisonsMax = 8;
+/** Measured memory of a compiled comparison, and of a part of a pattern. */
+const comparisonBytes = 1024;
+const partBytes = 256;
 /** Interval at which the CPU time is read, which takes a system call. */
 const chargeMs = 5;
 /**
@@ -36,7 +40,7 @@ const nativeBudgetFactor = 2;
 export class FilterSizeError extends FilterError {}
 
 interface FilterContext {
-  readonly clock: Pick<Clock, "monotonicMs" | "cpuMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "cpuMs" | "slicer">;
   /** A token outside the default namespace has lower limits. */
   readonly tokenNamespace?: string;
 }
@@ -77,18 +81,36 @@ function compileOrRefuse<T>(text: string, codec: Codec<T>, budget: Budget): (row
   }
 }
 
-/** A filter that needs timing has `isCostly`, so that its caller can pause after each row. */
+/** A filter that needs timing has `isCostly`, so that its caller can pause before each row. */
 function compileBounded<T>(text: string, codec: Codec<T>, budget: Budget): (row: T) => boolean {
+  const first = compileMeasured(text, codec, budget);
+  if (!first.isCostly) return first.test;
+
+  const filter = new DroppableFilter(first, () => compileMeasured(text, codec, budget), budget.clock.slicer);
+  return Object.assign(
+    timed((row: T) => filter.test(row), budget),
+    { isCostly: true },
+  );
+}
+
+function compileMeasured<T>(text: string, codec: Codec<T>, budget: Budget): CompiledFilter<T> {
   const { expression, comparisons, parts } = parseBounded(text);
   const { matchStepsMax, dfaStepsMax } = limitsOf(budget);
-  const test = compileExpression(expression, codec, ({ length }) => {
+  const used = new Set<GoRegexp>();
+
+  const test = compileExpression(expression, codec, ({ length }, _, regexp) => {
     const steps = length * (budget.tokenNamespace ? parts : Math.min(parts, length));
     if (steps > matchStepsMax) throw tooSlow();
+    used.add(regexp);
     return steps > dfaStepsMax ? "steadily" : undefined;
   });
-  return parts === 0 && comparisons <= untimedComparisonsMax
-    ? test
-    : Object.assign(timed(test, budget), { isCostly: true });
+
+  const bytes = (): number => {
+    let sum = comparisons * comparisonBytes + parts * partBytes;
+    for (const { cacheBytes } of used) sum += cacheBytes;
+    return sum;
+  };
+  return { test, bytes, isCostly: parts > 0 || comparisons > untimedComparisonsMax };
 }
 
 export interface BoundedFilter {

@@ -6,6 +6,7 @@ import type { Codec } from "../schema/codec.ts";
 import { normalizeAccess, type Access, type DeclaredAccess } from "../acl/access.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Feature } from "../gossip/features.ts";
+import { smallRequestBytesMax } from "../../lib/scheduling/admissions.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
 import type { Renewal } from "../../domain/kv-verbs.ts";
 import type { ReplyList } from "./patches/reply-list.ts";
@@ -46,6 +47,8 @@ interface Traits<Q, R> {
   readonly list?: ReplyList;
   /** Runs in the agent's own share of the thread, and needs no memory: renewals, check updates and token resolution. */
   readonly isPrioritized?: true;
+  /** Overrides the default of `smallBytesMaxOf`. */
+  readonly smallBytesMax?: number;
   /** Successive calls must reach the same server, so they do not rotate among read replicas. */
   readonly isSticky?: true;
   /** Servers refuse the method, after its permission check, while one of them lacks this. */
@@ -143,6 +146,15 @@ export const local = declare("local");
 /** Tests whether a call may be sent again although it may have arrived. By default, only a write may not. */
 export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | "isIdempotent">): boolean {
   return method.isIdempotent ?? method.kind !== "write";
+}
+
+/**
+ * Returns the encoded size above which a received request is admitted before it is decoded. By default, writes that
+ * keep an order take their place in it first, and prioritized calls never wait.
+ */
+export function smallBytesMaxOf(method: RpcMethod<unknown, unknown>): number {
+  const isExempt = method.writeTargets !== undefined || method.isPrioritized === true;
+  return method.smallBytesMax ?? (isExempt ? Infinity : smallRequestBytesMax);
 }
 
 /** Tests whether a call only reads the replicated state, and so may end when its caller has gone. */

@@ -119,6 +119,8 @@ const catalogWrite = {
 export const catalogRegister = write("Catalog.Register", {
   writeTargets: nodeTargets,
   isPrioritized: true,
+  // An agent's update of a service, with the outputs of its checks, stays below this.
+  smallBytesMax: 64 * 1024,
   addsData: "endpoint decides",
   request: catalog.RegisterRequest,
   reply: Empty,

@@ -1,0 +1,122 @@
+import { expect, test } from "bun:test";
+import { fillAdmissions } from "../../lib/testing/backlog.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { areas, entriesOf } from "../../wire/api/table.ts";
+import { plainResponse } from "../respond.ts";
+import { testApp } from "../testing/app.ts";
+import { clientOf } from "../testing/in-process.ts";
+import { HttpWorld } from "../testing/world.ts";
+import type { HttpRequest, Route } from "../types.ts";
+
+const withBody = areas
+  .flatMap((area) => entriesOf(area))
+  .filter(({ operation }) => operation.body !== undefined);
+
+/** An app whose only route reads the body, and lists the requests that got so far. */
+function setUp() {
+  const clock = new ManualClock();
+  const decoded: string[] = [];
+  const handle: Route["handle"] = async (request) => {
+    if (request.method !== "GET") await request.body();
+    decoded.push(request.path);
+    return plainResponse(200, "");
+  };
+  const app = testApp({
+    routes: [{ pattern: "/", methods: [], handle }],
+    context: { rpc: {} as never, clock },
+  });
+
+  const send = (request: Partial<HttpRequest> & { path: string }, bytes = 0) =>
+    app({
+      method: "PUT",
+      search: "",
+      header: (name) => (name === "content-length" ? String(bytes) : undefined),
+      body: () => Promise.resolve(new Uint8Array(bytes)),
+      signal: new AbortController().signal,
+      remoteAddress: "10.1.2.3",
+      ...request,
+    });
+  return { clock, decoded, send, job: clock.slicer.startJob("10.1.2.3") };
+}
+
+test.each([
+  [8_192, withBody.map(({ path }) => path)],
+  [8_193, ["/v1/kv/{key}", "/v1/txn", "/v1/kv-batch", "/v1/agent/check/update/{id}", "/v1/lease/renew/{id}"]],
+])("beside a backlog, a body of %d bytes is decoded only for the listed routes", async (bytes, paths) => {
+  const { clock, decoded, send, job } = setUp();
+  const backlog = fillAdmissions(job);
+  for (const { method, path } of withBody) void send({ method, path }, bytes);
+  await clock.pass(100);
+  expect(decoded.toSorted()).toEqual(paths.toSorted());
+
+  backlog[Symbol.dispose]();
+  await clock.pass(100);
+  expect(decoded).toHaveLength(withBody.length);
+  expect(clock.slicer.claimCount).toBe(0);
+});
+
+test("a long URL waits for a turn, and a short one does not", async () => {
+  const { clock, decoded, send, job } = setUp();
+  void job.checkpoint().then(() => clock.spend(50));
+  await Promise.resolve();
+  void send({ method: "GET", path: "/long", search: "x".repeat(8_193) });
+  void send({ method: "GET", path: "/short", search: "x".repeat(8_192) });
+  await clock.pass(100);
+  expect(decoded).toEqual(["/short", "/long"]);
+});
+
+test.each([
+  ["/v1/acl/policy/p", 100, 500],
+  ["/v1/txn", 100_000, 500],
+  ["/v1/acl/policy/p", 100_000, 200],
+  ["/v1/kv/k", 100, 200],
+  ["/v1/session/renew/s", 0, 200],
+])(
+  "after a write to %s of %d bytes, a waiting one whose client has closed gets %d",
+  async (path, bytes, status) => {
+    const { clock, send, job } = setUp();
+    const backlog = fillAdmissions(job);
+    const abandoned = send({ path: "/v1/acl/policy/p", signal: AbortSignal.abort() }, 100_000);
+    await clock.pass(100);
+    void send({ path }, bytes);
+    backlog[Symbol.dispose]();
+    await clock.pass(100);
+    expect((await abandoned).status).toBe(status);
+  },
+);
+
+test("a large registration that has timed out does not undo the deregistration after it", async () => {
+  const { rpc, clock, send } = new HttpWorld();
+  const backlog = fillAdmissions(clock.slicer.startJob("10.1.2.3"));
+  const timeout = new AbortController();
+  const Check = { CheckID: "c", Name: "c", Notes: "x".repeat(10_000) };
+  void clientOf(rpc, timeout.signal)("PUT catalog/register", { Node: "n", Address: "192.0.2.1", Check });
+  await clock.pass(1_000);
+  timeout.abort();
+
+  expect((await send("PUT catalog/deregister", { Node: "n" })).status).toBe(200);
+  backlog[Symbol.dispose]();
+  await clock.pass(100);
+  expect((await send("GET catalog/nodes")).text).toBe("[]");
+});
+
+test("at most two of a caller's large writes are in the log at once, for longer than the hold timeout", async () => {
+  const { clock, context, send } = new HttpWorld();
+  await clock.pass(0);
+  const propose = context.consensus.propose.bind(context.consensus);
+  const inLog = { count: 0, countMax: 0 };
+  context.consensus.propose = async (command) => {
+    inLog.countMax = Math.max(inLog.countMax, (inLog.count += 1));
+    await new Promise<void>((resolve) => void clock.after(2_000, resolve));
+    inLog.count -= 1;
+    return propose(command);
+  };
+
+  const Check = { CheckID: "c", Name: "c", Notes: "x".repeat(400_000) };
+  const responses = Array.from({ length: 12 }, (_, at) =>
+    send("PUT catalog/register", { Node: `n${at}`, Address: "192.0.2.1", Check }),
+  );
+  await clock.pass(13_000);
+  expect((await Promise.all(responses)).map(({ status }) => status)).toEqual(Array(12).fill(200));
+  expect(inLog.countMax).toBe(2);
+});

@@ -1,0 +1,119 @@
+/**
+ * Admits large requests before they are decoded. Each waits for memory, and then for its caller's turn.
+ *
+ * Decoding and validation run in one step, and the result is many times as large as the bytes. So a backlog must wait
+ * in front of them. An admitted request keeps its memory until its reply, also while another agent runs it: the backlog
+ * then stays at the application's own agent.
+ */
+import type { BaseClock } from "../clock.ts";
+import { getOrCreate } from "../collections/get-or-create.ts";
+import type { RequestTrace } from "../load/request-trace.ts";
+import { AbandonedError, boundedKey } from "./callers.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
+import type { Admission, Claim, ReadCaller } from "./slicer.ts";
+
+/** A request up to this size takes about a millisecond, and is not admitted. */
+export const smallRequestBytesMax: number = 8 * 1024;
+/**
+ * The default of `rpc_hold_timeout`. If none of a caller's requests succeeds for this long, they all go on without
+ * memory. Otherwise their timeouts would add up, and two servers that forward to each other would wait forever.
+ */
+const holdMs = 7_000;
+
+export interface LargeRequest {
+  readonly bytes: number;
+  readonly sender: ReadCaller;
+  readonly trace: RequestTrace | undefined;
+  /** Resolves in the caller's turn. */
+  takeTurn(): Promise<void>;
+}
+
+interface Entry {
+  readonly claim: Claim;
+  readonly sender: ReadCaller;
+  /** Set from the start of a wait for memory until the request starts. */
+  waitingSinceMs: number | undefined;
+  isDropped: boolean;
+}
+
+/** One caller's requests, waiting or admitted. */
+interface Line {
+  readonly entries: Set<Entry>;
+  /** Runs from a wait for memory until `holdMs` after the last success. */
+  timer: Disposable | undefined;
+}
+
+export class Admissions {
+  readonly #clock: BaseClock;
+  readonly #budget: MemoryBudget;
+  readonly #lines = new Map<string, Line>();
+
+  constructor(clock: BaseClock, budget: MemoryBudget) {
+    this.#clock = clock;
+    this.#budget = budget;
+  }
+
+  get isEmpty(): boolean {
+    return this.#lines.size === 0;
+  }
+
+  enter(givenCaller: string, request: LargeRequest): Admission {
+    const caller = boundedKey(this.#lines, givenCaller);
+    const line = getOrCreate(this.#lines, caller, (): Line => ({ entries: new Set(), timer: undefined }));
+    // The share is apart from that of the caller's writes of keys, which a backlog here must not delay.
+    const claim = this.#budget.open(`${caller} bodies`, () => false);
+    const entry = { claim, sender: request.sender, waitingSinceMs: undefined, isDropped: false };
+    line.entries.add(entry);
+
+    const end = (hasSucceeded: boolean): void => {
+      if (!line.entries.delete(entry)) return;
+      claim[Symbol.dispose]();
+
+      const isLast = line.entries.size === 0;
+      if (isLast) this.#lines.delete(caller);
+      if (line.timer === undefined || !(isLast || hasSucceeded)) return;
+      line.timer[Symbol.dispose]();
+      line.timer = isLast ? undefined : this.#startTimer(line);
+    };
+    return { ready: this.#wait(line, entry, request), end };
+  }
+
+  /** Drops the caller's waiting requests whose sender has closed. They could undo the write that passes them. */
+  overtake(caller: string): void {
+    for (const entry of this.#lines.get(caller)?.entries ?? []) {
+      if (entry.waitingSinceMs === undefined || entry.sender.signal?.aborted !== true) continue;
+      entry.isDropped = true;
+      entry.claim[Symbol.dispose]();
+    }
+  }
+
+  async #wait(line: Line, entry: Entry, request: LargeRequest): Promise<void> {
+    const { claim, sender } = entry;
+    const mayStillRead = sender.mayStillRead === true;
+
+    const memory = claim.acquire(request.bytes, mayStillRead ? undefined : sender.signal);
+    if (memory !== undefined) {
+      entry.waitingSinceMs = this.#clock.monotonicMs();
+      line.timer ??= this.#startTimer(line);
+      request.trace?.during("room", memory);
+      await Promise.allSettled([memory]);
+    }
+
+    if (!entry.isDropped) await request.takeTurn();
+
+    const { waitingSinceMs } = entry;
+    entry.waitingSinceMs = undefined;
+    if (waitingSinceMs === undefined) return;
+
+    // A sender that has only closed its sending side still awaits the reply, but retries must not pile up.
+    const isOverdue = !mayStillRead || this.#clock.monotonicMs() - waitingSinceMs >= holdMs;
+    if (entry.isDropped || (isOverdue && sender.signal?.aborted === true)) throw new AbandonedError();
+  }
+
+  #startTimer(line: Line): Disposable {
+    return this.#clock.after(holdMs, () => {
+      line.timer = undefined;
+      for (const { claim } of line.entries) claim[Symbol.dispose]();
+    });
+  }
+}
