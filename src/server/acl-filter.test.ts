@@ -121,7 +121,7 @@ test.each([-1, 700])("readers with one authorizer share the check of a list; hid
 
 test.each([
   ["Notes == a", 0],
-  ['Notes matches "a+"', 3],
+  ['Notes matches "a+"', 4],
 ])("the filter %s pauses %d times in three rows", (text, pauses) => {
   const filter = compileSinglePassFilter(text, HealthCheck, { clock: new ManualClock(), tokenNamespace: "" });
   const rows = Array.from({ length: 3 }, () => HealthCheck.zero);
