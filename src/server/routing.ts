@@ -32,6 +32,7 @@ export interface CommonRequest {
   /** The destination, for requests whose `Datacenter` is their subject. */
   readonly TargetDatacenter?: string;
   readonly PeerName?: string;
+  readonly Filter?: string;
   readonly MinQueryIndex?: number;
   readonly RequireConsistent?: boolean;
   /** Nanoseconds; 0 for no limit. */

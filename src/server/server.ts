@@ -12,6 +12,7 @@ import { forwardingTarget, NoLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
 import { pause } from "../lib/async/pause.ts";
+import { isSlowToCompile } from "../wire/filter/request-filter.ts";
 import { wasInFlight } from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
@@ -308,6 +309,10 @@ export class Server implements RpcService {
     identify(caller, call);
     const position = this.#writes.issuePosition(call, caller.job);
     call.position = position;
+    if (position === undefined && isSlowToCompile((call.request as CommonRequest).Filter)) {
+      await caller.job.checkpoint("requests");
+      await caller.refresh();
+    }
 
     const { epoch } = this.#context.store.changes;
     let sinceMs: number | undefined;

@@ -39,7 +39,7 @@ async function listChecks(
     all: (isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.checksIn(tenant.namespace)).map(
       (check) => shownRow(request, check),
     ),
-    filter: filterOf(request, compile, { kind: "check", authorizer: tenant.authorizer }),
+    filter: await filterOf(request, compile, { kind: "check", authorizer: tenant.authorizer }),
     may: (authorizer, check) => mayReadLocalCheck(agent, authorizer, check),
   });
   return valueResponse(request, [map(HealthCheck), checksById(rows)], headers);

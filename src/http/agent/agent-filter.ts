@@ -2,7 +2,7 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { RowFilter } from "../../acl/visible.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { compileSinglePassFilter } from "../../wire/filter/request-filter.ts";
+import { compileSinglePassFilter, isSlowToCompile } from "../../wire/filter/request-filter.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -17,16 +17,18 @@ export type FilterCompiler = (
 ) => (value: object) => boolean;
 
 /** Compiles the filter of a request, for `matchingRows`. */
-export function filterOf(
+export async function filterOf(
   request: RoutedRequest,
   compile: FilterCompiler | undefined,
   { kind, authorizer }: { readonly kind: keyof typeof codecs; readonly authorizer: Authorizer },
-): RowFilter<object> {
+): Promise<RowFilter<object>> {
   const expression = request.query.get("filter");
   if (expression === "") return undefined;
   if (compile === undefined) {
     throw new HttpError(400, "Failed to create filter: filtering is disabled");
   }
+
+  if (isSlowToCompile(expression)) await request.job.checkpoint("requests");
   return compile(expression, kind, authorizer.tokenNamespace);
 }
 

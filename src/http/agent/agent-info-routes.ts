@@ -128,7 +128,7 @@ async function members(
     throw new HttpError(500, "Network segments are not supported in this version of Consul");
   }
   const caller = await requestAuthorizer(agent, request);
-  const filter = filterOf(request, compile, { kind: "member", authorizer: caller });
+  const filter = await filterOf(request, compile, { kind: "member", authorizer: caller });
   const { rows, headers } = await matchingRows(request, caller, {
     all: agent.members({ wan }),
     filter,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
+import { settled } from "../../lib/testing/manual-clock.ts";
 import { MemoryFiles, testAgent, type TestAgent, type TestAgentOptions } from "../../agent/testing/kit.ts";
 import { createAgentRoutes } from "./agent-routes.ts";
 import { createApp, type App } from "../app.ts";
@@ -358,6 +359,22 @@ test("timers run between the first rows of costly filters that arrive together",
 
   expect(new Set((await Promise.all(responses)).map(({ status }) => status))).toEqual(new Set([200]));
   expect(events.join()).not.toContain("row,row,row");
+});
+
+test.each([
+  ["a.{1000}b", 0],
+  ["a.*b", 1],
+])("on a busy thread, the pattern %s is compiled %d times before its turn", async (pattern, expected) => {
+  let count = 0;
+  const fixture = setup(undefined, () => ((count += 1), () => true));
+  await fixture.clock.slicer.checkpoint();
+  fixture.clock.spend(50);
+
+  void fixture.send("GET", `/v1/agent/checks?filter=${encodeURIComponent(`Name matches "${pattern}"`)}`);
+  await settled();
+  expect(count).toBe(expected);
+  await fixture.clock.pass(100);
+  expect(count).toBe(1);
 });
 
 test("a cheap pattern needs no memory, which the caller's unread replies may hold", async () => {

@@ -55,7 +55,7 @@ async function listServices(
   }));
   const { rows, headers } = await matchingRows(request, tenant.authorizer, {
     all,
-    filter: filterOf(request, compile, { kind: "service", authorizer: tenant.authorizer }),
+    filter: await filterOf(request, compile, { kind: "service", authorizer: tenant.authorizer }),
     may: (authorizer, { Service }) => authorizer.may("service:read", Service),
   });
   const byId = Object.fromEntries(rows.map((service) => [service.ID, service]));

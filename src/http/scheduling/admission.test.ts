@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { fillAdmissions } from "../../lib/testing/backlog.ts";
-import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { areas, entriesOf } from "../../wire/api/table.ts";
 import { plainResponse } from "../respond.ts";
 import { testApp } from "../testing/app.ts";
@@ -119,4 +119,23 @@ test("at most two of a caller's large writes are in the log at once, for longer 
   await clock.pass(13_000);
   expect((await Promise.all(responses)).map(({ status }) => status)).toEqual(Array(12).fill(200));
   expect(inLog.countMax).toBe(2);
+});
+
+test.each([
+  ["a.{1000}b", ["other", "filtered"]],
+  ["a.*b", ["filtered", "other"]],
+  ["a(", ["filtered", "other"]],
+])("only a filter that is slow to compile waits for the thread: %s", async (pattern, expected) => {
+  const { clock, send } = new HttpWorld();
+  await clock.pass(0);
+  await clock.slicer.checkpoint();
+  clock.spend(50);
+
+  const answered: string[] = [];
+  const filter = encodeURIComponent(`Output matches "${pattern}"`);
+  void send(`GET health/state/any?filter=${filter}`).then(() => answered.push("filtered"));
+  await settled();
+  answered.push("other");
+  await clock.pass(100);
+  expect(answered).toEqual(expected);
 });

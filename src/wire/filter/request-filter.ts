@@ -20,7 +20,9 @@ const lengthMax = 64 * 1024;
 const comparisonsMax = 1024;
 /** A filter with up to this many comparisons and no pattern costs less than rendering its rows. */
 const untimedComparisonsMax = 8;
-/** Measured memory of a compiled comparison, and of a part of a pattern. */
+/** Patterns up to this size compile in about a millisecond. */
+const quickPartsMax = 200;
+/** Estimated memory of a compiled comparison, and of a part of a pattern. */
 const comparisonBytes = 1024;
 const partBytes = 256;
 /** Interval at which the CPU time is read, which takes a system call. */
@@ -111,6 +113,17 @@ function compileMeasured<T>(text: string, codec: Codec<T>, budget: Budget): Comp
     return sum;
   };
   return { test, bytes, isCostly: parts > 0 || comparisons > untimedComparisonsMax };
+}
+
+/** Tests whether a request should wait for its turn before it compiles the filter. A short pattern may expand. */
+export function isSlowToCompile(text: string | undefined): boolean {
+  if (text?.includes("matches") !== true) return false;
+  try {
+    return parseBounded(text).parts > quickPartsMax;
+  } catch (error) {
+    if (error instanceof FilterError) return false;
+    throw error;
+  }
 }
 
 export interface BoundedFilter {
