@@ -5,6 +5,7 @@
  * minimisation (RFC 9156) it asks for each ancestor before the name itself.
  */
 import { defaultNamespace } from "../../domain/namespaces.ts";
+import { nodeSuffixFilter } from "../../wire/dns/node-suffix-filter.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { filterSliced } from "../../lib/async/sliced-work.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
@@ -23,7 +24,7 @@ import { branchLocality, parseLookup, type Locality, type Lookup } from "../look
 import type { ResolverDeps } from "../resolver-deps.ts";
 import type { DnsSettings } from "../settings.ts";
 
-/** Rate limit for dotted node name searches, which scan all nodes on a server. Beyond it the answer is NXDOMAIN. */
+/** Rate limit for dotted node name searches, which scan all nodes on a Consul server. Beyond it: NXDOMAIN. */
 const nodeScans = { burst: 200, rate: 20 } as const;
 
 export class NonTerminals {
@@ -117,11 +118,12 @@ export class NonTerminals {
     locality: Locality,
   ): Promise<boolean> {
     sources?.invalidate();
-    if (!/^[\w.-]+$/u.test(suffix) || !this.#scans.take(this.#deps.clock.monotonicMs())) return false;
+    const Filter = nodeSuffixFilter(suffix);
+    if (Filter === undefined || !this.#scans.take(this.#deps.clock.monotonicMs())) return false;
     const request = DCSpecificRequest.make({
       Datacenter: locality.datacenter ?? settings.datacenter,
       PeerName: locality.peer ?? "",
-      Filter: `Node matches \`(?i)${`.${suffix}`.replaceAll(".", "[.]")}$\``,
+      Filter,
       AllowStale: settings.allowStale,
       Token: this.#deps.token(),
     });

@@ -1,4 +1,5 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { parseNodeSuffixFilter } from "../../wire/dns/node-suffix-filter.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
@@ -13,6 +14,7 @@ import {
   type Instance,
   type MetaFilters,
   metaMatcher,
+  walkNodesBelow,
 } from "../../state/catalog/reads.ts";
 import {
   filterSliced,
@@ -64,6 +66,17 @@ const nodes = endpoint({
   method: methods.catalogNodes,
   readsPeers: true,
   handle: async (server, request, caller) => {
+    const suffix = request.NodeMetaFilters === null ? parseNodeSuffixFilter(request.Filter) : undefined;
+    if (suffix !== undefined) {
+      const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+        index: scope.maxIndex(nodesIndex),
+        value: { rows: walkNodesBelow(scope, suffix) },
+      }));
+      // Without `ResultsFilteredByACLs`, which would reveal the domain of a hidden node.
+      const Nodes = await caller.job.run(firstReadable(value.rows, new AclFilter(caller, request.PeerName)));
+      return { Nodes, ...meta };
+    }
+
     const filter = rowFilter({ server, caller }, request, Node);
     const read = (scope: Scope, wanted: MetaFilters): MaybeSliced<Node[]> =>
       cachedWork(scope.partition, ["nodes", wanted], (recording) => collectNodes(recording, wanted));
@@ -92,6 +105,16 @@ const nodes = endpoint({
     return { Nodes, ...aclFilter.markFiltered(meta) };
   },
 });
+
+function* firstReadable(rows: Iterable<Node>, aclFilter: AclFilter): SlicedWork<readonly Node[]> {
+  let count = 0;
+  for (const node of rows) {
+    if (aclFilter.keeps(node, mayReadNode)) return [node];
+    count += 1;
+    if (count % stepsPerYield === 0) yield;
+  }
+  return [];
+}
 
 const services = endpoint({
   method: methods.catalogServices,

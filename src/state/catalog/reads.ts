@@ -15,6 +15,7 @@ import type { NodeService } from "../../wire/definitions/service.ts";
 import { scopeOfName } from "../mesh/qualified-reads.ts";
 import {
   connectTarget,
+  domainKey,
   extinctionIndex,
   meshDepartureIndex,
   meshExtinctionIndex,
@@ -71,6 +72,11 @@ export function collectNodes(scope: Scope, wanted: MetaFilters): SlicedWork<Node
   return collectSliced(nodes.walk(scope), (node) =>
     wanted === null || matches(node.Meta) ? node : undefined,
   );
+}
+
+/** Walks the nodes whose names end in a dot and `domain`, ignoring case, as they are at the call. */
+export function walkNodesBelow(scope: Scope, domain: string): Iterable<Node> {
+  return nodes.scanIndex(scope, "byDomain").walk(domainKey(domain));
 }
 
 /** Maps every service name to the union of its instances' tags, as they are at the call. */

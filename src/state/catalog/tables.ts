@@ -61,13 +61,14 @@ export interface ServiceRow {
   readonly row: EffectiveService;
 }
 
-export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
+export const nodes: Table<Node, "byId" | "byAddress" | "byDomain"> = new Table({
   name: "nodes",
   level: "partition",
   key: ({ Node }) => foldName(Node),
   groups: {
     byId: ({ ID }) => (ID === "" ? undefined : foldName(ID)),
     byAddress: ({ Address }) => foldName(Address),
+    byDomain: ({ Node }) => (Node.includes(".") ? domainKey(Node.slice(Node.indexOf(".") + 1)) : undefined),
   },
   logged: ({ key, before, after }) => ({ table: "nodes", key, before, after }),
   onChange: (scope, change) => {
@@ -173,6 +174,11 @@ export function rowKey(node: string, id: string): string {
 /** Identifies a service or check in any letter case, or with the ID "" its node. */
 export function ownerKey(node: string, id: string): string {
   return foldName(node) + keySeparator + foldName(id);
+}
+
+/** Reverses the labels, so that the key of a domain is a prefix of its subdomains' keys. */
+export function domainKey(domain: string): string {
+  return `${foldName(domain).split(".").reverse().join(".")}.`;
 }
 
 /** Returns the folded node name of a row key. */
