@@ -17,6 +17,7 @@ import { nodeChecksIndex } from "../store/shared-rows.ts";
 import { keySeparator, Table, type Change } from "../store/table.ts";
 import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
+import { markCatalogUse } from "../mesh/virtual-ip-uses.ts";
 import { countInstance } from "./service-counts.ts";
 import { LastIndex } from "../store/last-index.ts";
 import { collectSliced, completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -104,6 +105,7 @@ export const services: Table<ServiceRow, "byName" | "byTarget" | "byTargetAndNam
     onChange: (scope, change) => {
       const { key, index, before, after } = change;
       onServiceChange(scope, change);
+      trackVirtualIpUse(scope, before?.row, after?.row);
       recordRowChange(scope, { index, before: before?.row, after: after?.row }, ({ Service, ID }) => ({
         Kind: "service",
         Name: Service,
@@ -299,6 +301,11 @@ export function isInMesh(scope: Scope, service: string): boolean {
   return services.first(scope, ["byTarget", foldName(service)]) !== undefined;
 }
 
+/** Tests if a service has an instance or a proxy. */
+export function isInCatalog(scope: Scope, service: string): boolean {
+  return hasInstances(scope, service) || isInMesh(scope, service);
+}
+
 /** Returns the service that a proxy or Connect-native instance serves in the mesh. */
 export function connectTarget(row: NodeService): string | undefined {
   if (row.Kind === "connect-proxy") return row.Proxy.DestinationServiceName;
@@ -397,6 +404,18 @@ function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
   if (isInMesh(scope, was)) return scope.raiseIndex(meshDepartureIndex(was), index);
   scope.deleteIndex(meshDepartureIndex(was));
   scope.raiseIndex(meshExtinctionIndex, index);
+}
+
+/** Most writes keep an instance's service and target, and cost no lookup. */
+function trackVirtualIpUse(
+  scope: Scope,
+  before: NodeService | undefined,
+  after: NodeService | undefined,
+): void {
+  const was = before && connectTarget(before);
+  const is = after && connectTarget(after);
+  if (was === is && before?.Service === after?.Service) return;
+  markCatalogUse(scope, [before?.Service, after?.Service, was, is], isInCatalog);
 }
 
 /**

@@ -18,7 +18,7 @@ export function* removeNamespaceEntries(scope: Scope, index: number): SlicedWork
 
 /** Frees the namespace's virtual IPs. Call it after the scope is discarded, when no instance holds them. */
 export function* freeNamespaceVirtualIps(scope: Scope, index: number): SlicedWork<void> {
-  for (const { Service } of virtualIps.scan(scope).walk("")) {
+  for (const { Service } of virtualIps.walkGroup(scope, "byNamespace", scope.namespace)) {
     if (Service.ServiceName.Namespace === scope.namespace) {
       freeVirtualIp(scope.peer(Service.Peer), index, {
         name: joinName(Service.ServiceName),

@@ -6,6 +6,7 @@
  * Consul's order, quirks included: only the most recently freed address is reused. Source: assignServiceVirtualIP and
  * freeServiceVirtualIP.
  */
+import { must } from "../../lib/assert.ts";
 import { type SlicedWork, flatMapSliced } from "../../lib/async/sliced-work.ts";
 import {
   joinName,
@@ -24,13 +25,14 @@ import { linkedVirtualIpTag, virtualIpTag } from "../../domain/virtual-ip-tag.ts
 import type { KindWith } from "../../wire/structs/config/entry.ts";
 import { FreeVirtualIp, ServiceVirtualIp } from "../../wire/structs/virtual-ip.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import { connectTarget, hasInstances, isInMesh, catalogTopics } from "../catalog/tables.ts";
+import { connectTarget, hasInstances, isInCatalog, isInMesh, catalogTopics } from "../catalog/tables.ts";
 import { topicAt } from "../store/watch.ts";
 import { foldName } from "../store/fold-name.ts";
 import { keySeparator, Table } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { getSystemMetadata } from "../cluster/system-metadata.ts";
 import { locate } from "./qualified-reads.ts";
+import { virtualIpUses } from "./virtual-ip-uses.ts";
 import { LastIndex } from "../store/last-index.ts";
 
 const firstAddress = 240 * 2 ** 24;
@@ -56,13 +58,19 @@ export const gatewayLinksIndex = new LastIndex("gateway-services", "partition");
 export const gatewayLinksTopic = topicAt("cluster", gatewayLinksIndex.name);
 
 /** All scopes share one pool. The owner of a row is its peer, or "". */
-export const virtualIps = new Table<ServiceVirtualIp>({
+export const virtualIps = new Table<ServiceVirtualIp, "byManualIp" | "byNamespace">({
   name: "service-virtual-ips",
   level: "cluster",
   key: ({ Service }) => keyOf({ name: joinName(Service.ServiceName), peer: Service.Peer }),
   hasOwners: true,
-  onChange: (scope, { key, index }) => {
+  groups: {
+    byManualIp: ({ ManualIPs }) => ManualIPs?.map(foldName),
+    // Only for addresses outside the default namespace.
+    byNamespace: ({ Service: { ServiceName } }) => foldName(ServiceName.Namespace ?? "") || undefined,
+  },
+  onChange: (scope, { key, index, before, after }) => {
     if (!key.startsWith(keySeparator)) scope.raiseIndex(importedIndex, index);
+    else trackUse(scope, joinName(must(after ?? before, "a change has a row").Service.ServiceName));
   },
   record: {
     type: 32,
@@ -128,11 +136,35 @@ export const configLinks = new Table<ConfigLink, "gatewaysByService">({
   },
   hasNoLastIndex: true,
   onChange: (scope, { index, before, after }) => {
+    if (before === undefined || after === undefined) {
+      trackUse(scope, must(after ?? before, "a change has a row").name);
+    }
     if (isSameValue(before?.services ?? [], after?.services ?? [])) return;
+    const linked = new Set([...(before?.services ?? []), ...(after?.services ?? [])]);
+    for (const name of linked) trackUse(scope, name);
     scope.raiseIndex(gatewayLinksIndex, index);
     scope.fire(gatewayLinksTopic);
   },
 });
+
+/** Brings a service's row in `virtualIpUses` up to date, after a change of its address or of a config link. */
+function trackUse(scope: Scope, service: string): void {
+  if (service === "" || namespacePart(service) !== "") return;
+  const address = virtualIps.get(scope, keyOf({ name: service, peer: "" }));
+  if (address === undefined) return void virtualIpUses.delete(scope, 0, foldName(localName(service)));
+
+  const name = joinName(address.Service.ServiceName);
+  virtualIpUses.put(scope, 0, {
+    name: localName(name),
+    isInCatalog: isInCatalog(scope, localName(name)),
+    isNamed: isNamed(scope, name),
+    isLinked: configLinks.first(scope, ["gatewaysByService", foldName(name)]) !== undefined,
+  });
+}
+
+function isNamed(scope: Scope, service: string): boolean {
+  return namingKinds.some((kind) => configLinks.has(scope, linkKey(kind, service)));
+}
 
 /** Records an entry without assigning virtual IPs, since a snapshot restores those separately. */
 export function storeConfigLink(scope: Scope, index: number, link: ConfigLink): void {
@@ -300,27 +332,19 @@ export function releaseVirtualIps(scope: Scope, index: number, gone: NodeService
 function isHeld(scope: Scope, service: Parameters<typeof gatewaysTo>[1], exceptGateway?: string): boolean {
   if (hasInstances(...locate(scope, service.name))) return true;
   if (namespacePart(service.name) !== "" && isInMesh(...locate(scope, service.name))) return true;
-  if (namingKinds.some((kind) => configLinks.has(scope, linkKey(kind, service.name)))) return true;
+  if (isNamed(scope, service.name)) return true;
   const except = exceptGateway === undefined ? undefined : foldName(exceptGateway);
   const gateways = isVirtualIpEnabled(scope, gatewayVirtualIpsKey) ? gatewaysTo(scope, service) : [];
   return gateways.some((gateway) => gateway !== except);
 }
 
-/** Lists the services of the default namespace whose address nothing uses any more. O(number of addresses). */
+/** Lists the services of the default namespace whose address nothing uses any more. */
 export function unusedVirtualIps(recording: Scope): readonly string[] {
   // An address is freed with the last instance or config entry. Only a proxy or a gateway link leaves it behind.
   const scope = recording.coveredBy(catalogTopics.meshServices, gatewayLinksTopic);
   if (!isVirtualIpEnabled(scope, virtualIpsKey)) return [];
-  return virtualIps
-    .ownedBy(scope, "")
-    .map(({ Service }) => joinName(Service.ServiceName))
-    .filter(
-      (name) =>
-        name !== "" &&
-        namespacePart(name) === "" &&
-        !isInMesh(scope, localName(name)) &&
-        !isHeld(scope, { name }),
-    );
+  const group = isVirtualIpEnabled(scope, gatewayVirtualIpsKey) ? "unused" : "unusedExceptByGateways";
+  return virtualIpUses.list(scope, group, "").map(({ name }) => qualify("", name));
 }
 
 /** Returns the lower-case names of a service's terminating gateways. Wildcard gateways match only with `isOutside`. */
@@ -341,9 +365,10 @@ export function setManualIps(
 ): { readonly Found: boolean; readonly UnassignedFrom: readonly ServiceVirtualIp["Service"][] | null } {
   const serviceKey = keyOf({ name: joinName(Service.ServiceName), peer: Service.Peer });
   const taken = new Set(ManualIPs ?? []);
-  const losing = [...virtualIps.scan(scope).entries()].filter(
-    ([key, row]) => key !== serviceKey && (row.ManualIPs ?? []).some((ip) => taken.has(ip)),
-  );
+  const holders = new Set([...taken].flatMap((ip) => virtualIps.list(scope, "byManualIp", foldName(ip))));
+  const losing = Array.from(holders, (row) => [virtualIps.spec.key(row), row] as const)
+    .filter(([key, row]) => key !== serviceKey && (row.ManualIPs ?? []).some((ip) => taken.has(ip)))
+    .sort(([a], [b]) => (a < b ? -1 : 1));
   const existing = virtualIps.get(scope, serviceKey);
   if (existing === undefined) return { Found: false, UnassignedFrom: null };
   for (const [, row] of losing) {
