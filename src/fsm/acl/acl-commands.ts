@@ -21,6 +21,7 @@ import {
   findTokenBySecret,
   tenantTokens,
 } from "../../state/acl/tables.ts";
+import { linkValue } from "../../state/acl/link-index.ts";
 import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { newObjectProblem } from "../../state/namespaces/object-quota.ts";
 import { upsertEncoded, type RaftIndexes } from "../../state/store/encoded-rows.ts";
@@ -82,14 +83,14 @@ function deleteAll<T, Group extends string>(
   for (const id of ids ?? []) table.delete(scope, index, id.toLowerCase());
 }
 
-function has<T>(scope: Scope, { table }: AclTable<T>, id: string): boolean {
+function has<T, Group extends string>(scope: Scope, { table }: AclTable<T, Group>, id: string): boolean {
   return table.has(scope, id.toLowerCase());
 }
 
 /** Fills in the current names of the linked policies or roles, as Consul stores them. */
-function withNames<T extends Named>(
+function withNames<T extends Named, Group extends string>(
   scope: Scope,
-  { table }: AclTable<T>,
+  { table }: AclTable<T, Group>,
   links: readonly Link[],
 ): Uint8Array {
   return encodeList(
@@ -194,9 +195,9 @@ function isSameId(scope: Scope, stored: string, given: string): boolean {
 }
 
 /** Counts the links that resolve, and returns the first ID that does not. */
-function resolveLinks<T>(
+function resolveLinks<T, Group extends string>(
   scope: Scope,
-  table: AclTable<T>,
+  table: AclTable<T, Group>,
   links: readonly Link[],
 ): { readonly found: number; readonly missing: string | undefined } {
   const missing = links.map((link) => link.get("ID")).filter((id) => !has(scope, table, id));
@@ -204,10 +205,10 @@ function resolveLinks<T>(
 }
 
 /** Requires an ID and a unique name for a policy or role. */
-function nameProblem<T extends Named>(
+function nameProblem<T extends Named, Group extends string>(
   scope: Scope,
   row: Encoded<T>,
-  [{ table }, title]: readonly [AclTable<T>, "Policy" | "Role"],
+  [{ table }, title]: readonly [AclTable<T, Group>, "Policy" | "Role"],
 ): string | undefined {
   const [id, name] = [row.get("ID"), row.get("Name")];
   if (id === "") return `Missing ACL ${title} ID`;
@@ -250,7 +251,8 @@ function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork
   if (method === undefined) return;
   const isLocal = method.get("TokenLocality") !== "global";
 
-  for (const rule of aclBindingRules.table.scan(scope).walk("")) {
+  const link = linkValue("method", key);
+  for (const rule of aclBindingRules.table.walkGroup(scope, "byLink", link)) {
     if (rule.get("AuthMethod").toLowerCase() === key) {
       deleteAll(scope, aclBindingRules, [index, [rule.get("ID")]]);
     }
@@ -266,7 +268,7 @@ function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork
   };
   const inOtherNamespaces =
     scope.namespace === "" ? tenantTokens.walkGroup(scope, "byDefaultMethod", key) : [];
-  for (const token of aclTokens.table.scan(scope).walk("")) {
+  for (const token of aclTokens.table.walkGroup(scope, "byLink", link)) {
     deleteIfIssued(token);
     yield;
   }

@@ -1,5 +1,6 @@
 /** The `ACL.BindingRule*` endpoints. Source: Consul's acl_endpoint.go. */
 import { addedBindTypes, checkBindingRule } from "../../acl/login/bind.ts";
+import { linkValue } from "../../state/acl/link-index.ts";
 import { aclAuthMethods, aclBindingRules } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -32,9 +33,10 @@ export function rulesOf(scope: Scope, method: string): readonly AclBindingRule[]
 }
 
 function listRules(scope: Scope, method: string): SlicedWork<readonly AclBindingRule[]> {
-  const wanted = method.toLowerCase();
-  return aclBindingRules.collect(scope, (rule) =>
-    wanted === "" || rule.AuthMethod.toLowerCase() === wanted ? rule : undefined,
+  if (method === "") return aclBindingRules.collect(scope, (rule) => rule);
+  const covered = scope.coveredBy(aclBindingRules.table.topic);
+  return aclBindingRules.collectGroup(covered, ["byLink", linkValue("method", method)], (rule) =>
+    rule.AuthMethod.toLowerCase() === method.toLowerCase() ? rule : undefined,
   );
 }
 

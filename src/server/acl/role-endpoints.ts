@@ -1,6 +1,7 @@
 /** The `ACL.Role*` endpoints. Source: Consul's acl_endpoint.go. */
 import { roleHash } from "../../acl/hashes.ts";
 import { isRoleName } from "../../acl/rules/names.ts";
+import { linkValue } from "../../state/acl/link-index.ts";
 import { aclPolicies, aclRoles, decodedPerYield } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -61,11 +62,19 @@ const list = endpoint({
     const { value: Roles, meta } = await blockingRead({ server, caller }, request, (scope) => {
       if (Policy !== "") checkIndexed(Policy);
       const live = scope.unwatched("indexWithLinks watches the linked tables");
+      const { table } = aclRoles;
+      const link = linkValue("policy", Policy);
+      const count = Policy === "" ? table.scan(live).size : table.groupSize(live, "byLink", link);
       // A short list ends before it yields.
-      const linked = aclRoles.table.scan(live).size < decodedPerYield ? live : live.frozen([]);
-      const listing = aclRoles.collect(scope, (role) =>
-        Policy === "" || hasLink(role.Policies, Policy) ? withRoleLinkNames(linked, role) : undefined,
-      );
+      const linked = count < decodedPerYield ? live : live.frozen([]);
+
+      const pick = (role: AclRole): AclRole | undefined =>
+        Policy === "" || hasLink(role.Policies, Policy) ? withRoleLinkNames(linked, role) : undefined;
+      const covered = scope.coveredBy(table.indexTopic("byAlias"));
+      const listing =
+        Policy === ""
+          ? aclRoles.collect(covered, pick)
+          : aclRoles.collectGroup(covered, ["byLink", link], pick);
       return withIndex(indexWithLinks(scope, "roles"), listing);
     });
     return { Roles, ...meta };

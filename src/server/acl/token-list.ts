@@ -3,7 +3,8 @@ import { type SlicedWork, startWork, isSliced } from "../../lib/async/sliced-wor
 import { nameVariable, serviceTemplateName } from "../../acl/rules/templates.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
-import { aclTokens, aclPolicies, aclRoles, collectDecoded } from "../../state/acl/tables.ts";
+import { linkValue } from "../../state/acl/link-index.ts";
+import { aclTokens, aclPolicies, aclRoles } from "../../state/acl/tables.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -25,13 +26,14 @@ export function* listedTokens(
   const isWanted = testOf(wanted);
   const nowMs = clock.wallMs();
   const live = scope.coveredBy(aclTokens.table.topic, aclPolicies.table.topic, aclRoles.table.topic);
-  const rows = aclTokens.table.scanIndex(live, "byAlias").walk("");
   let view = live;
-  const listing = collectDecoded(rows, (token) =>
+  const pick = (token: AclToken): AclTokenListStub | undefined =>
     !isExpired(token, nowMs) && matchesLocality(token, wanted) && isWanted(token)
       ? AclTokenListStub.make(withTokenLinkNames(view, token))
-      : undefined,
-  );
+      : undefined;
+  const link = linkOf(wanted);
+  const listing =
+    link === undefined ? aclTokens.collect(live, pick) : aclTokens.collectGroup(live, ["byLink", link], pick);
   // A short list ends before it yields.
   const started = startWork<AclTokenListStub[]>(listing);
   if (!isSliced(started)) return started;
@@ -43,6 +45,14 @@ export function* listedTokens(
 /** Setting neither flag is the same as setting both. */
 function matchesLocality({ Local }: AclToken, { IncludeLocal, IncludeGlobal }: Wanted): boolean {
   return IncludeLocal === IncludeGlobal || IncludeLocal === Local;
+}
+
+/** Returns the value in `byLink` of all tokens that `testOf` accepts, or `undefined` without a filter. */
+function linkOf({ Policy, Role, AuthMethod, ServiceName }: Wanted): string | undefined {
+  if (Policy !== "") return linkValue("policy", Policy);
+  if (Role !== "") return linkValue("role", Role);
+  if (AuthMethod !== "") return linkValue("method", AuthMethod);
+  return ServiceName === "" ? undefined : linkValue("identity", ServiceName);
 }
 
 function testOf({ Policy, Role, AuthMethod, AuthMethodNamespace, ServiceName }: Wanted): Test {

@@ -9,14 +9,15 @@ import { foldName } from "../../state/store/fold-name.ts";
 import { isServer } from "../../wire/gossip/agent-tags.ts";
 import { machineRemove, MachineRemoval } from "../../wire/joining/removal.ts";
 import { DeregisterRequest } from "../../wire/structs/catalog.ts";
-import type { AclRole } from "../../wire/structs/acl.ts";
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { AclRole, AclToken } from "../../wire/structs/acl.ts";
+import { concatSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } from "../context.ts";
 import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { nodeStatusOf, serverById } from "../known-servers.ts";
 import { revokeTokens, tokensOfMachine } from "./tokens.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
+import { linkValue } from "../../state/acl/link-index.ts";
 import { aclRoles, aclTokens } from "../../state/acl/tables.ts";
 
 export function isLive(member: Member | undefined): boolean {
@@ -41,12 +42,22 @@ function* findTokensWithIdentity({ server, scope }: ScopedContext, name: string)
         one.TemplateVariables?.Name === name &&
         (!one.Datacenters?.length || one.Datacenters.includes(datacenter)),
     );
-  const roles = new Set(yield* aclRoles.collect(scope, (role) => (hasIdentity(role) ? role.ID : undefined)));
-  const accessors = yield* aclTokens.collect(scope, (token) => {
+  const identity = linkValue("identity", name);
+  const roles = new Set(
+    yield* aclRoles.collectGroup(scope, ["byLink", identity], (role) =>
+      hasIdentity(role) ? role.ID : undefined,
+    ),
+  );
+
+  const pick = (token: AclToken): string | undefined => {
     const isHolder = hasIdentity(token) || (token.Roles ?? []).some(({ ID }) => roles.has(ID));
     return isHolder && !isExpired(token, server.clock.wallMs()) ? token.AccessorID : undefined;
-  });
-  return accessors.toSorted();
+  };
+  const links = [identity, ...Array.from(roles, (id) => linkValue("role", id))];
+  const accessors = yield* concatSliced(
+    links.map((link) => aclTokens.collectGroup(scope, ["byLink", link], pick)),
+  );
+  return [...new Set(accessors)].sort();
 }
 
 export const removeEndpoint: AnyEndpoint = endpoint({

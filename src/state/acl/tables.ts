@@ -7,7 +7,9 @@ import { Table, type TableSpec } from "../store/table.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
 import { topicAt } from "../store/watch.ts";
 import { LastIndex } from "../store/last-index.ts";
-import { type SlicedWork, completeWork, bytesPerYield } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, completeWork, bytesPerYield, collectSliced } from "../../lib/async/sliced-work.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
+import { linksOfGrants, linksOfRule, linksOfToken } from "./link-index.ts";
 import { parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
 
 /** Index of the ACL bootstrap. */
@@ -66,6 +68,17 @@ export class AclTable<T, Group extends string = never> {
     return collectDecoded(rows.walk(""), pick);
   }
 
+  /** Like `collect`, for the rows with a value in a group. */
+  collectGroup<U>(
+    scope: Scope,
+    [group, value]: readonly [Group, string],
+    pick: (row: T) => U | undefined,
+  ): SlicedWork<U[]> {
+    const rows = this.table.walkGroup(scope, group, value);
+    const aliasOf = this.table.spec.unique?.byAlias;
+    return aliasOf === undefined ? collectDecoded(rows, pick) : collectByAlias(rows, aliasOf, pick);
+  }
+
   /** Returns the index of the table's last change. */
   index(scope: Scope): number {
     return this.table.lastIndex(scope);
@@ -90,6 +103,27 @@ export function* collectDecoded<T, U>(
     yield;
   }
   return picked;
+}
+
+/** Sorts like the index `byAlias`, which omits the rows without one. */
+function* collectByAlias<T, U>(
+  rows: Iterable<Encoded<T>>,
+  aliasOf: (row: Encoded<T>) => string | undefined,
+  pick: (row: T) => U | undefined,
+): SlicedWork<U[]> {
+  const named = yield* collectSliced(
+    rows,
+    (row) => {
+      const alias = aliasOf(row);
+      return alias === undefined ? undefined : { alias, row };
+    },
+    decodedPerYield,
+  );
+  const sorted = yield* sortSliced(named, (a, b) => (a.alias < b.alias ? -1 : 1));
+  return yield* collectDecoded(
+    sorted.map(({ row }) => row),
+    pick,
+  );
 }
 
 const instantDigits = 16;
@@ -135,7 +169,7 @@ export const aclTokens = new AclTable(AclToken, {
   record: 17,
   id: "AccessorID",
   alias: (token) => token.get("SecretID"),
-  groups: { byExpiry: expiryOf, byMachine: machineOf },
+  groups: { byExpiry: expiryOf, byMachine: machineOf, byLink: linksOfToken },
   onChange: (scope, { index, key, after }) => {
     if (scope.namespace === "") return;
     if (after === undefined) tenantTokens.delete(scope, index, key);
@@ -155,11 +189,13 @@ export const aclRoles = new AclTable(AclRole, {
   onChange: (scope) => scope.cluster.fire(grantsTopic),
   id: "ID",
   alias: (role) => role.get("Name").toLowerCase(),
+  groups: { byLink: linksOfGrants<AclRole> },
 });
 export const aclBindingRules = new AclTable(AclBindingRule, {
   name: "acl-binding-rules",
   record: 25,
   id: "ID",
+  groups: { byLink: linksOfRule },
 });
 export const aclAuthMethods = new AclTable(AclAuthMethod, {
   name: "acl-auth-methods",

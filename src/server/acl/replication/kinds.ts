@@ -127,9 +127,9 @@ function tokenDigest(token: AclTokenListStub): RowDigest {
  * Prepends a rename of each local row that still holds a name of the batch: names are unique, and rows may have
  * swapped them. A renamed row loses its hash, so that it is replicated again if this round does not get to it.
  */
-function withNamesFreed<T extends AclPolicy | AclRole>(
+function withNamesFreed<T extends AclPolicy | AclRole, Group extends string>(
   scope: Scope,
-  table: AclTable<T>,
+  table: AclTable<T, Group>,
   batch: readonly T[],
 ): readonly T[] {
   const renamed = batch.flatMap(({ ID, Name }) => {
