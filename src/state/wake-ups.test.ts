@@ -6,9 +6,12 @@ import { join } from "node:path";
 import { NodeService } from "../wire/definitions/service.ts";
 import { encodeMsgpack } from "../wire/schema/codec.ts";
 import { Encoded } from "../wire/schema/encoded.ts";
-import type { StructCodec } from "../wire/schema/struct.ts";
+import { bytes, str } from "../wire/schema/scalars.ts";
+import { struct, type StructCodec } from "../wire/schema/struct.ts";
 import { AclPolicy, AclRole } from "../wire/structs/acl.ts";
 import { HealthCheck, Node } from "../wire/structs/catalog.ts";
+import { AnyConfigEntry, emptyEntry } from "../wire/structs/config/entry.ts";
+import { StoredConfigEntry } from "../wire/structs/config/stored-entry.ts";
 import { aclPolicies, aclRoles, grantsTopic } from "./acl/tables.ts";
 import { serviceDump } from "./catalog/dumps.ts";
 import {
@@ -32,6 +35,7 @@ import {
   recordingKeys,
 } from "./kv/history.ts";
 import { addTombstone, tombstoneAddedTopic } from "./kv/tombstones.ts";
+import { configEntries, entryKindTopic } from "./mesh/config-entries.ts";
 import { gatewaysFor } from "./mesh/gateway-links.ts";
 import { configLinks, gatewayKind } from "./mesh/virtual-ips.ts";
 import type { Scope } from "./store/scope.ts";
@@ -57,6 +61,7 @@ function setStatus(scope: Scope, service: string, Status: string): void {
   putCheck(scope, 1, HealthCheck.make({ ...owner, CheckID: `check:${service}`, Status }));
 }
 
+const EntryRequest = struct("EntryRequest", { Entry: AnyConfigEntry });
 const web = { service: "web", connect: false, tags: undefined };
 const failWeb = (scope: Scope): void => setStatus(scope, "web", "critical");
 const failNode = (scope: Scope): void => setStatus(scope, "", "critical");
@@ -97,6 +102,14 @@ const cases: Readonly<Record<string, Case>> = {
   "a gateway's link wakes Connect lookups": {
     read: (scope) => gatewaysFor(scope, "web"),
     write: (scope) => configLinks.put(scope, 2, { kind: gatewayKind, name: "out", services: ["web"] }),
+  },
+  "a config entry of any namespace wakes the readers of its kind": {
+    read: (scope) => scope.dependOn(entryKindTopic("tcp-route")),
+    write: (scope) => {
+      const request = { Entry: emptyEntry("tcp-route", "web", "team") };
+      const parts = [encodeMsgpack(str, "tcp-route"), encodeMsgpack(EntryRequest, request)];
+      configEntries.put(scope, 2, new StoredConfigEntry(encodeMsgpack(bytes, Buffer.concat(parts))));
+    },
   },
   "a transition wakes its service's history": { read: webHistory, write: failWeb },
   "a transition wakes its node's history": {

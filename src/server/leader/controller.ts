@@ -8,11 +8,19 @@ const retryMs = 2000;
 /** Safety-net interval when nothing changes. */
 const idleMs = 3_600_000;
 
+/** For a `settle` that learns its dependencies after a pause. */
+export interface Round {
+  /** Triggers another round at the next change to `reads`. */
+  watch(reads: WatchSet): void;
+  /** Triggers another round as soon as this one has ended. */
+  repeat(): void;
+}
+
 export interface Controller {
   /** Interval between rounds when nothing changes. Default: one hour. */
   readonly intervalMs?: number;
-  /** Reconciles the state. Only its reads through `scope` before the first `await` trigger another round. */
-  settle(scope: Scope, signal: AbortSignal): Promise<void>;
+  /** Reconciles the state. Its reads through `scope` before the first `await` trigger another round. */
+  settle(scope: Scope, signal: AbortSignal, round: Round): Promise<void>;
   /** Receives the error of `settle`, which is then retried. */
   failed(error: unknown): void;
 }
@@ -25,12 +33,17 @@ export function leaderController(
   return new LeaderRoutine(async (signal) => {
     while (!signal.aborted) {
       const watch = new WatchSet();
-      const settling = settle(store.recording(watch), signal);
       let isChanged = false;
       let wake = (): void => {
         isChanged = true;
       };
-      const watching = store.watches.watch(watch, () => wake());
+      const watching: Disposable[] = [];
+      const round: Round = {
+        watch: (reads) => void watching.push(store.watches.watch(reads, () => wake())),
+        repeat: () => wake(),
+      };
+      const settling = settle(store.recording(watch), signal, round);
+      round.watch(watch);
 
       let delayMs = intervalMs;
       try {
@@ -40,13 +53,14 @@ export function leaderController(
         if (!signal.aborted) failed(error);
       }
 
+      const unwatch = (): void => watching.forEach((one) => one[Symbol.dispose]());
       const next = (done: () => void): Disposable => {
         wake = done;
-        return watching;
+        return { [Symbol.dispose]: unwatch };
       };
       // Its own writes also trigger a round, which is then a no-op.
       if (!isChanged) await pauseOrChange(next, { clock, delayMs, signal });
-      watching[Symbol.dispose]();
+      unwatch();
     }
   });
 }

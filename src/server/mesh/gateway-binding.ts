@@ -11,6 +11,7 @@ import {
   entriesOf,
   configEntries,
   countEntries,
+  entryKindTopic,
   readWrittenEntry,
   walkEntriesOf,
 } from "../../state/mesh/config-entries.ts";
@@ -18,7 +19,9 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { bindRoutes, fitsRoute, bindingKinds } from "../../mesh/api-gateway/bind.ts";
 import { compileChain } from "../../mesh/chain/compile.ts";
+import type { RowChange } from "../../state/store/change-log.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { WatchSet } from "../../state/store/watch.ts";
 import { ChainError } from "../../mesh/chain/error.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import type { BoundAPIGateway } from "../../wire/structs/config/api-gateway.ts";
@@ -26,34 +29,49 @@ import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { withSplitBindings } from "../../wire/structs/config/references.ts";
 import { withHash } from "../../wire/structs/config/rules/entry-rules.ts";
 import type { RootContext } from "../context.ts";
-import { leaderController } from "../leader/controller.ts";
+import { leaderController, type Round } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
 import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 
 export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
-    settle: (scope, signal) => bind(context, scope, signal),
+    settle: (scope, signal, round) => bind(context, scope, { signal, round }),
     failed: (error) => log.warn("failed to bind routes to API gateways", { error: messageOf(error) }),
   });
 }
 
+/** Depends on the entries of `bindingKinds`, and on those that the chains of the routes' services look up. */
 async function bind(
   { clock, consensus, settings }: RootContext,
   scope: Scope,
-  signal: AbortSignal,
+  { signal, round }: { readonly signal: AbortSignal; readonly round: Round },
 ): Promise<void> {
-  const covered = scope.coveredBy(configEntries.topic);
+  for (const kind of bindingKinds) scope.dependOn(entryKindTopic(kind));
+  const covered = scope.unwatched("the round watches the kinds, and the entries of the chains");
   const nowNs = exactOfMs(clock.wallMs());
   const count = bindingKinds.reduce((sum, kind) => sum + countEntries(covered, kind), 0);
   if (count === 0) return;
+
+  const chainReads = new WatchSet();
+  const startIndex = covered.changes.lastIndex;
   const steps =
     count > unslicedEntriesMax
-      ? await clock.slicer.run(plan(covered.frozen(), nowNs))
-      : completeWork(plan(covered, nowNs));
+      ? await clock.slicer.run(plan(covered.frozen(), nowNs, chainReads))
+      : completeWork(plan(covered, nowNs, chainReads));
+  if (mayHaveChanged(covered, chainReads, startIndex)) round.repeat();
+  else round.watch(chainReads);
+
   for (const step of steps) {
     if (signal.aborted) return;
     await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step });
   }
+}
+
+/** Tests if a commit after `index`, which no watch has seen, may have written one of the entries that were read. */
+function mayHaveChanged({ changes: log }: Scope, reads: WatchSet, index: number): boolean {
+  const isRead = ({ table, key }: RowChange): boolean =>
+    table === "configEntries" && reads.topics.has(configEntries.rowTopic(key));
+  return log.lastIndex !== index && (log.since(index)?.some(({ changes }) => changes.some(isRead)) ?? true);
 }
 
 /** Each route compiles the discovery chains of its services. */
@@ -64,15 +82,15 @@ interface Step {
   readonly Op: string;
 }
 
-/** Returns the writes that bring statuses and bindings up to date. */
-function* plan(scope: Scope, nowNs: bigint): SlicedWork<readonly Step[]> {
+/** Returns the writes that bring statuses and bindings up to date. Records the chains' lookups in `chainReads`. */
+function* plan(scope: Scope, nowNs: bigint, chainReads: WatchSet): SlicedWork<readonly Step[]> {
   const entries = yield* concatSliced<ConfigEntry>(
     bindingKinds.map((kind) =>
       collectSliced(walkEntriesOf(scope, kind), (entry) => entry, unslicedEntriesMax),
     ),
   );
 
-  const find = entriesOf(scope);
+  const find = entriesOf(scope.recording(chainReads));
   const problemOf = (service: string, protocol: string): string | undefined => {
     try {
       const chain = compileChain(find, { service, datacenter: "dc1", trustDomain: "consul.domain" });

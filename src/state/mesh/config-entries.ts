@@ -19,6 +19,7 @@ import { getNamespace } from "../namespaces/table.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator, Table } from "../store/table.ts";
+import { topic, topicAt, type WatchTopic } from "../store/watch.ts";
 import { gatewayKind, storeConfigLink, type ConfigLink } from "./virtual-ips.ts";
 import { recordConfigChange } from "../activity/record.ts";
 import { globalEntryChange } from "./global-entries.ts";
@@ -27,6 +28,13 @@ import { LastIndex } from "../store/last-index.ts";
 type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
 const namespaceIndex = new LastIndex("namespace-config-entries", "scope");
+
+const kindsTopic = topicAt("cluster", "config-kind");
+
+/** Returns the topic of the entries of a kind, in all namespaces. */
+export function entryKindTopic(kind: string): WatchTopic {
+  return topic(kindsTopic, kind);
+}
 
 type ListNames<Entry = ConfigEntry> = (entry: Entry) => readonly string[];
 
@@ -79,6 +87,7 @@ export const configEntries = new Table<
     const owner = scope.in(ownerOf(change.after ?? change.before).namespace ?? "");
     if (owner.namespace !== "" && change.index > 0) owner.raiseIndex(namespaceIndex, change.index);
     const row = change.after ?? change.before;
+    scope.fire(entryKindTopic(row?.kind.toLowerCase() ?? ""));
     if (change.index > 0 && (row?.namespace === "*" || row?.kind === "proxy-defaults")) {
       globalEntryChange.write(scope).index = change.index;
     }
