@@ -2,7 +2,7 @@
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { servicesWithFloor } from "../../state/catalog/health-floors.ts";
+import { floorsTopic, servicesWithFloor } from "../../state/catalog/health-floors.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
 import { isActive, applyFloor } from "../../wire/summaries/healthy.ts";
 import type { RootContext } from "../context.ts";
@@ -53,7 +53,8 @@ export class FloorMonitor {
   /** Records its dependencies before the first pause. */
   async #evaluate(scope: Scope): Promise<Map<string, HealthFloor>> {
     const { clock } = this.#context;
-    const found = servicesWithFloor(scope).flatMap((service) => flooredService(scope, service) ?? []);
+    const names = servicesWithFloor(scope.coveredBy(floorsTopic(scope)));
+    const found = names.flatMap((service) => flooredService(scope, service) ?? []);
     const floors = new Map<string, HealthFloor>();
     for (const { instances, rule } of await clock.slicer.run(allSliced(found))) {
       floors.set(

@@ -23,6 +23,7 @@ import {
   type OverrideRequest,
   type OverrideTarget,
 } from "../../wire/overrides/structs.ts";
+import { tenantsOf } from "../../state/namespaces/node-tenants.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getNode, getService, ownerKey } from "../../state/catalog/tables.ts";
 import { getOverride, instanceTarget, nodeTarget, settingsOf } from "../../state/overrides/table.ts";
@@ -63,7 +64,7 @@ const applyToNode = endpoint({
   method: overrideApplyNode,
   handle: async (server, request, caller) => {
     validate(request);
-    const view = await currentView(server, caller);
+    const view = await currentView(server, caller, request.Node);
     const node = getNode(view, request.Node);
     const record = getOverride(view, nodeTarget(request.Node));
     const name = (node ?? record)?.Node ?? request.Node;
@@ -74,10 +75,14 @@ const applyToNode = endpoint({
   },
 });
 
-/** A deposed leader must not answer that there is nothing to end. */
-async function currentView({ consensus }: ServerContext, { scope }: Caller): Promise<Scope> {
+/** Copies the caller's namespace, and those with instances on `node`. */
+async function currentView({ consensus }: ServerContext, { scope }: Caller, node?: string): Promise<Scope> {
+  // A deposed leader must not answer that there is nothing to end.
   await verifyBeforeWrite(consensus);
-  return scope.unwatched("a write does not block").frozen();
+  const live = scope.unwatched("a write does not block");
+  return live.frozen(
+    node === undefined ? [] : tenantsOf(live.partition, node).map(({ namespace }) => namespace),
+  );
 }
 
 /** As with maintenance, no rate refuses this. To repeat it takes a write that does count, or a minute. */

@@ -10,6 +10,7 @@ import { metadataPrefix } from "../namespaces/table.ts";
 import { getCheck } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
+import type { WatchTopic } from "../store/watch.ts";
 import { systemMetadata, getSystemMetadata } from "../cluster/system-metadata.ts";
 
 const keyPrefix = "health-floor/";
@@ -48,6 +49,11 @@ export function floorsIndex(scope: Scope, service: string): number {
   return systemMetadata
     .all(scope, metadataPrefix(scope) + keyPrefix)
     .reduce((max, { ModifyIndex }) => Math.max(max, ModifyIndex), 0);
+}
+
+/** Returns the topic of the namespace's shares. */
+export function floorsTopic(scope: Scope): WatchTopic {
+  return systemMetadata.indexTopic("byFolder", metadataPrefix(scope) + keyPrefix);
 }
 
 /** Lists the lower-case names of the services that have a share. */

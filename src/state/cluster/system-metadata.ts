@@ -4,10 +4,14 @@ import { SystemMetadataEntry } from "../../wire/structs/operator.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 
-export const systemMetadata = new Table<Infer<typeof SystemMetadataEntry>>({
+/** The first folder of a key, with the prefix of its namespace. */
+const firstFolder = /^(?:namespace\/[\w-]*\/)?[\w-]+\//u;
+
+export const systemMetadata = new Table<Infer<typeof SystemMetadataEntry>, "byFolder">({
   name: "system-metadata",
   level: "cluster",
   key: ({ Key }) => Key,
+  groups: { byFolder: ({ Key }) => firstFolder.exec(Key)?.[0] },
   record: { type: 31, codec: SystemMetadataEntry, indexOf: ({ ModifyIndex }) => ModifyIndex },
 });
 
