@@ -14,6 +14,17 @@ import { Table, type AnyTable, type Change } from "../../src/state/store/table.t
  */
 export type Visits = Record<string, number>;
 
+/** Describes the tables whose visits have grown by more than `slack`. */
+export function grownTables(
+  before: Visits,
+  after: Visits,
+  slack: number,
+): readonly { readonly table: string; readonly text: string }[] {
+  return Object.entries(after)
+    .filter(([table, visits]) => visits > (before[table] ?? 0) + slack)
+    .map(([table, visits]) => ({ table, text: `${before[table] ?? 0} to ${visits} in ${table}` }));
+}
+
 type Method = (...args: unknown[]) => unknown;
 
 /** Create it before the rows are written, since it learns their tables from the writes. */

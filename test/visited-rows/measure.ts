@@ -87,5 +87,7 @@ async function resolve(rpc: Server, { method, target }: Read, { token, namespace
   const request = question({ name, type: dnsType[method as keyof typeof dnsType] });
   const bytes = encodeMessage(request, { compress: false });
   const reply = await resolver.answer(request, bytes, { network: "udp", address: "::1" });
-  return reply.kind === "message" ? JSON.stringify(reply.message.answers) : "";
+  if (reply.kind !== "message") return "";
+  const { answers, rcode } = reply.message;
+  return answers.length === 0 ? `rcode ${rcode}` : JSON.stringify(answers);
 }

@@ -46,6 +46,14 @@ export const narrowReads = lines(`
   SRV mine.mine.service.NS | SRV _mine._tcp.service.NS | A mine.connect.NS | A mine.ingress.NS
   A mine.virtual.NS | A mine.api-gateway.NS | A mine.node.consul | A mine.query.consul
   A mine.service.mine.peer.consul | NS consul => server | SOA consul => SOA
+  A absent.node.consul => rcode 3 | A absent.example.node.consul => rcode 3 | A mine.example.node.consul => rcode 0
+  A absent.node.mine.peer.consul => rcode 3 | TXT mine.node.consul
+  A absent.service.NS => rcode 3 | A absent.mine.service.NS => rcode 3 | A _mine._tcp.service.NS
+  A absent.connect.NS => rcode 3 | A absent.ingress.NS => rcode 3 | A absent.virtual.NS => rcode
+  A absent.query.consul => rcode 3 | A mine-like-this.query.consul | A c0000201.addr.consul => addr
+  A service.consul => rcode 0 | A absent.consul => rcode 3
+  acl/tokens?policy=POLICY | acl/tokens?role=ROLE | acl/tokens?servicename=mine | acl/tokens?authmethod=mine => []
+  acl/roles?policy=POLICY | acl/binding-rules?authmethod=mine
 `);
 
 /** Only the default namespace has the rows of these. */
@@ -75,14 +83,10 @@ export const exceptions: readonly Exception[] = [
       ["health/floors", "system-metadata nodes services checks"],
       ["query", "prepared-queries"],
       ["coordinate/nodes", "coordinates"],
-      [
-        `acl/tokens | acl/tokens?policy=POLICY | acl/tokens?role=ROLE | acl/tokens?servicename=mine
-        acl/tokens?authmethod=mine => [] | acl/roles | acl/roles?policy=POLICY`,
-        "acl-tokens acl-roles acl-policies copies scopes",
-      ],
+      ["acl/tokens | acl/roles", "acl-tokens acl-roles acl-policies copies scopes"],
       ["acl/policies", "acl-policies"],
       ["acl/auth-methods | internal/ui/oidc-auth-methods => [", "acl-auth-methods"],
-      ["acl/binding-rules | acl/binding-rules?authmethod=mine", "acl-binding-rules"],
+      ["acl/binding-rules", "acl-binding-rules"],
       ["config/service-defaults", "config-entries/service-defaults"],
       ["connect/intentions", "config-entries/service-intentions"],
       ["STREAM config", "config-entries"],
@@ -116,6 +120,16 @@ export const exceptions: readonly Exception[] = [
     ],
   },
   {
+    reason: "The agent lists the namespaces, since only that tells it if there is any.",
+    spansNamespaces: true,
+    tables: [["A service.NS => rcode 0", "namespaces"]],
+  },
+  {
+    reason: "Filters all instances, since Consul's RPC has no narrower request. The agent limits its rate.",
+    spansNamespaces: true,
+    tables: [["A mcp-server.ai.consul => rcode", "services"]],
+  },
+  {
     reason: "Searches a history, which is in log order and has a limit in bytes.",
     tables: [
       [
@@ -125,6 +139,11 @@ export const exceptions: readonly Exception[] = [
       ["health/history?service=mine | STREAM transitions:node/mine", "HealthHistoryLog"],
       ["health/timelines?until=2023-11-15T00:00:00Z", "HealthHistoryLog ActivityLog nodes services checks"],
     ],
+  },
+  {
+    reason: "Counts all events for its total, even for a short page.",
+    spansNamespaces: true,
+    tables: [["activity?limit=1 => {", "ActivityLog HealthHistoryLog KvHistoryLog kvs"]],
   },
   {
     reason: "Merges the histories. That of the default namespace has the events of the nodes.",

@@ -14,6 +14,8 @@ import { jwtMethod } from "../wake-ups/writes.ts";
 
 /** The name of the set that the requests read. */
 export const mine = "mine";
+/** Names on both sides of `mine`, so that a scan that stops at its row grows too. */
+export const unrelated = Array.from({ length: 10 }, (_, at) => `${at % 2 === 0 ? "z" : "a"}${at}x`);
 
 /** IDs that the server assigned, by their placeholders in the requests. */
 export type Ids = Record<string, string>;
@@ -42,6 +44,7 @@ export async function writeClusterRows(world: World, name: string): Promise<Ids>
   const Address = name === mine ? "192.0.2.1" : "192.0.2.2";
   const Check = { CheckID: "host", Status: "passing" };
   await write("PUT catalog/register", { Node: name, Address, NodeMeta: { set: name }, Check });
+  await write("PUT catalog/register", { Node: `host.${name}.example`, Address: "192.0.2.10" });
   await write("PUT coordinate/update", {
     Node: name,
     Coord: { Vec: [1, 1, 0, 0, 0, 0, 0, 0], Error: 1, Height: 1 },

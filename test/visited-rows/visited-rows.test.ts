@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { parseLookup, type Lookup } from "../../src/dns/lookup.ts";
 import { joinWork } from "../../src/lib/async/shared-work.ts";
 import { completeWork } from "../../src/lib/async/sliced-work.ts";
 import { serviceHealth } from "../../src/server/catalog/service-health.ts";
@@ -11,15 +12,14 @@ import { Table } from "../../src/state/store/table.ts";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import { NodeService } from "../../src/wire/definitions/service.ts";
+import { dnsType } from "../../src/wire/dns/message.ts";
 import { Node } from "../../src/wire/structs/catalog.ts";
 import { World } from "../wake-ups/world.ts";
-import { VisitCounter, type Visits } from "./counter.ts";
+import { grownTables, VisitCounter, type Visits } from "./counter.ts";
 import { measureAll, parseRead, type Reader } from "./measure.ts";
 import { defaultOnlyReads, exceptions, lines, narrowReads, unfilled, unmeasured } from "./reads.ts";
-import { mine, writeClusterRows, writeRows, writerOf } from "./rows.ts";
+import { mine, unrelated, writeClusterRows, writeRows, writerOf } from "./rows.ts";
 
-/** Names on both sides of `mine`, so that a scan that stops at its row grows too. */
-const unrelated = Array.from({ length: 10 }, (_, at) => `${at % 2 === 0 ? "z" : "a"}${at}x`);
 const [few, more] = [unrelated.slice(0, 1), unrelated.slice(1)];
 const excepted = exceptions.flatMap(({ tables, spansNamespaces = false }) =>
   tables.flatMap(([text, names]) =>
@@ -105,11 +105,10 @@ function growthOf(
   allowed: readonly string[] = [],
 ): string[] {
   return counted.flatMap(([first, besideOthers, last]) => {
-    const before = first.get(line) ?? {};
-    return Object.entries((beside === "all data" ? last : besideOthers).get(line) ?? {})
-      .filter(([table]) => !allowed.some((name) => ["*", table, table.split("/")[0]].includes(name)))
-      .filter(([table, visits]) => visits > (before[table] ?? 0) + 1)
-      .map(([table, visits]) => `${line}: ${before[table] ?? 0} to ${visits} in ${table}, beside ${beside}`);
+    const after = (beside === "all data" ? last : besideOthers).get(line) ?? {};
+    return grownTables(first.get(line) ?? {}, after, 1)
+      .filter(({ table }) => !allowed.some((name) => ["*", table, table.split("/")[0]].includes(name)))
+      .map(({ text }) => `${line}: ${text}, beside ${beside}`);
   });
 }
 
@@ -139,6 +138,23 @@ test("each GET and POST route has an entry in reads.ts", () => {
   });
   const routes = areas.flatMap(entriesOf).map(({ method, path }) => `${method} ${path}`);
   expect(routes.filter((route) => /^(?:GET|POST) /u.test(route) && !covered.includes(route))).toEqual([]);
+});
+
+test("each kind of DNS lookup has an entry in reads.ts", () => {
+  const kinds: Record<Lookup["kind"], true> = {
+    service: true,
+    role: true,
+    node: true,
+    query: true,
+    virtual: true,
+    address: true,
+    invalid: true,
+  };
+  const covered = reads.map(parseRead).flatMap(({ method, target }) => {
+    const name = target.replace(/(?:NS|consul)$/u, "");
+    return method in dnsType ? parseLookup(name, dnsType[method as keyof typeof dnsType]).kind : [];
+  });
+  expect(new Set<string>(covered)).toEqual(new Set(Object.keys(kinds)));
 });
 
 test("rows.ts fills each table", async () => {

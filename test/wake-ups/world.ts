@@ -67,7 +67,7 @@ const refuse = (): Promise<never> => Promise.reject(new Error("this test has no 
 const pending = new Set<unknown>();
 
 /** Fires only the short timers with which work yields to other requests. */
-const yieldingClock: Clock = {
+export const yieldingClock: Clock = {
   ...stoppedClock,
   after: (delayMs, fn) => {
     if (delayMs > 1) return stoppedClock.after(delayMs, fn);
@@ -119,13 +119,15 @@ export class World {
     this.send = clientOf(this.#agent, this.server, this);
   }
 
-  /** Runs what a new leader writes, and the routines that follow writes. */
-  async start(): Promise<void> {
+  /** Runs what a new leader writes, and the routines that follow writes, unless the test has its own. */
+  async start({ withRoutines = true } = {}): Promise<void> {
     const { context } = this;
     await new AclMaintenance({ context, log: silentLog, initialManagement: () => rootSecret }).start();
     await new VirtualIpFlags(context, silentLog).start();
-    healthRecording(context, silentLog).start();
-    gatewayBinding(context, silentLog).start();
+    if (withRoutines) {
+      healthRecording(context, silentLog).start();
+      gatewayBinding(context, silentLog).start();
+    }
     this.#authority.start();
     while (!(await this.send({ method: "GET", path: "/v1/connect/ca/roots" })).text.includes("RootCert"))
       await settled();
