@@ -7,7 +7,7 @@ import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
-import type { EncodedChunks } from "../lib/bytes/sized-chunks.ts";
+import type { EncodedChunks, SizedChunks } from "../lib/bytes/sized-chunks.ts";
 
 /** There is no leader, or this server does not know it. */
 export class NoLeaderError extends ProconsulError {
@@ -215,6 +215,11 @@ export interface ConsensusSnapshot {
   readonly configurationIndex: number;
   /** As `StateMachine.snapshot` returns it. */
   readonly state: EncodedChunks;
+  /**
+   * The same bytes in other chunks, which need no encoding. Reading them verifies the engine's stored snapshot, and
+   * throws if that is damaged or its disk fails. Iterate at most once.
+   */
+  readonly stored?: SizedChunks;
 }
 
 /** A long command between two of its turns. Readers see the state before it, and no other command may begin. */

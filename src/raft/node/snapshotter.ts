@@ -12,7 +12,7 @@ import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Input, ReceiveSnapshot } from "../core/effects.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import { snapshotMetadataOf } from "../core/snapshots/receiver.ts";
-import type { Applier } from "./applier.ts";
+import type { Applier, Capture } from "./applier.ts";
 import type { ViolationReporter } from "./violation-reporter.ts";
 import { receiveState } from "./received-state.ts";
 import type { SnapshotMeta, SnapshotStore, Chunks } from "./snapshot-store.ts";
@@ -42,6 +42,14 @@ export interface SnapshotterDeps {
   readonly stored: () => void;
 }
 
+/** A stored snapshot, and the state that it holds. */
+export interface TakenSnapshot {
+  readonly meta: SnapshotMeta;
+  readonly capture: Capture;
+  /** True if it has the bytes of `capture`. One from a leader or an earlier process may encode the state otherwise. */
+  readonly isOwnEncoding: boolean;
+}
+
 interface LastSnapshot {
   readonly sizeBytes: number;
   /** The applier's byte count at the snapshot. */
@@ -65,10 +73,10 @@ export class Snapshotter {
   #receivedCount = 0;
   #isStopped = false;
   #last: LastSnapshot;
-  /** The core learns of a snapshot only in its next step. */
-  #takenIndex = 0;
+  /** The last snapshot that `take` wrote. The core learns of it only in its next step. */
+  #taken: SnapshotMeta | undefined;
   /** The snapshot that waits for the store, and has not captured the state yet. */
-  #next: Promise<SnapshotMeta> | undefined;
+  #next: Promise<TakenSnapshot> | undefined;
 
   constructor(deps: SnapshotterDeps) {
     this.#deps = deps;
@@ -83,17 +91,21 @@ export class Snapshotter {
    * Snapshots the applied state. Returns the existing snapshot if nothing was applied since. Callers that wait for the
    * store share the next one, so that retries form no backlog.
    */
-  take(): Promise<SnapshotMeta> {
+  take(): Promise<TakenSnapshot> {
     this.#next ??= this.#exclusively(async () => {
       this.#next = undefined;
       const { applier, store, log, metrics, clock, input, snapshotIndex } = this.#deps;
       const startMs = clock.monotonicMs();
-      const { metadata, chunks } = await applier.capture();
+      const capture = await applier.capture();
+      const { metadata, chunks } = capture;
       const { appliedBytes } = applier;
 
-      if (metadata.index === snapshotIndex() || metadata.index === this.#takenIndex) {
+      if (metadata.index === snapshotIndex() || metadata.index === this.#taken?.index) {
         await using present = await store.open(metadata);
-        if (present !== undefined) return this.#record(present.meta, appliedBytes);
+        if (present !== undefined) {
+          this.#record(present.meta, appliedBytes);
+          return { meta: present.meta, capture, isOwnEncoding: present.meta.id === this.#taken?.id };
+        }
       }
 
       log.info("starting snapshot up to", { index: metadata.index });
@@ -104,7 +116,7 @@ export class Snapshotter {
       }
 
       this.#record(meta, appliedBytes);
-      this.#takenIndex = meta.index;
+      this.#taken = meta;
       const tookMs = clock.monotonicMs() - startMs;
       metrics.timer("raft.snapshot.takeSnapshot", tookMs);
       log.info("snapshot complete up to", {
@@ -117,7 +129,7 @@ export class Snapshotter {
       if (!this.#isStopped) {
         input({ kind: "snapshotTaken", snapshot: metadataOf(meta), through: this.#deps.discardThrough() });
       }
-      return meta;
+      return { meta, capture, isOwnEncoding: true };
     });
     return this.#next;
   }
@@ -219,18 +231,20 @@ export class Snapshotter {
     await this.#store;
   }
 
-  #record(meta: SnapshotMeta, appliedBytes = this.#deps.applier.appliedBytes): SnapshotMeta {
+  #record(meta: SnapshotMeta, appliedBytes = this.#deps.applier.appliedBytes): void {
     this.#last = { sizeBytes: meta.sizeBytes, appliedBytes };
     this.#deps.stored();
-    return meta;
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#store.then(work);
-    this.#store = done.catch(() => undefined);
+    // Drops the result, since a capture retains the rows that change after it.
+    this.#store = done.then(ignore, ignore);
     return done;
   }
 }
+
+function ignore(): void {}
 
 function metadataOf(meta: SnapshotMeta): SnapshotMetadata {
   const { index, term, configuration, configurationIndex } = meta;
