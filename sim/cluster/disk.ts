@@ -18,6 +18,7 @@ import type {
   OpenSnapshot,
   SnapshotMeta,
   SnapshotStore,
+  StagedSnapshot,
 } from "../../src/raft/node/snapshot-store.ts";
 import type { Stores } from "../../src/raft/node/stored-log.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
@@ -266,6 +267,12 @@ function copyOf(log: MemoryLogStore): MemoryLogStore {
   return copy;
 }
 
+async function copiesOf(chunks: Chunks): Promise<Uint8Array[]> {
+  const copies: Uint8Array[] = [];
+  for await (const chunk of chunks) copies.push(chunk.slice());
+  return copies;
+}
+
 class SimSnapshotStore implements SnapshotStore {
   readonly integrity: Integrity = {
     onDamage: (listener) => void (this.#onDamage = listener),
@@ -290,8 +297,20 @@ class SimSnapshotStore implements SnapshotStore {
 
   /** Atomic: a crash before the final sync leaves nothing. */
   async write(metadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
-    const copies: Uint8Array[] = [];
-    for await (const chunk of chunks) copies.push(chunk.slice());
+    return this.#commit(metadata, await copiesOf(chunks));
+  }
+
+  async stage(chunks: Chunks): Promise<StagedSnapshot> {
+    const copies = await copiesOf(chunks);
+    await this.#sync();
+    return {
+      sizeBytes: copies.reduce((sum, { length }) => sum + length, 0),
+      commit: (metadata) => this.#commit(metadata, copies),
+      [Symbol.asyncDispose]: () => Promise.resolve(),
+    };
+  }
+
+  async #commit(metadata: SnapshotMetadata, copies: Uint8Array[]): Promise<SnapshotMeta> {
     await this.#sync();
     const sizeBytes = copies.reduce((sum, { length }) => sum + length, 0);
     const meta = {

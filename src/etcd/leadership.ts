@@ -44,7 +44,8 @@ export class Leadership {
   #expiry: Disposable | undefined;
   /** Message with which proposals are refused during a transfer or restore. */
   #exclusion: string | undefined;
-  #isDecoding = false;
+  /** True from the check of a user's state on. Another snapshot would supersede its upload. */
+  #isRestoring = false;
   /** The read in flight, and the one that later callers share. */
   #reading: Promise<unknown> = Promise.resolve();
   #nextRead: Promise<Meta> | undefined;
@@ -125,30 +126,9 @@ export class Leadership {
 
   /** Publishes a user's state as the snapshot at an index after both logs. Throws `DecodeError` before any change. */
   async restore(state: ByteSource, index: RestoredIndex, check?: StateCheck): Promise<void> {
-    const { replica, log } = this.#deps;
-    const { install, encode } = await this.#decode(state, check);
-    const lastIndex = typeof index === "number" ? index : index();
-
-    await this.#exclusively(restoringText, async () => {
-      await this.#snapshotting;
-      const position = { ...replica.position, index: Math.max(replica.position.index, lastIndex) + 1 };
-      const { configuration } = replica;
-      const manifest = await this.#snapshots.upload({ position, configuration, chunks: encode() });
-      if (this.#isOver) throw new LeadershipLostError();
-      await this.#appender.jump(position, {
-        operations: this.#snapshots.publication(manifest, position.index),
-        apply: () => replica.install(manifest, install),
-      });
-      await replica.commands.applied();
-      log.info("restored user snapshot", { index: position.index, bytes: manifest.sizeBytes });
-    });
-  }
-
-  /** Decodes a user's state while writes continue. Checks one at a time. */
-  async #decode(state: ByteSource, check: StateCheck | undefined): Promise<LoadedState> {
     const { clock, replica } = this.#deps;
     const complete = await readUserState({ clock, machine: replica.machine }, state);
-    const refusal = this.#isDecoding ? restoringText : this.#exclusion;
+    const refusal = this.#isRestoring ? restoringText : this.#exclusion;
     if (refusal !== undefined) throw new EtcdRefusedError(refusal);
 
     const wasLeading = !this.#isOver;
@@ -156,12 +136,38 @@ export class Leadership {
       if (wasLeading && this.#isOver) throw new LeadershipLostError();
     };
 
-    this.#isDecoding = true;
+    this.#isRestoring = true;
     try {
-      return await complete(check, requireLeadership);
+      const loaded = await complete(check, requireLeadership);
+      await this.#install(loaded, typeof index === "number" ? index : index());
     } finally {
-      this.#isDecoding = false;
+      this.#isRestoring = false;
     }
+  }
+
+  /** Encodes and uploads a user's state while writes continue. Only its manifest has the position that it gets then. */
+  async #install({ install, encode }: LoadedState, lastIndex: number): Promise<void> {
+    const { replica, log } = this.#deps;
+    await this.#snapshotting;
+    if (this.#isOver) throw new LeadershipLostError();
+    // A refused restore may still be in flight, and the upload would delete its pieces.
+    if (this.#appender.refusal !== undefined) throw new EtcdRefusedError(this.#appender.refusal);
+    const uploaded = await this.#snapshots.upload({
+      position: replica.position,
+      configuration: replica.configuration,
+      chunks: encode(),
+    });
+
+    await this.#exclusively(restoringText, async () => {
+      const position = { ...replica.position, index: Math.max(replica.position.index, lastIndex) + 1 };
+      const manifest = { ...uploaded, position, configuration: replica.configuration };
+      await this.#appender.jump(position, {
+        operations: this.#snapshots.publication(manifest, position.index),
+        apply: () => replica.install(manifest, install),
+      });
+      await replica.commands.applied();
+      log.info("restored user snapshot", { index: position.index, bytes: manifest.sizeBytes });
+    });
   }
 
   /** Steps down, and reserves the leader key for `successor`. */
@@ -271,7 +277,7 @@ export class Leadership {
       const meta = await this.#tryRead();
       // A refused restore may still be in flight, and needs its pieces.
       const isWritable = this.#exclusion === undefined && this.#appender.refusal === undefined;
-      const isIdle = isWritable && this.#snapshotting === undefined && !this.#isOver;
+      const isIdle = isWritable && !this.#isRestoring && this.#snapshotting === undefined && !this.#isOver;
       if (meta !== undefined && isIdle && this.#snapshots.isDue(meta)) {
         this.#snapshotting = this.#snapshots.take().finally(() => (this.#snapshotting = undefined));
       }

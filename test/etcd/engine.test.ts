@@ -241,6 +241,33 @@ describe.skipIf(!hasEtcd)("snapshots", () => {
     await expectEverywhere(nodes, items);
   });
 
+  test("writes continue while a restore uploads its state, and its index follows theirs", async () => {
+    await using nodes = await start(2, { payloadBytesMax: 100 });
+    const { node, link } = nodes.leader;
+    const held = Promise.withResolvers<void>();
+    const gate = Promise.withResolvers<void>();
+    link.intercept = ({ message }, send) => {
+      if (!mentions(message, "@snapshot/") || !mentions(message, "/0000000000000001")) return send();
+      held.resolve();
+      return gate.promise.then(send);
+    };
+
+    const items = numbered(30).map((item) => item.padEnd(30));
+    const restoring = node.restore([text(JSON.stringify(items))]);
+    await held.promise;
+    await node.compactLog?.(node.status().lastIndex);
+    await write(nodes.leader, numbered(30));
+    expect(await rejection(node.restore([text("[]")]))).toThrow("is being restored");
+    const { lastIndex } = node.status();
+
+    gate.resolve();
+    await restoring;
+    expect(node.status().lastSnapshotIndex).toBe(lastIndex + 1);
+    await write(nodes.leader, ["later"]);
+    await nodes.add();
+    await expectEverywhere(nodes, [...items, "later"]);
+  });
+
   test("a changed or missing piece, and a missing entry, are reported", async () => {
     await using nodes = await start(1, noSnapshots);
     await nodes.leader.node.restore([text('["a"]')]);

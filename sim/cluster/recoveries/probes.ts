@@ -84,7 +84,6 @@ function probeSnapshots(snapshots: SnapshotStore, { host, ledger, reach }: Probe
     if (isOwnState) return write(metadata, chunks, crc);
 
     const source = sourceOf(host);
-    if (source === "backup") ledger.restoredAt ??= metadata;
     const meta = await write(
       metadata,
       followedBy(chunks, () => reach(`${source}-storing`)),
@@ -92,6 +91,18 @@ function probeSnapshots(snapshots: SnapshotStore, { host, ledger, reach }: Probe
     );
     await reach(`${source}-stored`);
     return meta;
+  };
+
+  const stage = snapshots.stage.bind(snapshots);
+  snapshots.stage = async (chunks) => {
+    const staged = await stage(followedBy(chunks, () => reach("backup-storing")));
+    const commit: typeof staged.commit = async (metadata) => {
+      ledger.restoredAt ??= metadata;
+      const meta = await staged.commit(metadata);
+      await reach("backup-stored");
+      return meta;
+    };
+    return { ...staged, commit };
   };
 
   const remove = snapshots.remove.bind(snapshots);

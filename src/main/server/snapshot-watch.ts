@@ -36,6 +36,8 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
     open: (end) => snapshots.open(end),
     remove: (end) => snapshots.remove(end),
     removeBefore: (end) => snapshots.removeBefore(end),
+    // Only a leader's own restore is staged, which continues this server's log.
+    stage: (chunks) => snapshots.stage(chunks),
     write: async (metadata, chunks, crc) => {
       const logs = compareLogs(await deps.replacedChecksums(metadata), metadata.checksums ?? []);
       if (logs.kind === "different") {

@@ -1,13 +1,18 @@
 /** Snapshots in memory: for `-dev`, tests and the simulator. */
 import type { Clock } from "../../lib/clock.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
-import type { Chunks, OpenSnapshot, SnapshotMeta, SnapshotStore } from "./snapshot-store.ts";
+import type { Chunks, OpenSnapshot, SnapshotMeta, SnapshotStore, StagedSnapshot } from "./snapshot-store.ts";
 
 const retainedMax = 2;
 
 interface StoredSnapshot {
   readonly meta: SnapshotMeta;
   readonly chunks: readonly Uint8Array[];
+}
+
+interface CopiedState {
+  readonly sizeBytes: number;
+  readonly copies: readonly Uint8Array[];
 }
 
 export class MemorySnapshotStore implements SnapshotStore {
@@ -23,13 +28,19 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   async write(metadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
-    const copies: Uint8Array[] = [];
-    let sizeBytes = 0;
-    for await (const chunk of chunks) {
-      copies.push(chunk.slice());
-      sizeBytes += chunk.length;
-    }
+    return this.#add(metadata, await copyOf(chunks));
+  }
 
+  async stage(chunks: Chunks): Promise<StagedSnapshot> {
+    const state = await copyOf(chunks);
+    return {
+      sizeBytes: state.sizeBytes,
+      commit: async (metadata) => this.#add(metadata, state),
+      [Symbol.asyncDispose]: () => Promise.resolve(),
+    };
+  }
+
+  #add(metadata: SnapshotMetadata, { sizeBytes, copies }: CopiedState): SnapshotMeta {
     const meta = {
       ...metadata,
       id: `${metadata.term}-${metadata.index}-${this.#clock.wallMs()}`,
@@ -64,6 +75,16 @@ export class MemorySnapshotStore implements SnapshotStore {
       [Symbol.asyncDispose]: () => Promise.resolve(),
     });
   }
+}
+
+async function copyOf(chunks: Chunks): Promise<CopiedState> {
+  const copies: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of chunks) {
+    copies.push(chunk.slice());
+    sizeBytes += chunk.length;
+  }
+  return { sizeBytes, copies };
 }
 
 async function* asyncOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {

@@ -4,7 +4,7 @@ import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { chunkBytes } from "./chunking.ts";
 import { NothingToSnapshotError, RaftRefusedError, RaftShutdownError } from "./refusal.ts";
-import { ListMachine, TestCluster, text, until } from "./testing/kit.ts";
+import { beforeCommit, ListMachine, TestCluster, text, until } from "./testing/kit.ts";
 
 /** Returns the rejection reason, or undefined if the promise resolves. */
 function failureOf(promise: Promise<unknown>): Promise<unknown> {
@@ -372,17 +372,13 @@ describe("three servers", () => {
     expect((await local.snapshots.newest())?.index ?? 0).toBeLessThan(3);
   });
 
-  test("proposals are refused while a restore is being stored, and succeed afterwards", async () => {
+  test("proposals are refused while a restore commits its snapshot, and succeed afterwards", async () => {
     await using cluster = new TestCluster(1);
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("a")));
     const local = cluster.member(leader);
     const gate = Promise.withResolvers<void>();
-    const write = local.snapshots.write.bind(local.snapshots);
-    local.snapshots.write = async (metadata, chunks) => {
-      await gate.promise;
-      return write(metadata, chunks);
-    };
+    beforeCommit(local, () => gate.promise);
     const restoring = leader.restore([text('["x"]')]);
     for (let turn = 0; turn < 10; turn += 1) await new Promise((resolve) => setImmediate(resolve));
     expect(String(await failureOf(leader.propose(text("b"))))).toContain("a snapshot is being restored");
@@ -400,7 +396,7 @@ describe("three servers", () => {
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("a")));
     const local = cluster.member(leader);
-    local.snapshots.write = () => Promise.reject(new Error("disk full"));
+    local.snapshots.stage = () => Promise.reject(new Error("disk full"));
     expect(String(await failureOf(cluster.settled(leader.restore([text('["x"]')]))))).toContain("disk full");
     expect(await cluster.settled(leader.propose(text("b")))).toBe(2);
     expect(await local.snapshots.newest()).toBeUndefined();

@@ -81,7 +81,8 @@ export class RaftNode implements Consensus {
   readonly #damageAtStart: string | undefined;
   #leading = false;
   #mayLackWrites = false;
-  #isDecoding = false;
+  /** True from the check of a user's state until its installation. */
+  #isRestoring = false;
   #term: number;
   #closing: Promise<void> | undefined;
   /** Taken before the store closes, because the core reads the last term from it. */
@@ -291,22 +292,22 @@ export class RaftNode implements Consensus {
    */
   async restore(state: ByteSource, index: RestoredIndex = 0, check?: StateCheck): Promise<void> {
     const startIndex = this.#core.status().lastIndex;
-    const { install: replace, encode } = await this.#decode(state, check);
-    const lastIndex = typeof index === "number" ? index : index();
+    if (this.#driver.isStopped) throw new RaftShutdownError();
+    if (!this.#leading) throw new NotLeaderError();
 
-    // Apply all acknowledged writes before replacing the state.
-    await this.verifyLeader();
-    const { proposalId, metadata: planned } = await this.#planRestore(logIndex(lastIndex));
-    const metadata = this.#driver.applier.withChecksums(planned);
+    const complete = await readUserState(this.#deps, state);
+    if (this.#isRestoring) throw refusalError("restoreInProgress");
 
+    const requireLeadership = this.#leadershipGuard();
+    let lastIndex: number;
     let committed: Promise<unknown> | undefined;
+    this.#isRestoring = true;
     try {
-      await this.#driver.snapshotter.storeUser(metadata, inPlace(encode()), (sizeBytes) => {
-        committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes });
-      });
-    } catch (error) {
-      this.#driver.input({ kind: "restoreFailed", proposalId });
-      throw error;
+      const loaded = await complete(check, requireLeadership);
+      lastIndex = typeof index === "number" ? index : index();
+      ({ committed } = await this.#install(loaded, logIndex(lastIndex), requireLeadership));
+    } finally {
+      this.#isRestoring = false;
     }
 
     await committed;
@@ -358,27 +359,53 @@ export class RaftNode implements Consensus {
     return toChunks(data, { opNum }).map((piece) => ({ type: entryType.command, ...piece }));
   }
 
-  /** Decodes a user snapshot while writes continue. Checks one at a time. */
-  async #decode(state: ByteSource, check: StateCheck | undefined): Promise<LoadedState> {
-    if (this.#driver.isStopped) throw new RaftShutdownError();
-    if (!this.#leading) throw new NotLeaderError();
-
-    const complete = await readUserState(this.#deps, state);
-    if (this.#isDecoding) throw refusalError("restoreInProgress");
-
+  /** Returns a function that throws once the present leadership has ended. */
+  #leadershipGuard(): () => void {
     const wasLeading = this.#leading;
     const startTerm = this.#term;
-    const requireLeadership = (): void => {
+    return () => {
       if (this.#driver.isStopped) throw new RaftShutdownError();
       if (wasLeading && (!this.#leading || this.#term !== startTerm)) throw new LeadershipLostError();
     };
+  }
 
-    this.#isDecoding = true;
-    try {
-      return await complete(check, requireLeadership);
-    } finally {
-      this.#isDecoding = false;
+  /** Encodes and stores a user's state while writes continue. Its bytes do not depend on the index that it gets. */
+  async #install(
+    { install: replace, encode }: LoadedState,
+    index: LogIndex,
+    requireLeadership: () => void,
+  ): Promise<{ readonly committed: Promise<unknown> | undefined }> {
+    const { applier, snapshotter } = this.#driver;
+    const { slicer } = this.#deps.clock;
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      for (const chunk of inPlace(encode())) {
+        requireLeadership();
+        yield chunk;
+        await slicer.checkpoint();
+      }
     }
+
+    let plannedId: number | undefined;
+    let committed: Promise<unknown> | undefined;
+    try {
+      await snapshotter.storeUser(chunks(), async () => {
+        requireLeadership();
+        // Apply all acknowledged writes before replacing the state.
+        await this.verifyLeader();
+        const { proposalId, metadata: planned } = await this.#planRestore(index);
+        plannedId = proposalId;
+
+        const metadata = applier.withChecksums(planned);
+        const install = (sizeBytes: number): void => {
+          committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes });
+        };
+        return { metadata, install };
+      });
+    } catch (error) {
+      if (plannedId !== undefined) this.#driver.input({ kind: "restoreFailed", proposalId: plannedId });
+      throw error;
+    }
+    return { committed };
   }
 
   #planRestore(
@@ -402,6 +429,8 @@ export class RaftNode implements Consensus {
     const { pending } = this.#driver;
     const { promise, ...waiter } = Promise.withResolvers<unknown>();
     pending.follow(proposalId, waiter);
+    // It may be rejected while the store cleans up, before `restore` awaits it.
+    promise.catch(() => undefined);
     try {
       if (!this.#driver.completeRestore(proposalId, user)) throw new LeadershipLostError();
     } catch (error) {

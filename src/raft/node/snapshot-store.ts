@@ -25,7 +25,14 @@ export interface OpenSnapshot extends AsyncDisposable {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** Retains the latest few snapshots. Allows one `write` at a time. */
+/** A stored state that has no log position yet. Disposal or a restart removes it, unless it is committed. */
+export interface StagedSnapshot extends AsyncDisposable {
+  readonly sizeBytes: number;
+  /** Makes it a snapshot, in a time that does not depend on its size. Settles like `write`. Call it at most once. */
+  commit(metadata: SnapshotMetadata): Promise<SnapshotMeta>;
+}
+
+/** Retains the latest few snapshots. Allows one `write` or staged snapshot at a time. */
 export interface SnapshotStore {
   /** Absent for a store in memory. */
   readonly integrity?: Integrity;
@@ -42,6 +49,8 @@ export interface SnapshotStore {
    * error from `chunks`, leaving nothing behind. `crc` is the checksum that the chunks must have.
    */
   write(metadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta>;
+  /** Like `write`, for a state whose position is decided later. */
+  stage(chunks: Chunks): Promise<StagedSnapshot>;
   /** Durably removes the snapshots with this last index and term, if any. */
   remove(end: { readonly index: LogIndex; readonly term: Term }): Promise<void>;
   /** Removes the snapshots before this one, unless it is missing or damaged. May run beside a `write`. */

@@ -50,6 +50,12 @@ export interface TakenSnapshot {
   readonly isOwnEncoding: boolean;
 }
 
+/** The position of a user's snapshot, and the function that installs it once it is durable. */
+interface PlannedRestore {
+  readonly metadata: SnapshotMetadata;
+  readonly install: (sizeBytes: number) => void;
+}
+
 interface LastSnapshot {
   readonly sizeBytes: number;
   /** The applier's byte count at the snapshot. */
@@ -147,14 +153,17 @@ export class Snapshotter {
   }
 
   /**
-   * Stores a user snapshot under `metadata` and calls `install`. If either fails, it removes the snapshot before it
-   * rejects: the leader then appends other entries at that index, and a restart must not load it over them.
+   * Stores a user's state, and only then calls `plan`, which stops the writes. If the commit or `install` fails, it
+   * removes the snapshot before it rejects: the leader then appends other entries at that index, and a restart must not
+   * load it over them.
    */
-  storeUser(metadata: SnapshotMetadata, state: Chunks, install: (sizeBytes: number) => void): Promise<void> {
+  storeUser(state: Chunks, plan: () => Promise<PlannedRestore>): Promise<void> {
     const { store, failed } = this.#deps;
     return this.#exclusively(async () => {
+      await using staged = await store.stage(state);
+      const { metadata, install } = await plan();
       try {
-        const meta = await store.write(metadata, state);
+        const meta = await staged.commit(metadata);
         install(meta.sizeBytes);
         this.#record(meta);
       } catch (error) {

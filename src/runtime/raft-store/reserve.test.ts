@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { silentLog } from "../../lib/log.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { MemorySnapshotStore } from "../../raft/node/memory-snapshot-store.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
 import type { SnapshotMeta, SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import type { Ballast } from "./ballast.ts";
@@ -110,6 +112,22 @@ test("a restored or received snapshot that is larger than the last one draws on 
   const chunks = Array.from({ length: 60 }, () => chunk);
   await withReserve(stores, reserve, () => undefined).snapshots.write({} as SnapshotMeta, chunks);
   expect([volume.available, volume.held]).toEqual([4, 8]);
+});
+
+test.each([
+  { isCommitted: true, reserveMib: 18 },
+  { isCommitted: false, reserveMib: 32 },
+])("a staged snapshot sets the reserve only if it is committed: %o", async ({ isCommitted, reserveMib }) => {
+  const { reserve } = await running(16);
+  const stores = { store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(new ManualClock()) };
+  const { snapshots } = withReserve(stores, reserve, () => undefined);
+  {
+    await using staged = await snapshots.stage([new Uint8Array(2 * mib)]);
+    if (isCommitted) await staged.commit({} as SnapshotMeta);
+  }
+
+  await reserve.tick();
+  expect(reserve.reserveBytes).toBe(reserveMib * mib);
 });
 
 test("a volume without room for the reserve warns once, and refuses nothing", async () => {

@@ -104,7 +104,7 @@ export class Reserve implements DiskSpace {
   /** Measures, and releases enough for the next commits and the snapshot in progress. */
   async makeRoom(): Promise<void> {
     await this.#measure();
-    const snapshotBytes = this.#snapshot === undefined ? 0 : this.#nextSnapshotBytes();
+    const snapshotBytes = this.#snapshot === undefined ? 0 : this.nextSnapshotBytes();
     return this.#release(snapshotBytes + stepBytes - this.#availableBytes);
   }
 
@@ -143,7 +143,7 @@ export class Reserve implements DiskSpace {
     await this.#measure();
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     this.#snapshot = { freeBytes: this.freeBytes, appliedBytes, ended };
-    await this.#release(this.#nextSnapshotBytes() + stepBytes - this.#availableBytes);
+    await this.#release(this.nextSnapshotBytes() + stepBytes - this.#availableBytes);
     try {
       const written = await write();
       this.snapshotBytes = written.sizeBytes;
@@ -164,7 +164,7 @@ export class Reserve implements DiskSpace {
   }
 
   /** Assumes that every command since the last snapshot has added its size to the state. */
-  #nextSnapshotBytes(): number {
+  nextSnapshotBytes(): number {
     return this.snapshotBytes + this.#appliedBytes() - this.#appliedAtSnapshot;
   }
 
@@ -177,7 +177,7 @@ export class Reserve implements DiskSpace {
     } catch (error) {
       return this.#warn(messageOf(error));
     }
-    this.reserveBytes = logRoomBytes + this.#nextSnapshotBytes();
+    this.reserveBytes = logRoomBytes + this.nextSnapshotBytes();
     this.freeBytes = this.#withoutSnapshot(this.#availableBytes + this.#heldBytes);
     const spareBytes = this.freeBytes - this.reserveBytes - marginBytes;
     // The size of the state is unknown until the node runs.
@@ -193,7 +193,7 @@ export class Reserve implements DiskSpace {
     if (this.#snapshot === undefined) return measuredBytes;
     const { freeBytes, appliedBytes } = this.#snapshot;
     const expected = freeBytes - (this.#appliedBytes() - appliedBytes);
-    return Math.max(measuredBytes, Math.min(expected, measuredBytes + this.#nextSnapshotBytes()));
+    return Math.max(measuredBytes, Math.min(expected, measuredBytes + this.nextSnapshotBytes()));
   }
 
   #release(bytes: number): Promise<void> {

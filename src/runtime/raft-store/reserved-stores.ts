@@ -4,7 +4,7 @@ import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
-import type { Chunks } from "../../raft/node/snapshot-store.ts";
+import type { Chunks, StagedSnapshot } from "../../raft/node/snapshot-store.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { afterIo } from "../clock.ts";
 import type { Reserve } from "./reserve.ts";
@@ -40,9 +40,34 @@ export function withReserve(
       },
       write: (metadata, chunks, crc) =>
         reserve.duringSnapshot(() => snapshots.write(metadata, withRoom(chunks, reserve), crc), prepare),
+      stage: async (chunks) => {
+        const expectedBytes = reserve.nextSnapshotBytes();
+        const staged = await reserve.duringSnapshot(
+          () => snapshots.stage(withRoom(chunks, reserve)),
+          prepare,
+        );
+        return onAbandoned(staged, () => (reserve.snapshotBytes = expectedBytes));
+      },
       remove: (end) => snapshots.remove(end),
       removeBefore: (end) => snapshots.removeBefore(end),
       open: (end) => snapshots.open(end),
+    },
+  };
+}
+
+/** Calls `listener` if the snapshot is disposed without a commit. */
+function onAbandoned(staged: StagedSnapshot, listener: () => void): StagedSnapshot {
+  let isCommitted = false;
+  return {
+    sizeBytes: staged.sizeBytes,
+    async commit(metadata) {
+      const meta = await staged.commit(metadata);
+      isCommitted = true;
+      return meta;
+    },
+    async [Symbol.asyncDispose]() {
+      await staged[Symbol.asyncDispose]();
+      if (!isCommitted) listener();
     },
   };
 }

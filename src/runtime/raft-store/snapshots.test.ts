@@ -98,6 +98,15 @@ describe("corruption", () => {
     expect(await store.newest()).toBeUndefined();
     expect(readdirSync(tempDir.path)).toEqual([]);
   });
+
+  test.each(["disposal", "a crash"])("leaves nothing of a staged state after %s", async (end) => {
+    using tempDir = temporary();
+    const staged = await (await open(tempDir.path)).stage([new Uint8Array(10)]);
+    expect(readdirSync(tempDir.path)).toHaveLength(1);
+
+    await (end === "disposal" ? staged[Symbol.asyncDispose]() : open(tempDir.path));
+    expect(readdirSync(tempDir.path)).toEqual([]);
+  });
 });
 
 test("round-trips Consul's meta.json", () => {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import type { Clock } from "../../lib/clock.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
-import { DecodeError, errnoOf } from "../../lib/errors.ts";
+import { DecodeError, errnoOf, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { isDamage, StorageError, type StorageFailure } from "../../lib/errors/storage-error.ts";
 import type { SnapshotMetadata } from "../../raft/core/entry.ts";
@@ -21,6 +21,7 @@ import type {
   SnapshotMeta,
   SnapshotMetaCodec,
   SnapshotStore,
+  StagedSnapshot,
 } from "../../raft/node/snapshot-store.ts";
 import { ignoreMissing } from "../data/missing-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
@@ -39,6 +40,8 @@ const removedMax = 256;
 const bufferBytes = 131_072;
 const directoryName = /^\d+-\d+-\d+$/;
 const temporaryName = /^\d+-\d+-\d+\.tmp$/;
+
+type WrittenState = Pick<FileSnapshotMeta, "sizeBytes" | "crc">;
 
 export interface SnapshotStoreOptions {
   /** `…/raft/snapshots`, created if absent. */
@@ -109,30 +112,63 @@ class FileSnapshotStore implements SnapshotStore {
 
   async write(metadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta> {
     const id = await this.#freeId(metadata);
-    const temporary = join(this.#path, `${id}.tmp`);
-    try {
-      await mkdir(temporary, { recursive: true, mode: 0o700 });
-      const state = await writeState(join(temporary, "state.bin"), asGarbage(chunks, this.#clock.heap));
+    return this.#inTemporary(id, async (temporary) => {
+      const state = await this.#writeState(temporary, chunks);
       if (crc !== undefined && !sameBytes(crc, state.crc)) {
         throw new StorageError(
           "failed",
           `snapshot ${id} was damaged in transit: its checksum does not match`,
         );
       }
+      return this.#publish(temporary, { ...metadata, id, ...state });
+    });
+  }
 
-      const meta = { ...metadata, id, ...state };
-      await this.#metadata.write(temporary, meta);
-      await syncDirectory(temporary);
+  async stage(chunks: Chunks): Promise<StagedSnapshot> {
+    const name = await this.#freeId({ term: 0, index: 0 });
+    const state = await this.#inTemporary(name, (temporary) => this.#writeState(temporary, chunks));
+    return {
+      sizeBytes: state.sizeBytes,
+      commit: (metadata) =>
+        this.#inTemporary(name, async (temporary) =>
+          this.#publish(temporary, { ...metadata, id: await this.#freeId(metadata), ...state }),
+        ),
+      // The next start removes what is left.
+      [Symbol.asyncDispose]: () =>
+        this.#removeTemporary(name).catch((error: unknown) =>
+          this.#log.warn("failed to remove a partial snapshot", { error: messageOf(error) }),
+        ),
+    };
+  }
 
-      await rename(temporary, join(this.#path, id));
-      await syncDirectory(this.#path);
-      await this.#reap();
-      return meta;
+  /** Passes `work` the path of a temporary directory, and removes that if `work` fails. */
+  async #inTemporary<T>(name: string, work: (temporary: string) => Promise<T>): Promise<T> {
+    try {
+      return await work(join(this.#path, `${name}.tmp`));
     } catch (error) {
-      await rm(temporary, { recursive: true, force: true });
+      await this.#removeTemporary(name);
       if (!(error instanceof Error) || !("syscall" in error)) throw error;
-      throw toStorageError(error, `cannot write snapshot ${id} in ${this.#path}`);
+      throw toStorageError(error, `cannot write snapshot ${name} in ${this.#path}`);
     }
+  }
+
+  #removeTemporary(name: string): Promise<void> {
+    return rm(join(this.#path, `${name}.tmp`), { recursive: true, force: true });
+  }
+
+  async #writeState(temporary: string, chunks: Chunks): Promise<WrittenState> {
+    await mkdir(temporary, { recursive: true, mode: 0o700 });
+    return writeState(join(temporary, "state.bin"), asGarbage(chunks, this.#clock.heap));
+  }
+
+  async #publish(temporary: string, meta: FileSnapshotMeta): Promise<SnapshotMeta> {
+    await this.#metadata.write(temporary, meta);
+    await syncDirectory(temporary);
+
+    await rename(temporary, join(this.#path, meta.id));
+    await syncDirectory(this.#path);
+    await this.#reap();
+    return meta;
   }
 
   async remove(end: { readonly index: number; readonly term: number }): Promise<void> {
@@ -229,7 +265,7 @@ class FileSnapshotStore implements SnapshotStore {
   }
 
   /** Returns a unique ID, even for the same index within one millisecond. */
-  async #freeId(metadata: SnapshotMetadata): Promise<string> {
+  async #freeId(metadata: { readonly index: number; readonly term: number }): Promise<string> {
     const taken = new Set([...(await this.#names()), ...this.#removed]);
     for (let ms: number = this.#clock.wallMs(); ; ms += 1) {
       const id = `${metadata.term}-${metadata.index}-${Math.trunc(ms)}`;
@@ -252,10 +288,7 @@ class FileSnapshotStore implements SnapshotStore {
   }
 }
 
-async function writeState(
-  path: string,
-  chunks: Chunks,
-): Promise<{ readonly sizeBytes: number; readonly crc: Uint8Array }> {
+async function writeState(path: string, chunks: Chunks): Promise<WrittenState> {
   await using handle = await open(path, "wx", 0o600);
   const sum = new Crc64();
   const buffer = new Uint8Array(bufferBytes);

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { logIndex, term } from "../../../domain/log-index.ts";
 import { fromServers } from "../status/servers.ts";
 import { chooseSnapshot, mayRemoveBefore, storedLogOf } from "../stored-log.ts";
-import { TestCluster, text, until, type Member } from "../testing/kit.ts";
+import { beforeCommit, TestCluster, text, until, type Member } from "../testing/kit.ts";
 
 const outcomeOf = (work: Promise<unknown>): Promise<string> => work.then(() => "done", String);
 
@@ -91,7 +91,7 @@ test.each([{ isRemoved: true }, { isRemoved: false }])(
     const { snapshots } = cluster.member(leader);
     const removal = Promise.withResolvers<void>();
     let isRemoving = false;
-    snapshots.write = () => Promise.reject(new Error("cannot sync the directory"));
+    beforeCommit(cluster.member(leader), () => Promise.reject(new Error("cannot sync the directory")));
     snapshots.remove = () => {
       isRemoving = true;
       return removal.promise;

@@ -116,6 +116,15 @@ export interface Member {
   node: RaftNode | undefined;
 }
 
+/** Runs `hook` before the store commits a restore's snapshot, when the leader has stopped its writes. */
+export function beforeCommit({ snapshots }: Member, hook: () => Promise<void>): void {
+  const stage = snapshots.stage.bind(snapshots);
+  snapshots.stage = async (chunks) => {
+    const staged = await stage(chunks);
+    return { ...staged, commit: (metadata) => hook().then(() => staged.commit(metadata)) };
+  };
+}
+
 export interface ClusterOptions {
   readonly raft?: Partial<RaftOptions>;
   readonly settings?: Partial<NodeSettings>;

@@ -50,6 +50,7 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
     });
 
     removalContract(makeFixture);
+    stagingContract(makeFixture);
 
     test("the newest two are kept, by term and index", async () => {
       await using fixture = await makeFixture();
@@ -111,6 +112,26 @@ function removalContract(makeFixture: () => Promise<SnapshotStoreFixture>): void
     expect(await store.open(metadata(20, 2))).toBeUndefined();
     expect((await (await fixture.open()).newest())?.index).toBe(logIndex(10));
   });
+}
+
+function stagingContract(makeFixture: () => Promise<SnapshotStoreFixture>): void {
+  test.each([true, false])(
+    "a staged state is a snapshot only once it is committed: %p",
+    async (isCommitted) => {
+      await using fixture = await makeFixture();
+      const store = await fixture.open();
+      await store.write(metadata(10, 2), pieces("old"));
+      {
+        await using staged = await store.stage(pieces("sta", "ged"));
+        expect([staged.sizeBytes, (await store.newest())?.index]).toEqual([6, logIndex(10)]);
+        if (isCommitted) expect((await staged.commit(metadata(20, 2))).id).toMatch(/^2-20-\d+$/);
+      }
+
+      const reopened = await fixture.open();
+      await using newest = await reopened.open((await reopened.newest())!);
+      expect(new TextDecoder().decode(await readSnapshot(newest!))).toBe(isCommitted ? "staged" : "old");
+    },
+  );
 }
 
 export async function readSnapshot({ chunks }: OpenSnapshot): Promise<Uint8Array> {
