@@ -86,7 +86,7 @@ test.each(["", "team"])(
   },
 );
 
-test("a token with a field of another type is stored, and keeps its other links", () => {
+test("a token with a field of another type is stored, and keeps the link to its auth method", () => {
   const store = new StateStore();
   const token = encoded(AclToken, AclToken.make({ AccessorID: "a", SecretID: "s", AuthMethod: "jwt" }));
   aclTokens.table.put(store, 1, token.with({}, { NodeIdentities: Uint8Array.of(1) }));

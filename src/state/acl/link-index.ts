@@ -12,40 +12,44 @@ export function linkValue(kind: LinkKind, name: string): string {
   return `${kind}/${foldName(name.toLowerCase())}`;
 }
 
-type Grants = Pick<AclRole, "Policies" | "ServiceIdentities" | "NodeIdentities" | "TemplatedPolicies">;
-
-export function linksOfToken(token: Encoded<AclToken>): readonly string[] {
-  return [
-    ...linksOfGrants(token),
-    ...valuesOf("role", () => token.get("Roles")?.map(({ ID }) => ID)),
-    ...valuesOf("method", () => [token.get("AuthMethod")]),
-  ];
+export function linksOfToken(row: Encoded<AclToken>): readonly string[] {
+  const token = unlessMalformed(() => row.decode());
+  // The deletion of its auth method must find a malformed token too.
+  if (token === undefined) return methodLinks(unlessMalformed(() => row.get("AuthMethod")));
+  const roles = (token.Roles ?? []).map(({ ID }) => linkValue("role", ID));
+  return [...grantLinks(token), ...roles, ...methodLinks(token.AuthMethod)];
 }
 
-export function linksOfGrants<T extends Grants>(holder: Encoded<T>): readonly string[] {
-  return [
-    ...valuesOf("policy", () => holder.get("Policies")?.map(({ ID }) => ID)),
-    ...valuesOf("identity", () => holder.get("ServiceIdentities")?.map((one) => one?.ServiceName)),
-    ...valuesOf("identity", () => holder.get("NodeIdentities")?.map((one) => one?.NodeName)),
-    ...valuesOf("identity", () =>
-      holder.get("TemplatedPolicies")?.map((one) => one?.TemplateVariables?.Name),
-    ),
-  ];
+export function linksOfRole(row: Encoded<AclRole>): readonly string[] {
+  const role = unlessMalformed(() => row.decode());
+  return role === undefined ? [] : grantLinks(role);
 }
 
-export function linksOfRule(rule: Encoded<AclBindingRule>): readonly string[] {
-  return valuesOf("method", () => [rule.get("AuthMethod")]);
+export function linksOfRule(row: Encoded<AclBindingRule>): readonly string[] {
+  return methodLinks(unlessMalformed(() => row.get("AuthMethod")));
 }
 
-function valuesOf(
-  kind: LinkKind,
-  read: () => readonly (string | undefined)[] | undefined,
-): readonly string[] {
+function grantLinks(holder: AclToken | AclRole): readonly string[] {
+  const values = (holder.Policies ?? []).map(({ ID }) => linkValue("policy", ID));
+  const addIdentity = (name: string | undefined): void => {
+    if (name) values.push(linkValue("identity", name));
+  };
+  for (const one of holder.ServiceIdentities ?? []) addIdentity(one?.ServiceName);
+  for (const one of holder.NodeIdentities ?? []) addIdentity(one?.NodeName);
+  for (const one of holder.TemplatedPolicies ?? []) addIdentity(one?.TemplateVariables?.Name);
+  return values;
+}
+
+function methodLinks(method: string | undefined): readonly string[] {
+  return method ? [linkValue("method", method)] : [];
+}
+
+/** A command stores a row without decoding all fields, and an index must not change its result. */
+function unlessMalformed<T>(read: () => T): T | undefined {
   try {
-    return (read() ?? []).flatMap((name) => (name ? linkValue(kind, name) : []));
+    return read();
   } catch (error) {
-    // A command stores a row without decoding all fields, and an index must not change its result.
-    if (error instanceof DecodeError) return [];
+    if (error instanceof DecodeError) return undefined;
     throw error;
   }
 }

@@ -9,7 +9,7 @@ import { topicAt } from "../store/watch.ts";
 import { LastIndex } from "../store/last-index.ts";
 import { type SlicedWork, completeWork, bytesPerYield, collectSliced } from "../../lib/async/sliced-work.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
-import { linksOfGrants, linksOfRule, linksOfToken } from "./link-index.ts";
+import { linksOfRole, linksOfRule, linksOfToken } from "./link-index.ts";
 import { parseMachineLabels } from "../../domain/joining/machine-tokens.ts";
 
 /** Index of the ACL bootstrap. */
@@ -189,7 +189,7 @@ export const aclRoles = new AclTable(AclRole, {
   onChange: (scope) => scope.cluster.fire(grantsTopic),
   id: "ID",
   alias: (role) => role.get("Name").toLowerCase(),
-  groups: { byLink: linksOfGrants<AclRole> },
+  groups: { byLink: linksOfRole },
 });
 export const aclBindingRules = new AclTable(AclBindingRule, {
   name: "acl-binding-rules",
