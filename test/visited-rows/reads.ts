@@ -54,6 +54,7 @@ export const narrowReads = lines(`
   A service.consul => rcode 0 | A absent.consul => rcode 3
   acl/tokens?policy=POLICY | acl/tokens?role=ROLE | acl/tokens?servicename=mine | acl/tokens?authmethod=mine => []
   acl/roles?policy=POLICY | acl/binding-rules?authmethod=mine
+  connect/intentions/check?source=mine&destination=mine-db => true
 `);
 
 /** Only the default namespace has the rows of these. */
@@ -160,8 +161,7 @@ export const exceptions: readonly Exception[] = [
     spansNamespaces: true,
     tables: [
       [
-        `connect/intentions/match?by=source&name=mine => allow
-        connect/intentions/check?source=mine&destination=mine-db => true`,
+        "connect/intentions/match?by=source&name=mine => allow",
         "config-entries/service-defaults services scopes other",
       ],
     ],

@@ -34,6 +34,7 @@ import { extinctionIndex, indexOfService, hasInstances } from "../../../state/ca
 import { locate, scopeOfName } from "../../../state/mesh/qualified-reads.ts";
 import { uuidProblem } from "../../../state/store/uuid-index.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
+import type { ServiceIntentions } from "../../../wire/structs/config/intentions.ts";
 import type { Intention, IntentionSide } from "../../../wire/structs/intention.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -117,18 +118,21 @@ export function withNamespaces<
 /** Returns the intentions whose source is exactly `name`. Has read the scope when it returns. */
 function intentionsFrom(scope: Scope, name: string): MaybeSliced<readonly Intention[]> {
   if (hasLegacyIntentions(scope)) return startWork(intentionsWhere(scope, (one) => sourceName(one) === name));
-  const { retention } = scope;
   return flatMapSliced(
     entriesMentioning(scope, "service-intentions", name),
-    (entry) =>
-      retention.derive(entry, "by source", () => groupBySource(expander(scope)(entry))).get(name) ?? [],
+    (entry) => bySource(scope, entry).get(name) ?? [],
   );
 }
 
+/** Returns an entry's intentions by their source, computed once for each stored entry. */
+function bySource(scope: Scope, entry: ServiceIntentions): ReadonlyMap<string, readonly Intention[]> {
+  return scope.retention.derive(entry, "by source", () => groupBySource(expander(scope)(entry)));
+}
+
 function groupBySource(all: readonly Intention[]): ReadonlyMap<string, readonly Intention[]> {
-  const bySource = new Map<string, Intention[]>();
-  for (const one of all) getOrCreate(bySource, sourceName(one), () => []).push(one);
-  return bySource;
+  const groups = new Map<string, Intention[]>();
+  for (const one of all) getOrCreate(groups, sourceName(one), () => []).push(one);
+  return groups;
 }
 
 /** Looks up a legacy intention by ID. Throws `RpcError` for a malformed ID. */
@@ -177,6 +181,28 @@ export function collectMatches(
     return yield* sortSliced(yield* filterSliced(about, isSelected), byPrecedence);
   }
   return startWork(select());
+}
+
+/** Like `collectMatches` for a source, and may omit the intentions that do not match `destination`. */
+export function collectMatchesTo(
+  scope: Scope,
+  source: string,
+  destination: string,
+): MaybeSliced<readonly Intention[]> {
+  if (hasLegacyIntentions(scope)) return collectMatches(scope, { side: "source", name: source });
+  const found = patternsOf(destination).flatMap((name) => {
+    const entry = readConfigEntry(scope, { kind: "service-intentions", name });
+    if (entry === undefined || isOutside(scope, name.toLowerCase())) return [];
+    return patternsOf(source).flatMap((one) => bySource(scope, entry).get(one) ?? []);
+  });
+  return found.filter(({ SourcePeer }) => SourcePeer === "").sort(byPrecedence);
+}
+
+/** Tests if a lowercase name is that of an external destination without an instance. */
+function isOutside(scope: Scope, name: string): boolean {
+  const defaults = readConfigEntry(scope, { kind: "service-defaults", name });
+  const isExternal = defaults?.Name.toLowerCase() === name && defaults.Destination !== null;
+  return isExternal && !hasInstances(...locate(scope, name));
 }
 
 function* sortedUnion(parts: readonly SlicedWork<readonly Intention[]>[]): SlicedWork<readonly Intention[]> {

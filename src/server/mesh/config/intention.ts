@@ -42,6 +42,7 @@ import {
 import {
   collectIntentions,
   collectMatches,
+  collectMatchesTo,
   intentionById,
   intentionsTo,
   matchIndex,
@@ -292,7 +293,7 @@ const check = endpoint({
     const destination = destinationOf(named);
     if (SourceType !== "consul") throw new RpcError(`unsupported SourceType: ${quoteGo(SourceType)}`);
     if (destination !== "") enforce(caller.authorizer, qualifiedServiceRead, destination);
-    const search = collectMatches(caller.scope, { side: "source", name: sourceName(named) });
+    const search = collectMatchesTo(caller.scope, sourceName(named), destination);
     const to = { side: "destination", party: { name: destination } } as const;
     const isAllowedByDefault = allowsUnmatched(server.settings, server.access);
     function* select(): SlicedWork<readonly Intention[]> {
