@@ -15,7 +15,7 @@ import {
   type PeerPosition,
   type StateMachine,
   type StateCheck,
-  type RestoredIndex,
+  type RestorePlanner,
 } from "../ports/consensus.ts";
 import { anySuccessor, entryKind, type LeaderClaim } from "../wire/etcd/layout.ts";
 import { catchUp } from "./catch-up.ts";
@@ -199,7 +199,11 @@ export class EtcdNode implements Consensus {
     this.#leading().requestSnapshot(throughIndex);
   }
 
-  async restore(state: ByteSource, lastIndex: RestoredIndex = 0, check?: StateCheck): Promise<void> {
+  async restore(
+    state: ByteSource,
+    lastIndex: number | RestorePlanner = 0,
+    check?: StateCheck,
+  ): Promise<void> {
     await this.#leading().restore(state, lastIndex, check);
   }
 

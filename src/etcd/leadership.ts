@@ -10,7 +10,7 @@ import {
   type ConsensusServer,
   type StateCheck,
   type LoadedState,
-  type RestoredIndex,
+  type RestorePlanner,
 } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { leaseKeepAlive, leaseRevoke, txn } from "../wire/etcd/api.ts";
@@ -22,7 +22,7 @@ import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts"
 import type { Meta } from "./log-space.ts";
 import { retryMs, type EngineDeps } from "./deps.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
-import { readUserState } from "../ports/user-state.ts";
+import { plannerOf, readUserState } from "../ports/user-state.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 
 const renewalsPerTtl = 5;
@@ -125,7 +125,7 @@ export class Leadership {
   }
 
   /** Publishes a user's state as the snapshot at an index after both logs. Throws `DecodeError` before any change. */
-  async restore(state: ByteSource, index: RestoredIndex, check?: StateCheck): Promise<void> {
+  async restore(state: ByteSource, index: number | RestorePlanner, check?: StateCheck): Promise<void> {
     const { clock, replica } = this.#deps;
     const complete = await readUserState({ clock, machine: replica.machine }, state);
     const refusal = this.#isRestoring ? restoringText : this.#exclusion;
@@ -139,26 +139,34 @@ export class Leadership {
     this.#isRestoring = true;
     try {
       const loaded = await complete(check, requireLeadership);
-      await this.#install(loaded, typeof index === "number" ? index : index());
+      await this.#install(loaded, plannerOf(index));
     } finally {
       this.#isRestoring = false;
     }
   }
 
   /** Encodes and uploads a user's state while writes continue. Only its manifest has the position that it gets then. */
-  async #install({ install, encode }: LoadedState, lastIndex: number): Promise<void> {
-    const { replica, log } = this.#deps;
+  async #install({ install, encode }: LoadedState, planner: RestorePlanner): Promise<void> {
+    const { replica, log, clock } = this.#deps;
+    const lastIndex = planner.lastIndex();
+    const upload = (): ReturnType<SnapshotWriter["upload"]> =>
+      this.#snapshots.upload({
+        position: replica.position,
+        configuration: replica.configuration,
+        chunks: encode(),
+      });
+
     await this.#snapshotting;
     if (this.#isOver) throw new LeadershipLostError();
     // A refused restore may still be in flight, and the upload would delete its pieces.
     if (this.#appender.refusal !== undefined) throw new EtcdRefusedError(this.#appender.refusal);
-    const uploaded = await this.#snapshots.upload({
-      position: replica.position,
-      configuration: replica.configuration,
-      chunks: encode(),
-    });
+    let uploaded = await upload();
 
     await this.#exclusively(restoringText, async () => {
+      await replica.commands.applied();
+      if (await clock.slicer.run<boolean>(planner.revise())) uploaded = await upload();
+      if (this.#isOver) throw new LeadershipLostError();
+
       const position = { ...replica.position, index: Math.max(replica.position.index, lastIndex) + 1 };
       const manifest = { ...uploaded, position, configuration: replica.configuration };
       await this.#appender.jump(position, {

@@ -195,14 +195,19 @@ export interface Consensus {
   /**
    * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
    * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted. A state that
-   * is corrupt, fails `check` or does not fit in memory changes nothing. A function for `lastIndex` is called after
-   * `check`, and that after the last chunk, even if the leadership has ended while the chunks arrived.
+   * is corrupt, fails `check` or does not fit in memory changes nothing. A planner is called after `check`, and that
+   * after the last chunk, even if the leadership has ended while the chunks arrived.
    */
-  restore(state: ByteSource, lastIndex?: RestoredIndex, check?: StateCheck): Promise<void>;
+  restore(state: ByteSource, lastIndex?: number | RestorePlanner, check?: StateCheck): Promise<void>;
   close(): Promise<void>;
 }
 
-export type RestoredIndex = number | (() => number);
+/** Adapts a restore to a cluster whose writes continue while the new state is encoded. */
+export interface RestorePlanner {
+  lastIndex(): number;
+  /** Runs once the writes have stopped. Returns true if it has changed the decoded state, which is then encoded again. */
+  revise(): SlicedWork<boolean> | boolean;
+}
 
 /** Inspects or amends a snapshot in the form to which the state machine has decoded it. Throws to refuse it. */
 export type StateCheck = (decoded: unknown, encode: LoadedState["encode"]) => SlicedWork<void>;

@@ -7,7 +7,7 @@
 import { interruptible } from "../lib/async/sliced-work.ts";
 import type { Clock } from "../lib/clock.ts";
 import { MemoryGuard } from "../lib/scheduling/memory-guard.ts";
-import type { LoadedState, StateCheck, StateMachine } from "./consensus.ts";
+import type { LoadedState, RestorePlanner, StateCheck, StateMachine } from "./consensus.ts";
 import type { ByteSource } from "../lib/bytes/byte-stream.ts";
 import { inPlace, type EncodedChunks } from "../lib/bytes/sized-chunks.ts";
 
@@ -38,6 +38,10 @@ export async function readUserState(
     const { install, encode } = await clock.slicer.run(interruptible(work, requireWanted));
     return { install, encode: () => withGuard(encode(), memory) };
   };
+}
+
+export function plannerOf(given: number | RestorePlanner): RestorePlanner {
+  return typeof given === "number" ? { lastIndex: () => given, revise: () => false } : given;
 }
 
 function withGuard(encoded: EncodedChunks, memory: MemoryGuard): EncodedChunks {

@@ -235,6 +235,33 @@ const decodingCases: Readonly<Record<string, Case>> = {
     await cluster.settled(node.propose(text("a")));
     await expectEverywhere(cluster, ["a"]);
   },
+  "a restore that is revised sees all acknowledged writes, and every server gets the revision": async (
+    cluster,
+    { node, machine },
+  ) => {
+    let decoded: Uint8Array = new Uint8Array();
+    let seen: readonly string[] = [];
+    let late: Promise<readonly string[]> = Promise.resolve([]);
+    function* check(state: unknown): SlicedWork<void> {
+      decoded = state as Uint8Array;
+      yield;
+    }
+    const revise = (): boolean => {
+      seen = [...machine.items];
+      late = node.propose(text("late")).then(
+        () => ["late"],
+        () => [],
+      );
+      decoded.set(text('["y"]'));
+      return true;
+    };
+
+    await cluster.settled(node.propose(text("a")));
+    await cluster.settled(node.restore([text('["x"]')], { lastIndex: () => 0, revise }, check));
+    expect(seen).toEqual(["a"]);
+    // A later write is refused, or follows the restore.
+    await expectEverywhere(cluster, ["y", ...(await cluster.settled(late))]);
+  },
   "a leader that steps down stops decoding a restore": async (cluster, leader) => {
     using _slow = slowDown(cluster, leader);
     const failure = rejection(leader.node.restore([text('["x"]')]));

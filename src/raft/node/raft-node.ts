@@ -16,7 +16,7 @@ import {
   type FoundDamage,
   type StateCheck,
   type LoadedState,
-  type RestoredIndex,
+  type RestorePlanner,
 } from "../../ports/consensus.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
@@ -36,7 +36,7 @@ import { prepareToStart } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { fromServers, CurrentServers } from "./status/servers.ts";
 import { newClusterId } from "../../domain/joining/cluster-id.ts";
-import { readUserState } from "../../ports/user-state.ts";
+import { plannerOf, readUserState } from "../../ports/user-state.ts";
 import { captureForBackup } from "./compaction/backup-state.ts";
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { inPlace } from "../../lib/bytes/sized-chunks.ts";
@@ -290,7 +290,7 @@ export class RaftNode implements Consensus {
    * Restores a user snapshot at an index past the end of the log, and resolves once a quorum has installed it.
    * Followers receive it through InstallSnapshot.
    */
-  async restore(state: ByteSource, index: RestoredIndex = 0, check?: StateCheck): Promise<void> {
+  async restore(state: ByteSource, index: number | RestorePlanner = 0, check?: StateCheck): Promise<void> {
     const startIndex = this.#core.status().lastIndex;
     if (this.#driver.isStopped) throw new RaftShutdownError();
     if (!this.#leading) throw new NotLeaderError();
@@ -299,19 +299,18 @@ export class RaftNode implements Consensus {
     if (this.#isRestoring) throw refusalError("restoreInProgress");
 
     const requireLeadership = this.#leadershipGuard();
-    let lastIndex: number;
+    const planner = plannerOf(index);
     let committed: Promise<unknown> | undefined;
     this.#isRestoring = true;
     try {
       const loaded = await complete(check, requireLeadership);
-      lastIndex = typeof index === "number" ? index : index();
-      ({ committed } = await this.#install(loaded, logIndex(lastIndex), requireLeadership));
+      ({ committed } = await this.#install(loaded, planner, requireLeadership));
     } finally {
       this.#isRestoring = false;
     }
 
     await committed;
-    if (lastIndex > startIndex) this.#mayLackWrites = false;
+    if (planner.lastIndex() > startIndex) this.#mayLackWrites = false;
   }
 
   close(): Promise<void> {
@@ -372,7 +371,7 @@ export class RaftNode implements Consensus {
   /** Encodes and stores a user's state while writes continue. Its bytes do not depend on the index that it gets. */
   async #install(
     { install: replace, encode }: LoadedState,
-    index: LogIndex,
+    planner: RestorePlanner,
     requireLeadership: () => void,
   ): Promise<{ readonly committed: Promise<unknown> | undefined }> {
     const { applier, snapshotter } = this.#driver;
@@ -392,14 +391,17 @@ export class RaftNode implements Consensus {
         requireLeadership();
         // Apply all acknowledged writes before replacing the state.
         await this.verifyLeader();
-        const { proposalId, metadata: planned } = await this.#planRestore(index);
+        const { proposalId, metadata: planned } = await this.#planRestore(logIndex(planner.lastIndex()));
         plannedId = proposalId;
+
+        await applier.applied(this.#core.status().commitIndex);
+        const revised = (await slicer.run<boolean>(planner.revise())) ? chunks() : undefined;
 
         const metadata = applier.withChecksums(planned);
         const install = (sizeBytes: number): void => {
           committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes });
         };
-        return { metadata, install };
+        return { metadata, revised, install };
       });
     } catch (error) {
       if (plannedId !== undefined) this.#driver.input({ kind: "restoreFailed", proposalId: plannedId });

@@ -25,7 +25,7 @@ export interface OpenSnapshot extends AsyncDisposable {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** A stored state that has no log position yet. Disposal or a restart removes it, unless it is committed. */
+/** A stored state that has no log position yet. Unless it is committed, a restart or any disposal removes it. */
 export interface StagedSnapshot extends AsyncDisposable {
   readonly sizeBytes: number;
   /** Makes it a snapshot, in a time that does not depend on its size. Settles like `write`. Call it at most once. */

@@ -53,6 +53,8 @@ export interface TakenSnapshot {
 /** The position of a user's snapshot, and the function that installs it once it is durable. */
 interface PlannedRestore {
   readonly metadata: SnapshotMetadata;
+  /** Replaces the staged state. */
+  readonly revised: Chunks | undefined;
   readonly install: (sizeBytes: number) => void;
 }
 
@@ -161,9 +163,11 @@ export class Snapshotter {
     const { store, failed } = this.#deps;
     return this.#exclusively(async () => {
       await using staged = await store.stage(state);
-      const { metadata, install } = await plan();
+      const { metadata, revised, install } = await plan();
+      if (revised !== undefined) await staged[Symbol.asyncDispose]();
+
       try {
-        const meta = await staged.commit(metadata);
+        const meta = await (revised === undefined ? staged.commit(metadata) : store.write(metadata, revised));
         install(meta.sizeBytes);
         this.#record(meta);
       } catch (error) {

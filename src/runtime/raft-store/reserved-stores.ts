@@ -57,17 +57,18 @@ export function withReserve(
 
 /** Calls `listener` if the snapshot is disposed without a commit. */
 function onAbandoned(staged: StagedSnapshot, listener: () => void): StagedSnapshot {
-  let isCommitted = false;
+  let isSettled = false;
   return {
     sizeBytes: staged.sizeBytes,
     async commit(metadata) {
       const meta = await staged.commit(metadata);
-      isCommitted = true;
+      isSettled = true;
       return meta;
     },
     async [Symbol.asyncDispose]() {
       await staged[Symbol.asyncDispose]();
-      if (!isCommitted) listener();
+      if (!isSettled) listener();
+      isSettled = true;
     },
   };
 }

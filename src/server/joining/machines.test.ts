@@ -23,6 +23,10 @@ import { invitationEndpoints } from "./endpoints.ts";
 import { removeEphemeralMachines } from "./ephemeral.ts";
 import { findMissingTokens } from "./findings.ts";
 import { markRegistrations } from "./reservations.ts";
+import { collectBytes } from "../../lib/bytes/byte-stream.ts";
+import { readUserState } from "../../ports/user-state.ts";
+import type { Consensus, RestorePlanner } from "../../ports/consensus.ts";
+import { asRoot, snapshotsOf } from "../snapshot/testing/kit.ts";
 import { addLaterMachines, dropInvitations } from "./restore.ts";
 import { asMachineToken } from "./tokens.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
@@ -91,7 +95,7 @@ async function open() {
       await consensus.restore([backup.state], backup.index, function* (decoded) {
         const restored = decoded as Scope;
         yield* dropInvitations(restored);
-        absent = yield* addLaterMachines(context, { restored, index: backup.index }, { isAwaited });
+        ({ absent } = yield* addLaterMachines(context, { restored, index: backup.index }, { isAwaited }));
       });
       return absent;
     },
@@ -281,7 +285,7 @@ test("a snapshot that has all tokens stays as it is", async () => {
   machine.restore(save().state);
   const before = [...machine.snapshot()];
 
-  expect(completeWork(addLaterMachines(context, { restored, index: 0 }, {}))).toEqual([]);
+  expect(completeWork(addLaterMachines(context, { restored, index: 0 }, {})).absent).toEqual([]);
   expect([...machine.snapshot()]).toEqual(before);
 });
 
@@ -345,4 +349,25 @@ test("a removal lists no used-up invitation", async () => {
   await join("web");
   await join("db", { Uses: 2 });
   expect((await remove("web")).Invitations).toHaveLength(1);
+});
+
+test.each([
+  { change: "a join", counts: [2, 2], isRevised: true },
+  { change: "a removal", counts: [0], isRevised: true },
+  { change: "another token", counts: [2], isRevised: false },
+])("a restore honours $change during its encoding", async ({ change, counts, isRevised }) => {
+  const { world, context, store, clock, join, remove, count } = await open();
+  const archive = await collectBytes((await snapshotsOf(world).save(asRoot)).archive);
+  const machines = [await join("web")];
+
+  const restore: Consensus["restore"] = async (state, planner, check) => {
+    const { install } = await (await readUserState({ clock, machine: stateMachine(store) }, state))(check);
+    if (change === "a join") machines.push(await join("db"));
+    else await (change === "a removal" ? remove("web") : world.token({}));
+
+    expect(completeWork<boolean>((planner as RestorePlanner).revise())).toBe(isRevised);
+    install();
+  };
+  await snapshotsOf(world, { consensus: { ...context.consensus, restore } }).restore([archive], asRoot);
+  expect(machines.map(count)).toEqual([...counts]);
 });

@@ -31,15 +31,19 @@ function* dropRows<Row, Group extends string>(
 
 export type Machines = Pick<RootContext, "store" | "settings" | "pool">;
 
-/**
- * Adds the tokens of the machines that joined after a backup. Returns the names of the backup's tokens that members
- * have replaced since, then of its machines that are no members.
- */
+export interface LaterMachines {
+  /** The accessor IDs of the added tokens. */
+  readonly added: readonly string[];
+  /** The names of the backup's tokens that members have replaced since, then of its machines that are no members. */
+  readonly absent: readonly string[];
+}
+
+/** Adds the tokens of the machines that joined after a backup. */
 export function* addLaterMachines(
   { store, settings, pool }: Machines,
   { restored, index }: DecodedBackup,
   { isAwaited = false }: { readonly isAwaited?: boolean },
-): SlicedWork<readonly string[]> {
+): SlicedWork<LaterMachines> {
   const saved = yield* listMachineTokens(restored, settings);
   const newestMs = new Map<string, number>();
   yield* forEachSliced(saved, ({ node, createdMs }) =>
@@ -50,6 +54,7 @@ export function* addLaterMachines(
 
   const members = new Set(pool.members().flatMap(({ name, status }) => (status === "left" ? [] : [name])));
   const keptLabels = new Map<string, string>();
+  const added: string[] = [];
   const present = isAwaited ? [] : yield* listMachineTokens(store, settings);
   for (const { node, token, createdMs } of present) {
     yield;
@@ -58,6 +63,7 @@ export function* addLaterMachines(
     const isReplaced = (newestMs.get(node) ?? 0) > createdMs;
     if (token.CreateIndex > index || (members.has(node) && !isReplaced)) {
       aclTokens.table.put(restored, 0, new Encoded(AclToken, encodeMsgpack(AclToken, token)));
+      added.push(token.AccessorID);
       if (members.has(node)) keptLabels.set(token.Name, token.Description);
     }
   }
@@ -70,5 +76,17 @@ export function* addLaterMachines(
         keptLabels.get(token.Name) !== token.Description || !aclTokens.table.has(store, token.AccessorID),
     )
     .map(({ node, token }) => `former ${node} (token ${token.AccessorID})`);
-  return [...replaced.sort(), ...[...newestMs.keys()].filter((node) => !members.has(node)).sort()];
+  const strangers = [...newestMs.keys()].filter((node) => !members.has(node));
+  return { added, absent: [...replaced.sort(), ...strangers.sort()] };
+}
+
+/** Undoes `addLaterMachines`. */
+export function dropLaterMachines(restored: Scope, { added }: LaterMachines): SlicedWork<void> {
+  return forEachSliced(added, (id) => aclTokens.table.delete(restored, 0, id.toLowerCase()));
+}
+
+/** Returns a text that changes whenever a machine's token is issued, changed or revoked. */
+export function* machineTokensVersion({ store, settings }: Machines): SlicedWork<string> {
+  const tokens = yield* listMachineTokens(store, settings);
+  return tokens.map(({ token }) => `${token.AccessorID} ${token.ModifyIndex}`).join();
 }

@@ -5,7 +5,13 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import type { SnapshotTarget } from "../../ports/snapshots.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { addLaterMachines, dropInvitations, type Machines } from "../joining/restore.ts";
+import {
+  addLaterMachines,
+  dropInvitations,
+  dropLaterMachines,
+  machineTokensVersion,
+  type Machines,
+} from "../joining/restore.ts";
 import { closeBootstrap, findEndedInvitations } from "../joining/restored-access.ts";
 import { planIndex, type DecodedBackup, type IndexPlan } from "../quorum/lost-indexes.ts";
 
@@ -23,6 +29,8 @@ export interface RestorePlanDeps {
 export interface RestorePlan extends IndexPlan {
   readonly absent: readonly string[];
   readonly warnings: readonly string[];
+  /** Returns the plan for the machines that have joined or were removed since, or `undefined` if there are none. */
+  revise(): SlicedWork<RestorePlan | undefined>;
 }
 
 /** Changes `backup.restored`. Throws `RpcError` to refuse it. */
@@ -34,7 +42,8 @@ export function* planRestore(
   const { restored } = backup;
   const ended = findEndedInvitations([store, restored], clock.wallMs());
   yield* dropInvitations(restored);
-  const absent = machines === undefined ? [] : yield* addLaterMachines(machines, backup, target);
+  const version = machines && (yield* machineTokensVersion(machines));
+  const later = machines && (yield* addLaterMachines(machines, backup, target));
 
   const { token: secret = "", hasSetupRecord } = target;
   const call = { secret, hasSetupRecord, initialSecret: initialManagement?.() };
@@ -42,5 +51,17 @@ export function* planRestore(
     machines === undefined || access === undefined ? [] : yield* closeBootstrap(machines, restored, call);
 
   const cluster = { store, lastIndex: consensus.status().lastIndex };
-  return { ...planIndex(cluster, backup, target), absent, warnings: [...warnings, ...ended] };
+  const plan: RestorePlan = {
+    ...planIndex(cluster, backup, target),
+    absent: later?.absent ?? [],
+    warnings: [...warnings, ...ended],
+    *revise() {
+      if (machines === undefined || later === undefined) return undefined;
+      if ((yield* machineTokensVersion(machines)) === version) return undefined;
+
+      yield* dropLaterMachines(restored, later);
+      return { ...plan, absent: (yield* addLaterMachines(machines, backup, target)).absent };
+    },
+  };
+  return plan;
 }

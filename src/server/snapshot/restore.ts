@@ -85,9 +85,15 @@ export async function restoreOnLeader(
     metrics?.count("raft.restore");
   }
 
+  function* revise(): SlicedWork<boolean> {
+    const revised = yield* plan().revise();
+    progress.plan = revised ?? plan();
+    return revised !== undefined;
+  }
+
   const startMs = clock.monotonicMs();
   try {
-    await consensus.restore(state(), () => plan().index, adapt);
+    await consensus.restore(state(), { lastIndex: () => plan().index, revise }, adapt);
   } catch (error) {
     if (progress.forSuccessor !== undefined) {
       const pack = await preparePacking(deps, progress.forSuccessor, meta());

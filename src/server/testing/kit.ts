@@ -8,8 +8,9 @@ import {
   type StateMachine,
   type StateCheck,
   completeCommand,
-  type RestoredIndex,
+  type RestorePlanner,
 } from "../../ports/consensus.ts";
+import { plannerOf } from "../../ports/user-state.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
@@ -127,10 +128,12 @@ export class InstantConsensus implements GatedConsensus {
     };
   }
 
-  async restore(state: ByteSource, _lastIndex?: RestoredIndex, check?: StateCheck): Promise<void> {
+  async restore(state: ByteSource, planner: number | RestorePlanner = 0, check?: StateCheck): Promise<void> {
     const loader = this.#machine.load();
     for await (const chunk of state) completeWork(loader.write(chunk));
-    completeWork(loader.end(check)).install();
+    const { install } = completeWork(loader.end(check));
+    completeWork(plannerOf(planner).revise());
+    install();
     this.#index += 1;
   }
 

@@ -95,8 +95,10 @@ export class ListMachine implements StateMachine {
     while (this.isSlow?.() === true) yield;
     if (check !== undefined) yield* check(state, () => [state]);
     try {
-      const items = JSON.parse(fromUtf8.decode(state)) as string[];
-      return () => void (this.items = items);
+      // A planner may still change the bytes.
+      const parse = (): string[] => JSON.parse(fromUtf8.decode(state)) as string[];
+      parse();
+      return () => void (this.items = parse());
     } catch (error) {
       throw new DecodeError("not a list", { cause: error });
     }
