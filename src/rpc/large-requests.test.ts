@@ -69,6 +69,8 @@ test("a long reply to a transaction arrives whole, or fails like a short one", a
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 
+const sequence = { Sender: "agent", Run: 1, Number: 1 };
+
 /** Replies take a second. */
 async function startSlow(given: object) {
   const method = given as AnyMethod;
@@ -96,6 +98,7 @@ test.each([
   { name: "a large policy", bytes: 9_000, method: aclPolicySet, started: 0 },
   { name: "an agent's update", bytes: 60_000, method: catalogRegister, started: 1 },
   { name: "a large registration", bytes: 70_000, method: catalogRegister, started: 0 },
+  { name: "a marked update", bytes: 70_000, method: { ...catalogRegister, sequence }, started: 1 },
   { name: "a write of a key", bytes: 400_000, method: kvsApply, started: 1 },
   { name: "a renewal", bytes: 70_000, method: sessionRenew, started: 1 },
   { name: "a token's resolution", bytes: 70_000, method: aclTokenRead, started: 1 },

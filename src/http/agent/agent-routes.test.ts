@@ -1,4 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import { allowAll, denyAll } from "../../acl/authorizer.ts";
+import { testAccess } from "../../acl/testing/kit.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
@@ -301,6 +303,14 @@ test.each([
   });
   const { status } = await send("PUT", `/v1/agent/leave${query}`);
   expect({ status, hasLeft }).toEqual(expected);
+});
+
+test("a token that loses its permission before the body is read sets no agent token", async () => {
+  const authorizers = [allowAll];
+  const access = testAccess(() => authorizers.shift() ?? denyAll);
+  const { send, agent } = setup({ access, settings: { aclEnabled: true } });
+  expect((await send("PUT", "/v1/agent/token/default", { Token: "new" })).status).toBe(403);
+  expect([authorizers, agent.tokens.user]).toEqual([[], ""]);
 });
 
 test("registrations store the token that a request presents, and never the default token", async () => {

@@ -55,14 +55,19 @@ test.each([
   expect(clock.slicer.claimCount).toBe(0);
 });
 
-test("a long URL waits for a turn, and a short one does not", async () => {
+test("a long URL or a long check update waits for a turn, and a short one does not", async () => {
   const { clock, decoded, send, job } = setUp();
   void job.checkpoint().then(() => clock.spend(50));
   await Promise.resolve();
   void send({ method: "GET", path: "/long", search: "x".repeat(8_193) });
   void send({ method: "GET", path: "/short", search: "x".repeat(8_192) });
+  void send({ path: "/v1/agent/check/update/long" }, 65_537);
+  void send({ path: "/v1/agent/check/update/short" }, 65_536);
+  await settled();
+  expect(decoded).toEqual(["/short", "/v1/agent/check/update/short"]);
+
   await clock.pass(100);
-  expect(decoded).toEqual(["/short", "/long"]);
+  expect(decoded).toHaveLength(4);
 });
 
 test.each([

@@ -10,12 +10,10 @@ import { admitLarge } from "./large-body.ts";
 /** The connection buffers this much unasked. */
 const smallBodyBytesMax = 64 * 1024;
 
-/**
- * These routes need no admission. Writes of keys take their place in the write order before any wait, and then wait for
- * memory there. The others are heartbeats and renewals.
- */
-const unadmittedPaths =
-  /^\/v1\/(?:kv\/|kv-batch$|txn$|agent\/check\/(?:update|pass|warn|fail)\/|(?:lease|session)\/renew\/)/u;
+/** Writes of keys take their place in the write order before any wait, and wait for memory there. */
+const keyPaths = /^\/v1\/(?:kv\/|kv-batch$|txn$)/u;
+/** Heartbeats and renewals need no memory, and a turn only with a body above `smallBodyBytesMax`. */
+const heartbeatPaths = /^\/v1\/(?:agent\/check\/(?:update|pass|warn|fail)|(?:lease|session)\/renew)\//u;
 
 type OnProgress = ((bytes: number) => void) | undefined;
 
@@ -41,28 +39,30 @@ export class RequestJob {
   /** Call before the route's handler. Returns a promise if a long URL, which may hold a filter, waits for its turn. */
   start(): Promise<void> | undefined {
     const { method, path, search } = this.#request;
-    if (method === "GET") {
-      return search.length > smallRequestBytesMax ? this.job.checkpoint("requests") : undefined;
+    if (method !== "GET") {
+      // Of the writes of keys, only a transaction can write the same rows as an admitted request.
+      if (keyPaths.test(path)) return void (path === "/v1/txn" && this.job.overtake());
+      if (heartbeatPaths.test(path)) return undefined;
+      if (this.#declaredBytes() <= smallRequestBytesMax) this.job.overtake();
     }
-
-    // Of the routes without admission, only a transaction can write the same rows as an admitted request.
-    const passes = unadmittedPaths.test(path)
-      ? path === "/v1/txn"
-      : this.#declaredBytes() <= smallRequestBytesMax;
-    if (passes) this.job.overtake();
-    return undefined;
+    return search.length > smallRequestBytesMax ? this.job.checkpoint("requests") : undefined;
   }
 
   /** Resolves when the body may be decoded. */
   readBody(bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
     const reading = this.#receive(bytesMax, onProgress);
-    if (unadmittedPaths.test(this.#request.path)) return reading;
+    if (keyPaths.test(this.#request.path)) return reading;
+    return reading.then((body) => this.#awaitAdmission(body.length)?.then(() => body) ?? body);
+  }
 
-    return reading.then((body) => {
-      if (body.length <= smallRequestBytesMax) return body;
-      this.#admission ??= this.job.admit(body.length, new HttpReader(this.#request));
-      return this.#admission.ready.then(() => body);
-    });
+  #awaitAdmission(bytes: number): Promise<void> | undefined {
+    if (bytes <= smallRequestBytesMax) return undefined;
+    if (heartbeatPaths.test(this.#request.path)) {
+      return bytes > smallBodyBytesMax ? this.job.checkpoint() : undefined;
+    }
+
+    this.#admission ??= this.job.admit(bytes, new HttpReader(this.#request));
+    return this.#admission.ready;
   }
 
   #declaredBytes(): number {

@@ -10,8 +10,9 @@ const closed = { signal: AbortSignal.abort(), mayStillRead: true };
 function setUp() {
   const clock = new ManualClock();
   const send = (sender: ReadCaller = present, principal = "app", bytes = 500_000) => {
-    const admission = clock.slicer.startJob("", principal).admit(bytes, sender);
-    const request = { state: "waiting", end: admission.end };
+    const job = clock.slicer.startJob("", principal);
+    const admission = job.admit(bytes, sender);
+    const request = { state: "waiting", end: admission.end, job };
     admission.ready.then(
       () => (request.state = "started"),
       () => (request.state = "dropped"),
@@ -63,6 +64,26 @@ test("a backlog and the same caller's writes of keys do not wait for each other"
 
   backlog[Symbol.dispose]();
   expect(job.claimProposal().acquire(500_000)).toBeUndefined();
+});
+
+test("forwarded requests delay no other caller, and only those over HTTP their own", async () => {
+  const { clock, send, statesOf } = setUp();
+  const overHttp = { signal: undefined, mayStillRead: true };
+  const forwarded = ["a", "a", "b", "b", "c", "c", "d", "d"].map((name) =>
+    send(name === "a" ? present : overHttp, name),
+  );
+  const later = [
+    send(present, "a"),
+    send(overHttp, "b"),
+    send(overHttp, "e"),
+    send(overHttp, "f"),
+    send(overHttp, "g"),
+  ];
+  expect(await statesOf(later)).not.toContain("started");
+  expect(clock.slicer.startJob("", "keys").claimProposal().acquire(500_000)).toBeUndefined();
+
+  for (const { job } of forwarded) job.callRemote();
+  expect(await statesOf(later)).toBe("started waiting started started started");
 });
 
 test("a backlog waits as long as its requests succeed", async () => {

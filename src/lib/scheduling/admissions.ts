@@ -2,8 +2,8 @@
  * Admits large requests before they are decoded. Each waits for memory, and then for its caller's turn.
  *
  * Decoding and validation run in one step, and the result is many times as large as the bytes. So a backlog must wait
- * in front of them. An admitted request keeps its memory until its reply, also while another agent runs it: the backlog
- * then stays at the application's own agent.
+ * in front of them. An HTTP request keeps its part of its caller's share while another agent runs it, so that the backlog
+ * stays at the application's own agent.
  */
 import type { BaseClock } from "../clock.ts";
 import { getOrCreate } from "../collections/get-or-create.ts";
@@ -16,7 +16,7 @@ import type { Admission, Claim, ReadCaller } from "./slicer.ts";
 export const smallRequestBytesMax: number = 8 * 1024;
 /**
  * The default of `rpc_hold_timeout`. If none of a caller's requests succeeds for this long, they all go on without
- * memory. Otherwise their timeouts would add up, and two servers that forward to each other would wait forever.
+ * memory. Otherwise their timeouts would add up.
  */
 const holdMs = 7_000;
 
@@ -60,8 +60,7 @@ export class Admissions {
   enter(givenCaller: string, request: LargeRequest): Admission {
     const caller = boundedKey(this.#lines, givenCaller);
     const line = getOrCreate(this.#lines, caller, (): Line => ({ entries: new Set(), timer: undefined }));
-    // The share is apart from that of the caller's writes of keys, which a backlog here must not delay.
-    const claim = this.#budget.open(`${caller} bodies`, () => false);
+    const claim = this.#budget.open(caller, () => false);
     const entry = { claim, sender: request.sender, waitingSinceMs: undefined, isDropped: false };
     line.entries.add(entry);
 
@@ -75,7 +74,10 @@ export class Admissions {
       line.timer[Symbol.dispose]();
       line.timer = isLast ? undefined : this.#startTimer(line);
     };
-    return { ready: this.#wait(line, entry, request), end };
+
+    // All applications of a host are one caller of RPCs.
+    const pause = request.sender.mayStillRead === true ? claim.deactivate : claim[Symbol.dispose];
+    return { ready: this.#wait(line, entry, request), pause, end };
   }
 
   /** Drops the caller's waiting requests whose sender has closed. They could undo the write that passes them. */

@@ -22,7 +22,8 @@ export interface Resources {
   /** For replies and uploads. */
   readonly transfers: MemoryBudget;
   readonly proposals: MemoryBudget;
-  /** Takes its memory from `proposals`. */
+  /** The memory of `admissions`. */
+  readonly requests: MemoryBudget;
   readonly admissions: Admissions;
   readonly scratch: ScratchBudget;
   readonly load: LoadMonitor;
@@ -45,6 +46,7 @@ export class ScheduledJob implements Job {
   #admission: Promise<void> | undefined;
   #sourceClaim: Claim | undefined;
   #arrival: Claim | undefined;
+  #body: Admission | undefined;
   #queuedCount = 0;
   #remoteCount = 0;
 
@@ -144,6 +146,7 @@ export class ScheduledJob implements Job {
 
   release(): void {
     this.spentMs = 0;
+    this.#body?.pause();
     this.#claim?.[Symbol.dispose]();
     this.#sourceClaim?.[Symbol.dispose]();
     this.#arrival?.[Symbol.dispose]();
@@ -171,7 +174,13 @@ export class ScheduledJob implements Job {
 
   admit(bytes: number, sender: ReadCaller): Admission {
     const takeTurn = (): Promise<void> => this.checkpoint("requests");
-    return this.#resources.admissions.enter(this.#caller, { bytes, sender, trace: this.trace, takeTurn });
+    this.#body = this.#resources.admissions.enter(this.#caller, {
+      bytes,
+      sender,
+      trace: this.trace,
+      takeTurn,
+    });
+    return this.#body;
   }
 
   overtake(): void {

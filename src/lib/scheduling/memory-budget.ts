@@ -29,6 +29,8 @@ interface Entry {
   readonly isBusy: () => boolean;
   bytes: number;
   idleSweeps: number;
+  /** Cleared once the bytes count only against the caller's share. */
+  isActive: boolean;
   settle?: (isAdmitted: boolean) => void;
 }
 
@@ -72,17 +74,24 @@ export class MemoryBudget {
     return usage;
   }
 
-  /** `isBusy` tests whether the holder waits for this process, and not for a peer. */
-  open(givenCaller: string, isBusy: () => boolean, shared?: SharedBytes): Claim {
+  /**
+   * `isBusy` tests whether the holder waits for this process, and not for a peer. After `deactivate`, the claim counts
+   * only against its caller's share.
+   */
+  open(givenCaller: string, isBusy: () => boolean, shared?: SharedBytes): Claim & { deactivate(): void } {
     const caller = boundedKey(this.#accounts, givenCaller);
     const account = this.#accounts.get(caller) ?? { caller, heldBytes: 0, entryCount: 0, waiting: new Map() };
-    const entry = { account, group: shared ?? account, isBusy, bytes: 0, idleSweeps: 0 };
+    const entry = { account, group: shared ?? account, isBusy, bytes: 0, idleSweeps: 0, isActive: true };
     account.entryCount += 1;
     this.#accounts.set(caller, account);
     this.#entries.add(entry);
     return {
       acquire: (bytes, signal) => this.#acquire(entry, this.#chargeOf(bytes), signal),
       resize: (bytes) => this.#resize(entry, this.#chargeOf(bytes)),
+      deactivate: () => {
+        this.#deactivate(entry);
+        this.#admit();
+      },
       [Symbol.dispose]: () => this.#close(entry),
     };
   }
@@ -133,7 +142,7 @@ export class MemoryBudget {
   #charge(entry: Entry, wanted: number): void {
     const isStalled = entry.idleSweeps >= idleSweepsMax;
     const bytes = isStalled ? Math.min(wanted, Math.floor(this.shareBytes * stalledPartMax)) : wanted;
-    if (!isStalled) this.#addActive(entry, bytes - entry.bytes);
+    if (entry.isActive) this.#addActive(entry, bytes - entry.bytes);
     entry.account.heldBytes += bytes - entry.bytes;
     entry.bytes = bytes;
   }
@@ -144,6 +153,11 @@ export class MemoryBudget {
     const bytesMax = "bytes" in group ? this.#chargeOf(group.bytes) : this.shareBytes;
     this.#activeBytes.set(group, before + growth);
     this.#usedBytes += Math.min(before + growth, bytesMax) - Math.min(before, bytesMax);
+  }
+
+  #deactivate(entry: Entry): void {
+    if (entry.isActive) this.#addActive(entry, -entry.bytes);
+    entry.isActive = false;
   }
 
   #admit(): void {
@@ -168,7 +182,7 @@ export class MemoryBudget {
   #sweep(): void {
     for (const entry of this.#entries) {
       if (entry.bytes === 0 || entry.isBusy() || (entry.idleSweeps += 1) !== idleSweepsMax) continue;
-      this.#addActive(entry, -entry.bytes);
+      this.#deactivate(entry);
       this.#charge(entry, entry.bytes);
     }
     this.#admit();

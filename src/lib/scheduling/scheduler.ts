@@ -10,7 +10,7 @@ import { LoadMonitor } from "../load/load-monitor.ts";
 const budgetBytesMax = 128 * 1024 * 1024;
 /** Every write waits for the proposals before it, so their part of the budget is small. */
 const proposalPart = 1 / 32;
-/** Fits three patterns with full DFAs. With less, a filter could spend its CPU time on rebuilding them. */
+/** Fits three patterns with full DFAs. */
 const scratchBytesMax = 32 * 1024 * 1024;
 
 export interface SchedulerOptions {
@@ -25,13 +25,15 @@ export class Scheduler extends ScheduledJob {
 
   constructor(clock: BaseClock, { memoryLimitBytes = Infinity, stepsMax = 256 }: SchedulerOptions = {}) {
     const budgetBytes = Math.min(budgetBytesMax, memoryLimitBytes / 16);
-    const proposals = new MemoryBudget(clock, budgetBytes * proposalPart);
+    // Apart from the proposals, so that no backlog of other requests delays the writes of keys.
+    const requests = new MemoryBudget(clock, budgetBytes * proposalPart);
     const resources = {
       load: new LoadMonitor(clock),
       slices: new TimeSlices(clock, stepsMax),
       transfers: new MemoryBudget(clock, budgetBytes * (1 - proposalPart)),
-      proposals,
-      admissions: new Admissions(clock, proposals),
+      proposals: new MemoryBudget(clock, budgetBytes * proposalPart),
+      requests,
+      admissions: new Admissions(clock, requests),
       scratch: new ScratchBudget(Math.min(scratchBytesMax, budgetBytes)),
     };
     super(resources, "", "");
@@ -39,13 +41,15 @@ export class Scheduler extends ScheduledJob {
     this.prioritize();
   }
 
-  budgets(): Readonly<Record<"transfers" | "proposals", BudgetUsage>> {
-    return { transfers: this.#resources.transfers.usage(), proposals: this.#resources.proposals.usage() };
+  budgets(): Readonly<Record<"transfers" | "proposals" | "requests", BudgetUsage>> {
+    const { transfers, proposals, requests } = this.#resources;
+    return { transfers: transfers.usage(), proposals: proposals.usage(), requests: requests.usage() };
   }
 
   /** The claims that hold memory or wait for it. */
   get claimCount(): number {
-    return this.#resources.transfers.claimCount + this.#resources.proposals.claimCount;
+    const { transfers, proposals, requests } = this.#resources;
+    return transfers.claimCount + proposals.claimCount + requests.claimCount;
   }
 }
 

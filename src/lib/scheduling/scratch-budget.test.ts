@@ -19,10 +19,12 @@ test("drops the least recently used, and counts each holder's last size", () => 
   expect(dropped).toEqual(["b", "a"]);
 });
 
-test("drops a holder that exceeds the budget alone, but none that is small", () => {
+test("spares a small holder, and the last user up to 64 MiB", () => {
   const { dropped, a, b } = setUp();
   a(100_000);
   a(16_384);
-  b(300_001);
+  b(2 ** 26);
+  expect(dropped).toEqual([]);
+  b(2 ** 26 + 1);
   expect(dropped).toEqual(["b"]);
 });

@@ -13,6 +13,8 @@ export type ChargeScratch = (bytes: number) => void;
 
 /** A holder of less counts like the rest of its request. */
 const exemptBytes = 16 * 1024;
+/** The last user may exceed the budget up to this, or it would rebuild its memory for each use. */
+const lastUserBytesMax = 64 * 1024 * 1024;
 
 interface Entry {
   /** Weak, since a holder does not report its end. Its charge leaves like that of any unused one. */
@@ -43,7 +45,7 @@ export class ScratchBudget {
       this.#bytes += bytes;
 
       for (const oldest of this.#entries) {
-        if (this.#bytes <= this.#bytesMax) break;
+        if (this.#bytes <= this.#bytesMax || (oldest === entry && bytes <= lastUserBytesMax)) break;
         this.#remove(oldest);
         oldest.scratch.deref()?.drop();
       }

@@ -59,6 +59,8 @@ export interface Job extends Slicer, Disposable {
 export interface Admission {
   /** Resolves in the caller's turn. Rejects with `AbandonedError` if the request is dropped. */
   readonly ready: Promise<void>;
+  /** Stops delaying other callers, before a wait of unknown length. `Job.release` calls it. */
+  pause(): void;
   /** Releases the memory, once the reply is known. Idempotent. */
   end(hasSucceeded: boolean): void;
 }

@@ -1,4 +1,5 @@
 /** Counts a compiled filter as scratch memory, so that a waiting request holds no more than the filter's text. */
+import { must } from "../../lib/assert.ts";
 import type { ChargeScratch, Scratch } from "../../lib/scheduling/scratch-budget.ts";
 import type { Slicer } from "../../lib/scheduling/slicer.ts";
 
@@ -21,8 +22,16 @@ export class DroppableFilter<T> implements Scratch {
     this.#charge(first.bytes());
   }
 
+  /** Compiles the filter again if it was dropped, and then returns true. */
+  rebuild(): boolean {
+    if (this.#compiled !== undefined) return false;
+    this.#compiled = this.#compile();
+    return true;
+  }
+
+  /** Call `rebuild` first. */
   test(row: T): boolean {
-    const compiled = (this.#compiled ??= this.#compile());
+    const compiled = must(this.#compiled, "a dropped filter is rebuilt before its next row");
     try {
       return compiled.test(row);
     } finally {

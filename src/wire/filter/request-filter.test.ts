@@ -170,6 +170,20 @@ test("counts a long filter before its first row, and never drops an ordinary one
   compile('Output matches "(?i)timeout|refused"')(HealthCheck.make({ Output: squares }));
   expect(seen.dropCount).toBe(0);
 
-  compile(anyOf(300, (at) => `Node matches "^h${at}.*"`));
+  for (let count = 0; count < 2; count += 1) compile(anyOf(300, (at) => `Node matches "^h${at}.*"`));
   expect(seen.dropCount).toBe(1);
+});
+
+test("a drop restores the filter's budget of CPU time, eight times", () => {
+  let nowMs = 0;
+  let scratch: Scratch | undefined;
+  const open = (opened: Scratch) => ((scratch = opened), () => undefined);
+  // Each row takes 100 ms.
+  const clock = { monotonicMs: () => monotonicMs((nowMs += 100)), slicer: { scratch: { open } } as never };
+  const passes = compileSinglePassFilter(costly, HealthCheck, { clock });
+  for (let round = 0; round <= 8; round += 1) {
+    for (let at = 0; at < 5; at += 1) passes(HealthCheck.zero);
+    scratch!.drop();
+  }
+  expect(() => passes(HealthCheck.zero)).toThrow("takes too long");
 });

@@ -25,6 +25,8 @@ const quickPartsMax = 200;
 /** Estimated memory of a compiled comparison, and of a part of a pattern. */
 const comparisonBytes = 1024;
 const partBytes = 256;
+/** Bounds the CPU time of filters that keep dropping each other. */
+const refundsMax = 8;
 /** Interval at which the CPU time is read, which takes a system call. */
 const chargeMs = 5;
 /**
@@ -89,10 +91,7 @@ function compileBounded<T>(text: string, codec: Codec<T>, budget: Budget): (row:
   if (!first.isCostly) return first.test;
 
   const filter = new DroppableFilter(first, () => compileMeasured(text, codec, budget), budget.clock.slicer);
-  return Object.assign(
-    timed((row: T) => filter.test(row), budget),
-    { isCostly: true },
-  );
+  return Object.assign(timed(filter, budget), { isCostly: true });
 }
 
 function compileMeasured<T>(text: string, codec: Codec<T>, budget: Budget): CompiledFilter<T> {
@@ -154,7 +153,7 @@ function comparisonsOf(expression: Expression): readonly Match[] {
   return expression.kind === "not" ? comparisonsOf(expression.part) : expression.parts.flatMap(comparisonsOf);
 }
 
-function timed<T>(test: (row: T) => boolean, budget: Budget): (row: T) => boolean {
+function timed<T>(filter: DroppableFilter<T>, budget: Budget): (row: T) => boolean {
   const { clock, refills } = budget;
   const budgetMs = limitsOf(budget).budgetMs * (isNativeBuild() ? nativeBudgetFactor : 1);
   const reading = (atMs: number): { atMs: number; cpuMs: number } => ({
@@ -167,9 +166,14 @@ function timed<T>(test: (row: T) => boolean, budget: Budget): (row: T) => boolea
   let busyMs = 0;
   let charged = reading(clock.monotonicMs());
 
+  let refundCount = 0;
+
   return (row) => {
+    // Other requests cause a drop, so the filter does not pay twice for its DFA states.
+    if (filter.rebuild() && (refundCount += 1) <= refundsMax) [spentMs, busyMs] = [0, 0];
+
     const startMs = clock.monotonicMs();
-    const passes = test(row);
+    const passes = filter.test(row);
     const atMs = clock.monotonicMs();
     busyMs += atMs - startMs;
     if (busyMs < chargeMs) return passes;

@@ -150,9 +150,10 @@ export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | 
 
 /**
  * Returns the encoded size above which a received request is admitted before it is decoded. By default, writes that
- * keep an order take their place in it first, and prioritized calls never wait.
+ * keep an order take their place in it first, and prioritized calls and an agent's own updates never wait.
  */
 export function smallBytesMaxOf(method: RpcMethod<unknown, unknown>): number {
+  if (method.sequence !== undefined) return Infinity;
   const isExempt = method.writeTargets !== undefined || method.isPrioritized === true;
   return method.smallBytesMax ?? (isExempt ? Infinity : smallRequestBytesMax);
 }

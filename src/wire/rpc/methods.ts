@@ -119,7 +119,7 @@ const catalogWrite = {
 export const catalogRegister = write("Catalog.Register", {
   writeTargets: nodeTargets,
   isPrioritized: true,
-  // An agent's update of a service, with the outputs of its checks, stays below this.
+  // Consul's agents do not mark their own updates. Those of an ordinary service stay below this.
   smallBytesMax: 64 * 1024,
   addsData: "endpoint decides",
   request: catalog.RegisterRequest,
