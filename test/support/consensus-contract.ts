@@ -240,27 +240,32 @@ const decodingCases: Readonly<Record<string, Case>> = {
     { node, machine },
   ) => {
     let decoded: Uint8Array = new Uint8Array();
+    let isStopped = false;
     let seen: readonly string[] = [];
-    let late: Promise<readonly string[]> = Promise.resolve([]);
     function* check(state: unknown): SlicedWork<void> {
       decoded = state as Uint8Array;
       yield;
     }
     const revise = (): boolean => {
+      isStopped = true;
       seen = [...machine.items];
-      late = node.propose(text("late")).then(
-        () => ["late"],
-        () => [],
-      );
       decoded.set(text('["y"]'));
       return true;
     };
 
-    await cluster.settled(node.propose(text("a")));
+    const acknowledged: string[] = [];
+    const write = async (name: string): Promise<void> => {
+      for (let count = 0; !isStopped; count += 1) {
+        await node.propose(text(`${name}${count}`));
+        acknowledged.push(`${name}${count}`);
+      }
+    };
+    const writers = Promise.allSettled(["a", "b", "c"].map(write));
+    await cluster.until(() => acknowledged.length > 3);
     await cluster.settled(node.restore([text('["x"]')], { lastIndex: () => 0, revise }, check));
-    expect(seen).toEqual(["a"]);
+    await cluster.settled(writers);
     // A later write is refused, or follows the restore.
-    await expectEverywhere(cluster, ["y", ...(await cluster.settled(late))]);
+    await expectEverywhere(cluster, ["y", ...acknowledged.filter((one) => !seen.includes(one))]);
   },
   "a leader that steps down stops decoding a restore": async (cluster, leader) => {
     using _slow = slowDown(cluster, leader);

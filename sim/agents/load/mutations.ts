@@ -33,7 +33,8 @@ function admitFirstFit(): Disposable {
     "open",
     (open) =>
       function (this: MemoryBudget, ...given) {
-        return withFirstFit(this, open.apply(this, given));
+        const claim = open.apply(this, given);
+        return { ...claim, ...withFirstFit(this, claim) };
       },
   );
 }

@@ -1,10 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import { allowAll, denyAll } from "../../acl/authorizer.ts";
+import { allowAll } from "../../acl/authorizer.ts";
 import { testAccess } from "../../acl/testing/kit.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { MemoryFiles, testAgent, type TestAgent, type TestAgentOptions } from "../../agent/testing/kit.ts";
+import { authorizerOf } from "../testing/in-process.ts";
 import { createAgentRoutes } from "./agent-routes.ts";
 import { createApp, type App } from "../app.ts";
 import { createEventRoutes } from "./event-routes.ts";
@@ -307,7 +308,7 @@ test.each([
 
 test("a token that loses its permission before the body is read sets no agent token", async () => {
   const authorizers = [allowAll];
-  const access = testAccess(() => authorizers.shift() ?? denyAll);
+  const access = testAccess(() => authorizers.shift() ?? authorizerOf('key "k" { policy = "read" }'));
   const { send, agent } = setup({ access, settings: { aclEnabled: true } });
   expect((await send("PUT", "/v1/agent/token/default", { Token: "new" })).status).toBe(403);
   expect([authorizers, agent.tokens.user]).toEqual([[], ""]);

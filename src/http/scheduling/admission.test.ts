@@ -72,7 +72,8 @@ test("a long URL or a long check update waits for a turn, and a short one does n
 
 test.each([
   ["/v1/acl/policy/p", 100, 500],
-  ["/v1/txn", 100_000, 500],
+  ["/v1/acl/login", 100, 200],
+  ["/v1/txn", 100, 200],
   ["/v1/acl/policy/p", 100_000, 200],
   ["/v1/kv/k", 100, 200],
   ["/v1/session/renew/s", 0, 200],
@@ -90,7 +91,10 @@ test.each([
   },
 );
 
-test("a large registration that has timed out does not undo the deregistration after it", async () => {
+test.each([
+  ["PUT catalog/deregister", { Node: "n" }],
+  ["PUT txn", [{ Node: { Verb: "delete", Node: { Node: "n" } } }]],
+])("a large registration that has timed out does not undo a later %s", async (line, body) => {
   const { rpc, clock, send } = new HttpWorld();
   const backlog = fillAdmissions(clock.slicer.startJob("10.1.2.3"));
   const timeout = new AbortController();
@@ -99,7 +103,7 @@ test("a large registration that has timed out does not undo the deregistration a
   await clock.pass(1_000);
   timeout.abort();
 
-  expect((await send("PUT catalog/deregister", { Node: "n" })).status).toBe(200);
+  expect((await send(line, body)).status).toBe(200);
   backlog[Symbol.dispose]();
   await clock.pass(100);
   expect((await send("GET catalog/nodes")).text).toBe("[]");

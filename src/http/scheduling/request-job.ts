@@ -40,10 +40,9 @@ export class RequestJob {
   start(): Promise<void> | undefined {
     const { method, path, search } = this.#request;
     if (method !== "GET") {
-      // Of the writes of keys, only a transaction can write the same rows as an admitted request.
-      if (keyPaths.test(path)) return void (path === "/v1/txn" && this.job.overtake());
-      if (heartbeatPaths.test(path)) return undefined;
-      if (this.#declaredBytes() <= smallRequestBytesMax) this.job.overtake();
+      if (keyPaths.test(path) || heartbeatPaths.test(path)) return undefined;
+      const isSized = this.#request.header("transfer-encoding") === undefined;
+      if (isSized && this.#declaredBytes() <= smallRequestBytesMax) this.job.overtake(subjectOf(path));
     }
     return search.length > smallRequestBytesMax ? this.job.checkpoint("requests") : undefined;
   }
@@ -56,12 +55,11 @@ export class RequestJob {
   }
 
   #awaitAdmission(bytes: number): Promise<void> | undefined {
-    if (bytes <= smallRequestBytesMax) return undefined;
-    if (heartbeatPaths.test(this.#request.path)) {
-      return bytes > smallBodyBytesMax ? this.job.checkpoint() : undefined;
-    }
+    const { path } = this.#request;
+    if (heartbeatPaths.test(path)) return bytes > smallBodyBytesMax ? this.job.checkpoint() : undefined;
+    if (bytes <= smallRequestBytesMax) return void this.job.overtake(subjectOf(path));
 
-    this.#admission ??= this.job.admit(bytes, new HttpReader(this.#request));
+    this.#admission ??= this.job.admit(bytes, new HttpReader(this.#request), subjectOf(path));
     return this.#admission.ready;
   }
 
@@ -150,6 +148,14 @@ export class RequestJob {
     if (this.#request.onSent?.(end) !== true) end();
     return response;
   }
+}
+
+/** Returns one name for all routes that can write the same rows. */
+function subjectOf(path: string): string {
+  const [, , area = "", kind = ""] = path.split("/", 4);
+  if (area === "connect") return kind === "intentions" ? "config" : kind;
+  if (area === "agent") return kind.startsWith("service") || kind === "check" ? area : kind;
+  return area === "acl" ? `${area} ${kind}` : area;
 }
 
 /** Marks the request as a read. A client that has shut down its sending side may still read. */

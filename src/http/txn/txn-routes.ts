@@ -66,6 +66,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
     return respond(request, { reply, json: readJson, headers: contactHeaders(reply) });
   }
 
+  if (Ops.some(({ KV }) => KV === null)) request.job.overtake("catalog");
   using _reading = txnReads(value).length > 0 ? startResults(request) : undefined;
   const Datacenter = datacenterOf(request, context);
   const reply = await callTxn(request, {

@@ -123,7 +123,7 @@ test.each([
   const { clock, send, statesOf } = setUp();
   const first = [send(closed), send(closed)];
   const waiting = [send(closed), send()];
-  if (passing !== undefined) clock.slicer.startJob("", passing).overtake();
+  if (passing !== undefined) clock.slicer.startJob("", passing).overtake("");
   expect(await statesOf(first)).toBe("started started");
 
   for (const { end } of first) end(true);

@@ -23,6 +23,7 @@ const holdMs = 7_000;
 export interface LargeRequest {
   readonly bytes: number;
   readonly sender: ReadCaller;
+  readonly subject: string;
   readonly trace: RequestTrace | undefined;
   /** Resolves in the caller's turn. */
   takeTurn(): Promise<void>;
@@ -30,7 +31,7 @@ export interface LargeRequest {
 
 interface Entry {
   readonly claim: Claim;
-  readonly sender: ReadCaller;
+  readonly request: LargeRequest;
   /** Set from the start of a wait for memory until the request starts. */
   waitingSinceMs: number | undefined;
   isDropped: boolean;
@@ -61,7 +62,7 @@ export class Admissions {
     const caller = boundedKey(this.#lines, givenCaller);
     const line = getOrCreate(this.#lines, caller, (): Line => ({ entries: new Set(), timer: undefined }));
     const claim = this.#budget.open(caller, () => false);
-    const entry = { claim, sender: request.sender, waitingSinceMs: undefined, isDropped: false };
+    const entry = { claim, request, waitingSinceMs: undefined, isDropped: false };
     line.entries.add(entry);
 
     const end = (hasSucceeded: boolean): void => {
@@ -77,20 +78,24 @@ export class Admissions {
 
     // All applications of a host are one caller of RPCs.
     const pause = request.sender.mayStillRead === true ? claim.deactivate : claim[Symbol.dispose];
-    return { ready: this.#wait(line, entry, request), pause, end };
+    return { ready: this.#wait(line, entry), pause, end };
   }
 
   /** Drops the caller's waiting requests whose sender has closed. They could undo the write that passes them. */
-  overtake(caller: string): void {
+  overtake(caller: string, subject: string): void {
     for (const entry of this.#lines.get(caller)?.entries ?? []) {
-      if (entry.waitingSinceMs === undefined || entry.sender.signal?.aborted !== true) continue;
+      const { waitingSinceMs, request } = entry;
+      if (waitingSinceMs === undefined || request.subject !== subject) continue;
+      if (request.sender.signal?.aborted !== true) continue;
+
       entry.isDropped = true;
       entry.claim[Symbol.dispose]();
     }
   }
 
-  async #wait(line: Line, entry: Entry, request: LargeRequest): Promise<void> {
-    const { claim, sender } = entry;
+  async #wait(line: Line, entry: Entry): Promise<void> {
+    const { claim, request } = entry;
+    const { sender } = request;
     const mayStillRead = sender.mayStillRead === true;
 
     const memory = claim.acquire(request.bytes, mayStillRead ? undefined : sender.signal);

@@ -172,20 +172,21 @@ export class ScheduledJob implements Job {
     return this.#traced(this.#resources.proposals.open(this.#caller, () => true));
   }
 
-  admit(bytes: number, sender: ReadCaller): Admission {
+  admit(bytes: number, sender: ReadCaller, subject = ""): Admission {
     const takeTurn = (): Promise<void> => this.checkpoint("requests");
     this.#body = this.#resources.admissions.enter(this.#caller, {
       bytes,
       sender,
+      subject,
       trace: this.trace,
       takeTurn,
     });
     return this.#body;
   }
 
-  overtake(): void {
+  overtake(subject: string): void {
     const { admissions } = this.#resources;
-    if (!admissions.isEmpty) admissions.overtake(this.#caller);
+    if (!admissions.isEmpty) admissions.overtake(this.#caller, subject);
   }
 
   [Symbol.dispose](): void {

@@ -50,10 +50,10 @@ export interface Job extends Slicer, Disposable {
   claimFrozenState(): Claim;
   /** Opens a claim for a command on its way through the log. */
   claimProposal(): Claim;
-  /** Queues a large request that is not decoded yet. */
-  admit(bytes: number, sender: ReadCaller): Admission;
-  /** Announces a write that starts without admission. Drops the caller's abandoned requests that it passes. */
-  overtake(): void;
+  /** Queues a large request that is not decoded yet. `subject` names the kind of rows that it may write. */
+  admit(bytes: number, sender: ReadCaller, subject?: string): Admission;
+  /** Announces a write that starts without admission. Drops the caller's abandoned requests that could undo it. */
+  overtake(subject: string): void;
 }
 
 export interface Admission {

@@ -394,7 +394,8 @@ export class RaftNode implements Consensus {
         const { proposalId, metadata: planned } = await this.#planRestore(logIndex(planner.lastIndex()));
         plannedId = proposalId;
 
-        await applier.applied(this.#core.status().commitIndex);
+        await this.#drainLog();
+        requireLeadership();
         const revised = (await slicer.run<boolean>(planner.revise())) ? chunks() : undefined;
 
         const metadata = applier.withChecksums(planned);
@@ -408,6 +409,13 @@ export class RaftNode implements Consensus {
       throw error;
     }
     return { committed };
+  }
+
+  /** Resolves when the entries in flight are applied, or the leadership has ended. */
+  async #drainLog(): Promise<void> {
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
+    using _listening = this.onLeadership((leading) => void (leading || resolve()));
+    await Promise.race([ended, this.#driver.applier.applied(this.#core.status().lastIndex)]);
   }
 
   #planRestore(

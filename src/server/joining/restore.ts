@@ -36,6 +36,8 @@ export interface LaterMachines {
   readonly added: readonly string[];
   /** The names of the backup's tokens that members have replaced since, then of its machines that are no members. */
   readonly absent: readonly string[];
+  /** The `machineTokensVersion` of the state that they are from. */
+  readonly version: string;
 }
 
 /** Adds the tokens of the machines that joined after a backup. */
@@ -55,8 +57,8 @@ export function* addLaterMachines(
   const members = new Set(pool.members().flatMap(({ name, status }) => (status === "left" ? [] : [name])));
   const keptLabels = new Map<string, string>();
   const added: string[] = [];
-  const present = isAwaited ? [] : yield* listMachineTokens(store, settings);
-  for (const { node, token, createdMs } of present) {
+  const present = yield* listMachineTokens(store, settings);
+  for (const { node, token, createdMs } of isAwaited ? [] : present) {
     yield;
     if (isTaken(token.AccessorID.toLowerCase()) || isTaken(token.SecretID)) continue;
     // A lower index is of another history, or of a token that was revoked before the backup and restored since.
@@ -77,7 +79,7 @@ export function* addLaterMachines(
     )
     .map(({ node, token }) => `former ${node} (token ${token.AccessorID})`);
   const strangers = [...newestMs.keys()].filter((node) => !members.has(node));
-  return { added, absent: [...replaced.sort(), ...strangers.sort()] };
+  return { added, absent: [...replaced.sort(), ...strangers.sort()], version: versionOf(present) };
 }
 
 /** Undoes `addLaterMachines`. */
@@ -87,6 +89,9 @@ export function dropLaterMachines(restored: Scope, { added }: LaterMachines): Sl
 
 /** Returns a text that changes whenever a machine's token is issued, changed or revoked. */
 export function* machineTokensVersion({ store, settings }: Machines): SlicedWork<string> {
-  const tokens = yield* listMachineTokens(store, settings);
+  return versionOf(yield* listMachineTokens(store, settings));
+}
+
+function versionOf(tokens: readonly { readonly token: AclToken }[]): string {
   return tokens.map(({ token }) => `${token.AccessorID} ${token.ModifyIndex}`).join();
 }

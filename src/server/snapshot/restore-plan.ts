@@ -42,7 +42,6 @@ export function* planRestore(
   const { restored } = backup;
   const ended = findEndedInvitations([store, restored], clock.wallMs());
   yield* dropInvitations(restored);
-  const version = machines && (yield* machineTokensVersion(machines));
   const later = machines && (yield* addLaterMachines(machines, backup, target));
 
   const { token: secret = "", hasSetupRecord } = target;
@@ -57,7 +56,7 @@ export function* planRestore(
     warnings: [...warnings, ...ended],
     *revise() {
       if (machines === undefined || later === undefined) return undefined;
-      if ((yield* machineTokensVersion(machines)) === version) return undefined;
+      if ((yield* machineTokensVersion(machines)) === later.version) return undefined;
 
       yield* dropLaterMachines(restored, later);
       return { ...plan, absent: (yield* addLaterMachines(machines, backup, target)).absent };
