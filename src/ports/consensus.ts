@@ -205,7 +205,7 @@ export interface Consensus {
 /** Adapts a restore to a cluster whose writes continue while the new state is encoded. */
 export interface RestorePlanner {
   lastIndex(): number;
-  /** Runs once the writes have stopped. Returns true if it has changed the decoded state, which is then encoded again. */
+  /** Runs once the writes have stopped. Returns true if it has changed the state, which is then encoded again. */
   revise(): SlicedWork<boolean> | boolean;
 }
 

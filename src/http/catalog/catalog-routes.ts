@@ -29,7 +29,7 @@ const Services = map(list(str));
 async function register(received: RoutedRequest): Promise<HttpResponse> {
   const { request, value: body } = await parseRegistration(received);
   const { context } = request;
-  await context.rpc.call(methods.catalogRegister, withDefaults(body, request, context), request.signal);
+  await context.rpc.call(methods.catalogRegister, withDefaults(body, request, context));
   return jsonResponse(request, "true");
 }
 

@@ -80,10 +80,7 @@ function changeOf(request: RoutedRequest, change: Change): (entry: ConfigEntry) 
 async function write(received: RoutedRequest): Promise<HttpResponse> {
   const change = changeOf(received, "upsert");
   const { request, value: args } = addressed(received, await entryOf(received)).map(change);
-  return jsonResponse(
-    request,
-    String(await request.context.rpc.call(methods.configEntryApply, args, request.signal)),
-  );
+  return jsonResponse(request, String(await request.context.rpc.call(methods.configEntryApply, args)));
 }
 
 /** Addresses the request to the entry's namespace. Only the wildcard namespace of intentions stays in the entry. */

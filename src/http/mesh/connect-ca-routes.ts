@@ -72,7 +72,7 @@ async function configure(request: RoutedRequest, context: HttpContext): Promise<
     Token: tokenOf(request),
   });
   try {
-    await context.rpc.call(methods.connectCaConfigurationSet, args, request.signal);
+    await context.rpc.call(methods.connectCaConfigurationSet, args);
   } catch (error) {
     if (!hasCode(error, codes.readOnlyState)) throw error;
     const text = "Provider State is read-only. It must be omitted or identical to the current value";

@@ -113,7 +113,7 @@ async function change<Data extends ExportData | undefined>(
     if (data === undefined) groups.delete(name);
     else groups.set(name, data);
     const args = { ...target, Entry: entryOf(groups, entry.ModifyIndex), Op: "upsert-cas" };
-    if (await context.rpc.call(methods.configEntryApply, args, request.signal)) return data;
+    if (await context.rpc.call(methods.configEntryApply, args)) return data;
   }
 
   throw new HttpError(409, "The exported-services config entry keeps changing: try again");

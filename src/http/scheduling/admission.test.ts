@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { fillAdmissions } from "../../lib/testing/backlog.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { areas, entriesOf } from "../../wire/api/table.ts";
@@ -7,6 +7,7 @@ import { testApp } from "../testing/app.ts";
 import { clientOf } from "../testing/in-process.ts";
 import { HttpWorld } from "../testing/world.ts";
 import type { HttpRequest, Route } from "../types.ts";
+import { subjectOf } from "./request-job.ts";
 
 const withBody = areas
   .flatMap((area) => entriesOf(area))
@@ -44,13 +45,19 @@ test.each([
   [8_193, ["/v1/kv/{key}", "/v1/txn", "/v1/kv-batch", "/v1/agent/check/update/{id}", "/v1/lease/renew/{id}"]],
 ])("beside a backlog, a body of %d bytes is decoded only for the listed routes", async (bytes, paths) => {
   const { clock, decoded, send, job } = setUp();
-  const backlog = fillAdmissions(job);
-  for (const { method, path } of withBody) void send({ method, path }, bytes);
-  await clock.pass(100);
-  expect(decoded.toSorted()).toEqual(paths.toSorted());
+  const unhindered: string[] = [];
+  for (const { method, path } of withBody) {
+    const backlog = fillAdmissions(job, subjectOf(path));
+    const countBefore = decoded.length;
+    void send({ method, path }, bytes);
+    await clock.pass(10);
+    unhindered.push(...decoded.slice(countBefore));
 
-  backlog[Symbol.dispose]();
-  await clock.pass(100);
+    backlog[Symbol.dispose]();
+    await clock.pass(10);
+  }
+
+  expect(unhindered.toSorted()).toEqual(paths.toSorted());
   expect(decoded).toHaveLength(withBody.length);
   expect(clock.slicer.claimCount).toBe(0);
 });
@@ -81,7 +88,7 @@ test.each([
   "after a write to %s of %d bytes, a waiting one whose client has closed gets %d",
   async (path, bytes, status) => {
     const { clock, send, job } = setUp();
-    const backlog = fillAdmissions(job);
+    const backlog = fillAdmissions(job, "acl policy");
     const abandoned = send({ path: "/v1/acl/policy/p", signal: AbortSignal.abort() }, 100_000);
     await clock.pass(100);
     void send({ path }, bytes);
@@ -96,7 +103,7 @@ test.each([
   ["PUT txn", [{ Node: { Verb: "delete", Node: { Node: "n" } } }]],
 ])("a large registration that has timed out does not undo a later %s", async (line, body) => {
   const { rpc, clock, send } = new HttpWorld();
-  const backlog = fillAdmissions(clock.slicer.startJob("10.1.2.3"));
+  const backlog = fillAdmissions(clock.slicer.startJob("10.1.2.3"), "catalog");
   const timeout = new AbortController();
   const Check = { CheckID: "c", Name: "c", Notes: "x".repeat(10_000) };
   void clientOf(rpc, timeout.signal)("PUT catalog/register", { Node: "n", Address: "192.0.2.1", Check });
@@ -147,4 +154,24 @@ test.each([
   answered.push("other");
   await clock.pass(100);
   expect(answered).toEqual(expected);
+});
+
+test("a local registration does not wait behind the same caller's config entries", async () => {
+  const { clock, decoded, send, job } = setUp();
+  using _backlog = fillAdmissions(job, subjectOf("/v1/config"));
+  for (const path of ["/v1/connect/intentions/exact", "/v1/agent/service/register"])
+    void send({ path }, 12_000);
+  await clock.pass(100);
+  expect(decoded).toEqual(["/v1/agent/service/register"]);
+});
+
+test.each([
+  ["PUT catalog/register", { Node: "n", Address: "192.0.2.1" }],
+  ["PUT config", { Kind: "service-defaults", Name: "web" }],
+])("a half-closed connection does not cancel the RPC of %s", async (line, body) => {
+  const { rpc, clock } = new HttpWorld();
+  await clock.pass(0);
+  const call = spyOn(rpc, "call");
+  expect((await clientOf(rpc, AbortSignal.abort())(line, body)).status).toBe(200);
+  expect(call.mock.lastCall?.[2]).toBeUndefined();
 });

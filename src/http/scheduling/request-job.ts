@@ -151,7 +151,7 @@ export class RequestJob {
 }
 
 /** Returns one name for all routes that can write the same rows. */
-function subjectOf(path: string): string {
+export function subjectOf(path: string): string {
   const [, , area = "", kind = ""] = path.split("/", 4);
   if (area === "connect") return kind === "intentions" ? "config" : kind;
   if (area === "agent") return kind.startsWith("service") || kind === "check" ? area : kind;

@@ -2,8 +2,8 @@
  * Admits large requests before they are decoded. Each waits for memory, and then for its caller's turn.
  *
  * Decoding and validation run in one step, and the result is many times as large as the bytes. So a backlog must wait
- * in front of them. An HTTP request keeps its part of its caller's share while another agent runs it, so that the backlog
- * stays at the application's own agent.
+ * in front of them. An HTTP request keeps its part of its caller's share while another agent runs it, so that the
+ * backlog stays at the application's own agent. Each kind of rows that a caller writes counts as a caller of its own.
  */
 import type { BaseClock } from "../clock.ts";
 import { getOrCreate } from "../collections/get-or-create.ts";
@@ -23,7 +23,6 @@ const holdMs = 7_000;
 export interface LargeRequest {
   readonly bytes: number;
   readonly sender: ReadCaller;
-  readonly subject: string;
   readonly trace: RequestTrace | undefined;
   /** Resolves in the caller's turn. */
   takeTurn(): Promise<void>;
@@ -82,12 +81,9 @@ export class Admissions {
   }
 
   /** Drops the caller's waiting requests whose sender has closed. They could undo the write that passes them. */
-  overtake(caller: string, subject: string): void {
+  overtake(caller: string): void {
     for (const entry of this.#lines.get(caller)?.entries ?? []) {
-      const { waitingSinceMs, request } = entry;
-      if (waitingSinceMs === undefined || request.subject !== subject) continue;
-      if (request.sender.signal?.aborted !== true) continue;
-
+      if (entry.waitingSinceMs === undefined || entry.request.sender.signal?.aborted !== true) continue;
       entry.isDropped = true;
       entry.claim[Symbol.dispose]();
     }

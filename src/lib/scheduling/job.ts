@@ -174,10 +174,9 @@ export class ScheduledJob implements Job {
 
   admit(bytes: number, sender: ReadCaller, subject = ""): Admission {
     const takeTurn = (): Promise<void> => this.checkpoint("requests");
-    this.#body = this.#resources.admissions.enter(this.#caller, {
+    this.#body = this.#resources.admissions.enter(`${this.#caller} ${subject}`, {
       bytes,
       sender,
-      subject,
       trace: this.trace,
       takeTurn,
     });
@@ -186,7 +185,7 @@ export class ScheduledJob implements Job {
 
   overtake(subject: string): void {
     const { admissions } = this.#resources;
-    if (!admissions.isEmpty) admissions.overtake(this.#caller, subject);
+    if (!admissions.isEmpty) admissions.overtake(`${this.#caller} ${subject}`);
   }
 
   [Symbol.dispose](): void {

@@ -8,7 +8,7 @@ export function fillProposals(job: Job): Disposable {
 }
 
 /** Takes all of the caller's memory for large requests, so that they wait undecoded until this is disposed. */
-export function fillAdmissions(job: Job): Disposable {
-  const admissions = [0, 1].map(() => job.admit(Infinity, { signal: undefined }));
+export function fillAdmissions(job: Job, subject = ""): Disposable {
+  const admissions = [0, 1].map(() => job.admit(Infinity, { signal: undefined }, subject));
   return { [Symbol.dispose]: () => admissions.forEach((admission) => admission.end(true)) };
 }
