@@ -99,6 +99,8 @@ export async function startCheckedServices(
   const udp = cleanup.use(createSocket("udp4"));
   udp.on("message", (_, { port }) => udp.send("OK", port, host));
   await once(udp.bind(0, host), "listening");
+  // A reload closes a check's socket, so its reply is refused.
+  udp.on("error", () => undefined);
 
   const folder = dirname(authority.caFile);
   writeFileSync(join(folder, "systemctl"), "#!/bin/sh\necho active\n", { mode: 0o755 });

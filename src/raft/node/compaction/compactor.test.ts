@@ -227,3 +227,18 @@ test("two requests at once write one snapshot", async () => {
   await both;
   expect(writes).toHaveBeenCalledTimes(1);
 });
+
+test.each([
+  { reload: "repeats a short interval", firstMs: 100 },
+  { reload: "shortens the interval", firstMs: 3_600_000 },
+])("frequent reloads postpone no snapshot, if the first $reload", async ({ firstMs }) => {
+  await using cluster = new TestCluster(1, { settings: { snapshotIntervalMs: firstMs } });
+  const node = await cluster.start();
+  await cluster.settled(node.propose(text("a")));
+
+  for (let count = 0; count < 10; count += 1) {
+    node.configureSnapshots({ snapshotIntervalMs: 100, snapshotThreshold: 1, trailingLogs: 10 });
+    await cluster.clock.pass(50);
+  }
+  expect(node.status().lastSnapshotIndex).toBeGreaterThan(0);
+});

@@ -63,10 +63,13 @@ export class Compactor {
   }
 
   configure(settings: SnapshotSettings): void {
+    const hasNewInterval = settings.snapshotIntervalMs !== this.#settings.snapshotIntervalMs;
     this.#settings = settings;
     this.#deps.core.keepTrailingLogs(settings.trailingLogs);
     this.#checkAtBytes = 0;
-    if (this.#timer !== undefined) this.#schedule();
+
+    // Frequent reloads must not postpone the periodic check.
+    if (hasNewInterval && this.#timer !== undefined) this.#schedule();
   }
 
   /** Checks the byte trigger. Costs one comparison until it is reached. */
