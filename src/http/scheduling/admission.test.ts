@@ -159,8 +159,9 @@ test.each([
 test("a local registration does not wait behind the same caller's config entries", async () => {
   const { clock, decoded, send, job } = setUp();
   using _backlog = fillAdmissions(job, subjectOf("/v1/config"));
-  for (const path of ["/v1/connect/intentions/exact", "/v1/agent/service/register"])
+  for (const path of ["/v1/connect/intentions/exact", "/v1/agent/service/register"]) {
     void send({ path }, 12_000);
+  }
   await clock.pass(100);
   expect(decoded).toEqual(["/v1/agent/service/register"]);
 });
