@@ -20,7 +20,8 @@ type Bound = Exclude<keyof NamespaceQuota, "RequestsPerSecond"> | "evicted" | "o
 const bounds: Readonly<Record<Bound, string>> = {
   Keys: "kvs contenders changedLocks queueSettings",
   Bytes: "kvHistoryLog kvDeletionLog kvMetadataLog receipts tombstones recorded",
-  Instances: "services countsByName countsByKind nodeTenants virtualIps freeVirtualIps lastIndexes",
+  Instances:
+    "services countsByName countsByKind nodeTenants virtualIps virtualIpUses freeVirtualIps lastIndexes",
   Checks: "checks healthHistoryLog",
   Sessions: "sessions",
   Objects:

@@ -12,7 +12,7 @@ import { AbandonedError, boundedKey } from "./callers.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import type { Admission, Claim, ReadCaller } from "./slicer.ts";
 
-/** A request up to this size takes about a millisecond, and is not admitted. */
+/** A request up to this size takes about a millisecond, and needs no admission. */
 export const smallRequestBytesMax: number = 8 * 1024;
 /**
  * The default of `rpc_hold_timeout`. If none of a caller's requests succeeds for this long, they all go on without
