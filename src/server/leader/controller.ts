@@ -10,8 +10,8 @@ const idleMs = 3_600_000;
 
 /** For a `settle` that learns its dependencies after a pause. */
 export interface Round {
-  /** Triggers another round at the next change to `reads`. */
-  watch(reads: WatchSet): void;
+  /** Triggers another round at the next commit that touches `reads`, and after which `matters` returns true. */
+  watch(reads: WatchSet, matters?: () => boolean): void;
   /** Triggers another round as soon as this one has ended. */
   repeat(): void;
 }
@@ -37,9 +37,12 @@ export function leaderController(
       let wake = (): void => {
         isChanged = true;
       };
-      const watching: Disposable[] = [];
+      const watching = new Map<WatchSet, Disposable>();
       const round: Round = {
-        watch: (reads) => void watching.push(store.watches.watch(reads, () => wake())),
+        watch: (reads, matters) => {
+          const fire = (): void => (matters?.() === false ? round.watch(reads, matters) : wake());
+          watching.set(reads, store.watches.watch(reads, fire));
+        },
         repeat: () => wake(),
       };
       const settling = settle(store.recording(watch), signal, round);

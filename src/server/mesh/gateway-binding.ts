@@ -58,8 +58,12 @@ async function bind(
     count > unslicedEntriesMax
       ? await clock.slicer.run(plan(covered.frozen(), nowNs, chainReads))
       : completeWork(plan(covered, nowNs, chainReads));
+
+  // A watch of each entry would take a long step to register.
+  const allEntries = new WatchSet();
+  covered.recording(allEntries).dependOn(configEntries.topic);
   if (mayHaveChanged(covered, chainReads, startIndex)) round.repeat();
-  else round.watch(chainReads);
+  else round.watch(allEntries, () => mayHaveChanged(covered, chainReads, covered.changes.lastIndex - 1));
 
   for (const step of steps) {
     if (signal.aborted) return;
@@ -67,7 +71,7 @@ async function bind(
   }
 }
 
-/** Tests if a commit after `index`, which no watch has seen, may have written one of the entries that were read. */
+/** Tests if a commit after `index` may have written one of the entries that were read. */
 function mayHaveChanged({ changes: log }: Scope, reads: WatchSet, index: number): boolean {
   const isRead = ({ table, key }: RowChange): boolean =>
     table === "configEntries" && reads.topics.has(configEntries.rowTopic(key));
