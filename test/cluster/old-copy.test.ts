@@ -59,9 +59,10 @@ async function loseWrites(cluster: Cluster, term: "reused" | "later"): Promise<S
   await write(a, "lost/0", "1");
   const firstTerm = await termOf(a);
   for (let at = 1; at < 50; at += 1) await write(a, `lost/${at}`, "1");
+  // First, or the holder would hand over to it, and could store an entry of a later term.
+  await original.end("SIGKILL");
   const lastTerm = await termOf(a);
   await a.end("SIGTERM");
-  await original.end("SIGKILL");
   rmSync(b.dataDir, { recursive: true });
   renameSync(`${b.dataDir}.old`, b.dataDir);
   const others = [restart(b), restart(c)] as const;
