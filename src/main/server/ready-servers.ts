@@ -41,16 +41,12 @@ export function readyServers(autopilot: Pick<Autopilot, "view" | "onView">): Rea
 }
 
 function listOf(view: Autopilot["view"]): readonly ReadyServer[] {
-  return (
-    [...(view?.servers.values() ?? [])]
-      // Include alive voters even if unhealthy: at worst they lag a little, and the list should not flap.
-      .filter(
-        ({ healthy, state, nodeStatus }) => healthy || (state !== "non-voter" && nodeStatus === "alive"),
-      )
-      .flatMap(({ id, address, version }): readonly ReadyServer[] => {
-        const host = parseHostPort(address)?.host ?? "";
-        return host === "" ? [] : [{ id, address: host, version }];
-      })
-      .sort((a, b) => (a.id < b.id ? -1 : 1))
-  );
+  return [...(view?.servers.values() ?? [])]
+    // Include alive voters even if unhealthy: at worst they lag a little, and the list should not flap.
+    .filter(({ healthy, state, nodeStatus }) => healthy || (state !== "non-voter" && nodeStatus === "alive"))
+    .flatMap(({ id, address, version }): readonly ReadyServer[] => {
+      const host = parseHostPort(address)?.host ?? "";
+      return host === "" ? [] : [{ id, address: host, version }];
+    })
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
 }

@@ -60,19 +60,17 @@ async function addresses({ dnsPort }: MixedServer, host: string): Promise<string
 
 /** Masks indexes, times, certificates and IDs, but keeps the distinctions that matter. */
 export function normalize(text: string): string {
-  return (
-    text
-      .replaceAll("rpc error making call: ", "")
-      .replaceAll(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gsu, "PEM")
-      .replaceAll(/"(Last(?:Heartbeat|Receive|Send))": ?(?:null|"[^"]*")/gu, '"$1":"TIME"')
-      .replaceAll(/"(\w+)": ?"\d{4}-\d\d-\d\dT[^"]*"/gu, (matched, key: string) =>
-        matched.includes("0001-01-01") ? matched : `"${key}":"TIME"`,
-      )
-      // The final stream status of a deleted peering is racy.
-      .replaceAll(/("State":"TERMINATED"[^{}]*"StreamStatus":\{)[^{}]*/gu, "$1")
-      .replaceAll(/"(Create|Modify)Index": ?\d+/gu, '"$1Index":0')
-      .replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gu, "ID")
-      .replaceAll(/127\.0\.0\.1:\d+/gu, "127.0.0.1:PORT")
-      .trimEnd()
-  );
+  return text
+    .replaceAll("rpc error making call: ", "")
+    .replaceAll(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gsu, "PEM")
+    .replaceAll(/"(Last(?:Heartbeat|Receive|Send))": ?(?:null|"[^"]*")/gu, '"$1":"TIME"')
+    .replaceAll(/"(\w+)": ?"\d{4}-\d\d-\d\dT[^"]*"/gu, (matched, key: string) =>
+      matched.includes("0001-01-01") ? matched : `"${key}":"TIME"`,
+    )
+    // The final stream status of a deleted peering is racy.
+    .replaceAll(/("State":"TERMINATED"[^{}]*"StreamStatus":\{)[^{}]*/gu, "$1")
+    .replaceAll(/"(Create|Modify)Index": ?\d+/gu, '"$1Index":0')
+    .replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gu, "ID")
+    .replaceAll(/127\.0\.0\.1:\d+/gu, "127.0.0.1:PORT")
+    .trimEnd();
 }
