@@ -170,3 +170,7 @@ test("no release in the changelog repeats a heading", () => {
     expect(headings).toEqual([...new Set(headings)]);
   }
 });
+
+test("the changelog has at most 25 kB: shorten the oldest release, as CONTRIBUTING.md says", () => {
+  expect(Buffer.byteLength(read("CHANGELOG.md"))).toBeLessThanOrEqual(25_000);
+});
