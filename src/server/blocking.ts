@@ -11,7 +11,7 @@ import { queryWaitMs } from "../domain/wait-spent.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { pause, pauseOrChange } from "../lib/async/pause.ts";
 import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
-import { WatchSet } from "../state/store/watch.ts";
+import { type WatchExtent, WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { afterWork, type MaybeSliced } from "../lib/async/sliced-work.ts";
@@ -68,6 +68,8 @@ export interface ReadMeta {
 interface Reader extends Pick<Wait, "interrupt"> {
   readonly server: ServerContext;
   readonly caller: Caller;
+  /** The changes that wake the query; by default, those of its content. */
+  readonly extent?: WatchExtent;
 }
 
 /**
@@ -75,12 +77,13 @@ interface Reader extends Pick<Wait, "interrupt"> {
  * if a leader is required.
  */
 export async function blockingRead<T>(
-  { server, caller, interrupt }: Reader,
+  reader: Reader,
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
-  if (options.RequireConsistent) await verifyLeader({ server, caller });
-  if (options.MinQueryIndex > 0) return waitAndRead({ server, caller, interrupt }, options, read);
+  const { server, caller } = reader;
+  if (options.RequireConsistent) await verifyLeader(reader);
+  if (options.MinQueryIndex > 0) return waitAndRead(reader, options, read);
   // Not repeated after a restore: the endpoint has checked the permissions in the state that this run reads.
   const found = runRead(caller, read(caller.scope));
   const { index, value } = found instanceof Promise ? await found : found;
@@ -93,7 +96,7 @@ export function verifyLeader({ server, caller }: Reader): Promise<void> {
 }
 
 async function waitAndRead<T>(
-  { server, caller, interrupt }: Reader,
+  { server, caller, interrupt, extent }: Reader,
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
@@ -103,7 +106,7 @@ async function waitAndRead<T>(
   let awaitedIndex = options.MinQueryIndex;
 
   for (;;) {
-    const watch = new WatchSet();
+    const watch = new WatchSet(extent);
     const found = runRead(caller, read(caller.scope.recording(watch)));
     let isOvertaken = false;
     let result: ReadResult<T>;

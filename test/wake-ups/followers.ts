@@ -10,6 +10,9 @@ import type { Answer, World } from "./world.ts";
 
 type Copy = Awaited<ReturnType<World["copy"]>>;
 
+/** Returns whenever its index rises, also with an equal result. */
+const serviceList = "GET /v1/catalog/services";
+
 export interface Follower {
   readonly name: string;
   /** The route or topic that it covers. */
@@ -97,6 +100,8 @@ export class RouteFollower implements Follower {
     if (before !== undefined && !this.#isSame(before, fresh)) this.changeCount += 1;
     if (this.#held === undefined || !this.#isSame(this.#held, fresh))
       return `was not woken:\n  holds ${this.#held?.text}\n  fresh ${fresh.text}`;
+    if (this.covers === serviceList && this.#held.index !== fresh.index)
+      return `waits at index ${this.#held.index}, which has risen to ${fresh.index}`;
     return this.#problem ?? this.#indexProblem("between two polls", before, fresh);
   }
 
@@ -117,7 +122,7 @@ export class RouteFollower implements Follower {
     if (a.status !== b.status) return false;
     if (a.text === b.text) return true;
     // Coordinates change all the time, so a new order by distance wakes nobody. A service's tags are a set.
-    const isUnordered = this.#probe.path.includes("near=") || this.covers === "GET /v1/catalog/services";
+    const isUnordered = this.#probe.path.includes("near=") || this.covers === serviceList;
     return isUnordered && unordered(a.text) === unordered(b.text);
   }
 }

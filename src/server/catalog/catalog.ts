@@ -127,10 +127,12 @@ const services = endpoint({
         ? scope.maxIndex(servicesIndex)
         : scope.maxIndex(servicesIndex, nodesIndex);
     const aclFilter = new AclFilter(caller, request.PeerName);
+    // Gateways such as APISIX read the instances again when this query returns, so it returns with an equal list too.
+    const reader = { server, caller, extent: "content and indexes" } as const;
 
     const isSelecting = Object.keys(wanted ?? {}).length > 0;
     if (filter !== undefined || (isSelecting && !caller.authorizer.isUnlimited)) {
-      const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+      const { value, meta } = await blockingRead(reader, request, (scope) => ({
         index: index(scope),
         value: deferInstances(scope),
       }));
@@ -141,7 +143,7 @@ const services = endpoint({
     }
 
     using list = server.checkedLists.follow<string>(caller, `services ${request.PeerName}`, String);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+    const { value, meta } = await blockingRead(reader, request, (scope) =>
       withIndex(
         index(scope),
         cachedWork(scope, ["services", wanted], (recording) => collectServices(recording, wanted)),

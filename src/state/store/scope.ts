@@ -233,7 +233,7 @@ export class Scope implements ScopeName {
     return { start: (key, ...delay) => lockDelays.start(qualifiedId(this.namespace, key), ...delay) };
   }
 
-  /** Returns the highest of the last indexes; 0 if none was written. An index wakes no blocking query. */
+  /** Returns the highest of the last indexes; 0 if none was written. `WatchExtent` decides if they are watched. */
   maxIndex(...indexes: readonly LastIndex[]): number {
     let max = 0;
     for (const one of indexes) max = Math.max(max, this.owning(one.level).#readIndex(one));

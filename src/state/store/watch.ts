@@ -30,6 +30,12 @@ export function levelOfTopic(name: WatchTopic): Level {
   return mark === levelMarks.cluster ? "cluster" : mark === levelMarks.partition ? "partition" : "scope";
 }
 
+/**
+ * Most blocking queries wait for a change of content. A retained reply also depends on the last indexes that it reports,
+ * which can move without one.
+ */
+export type WatchExtent = "content" | "content and indexes";
+
 /** Dependencies of one read. */
 export class WatchSet {
   // Allocated lazily: reads are frequent, and most need only one kind.
@@ -38,11 +44,7 @@ export class WatchSet {
   #kvPrefixes: Set<string> | undefined;
   readonly #indexes: Set<string> | undefined;
 
-  /**
-   * A blocking query waits for a change of content. A retained reply also depends on the last indexes that it reports,
-   * which can move without one.
-   */
-  constructor(extent: "content" | "content and indexes" = "content") {
+  constructor(extent: WatchExtent = "content") {
     this.#indexes = extent === "content" ? undefined : new Set();
   }
 
