@@ -1,6 +1,7 @@
 /**
  * `npm run sim -- rollouts [--seed N] [--count K] [--log]` runs K seeds of `faults.ts`. With `--fleet`, it rolls out a
- * good and a bad value for each seed of `fleet.ts`.
+ * good and a bad value for each seed of `fleet.ts`. No bad value may leave its wave, and 99 % of the good ones must
+ * complete.
  */
 import { parseArgs } from "node:util";
 import { runFaultsSeed } from "./faults.ts";

@@ -1,5 +1,6 @@
 /**
  * Crosses the mesh's paths with outages, under steady calls through real Envoys. The events build on each other.
+ * No allowed call may fail, and a new deny must take effect within 5 s.
  *
  * Runs a sample without time limits, unless PROCONSUL_TEST_OUTAGES is `all`.
  */

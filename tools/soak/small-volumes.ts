@@ -1,6 +1,7 @@
 /**
  * Overwrites 20 MB of keys on three servers with small tmpfs volumes. A follower is stopped for the second third.
  * Fails if a write does not succeed within a minute, or a server lacks a last value. Needs root.
+ * `--write-mb` sets the total of the writes, and `--volume-mib` the size of each volume.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, statfsSync } from "node:fs";

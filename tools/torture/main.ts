@@ -13,11 +13,13 @@
  * `--agent on` sends part of the KV workload through a client agent.
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
+ * `--faults restart,recover` adds rolling restarts and recoveries.
  * `--faults disks` fills the disks of all servers together.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
  * `--federation on` instead freezes the servers of two datacenters, and checks that reads stay available.
  * `--mirrors on` instead checks a mirror between two clusters, under their faults and restores of the source.
  * `--workers on` instead runs `--jobs N` (20,000) through real queue workers, under restarts and token rotations.
+ * N may be up to about 90,000.
  * `--restores on` instead kills servers at `--rounds N` (30) random moments of a restore, under writes.
  * `--porcupine on` instead has Porcupine judge `--histories N` (200) of transactions and trees, each with one fault,
  * and checks their change streams. It needs Go. `--stale-reads on` plants a bug that must fail it.
