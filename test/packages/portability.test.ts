@@ -14,11 +14,14 @@ import {
 } from "node:fs";
 import { connect } from "node:http2";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { sendHttp2 } from "../../src/runtime/http/testing/http2.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { builtApp, builtFiles } from "../support/builds.ts";
 import { httpsCertificates } from "../../tools/harness/http2-proxy.ts";
+import { LocalMachine } from "../../tools/harness/local-machine.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { oldestNode } from "../../tools/harness/tool-cache.ts";
 import { startSitesUi } from "../../tools/harness/sites-ui.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -150,6 +153,39 @@ describe.each(ways)("$way", ({ command }) => {
       const [program, ...before] = command();
       const args = [...before, "kv", "get", `-http-addr=${agent.httpUrl}`, "a/b"];
       expect(execFileSync(program, args, { encoding: "utf8" })).toBe("kept\n");
+    },
+    slowMs,
+  );
+});
+
+describe.if(haveProgram(oldestNode))("the bundle under Node 20", () => {
+  const create = (name: string, settings = ""): Promise<LocalMachine> =>
+    LocalMachine.create(name, {
+      program: join(remote, "proconsul.mjs"),
+      env: { PATH: `${dirname(oldestNode)}:${process.env["PATH"]}` },
+      settings: `performance { raft_multiplier = 1, rpc_hold_timeout = "5m" }
+        autopilot { server_stabilization_time = "100ms" }
+        ${settings}`,
+    });
+
+  test(
+    "creates a cluster, holds a write until an election, and stops its HTTP threads",
+    async () => {
+      await using first = await create("first", "http_config { threads = 2 }");
+      await using second = await create("second");
+      expect(await first.setUp(["init", "-bind=127.0.0.1"])).toStartWith("0: ");
+      await first.start();
+      expect(await second.setUp(await first.invite("-server"))).toStartWith("0: ");
+      await second.start();
+
+      await second.kill();
+      await first.until("no leader", async () => (await (await first.fetch("status/leader")).json()) === "");
+      const write = first.manage(first, "kv/a", "held");
+      await second.start();
+      expect(await (await write).text()).toBe("true");
+
+      await first.stop("SIGTERM");
+      expect(first.output + second.output).not.toMatch(/is not (?:defined|a function)/u);
     },
     slowMs,
   );

@@ -1,5 +1,5 @@
 /**
- * Builds the two self-contained distributions: `dist/proconsul.mjs`, a bundle for Node 20 or Bun, and the executable
+ * Builds the two self-contained distributions: `dist/proconsul.mjs`, a bundle for Node 20.16 or Bun, and the executable
  * `dist/proconsul`. Also builds the launcher's bundle, see `app.ts`. With `--native`, the executable is compiled
  * ahead of time.
  */
@@ -13,6 +13,7 @@ import { writeLicenses } from "../packages/licenses.ts";
 import type { Platform } from "../packages/platforms.ts";
 import { executableOptions } from "./compiler-options.mjs";
 import { nativeOptions, shippedHardening } from "./native/options.ts";
+import { polyfillScript } from "./node/polyfills.ts";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
@@ -29,23 +30,17 @@ export interface BuildOptions {
   readonly ui?: BunPlugin;
 }
 
-/** Built-ins that the sources use and Node 20 lacks. */
-const node20Polyfills = `Promise.withResolvers ??= () => {
-  const ends = {};
-  const promise = new Promise((resolve, reject) => Object.assign(ends, { resolve, reject }));
-  return { promise, ...ends };
-};`;
-
 /** Writes `proconsul.mjs` and returns its path. Throws `AggregateError` with the bundler's errors. */
 export async function buildBundle(options: BuildOptions): Promise<string> {
+  const polyfills = await polyfillScript();
   const result = await Bun.build({
     entrypoints: [options.entry],
     // Also transpiles `using`, which Node 20 lacks.
     target: "node",
     format: "esm",
-    banner: `#!/usr/bin/env node\n${node20Polyfills}`,
+    banner: `#!/usr/bin/env node\n${polyfills}`,
     define: definitions(options),
-    plugins: [readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
+    plugins: [readerPlugin, await threadPlugin(polyfills), options.ui ?? (await uiPlugin())],
   });
   const output = result.outputs.find((file) => file.kind === "entry-point");
   if (output === undefined) throw new Error("the bundler wrote no entry point");
