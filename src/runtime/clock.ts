@@ -1,8 +1,9 @@
 import { monotonicMs, wallMs, type Clock, type BaseClock } from "../lib/clock.ts";
-import { ProcessHeap } from "./host/process-heap.ts";
 import { utcOffsetMinutes } from "./host/time-zone.ts";
 import { withSlicer } from "../lib/scheduling/scheduler.ts";
 import { startTimer } from "./timer.ts";
+import { Heap } from "../lib/scheduling/heap.ts";
+import { processMemory } from "./host/process-memory.ts";
 
 const timers = { pending: 0 };
 
@@ -36,9 +37,9 @@ const time: BaseClock = {
   },
 };
 
-const heap = new ProcessHeap();
+const sliced = withSlicer(time, { memoryLimitBytes: processMemory.limitBytes() });
 
-export const systemClock: Clock = { ...withSlicer(time, { memoryLimitBytes: heap.limitBytes }), heap };
+export const systemClock: Clock = { ...sliced, heap: new Heap(processMemory, sliced) };
 
 /** Returns the number of `systemClock` timers that have neither fired nor been disposed. */
 export function pendingTimers(): number {

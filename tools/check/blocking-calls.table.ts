@@ -123,7 +123,7 @@ export const blockingExceptions: readonly BlockingException[] = [
     functions: {
       "runtime/host/cores.ts": ["usableCores"],
       "runtime/host/memory-limit.ts": ["memoryLimitBytes"],
-      "runtime/host/process-heap.ts": ["usedBytes"],
+      "runtime/host/process-memory.ts": ["usedBytes"],
       "runtime/host/network.ts": ["sysfs", "defaultInterface", "isExpiring"],
       "runtime/host/program-pages.ts": ["releaseProgramPages"],
       "runtime/host/signals.ts": ["ignoresHangup"],

@@ -2,10 +2,11 @@
 import type { Clock } from "../clock.ts";
 import { ProconsulError } from "../errors.ts";
 
-/** Share of the memory limit that live data may fill. The rest is for garbage, sockets and the program's code. */
+/**
+ * Share of the memory limit that live data may fill. The rest is for garbage, sockets and the program's code. The gap
+ * to the share of `Heap.collectIfNearlyFull` bounds the number of its pauses.
+ */
 export const liveShareMax = 0.9;
-/** Share at which garbage is freed to tell it from live data. The gap bounds the number of these pauses. */
-const collectShare = 0.95;
 /** Smaller inputs always pass, so that a nearly full server can still go back to a small state. */
 const guardedBytesMin = 1024 * 1024;
 const measureIntervalMs = 2;
@@ -58,18 +59,11 @@ export class MemoryGuard {
       this.#limit = { bytes: heap.limitBytes, readMs: nowMs };
     }
     const limitBytes = this.#limit.bytes;
-    if (heap.usedBytes() < collectShare * limitBytes) return;
+    if (!heap.collectIfNearlyFull(limitBytes)) return;
 
-    heap.collect();
     const usedBytes = heap.usedBytes();
     if (usedBytes > liveShareMax * limitBytes) {
       throw new MemoryLimitError({ beforeBytes: this.#beforeBytes, usedBytes, limitBytes });
     }
   }
-}
-
-/** Frees large data that the caller is about to drop. The collector might first let the heap double, past the limit. */
-export function collectIfShort(clock: Clock): void {
-  const { heap } = clock;
-  if (heap !== undefined && 2 * heap.usedBytes() > heap.limitBytes) clock.after(0, () => heap.collect());
 }

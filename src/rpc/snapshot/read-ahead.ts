@@ -2,7 +2,6 @@
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { abortedError } from "../../lib/async/or-aborted.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { PromotedGarbage } from "./promoted-garbage.ts";
 
 const aheadBytesMax = 4 * 1024 * 1024;
 /** Once all transfers together hold this much, each further one reads only `aheadBytesMin`. */
@@ -18,11 +17,11 @@ export interface BufferedSource extends AsyncIterable<Uint8Array>, Disposable {
 }
 
 export class ReadAhead {
-  readonly #garbage: PromotedGarbage;
+  readonly #clock: Clock;
   #totalBytes = 0;
 
   constructor(clock: Clock) {
-    this.#garbage = new PromotedGarbage(clock);
+    this.#clock = clock;
   }
 
   /** Rejects as the source does. */
@@ -75,7 +74,7 @@ export class ReadAhead {
 
   async *#iterate(source: ByteSource): AsyncGenerator<Uint8Array, void> {
     for await (const chunk of source) {
-      this.#garbage.record(chunk.length);
+      this.#clock.heap?.recordForwarded(chunk.length);
       yield chunk;
     }
   }

@@ -2,7 +2,8 @@ import { expect, test } from "bun:test";
 import { MemoryGuard, MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { cgroupLimitBytes } from "./memory-limit.ts";
-import { ProcessHeap } from "./process-heap.ts";
+import { Heap } from "../../lib/scheduling/heap.ts";
+import { processMemory } from "./process-memory.ts";
 
 const [v1, v2] = ["4:memory:/a/b:c\n0::/\n", "0::/a/b:c\n"];
 
@@ -40,11 +41,12 @@ test.each<[string, string, Record<string, string>, number]>([
 
 test("a guard follows a changed memory limit, and reads it once a second", async () => {
   const limit = { bytes: 1, readCount: 0 };
-  const heap = new ProcessHeap(() => {
+  const limitBytes = (): number => {
     limit.readCount += 1;
     return limit.bytes;
-  });
-  const clock = Object.assign(new ManualClock(), { heap });
+  };
+  const time = new ManualClock();
+  const clock = Object.assign(time, { heap: new Heap({ ...processMemory, limitBytes }, time) });
   const step = (guard: MemoryGuard): void => {
     guard.recordBytes(2 ** 20);
     guard.requireRoom();

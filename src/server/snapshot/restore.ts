@@ -14,7 +14,7 @@ import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { collectIfShort, MemoryGuard, MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
+import { MemoryGuard, MemoryLimitError } from "../../lib/scheduling/memory-guard.ts";
 import type { SnapshotTarget } from "../../ports/snapshots.ts";
 import { readUserState } from "../../ports/user-state.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -105,7 +105,7 @@ export async function restoreOnLeader(
     }
     throw toRefusal(error);
   } finally {
-    collectIfShort(clock);
+    clock.heap?.collectSoonIfHalfFull();
   }
 
   metrics?.timer("raft.restoreUserSnapshot", clock.monotonicMs() - startMs);
@@ -142,7 +142,7 @@ export async function checkOnFollower(deps: RestoreDeps, request: RestoreRequest
   } catch (error) {
     throw toRefusal(error);
   } finally {
-    collectIfShort(clock);
+    clock.heap?.collectSoonIfHalfFull();
   }
 }
 
