@@ -24,6 +24,34 @@ function metadataOf(...ends: readonly number[]) {
   };
 }
 
+function serverIn(dataDir: string) {
+  const clock = new ManualClock();
+  const stores = { store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) };
+  const deps = { config: { dataDir }, clock, log: silentLog } as unknown as ServerDeps;
+  const watch = () => withCommitWatch(deps, stores, { status: () => undefined, machineOf: stateMachine });
+  return { stores, watch };
+}
+
+test("a server whose commit marker fails to open starts with the plain stores", () => {
+  using folder = openTempDirectory("lost-writes-");
+  const { stores, watch } = serverIn(join(folder.path, "absent"));
+
+  expect(watch()).toBe(stores);
+});
+
+test("any other failure in setting up the commit watch stops the start", () => {
+  using folder = openTempDirectory("lost-writes-");
+  mkdirSync(join(folder.path, "raft"));
+  const { stores, watch } = serverIn(folder.path);
+  Object.defineProperty(stores.store, "integrity", {
+    get: () => {
+      throw new Error("a bug");
+    },
+  });
+
+  expect(watch).toThrow("a bug");
+});
+
 test.each([
   { leaderHad: 50, expected: [] },
   { leaderHad: 40, expected: ["entries-41-to-50-term-2.snap"] },
@@ -34,11 +62,9 @@ test.each([
     const dataDir = folder.path;
     const raft = join(dataDir, "raft");
     mkdirSync(raft);
-    const clock = new ManualClock();
-    const stores = { store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) };
+    const { stores, watch } = serverIn(dataDir);
     await stores.snapshots.write(metadataOf(50), stateMachine(new StateStore()).snapshot());
-    const deps = { config: { dataDir }, clock, log: silentLog } as unknown as ServerDeps;
-    const watched = withCommitWatch(deps, stores, { status: () => undefined, machineOf: stateMachine });
+    const watched = watch();
     await watched.snapshots.write(metadataOf(leaderHad, 90), stateMachine(new StateStore()).snapshot());
     await watched.store.close();
     expect<unknown>((await listLostWrites(raft)).map((path) => basename(path))).toEqual(expected);

@@ -5,8 +5,9 @@ import { coalesce } from "../../lib/async/coalesce.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
+import type { Log } from "../../lib/log.ts";
 import type { Consensus, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
-import { CommitWatchingStore } from "../../raft/node/commit-watch.ts";
+import { CommitWatchingStore, type CommitMarker } from "../../raft/node/commit-watch.ts";
 import { replayAll } from "../../raft/node/recovery.ts";
 import { storedChecksums, type Stores } from "../../raft/node/stored-log.ts";
 import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime/raft-store/lost-writes.ts";
@@ -30,7 +31,7 @@ function raftFolderOf({ config: { dataDir }, host }: ServerDeps): string | undef
   return dataDir === undefined || host !== undefined ? undefined : join(dataDir, "raft");
 }
 
-/** Returns the stores for the node. They are the plain ones if the log is not on disk. */
+/** Returns the stores for the node. They are the plain ones if the log is not on disk, or the marker fails to open. */
 export function withCommitWatch(
   deps: ServerDeps,
   stores: Stores,
@@ -41,6 +42,9 @@ export function withCommitWatch(
   const log = deps.log.named("server.raft");
   const raft = raftFolderOf(deps);
   if (raft === undefined) return stores;
+
+  const marker = tryOpenMarker(raft, log);
+  if (marker === undefined) return stores;
 
   const save = async (from: number, historyId?: string): Promise<void> => {
     // The marker trails the commit index, so later entries may have been acknowledged too.
@@ -62,27 +66,30 @@ export function withCommitWatch(
     });
   };
 
+  const watching = new CommitWatchingStore({ store, clock, status, save, marker });
+  const snapshots = withSnapshotWatch(stores.snapshots, {
+    save,
+    committedAtRisk: (end) => watching.committedAtRisk(end),
+    replacedChecksums: async ({ index }) => {
+      if (index <= (status()?.appliedIndex ?? 0)) return [];
+      // Without a marked entry, as after a recovery, the stored snapshot is still committed.
+      const through = watching.committed?.index ?? 0;
+      // The leader's snapshot repairs a damaged log.
+      return storedChecksums(stores, through).catch((error: unknown) =>
+        isDamage(error) ? [] : Promise.reject(error),
+      );
+    },
+  });
+  return { ...stores, store: watching, snapshots };
+}
+
+/** Returns `undefined` on failure, since a server must start on a full disk too. */
+function tryOpenMarker(raft: string, log: Log): CommitMarker | undefined {
   try {
-    const marker = openCommitMarker(raft);
-    const watching = new CommitWatchingStore({ store, clock, status, save, marker });
-    const snapshots = withSnapshotWatch(stores.snapshots, {
-      save,
-      committedAtRisk: (end) => watching.committedAtRisk(end),
-      replacedChecksums: async ({ index }) => {
-        if (index <= (status()?.appliedIndex ?? 0)) return [];
-        // Without a marked entry, as after a recovery, the stored snapshot is still committed.
-        const through = watching.committed?.index ?? 0;
-        // The leader's snapshot repairs a damaged log.
-        return storedChecksums(stores, through).catch((error: unknown) =>
-          isDamage(error) ? [] : Promise.reject(error),
-        );
-      },
-    });
-    return { ...stores, store: watching, snapshots };
+    return openCommitMarker(raft);
   } catch (error) {
-    // A server must start on a full disk too.
     log.warn("failed to open the commit marker", { error: messageOf(error) });
-    return stores;
+    return undefined;
   }
 }
 
