@@ -15,6 +15,8 @@ import {
 import { closeBootstrap, findEndedInvitations } from "../joining/restored-access.ts";
 import { planIndex, type DecodedBackup, type IndexPlan } from "../quorum/lost-indexes.ts";
 
+export type RestoreTarget = SnapshotTarget & { readonly hasSetupRecord: boolean };
+
 export interface RestorePlanDeps {
   readonly consensus: Consensus;
   readonly store: Scope;
@@ -37,7 +39,7 @@ export interface RestorePlan extends IndexPlan {
 export function* planRestore(
   { store, consensus, machines, access, clock, initialManagement }: RestorePlanDeps,
   backup: DecodedBackup,
-  target: SnapshotTarget & { readonly hasSetupRecord: boolean },
+  target: RestoreTarget,
 ): SlicedWork<RestorePlan> {
   const { restored } = backup;
   const ended = findEndedInvitations([store, restored], clock.wallMs());

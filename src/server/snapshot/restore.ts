@@ -8,7 +8,7 @@
 import { overflowWarning, type IndexRaise } from "../../domain/index-raise.ts";
 import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { assert, must } from "../../lib/assert.ts";
+import { assert } from "../../lib/assert.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -27,9 +27,9 @@ import {
   type SnapshotMeta,
 } from "../../wire/snapshot/archive.ts";
 import { dropInvitations } from "../joining/restore.ts";
-import { planRestore, type RestorePlan, type RestorePlanDeps } from "./restore-plan.ts";
+import { planRestore, type RestorePlan, type RestorePlanDeps, type RestoreTarget } from "./restore-plan.ts";
 import { preparePacking } from "./saved-archive.ts";
-import { NotLeaderError } from "../../ports/consensus.ts";
+import { NotLeaderError, type RestorePlanner } from "../../ports/consensus.ts";
 import type { EncodedChunks } from "../../lib/bytes/sized-chunks.ts";
 
 /** Bounds an HTTP header. */
@@ -62,45 +62,20 @@ export async function restoreOnLeader(
 ): Promise<IndexRaise | undefined> {
   const { consensus, clock, log, metrics } = deps;
   const target = { ...request.target, hasSetupRecord: (await deps.hasSetupRecord?.()) ?? false };
-  const { term } = consensus.status();
-  const progress: { meta?: SnapshotMeta; plan?: RestorePlan; forSuccessor?: EncodedChunks } = {};
-  const meta = (): SnapshotMeta => must(progress.meta, "the archive is verified before its state is checked");
-  const plan = (): RestorePlan => must(progress.plan, "a restore checks its state first");
-
-  async function* state(): AsyncGenerator<Uint8Array> {
-    progress.meta = yield* verifiedState(deps, request);
-  }
-
-  function* adapt(decoded: unknown, encode: () => EncodedChunks): SlicedWork<void> {
-    const status = consensus.status();
-    if (status.role !== "leader" || status.term !== term) {
-      progress.forSuccessor = encode();
-      throw new NotLeaderError();
-    }
-
-    const restored = asStore(decoded);
-    const planned = yield* planRestore(deps, { restored, index: meta().Index }, target);
-    yield* deps.stateCheck?.()?.(restored) ?? [];
-    progress.plan = planned;
-    metrics?.count("raft.restore");
-  }
-
-  function* revise(): SlicedWork<boolean> {
-    const revised = yield* plan().revise();
-    progress.plan = revised ?? plan();
-    return revised !== undefined;
-  }
+  const attempt = new RestoreAttempt(deps, request, target);
 
   const startMs = clock.monotonicMs();
   try {
-    await consensus.restore(state(), { lastIndex: () => plan().index, revise }, adapt);
+    await consensus.restore(attempt.unpack(), attempt, (decoded, encode) => attempt.adapt(decoded, encode));
   } catch (error) {
-    if (progress.forSuccessor !== undefined) {
-      const pack = await preparePacking(deps, progress.forSuccessor, meta());
+    const { stage } = attempt;
+    if (stage.kind === "deposed") {
+      const pack = await preparePacking(deps, stage.state, stage.meta);
       return await request.restart(pack());
     }
 
-    for (const warning of progress.plan?.warnings ?? []) {
+    const warnings = stage.kind === "planned" ? stage.plan.warnings : [];
+    for (const warning of warnings) {
       log?.warn("the restore has failed, but may still take effect", { warning });
     }
     throw toRefusal(error);
@@ -109,8 +84,76 @@ export async function restoreOnLeader(
   }
 
   metrics?.timer("raft.restoreUserSnapshot", clock.monotonicMs() - startMs);
-  report(plan(), log, request.onReport);
-  return plan().raise;
+  report(attempt.plan, log, request.onReport);
+  return attempt.plan.raise;
+}
+
+/** Advances from `uploading` to `verified`, and then to `planned` or `deposed`. */
+type RestoreStage =
+  | { readonly kind: "uploading" }
+  | { readonly kind: "verified"; readonly meta: SnapshotMeta }
+  | { readonly kind: "planned"; readonly plan: RestorePlan }
+  | { readonly kind: "deposed"; readonly meta: SnapshotMeta; readonly state: EncodedChunks };
+
+/** A restore within one term. `Consensus.restore` runs the methods in their order here. */
+class RestoreAttempt implements RestorePlanner {
+  readonly #deps: RestoreDeps;
+  readonly #request: RestoreRequest;
+  readonly #target: RestoreTarget;
+  readonly #term: number;
+  #stage: RestoreStage = { kind: "uploading" };
+
+  constructor(deps: RestoreDeps, request: RestoreRequest, target: RestoreTarget) {
+    this.#deps = deps;
+    this.#request = request;
+    this.#target = target;
+    this.#term = deps.consensus.status().term;
+  }
+
+  get stage(): RestoreStage {
+    return this.#stage;
+  }
+
+  get plan(): RestorePlan {
+    assert(this.#stage.kind === "planned", "a restore checks its state first");
+    return this.#stage.plan;
+  }
+
+  async *unpack(): AsyncGenerator<Uint8Array> {
+    const meta = yield* verifiedState(this.#deps, this.#request);
+    this.#stage = { kind: "verified", meta };
+  }
+
+  *adapt(decoded: unknown, encode: () => EncodedChunks): SlicedWork<void> {
+    assert(this.#stage.kind === "verified", "the archive is verified before its state is checked");
+    const { meta } = this.#stage;
+    const deps = this.#deps;
+
+    // A re-elected leader starts over too: with the log in etcd, a restore belongs to the leadership that began it.
+    const { role, term } = deps.consensus.status();
+    if (role !== "leader" || term !== this.#term) {
+      this.#stage = { kind: "deposed", meta, state: encode() };
+      throw new NotLeaderError();
+    }
+
+    const restored = asStore(decoded);
+    const plan = yield* planRestore(deps, { restored, index: meta.Index }, this.#target);
+    yield* deps.stateCheck?.()?.(restored) ?? [];
+    this.#stage = { kind: "planned", plan };
+    deps.metrics?.count("raft.restore");
+  }
+
+  lastIndex(): number {
+    return this.plan.index;
+  }
+
+  *revise(): SlicedWork<boolean> {
+    const plan = yield* this.plan.revise();
+    if (plan === undefined) return false;
+
+    this.#stage = { kind: "planned", plan };
+    return true;
+  }
 }
 
 /**
