@@ -5,9 +5,20 @@
 export function coalesce<T>(work: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined;
   let next: Promise<T> | undefined;
+
   const start = (): Promise<T> => {
     next = undefined;
-    return (running = work().finally(() => (running = undefined)));
+    running = work().finally(() => {
+      running = undefined;
+    });
+    return running;
   };
-  return () => next ?? (running === undefined ? start() : (next = running.then(start, start)));
+
+  return () => {
+    if (next !== undefined) return next;
+    if (running === undefined) return start();
+
+    next = running.then(start, start);
+    return next;
+  };
 }

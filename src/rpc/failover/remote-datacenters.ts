@@ -74,19 +74,24 @@ export class RemoteDatacenters {
   /**
    * Returns how long to wait for a read before also asking another datacenter. That covers the replacement of one
    * silent server. If all servers have failed, it covers only the response of one that has just recovered.
+   *
+   *     read sent       ping sent      ping times out     another server responds  repeated read returns
+   *     ├─ untilPingMs ─┼─ responseMs ─┼─── responseMs ───┼──────── readMs ────────┤
    */
   timeoutMs(datacenter: string): number {
     const servers = this.#serversOf(datacenter);
     if (servers.length === 0) return failingTimeoutMsMin;
+
     const roundTripMs = this.#roundTripMs(servers);
     const readMs = (roundTripMs ?? initialRoundTripMs) + tickMs;
     if (this.#monitor.healthy(servers).length === 0) return Math.max(failingTimeoutMsMin, readMs);
+
     const responseMs = Math.max(...servers.map((server) => this.#monitor.responseTimeoutMs(server)));
     // An assumed round trip allows for one attempt, since a replacement would then take ten seconds.
     if (roundTripMs === undefined) return responseMs;
+
     // A frozen server's last bytes may arrive a round trip after the read was sent. A ping follows within two ticks.
     const untilPingMs = roundTripMs + 2 * tickMs;
-    // Then the ping times out, another server responds, and the read is repeated.
     return Math.max(datacenterTimeoutMsMin, untilPingMs + 2 * responseMs + readMs);
   }
 

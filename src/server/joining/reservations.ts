@@ -18,7 +18,7 @@ function isMarked(scope: Scope, { Node, AgentAccessorID }: InvitationUse): boole
   return getSystemMetadata(scope, prefix + Node) === AgentAccessorID;
 }
 
-/** Ignores the catalog entry of the machine that the use replaces. */
+/** Ignores a catalog entry from before the invitation's use, which belongs to the replaced machine. */
 function isRegistered(scope: Scope, { Node, AgentAccessorID }: InvitationUse): boolean {
   const node = getNode(scope, Node);
   return (

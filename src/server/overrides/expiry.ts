@@ -11,7 +11,7 @@ import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 
-/** Longest timer, since a timer cannot last for months. There is none while no record has an end. */
+/** Longest wait before the next end is compared with the cluster time again. Without an end, no timer runs. */
 const recheckMs = 24 * 3_600_000;
 const retryMs = 1000;
 

@@ -14,7 +14,7 @@ import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { leaderAuthor, proposeKeyWrite } from "../kv/key-write.ts";
 
-/** Longest timer, since a timer cannot last for months. */
+/** Longest wait before the due time is compared with the cluster time again. */
 const recheckMs = 60_000;
 const retryMs = 1000;
 
