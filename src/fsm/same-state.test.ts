@@ -1,7 +1,7 @@
 /** The state machine gives Consul's state for Consul's log, and the former state for logs of data format 1. */
 import { describe, expect, test } from "bun:test";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import { checkServiceNodes, checksInState } from "../state/catalog/health.ts";
+import { checksInState } from "../state/catalog/health.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { StateStore } from "../state/store/store.ts";
 import { NodeService } from "../wire/definitions/service.ts";
@@ -21,6 +21,7 @@ import { stateMachine } from "./state-machine.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { completeWork } from "../lib/async/sliced-work.ts";
 import { completeCommand } from "../ports/consensus.ts";
+import { checkServiceNodes } from "../state/catalog/testing/reads.ts";
 
 function machine() {
   const store = new StateStore();

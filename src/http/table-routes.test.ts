@@ -22,7 +22,8 @@ import { createSecurityRoutes } from "./acl/security-routes.ts";
 import { createMetricsProxyRoutes } from "./ui/metrics-proxy.ts";
 import { QueryParams, type HttpContext, type HttpRequest, type Route, type RoutedRequest } from "./types.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
-import { byteStream, streamOfBytes } from "../lib/bytes/byte-stream.ts";
+import { byteStream } from "../lib/bytes/byte-stream.ts";
+import { streamOfBytes } from "../lib/testing/stream-of-bytes.ts";
 
 const noBytes = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(0));
 const profiles = {

@@ -24,8 +24,9 @@ import { settled } from "../lib/testing/manual-clock.ts";
 import { testMethod, noSnapshots, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
 import { asFollowUp, inNamespace } from "../wire/rpc/namespaces.ts";
 import type { SnapshotTarget } from "../ports/snapshots.ts";
-import { collectBytes, streamOfBytes } from "../lib/bytes/byte-stream.ts";
+import { collectBytes } from "../lib/bytes/byte-stream.ts";
 import { staleRestore } from "../domain/errors/codes.ts";
+import { streamOfBytes } from "../lib/testing/stream-of-bytes.ts";
 
 const key = (text: string): KeyRequest => KeyRequest.make({ Key: byteString(Buffer.from(text)) });
 const leader = testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"));

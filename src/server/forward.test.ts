@@ -25,7 +25,7 @@ import {
   RoleConsensus,
   write,
 } from "./testing/role-cluster.ts";
-import { streamOfBytes } from "../lib/bytes/byte-stream.ts";
+import { streamOfBytes } from "../lib/testing/stream-of-bytes.ts";
 
 describe("a follower", () => {
   test("forwards an update's sequence number, which stays out of the log", async () => {

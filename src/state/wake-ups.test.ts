@@ -22,7 +22,7 @@ import {
   shrinkHealthHistory,
   transitionsOf,
 } from "./catalog/health-history.ts";
-import { checkServiceNodes, checksInState, serviceChecks } from "./catalog/health.ts";
+import { checksInState, serviceChecks } from "./catalog/health.ts";
 import { collectMeshServices, collectServices } from "./catalog/reads.ts";
 import { walkChecks, nodes, services } from "./catalog/tables.ts";
 import { systemMetadata } from "./cluster/system-metadata.ts";
@@ -41,6 +41,7 @@ import { configLinks, gatewayKind } from "./mesh/virtual-ips.ts";
 import type { Scope } from "./store/scope.ts";
 import { StateStore } from "./store/store.ts";
 import { WatchSet } from "./store/watch.ts";
+import { checkServiceNodes } from "./catalog/testing/reads.ts";
 
 interface Case {
   readonly prepare?: (scope: Scope) => unknown;

@@ -44,10 +44,6 @@ export function byteStream(
   };
 }
 
-export function streamOfBytes(bytes: Uint8Array): ByteStream {
-  return byteStream([bytes], bytes.length);
-}
-
 /** Reads the whole source into memory. */
 export async function collectBytes(source: ByteSource): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];

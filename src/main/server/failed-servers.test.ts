@@ -25,8 +25,9 @@ import { kvsApply, kvsGet, sessionRenew, statusLeader } from "../../wire/rpc/met
 import { internalManualVirtualIps } from "../../wire/rpc/virtual-ip-methods.ts";
 import { pingFailedDatacenters, remoteDatacenters } from "./datacenter-rpc.ts";
 import type { MemberEvent, MemberStatus } from "../../ports/members.ts";
-import { collectBytes, streamOfBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
+import { collectBytes, type ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
+import { streamOfBytes } from "../../lib/testing/stream-of-bytes.ts";
 
 type Method = RpcMethod<unknown, unknown>;
 const writes = [kvsApply, aclBootstrap, internalManualVirtualIps, internalEventFire] as Method[];

@@ -13,13 +13,13 @@ import {
   ensureNode,
   deleteService,
 } from "../../state/testing/at-once.ts";
-import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { ensureService } from "../../state/catalog/services.ts";
 import { serviceHealth } from "./service-health.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { must } from "../../lib/assert.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { joinWork, SharedWork } from "../../lib/async/shared-work.ts";
+import { checkServiceNodes } from "../../state/catalog/testing/reads.ts";
 
 const query = { service: "web", connect: false, tags: undefined };
 

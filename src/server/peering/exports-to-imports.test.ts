@@ -5,9 +5,7 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
-import { listNodes } from "../../state/catalog/reads.ts";
 import { checksOfService, nodes } from "../../state/catalog/tables.ts";
-import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { resourceUrl } from "../../wire/peering/stream.ts";
 import type { Peering } from "../../wire/peering/structs.ts";
@@ -17,6 +15,7 @@ import { openPeerExports } from "./exports/peer-exports.ts";
 import { openPeerImports } from "./imports/peer-imports.ts";
 import { proxyOf, TestCluster } from "./testing/kit.ts";
 import { listInstances } from "../../state/catalog/testing/instances.ts";
+import { listNodes, checkServiceNodes } from "../../state/catalog/testing/reads.ts";
 
 const clock = new ManualClock();
 const settings = { datacenter: "dc1" } as const;

@@ -2,12 +2,12 @@
 import { expect, spyOn, test } from "bun:test";
 import { peeringState } from "../../domain/peering-state.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { listNodes } from "../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle } from "../../state/peering/peerings.ts";
 import { ReplicationMessage } from "../../wire/peering/stream.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
 import { Peering, SecretsWriteRequest } from "../../wire/peering/structs.ts";
 import { Pipe, secret, World, write, type Side } from "./testing/world.ts";
+import { listNodes } from "../../state/catalog/testing/reads.ts";
 
 function nodesFrom({ cluster }: Side, peer: string): number {
   return listNodes(cluster.store.peer(peer), null).length;

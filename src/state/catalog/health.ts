@@ -5,8 +5,8 @@ import { checksOfService, checks, catalogTopics, walkChecks, nodeOfRowKey, nodes
 import { foldName } from "../store/fold-name.ts";
 import type { Earlier } from "../store/read-cache.ts";
 import type { Scope } from "../store/scope.ts";
-import { forEachRow, lookUpService, onNode, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
-import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { forEachRow, onNode, type ServiceLookup } from "./service-rows.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { RowChange } from "../store/change-log.ts";
 import { must } from "../../lib/assert.ts";
 import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
@@ -19,11 +19,6 @@ export const anyState = "any";
 /** Joining an instance costs about as much as inspecting this many row changes. */
 const changesPerInstance = 8;
 const nodesPerYield = 32;
-
-/** Returns a service's instances, each with its node and checks, without a break. */
-export function checkServiceNodes(scope: Scope, query: InstanceQuery): CheckServiceNode[] {
-  return completeWork(joinHealth(lookUpService(scope, { ...query, health: true })));
-}
 
 export interface HealthJoin {
   readonly all: readonly CheckServiceNode[];

@@ -3,10 +3,11 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { deleteNode, register } from "../testing/at-once.ts";
-import { listNodes, collectServices } from "./reads.ts";
+import { collectServices } from "./reads.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { servicesIndex } from "./tables.ts";
+import { listNodes } from "./testing/reads.ts";
 
 /** Registers a service on a node that has the same name in every cluster. */
 function put(

@@ -10,8 +10,8 @@ import {
   ensureCheck,
   deleteService,
 } from "../testing/at-once.ts";
-import { findInstances, instancesIndex, listNodes, nodeServices, collectServices } from "./reads.ts";
-import { checkServiceNodes, checksInState, serviceChecks } from "./health.ts";
+import { findInstances, instancesIndex, nodeServices, collectServices } from "./reads.ts";
+import { checksInState, serviceChecks } from "./health.ts";
 import {
   nodes as nodeTable,
   nodesIndex,
@@ -25,6 +25,7 @@ import { WatchSet } from "../store/watch.ts";
 import { ensureService } from "./services.ts";
 import { getNode, getNodeById, getService, nodeChecks, services, checks } from "./tables.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
+import { listNodes, checkServiceNodes } from "./testing/reads.ts";
 
 const idA = "aaaaaaaa-0000-4000-8000-000000000001";
 const idB = "bbbbbbbb-0000-4000-8000-000000000002";

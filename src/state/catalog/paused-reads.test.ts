@@ -5,11 +5,12 @@ import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { Scope } from "../store/scope.ts";
 import { StateStore } from "../store/store.ts";
 import { dumpNode, dumpNodes, dumpServices } from "./dumps.ts";
-import { checkServiceNodes, checksInState, joinHealth, serviceChecks } from "./health.ts";
+import { checksInState, joinHealth, serviceChecks } from "./health.ts";
 import { catalogOverview } from "./overview.ts";
 import { collectNodes, collectServices, nodeServices } from "./reads.ts";
 import { lookUpService, onNode, readService } from "./service-rows.ts";
 import { checks, collectNodeChecks, nodes, services } from "./tables.ts";
+import { checkServiceNodes } from "./testing/reads.ts";
 
 /** Writes 300 nodes, and as many services and checks on the node `big`. */
 function fill(scope: Scope, version: string): void {

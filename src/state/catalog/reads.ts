@@ -61,12 +61,7 @@ export function nodeMatcher(scope: Scope, wanted: MetaFilters): (node: string) =
   return (node) => matches(all.get(node)?.Meta);
 }
 
-/** All nodes, in name order. */
-export function listNodes(scope: Scope, wanted: MetaFilters): Node[] {
-  return completeWork(collectNodes(scope, wanted));
-}
-
-/** Like `listNodes`, in steps. Writes between them do not affect the result. */
+/** Returns the matching nodes in name order. Writes between the steps do not affect the result. */
 export function collectNodes(scope: Scope, wanted: MetaFilters): SlicedWork<Node[]> {
   const matches = metaMatcher(wanted);
   return collectSliced(nodes.walk(scope), (node) =>

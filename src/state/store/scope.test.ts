@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { register } from "../testing/at-once.ts";
-import { listNodes } from "../catalog/reads.ts";
 import { StateStore } from "./store.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { LastIndex } from "./last-index.ts";
 import { readKey } from "./read-cache.ts";
+import { listNodes } from "../catalog/testing/reads.ts";
 
 test("reads are cached per peer, and not at all for unknown peers", () => {
   const store = new StateStore();

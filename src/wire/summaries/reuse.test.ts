@@ -3,7 +3,8 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import { NodeService } from "../definitions/service.ts";
 import { HealthCheck, Node, type CheckServiceNode } from "../structs/catalog.ts";
 import { GatewayService } from "../structs/operator-state.ts";
-import { serviceStates, summarizeServices, type KnownSummaries } from "./services.ts";
+import { summarizeServices, type KnownSummaries } from "./services.ts";
+import { serviceStates } from "./testing/service-states.ts";
 
 const instance = (Service: string): CheckServiceNode => ({
   Node: Node.make({ Node: "n" }),

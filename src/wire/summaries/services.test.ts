@@ -3,8 +3,9 @@ import { NodeService } from "../definitions/service.ts";
 import type { JsonObject } from "../schema/codec.ts";
 import { fromJsonValue } from "../schema/struct.ts";
 import { CheckServiceNode, Node } from "../structs/catalog.ts";
-import { serviceState, serviceStates } from "./services.ts";
+import { serviceState } from "./services.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
+import { serviceStates } from "./testing/service-states.ts";
 
 const instanceOf = (service: JsonObject): CheckServiceNode =>
   CheckServiceNode.make({

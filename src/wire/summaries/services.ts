@@ -8,7 +8,7 @@ import {
   qualify,
   splitQualified,
 } from "../../domain/qualified-name.ts";
-import { completeWork, type SlicedWork, forEachSliced } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, forEachSliced } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
@@ -132,24 +132,16 @@ function proxied({ Service: service }: CheckServiceNode): string | undefined {
   return service?.Kind === "connect-proxy" ? service.Proxy.DestinationServiceName : undefined;
 }
 
-/**
- * Returns one summary per service and peer, sorted by name. `links` are the gateway-service links; those of gateways
- * without instances are ignored.
- */
-export function serviceStates(
-  instances: readonly CheckServiceNode[],
-  links: readonly GatewayService[] = [],
-): readonly ServiceState[] {
-  return completeWork(summarizeServices(instances, links));
-}
-
 /** Earlier summaries with their inputs, by the row of their first instance. */
 export type KnownSummaries = WeakMap<
   object,
   { readonly inputs: readonly unknown[]; readonly state: ServiceState }
 >;
 
-/** Like `serviceStates`, in steps. Reuses and updates `known`, so that a change costs only its own service. */
+/**
+ * Returns one summary per service and peer, sorted by name. `links` are the gateway-service links; those of gateways
+ * without instances are ignored. Reuses and updates `known`, so that a change costs only its own service.
+ */
 export function* summarizeServices(
   instances: readonly CheckServiceNode[],
   links: readonly GatewayService[],
