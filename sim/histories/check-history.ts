@@ -8,6 +8,7 @@
 import { checkLinearizable, type Finding } from "./checker.ts";
 import type { FaultRecord, History, Operation, Seen } from "./history.ts";
 import { keyCalls, lockCalls, lockModel } from "./models.ts";
+import { groupBy } from "./group-by.ts";
 
 /** Keys with this prefix are locks. */
 export const lockPrefix = "lock/";
@@ -186,15 +187,4 @@ function countResults(operations: readonly Operation[]): Record<string, number> 
     counts[`${kind} ${end}`] = (counts[`${kind} ${end}`] ?? 0) + 1;
   }
   return counts;
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
 }

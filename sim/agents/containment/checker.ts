@@ -1,7 +1,7 @@
 /** Checks a history against the promise that one sick machine harms no healthy one. */
-import { getOrCreate } from "../../../src/lib/collections/get-or-create.ts";
 import { exceptions } from "./exceptions.table.ts";
 import type { Ack, History, Observer, Request, Source } from "./history.ts";
+import { groupBy } from "../../histories/group-by.ts";
 
 /** Time after the onset in which requests may fail or be stale. */
 const graceMs = 15_000;
@@ -41,15 +41,6 @@ export function formatFindings(findings: readonly Finding[]): readonly string[] 
     const more = last === undefined ? "" : ` (${rest.length} more until ${seconds(last.atMs)})`;
     return `${seconds(first?.atMs ?? 0)} ${name}: ${first?.saw}${more}`;
   });
-}
-
-export function groupBy<T>(
-  items: Iterable<T>,
-  keyOf: (item: T) => string,
-): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) getOrCreate(groups, keyOf(item), (): T[] => []).push(item);
-  return groups;
 }
 
 function seconds(ms: number): string {

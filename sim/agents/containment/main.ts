@@ -1,9 +1,9 @@
 /** `npm run sim -- containment`: see docs/internals/cluster-simulator.md. */
 import { parseArgs } from "node:util";
 import { sumCounts } from "../scenario.ts";
-import { groupBy } from "./checker.ts";
 import { cellCount, drawPlan } from "./plan.ts";
 import { runContainmentSeed, type ContainmentVerdict } from "./run.ts";
+import { groupBy } from "../../histories/group-by.ts";
 
 const shownSeedsMax = 4;
 

@@ -4,6 +4,7 @@ import { readKeyHistory } from "../../../src/state/kv/history.ts";
 import { kvs } from "../../../src/state/kv/tables.ts";
 import type { StateStore } from "../../../src/state/store/store.ts";
 import type { DirEntry } from "../../../src/wire/kv/structs.ts";
+import { groupBy } from "../../../sim/histories/group-by.ts";
 
 export const workerKinds = ["cli", "client"] as const;
 export type WorkerKind = (typeof workerKinds)[number];
@@ -94,10 +95,4 @@ function problemOf(
   if (item.state !== undefined) return `is still ${item.state}`;
   if (item.acknowledgements !== 1) return `was acknowledged ${item.acknowledgements} times`;
   return hasEnded ? undefined : "was acknowledged, but no handler finished it";
-}
-
-function groupBy<Row, Key>(rows: readonly Row[], keyOf: (row: Row) => Key): ReadonlyMap<Key, readonly Row[]> {
-  const groups = new Map<Key, Row[]>();
-  for (const row of rows) groups.set(keyOf(row), [...(groups.get(keyOf(row)) ?? []), row]);
-  return groups;
 }
