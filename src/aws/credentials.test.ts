@@ -124,6 +124,10 @@ test.each([
     withConfig(`[profile p]\n${ownKeys("C # old")}s3 =\n  aws_access_key_id = X`),
     "C",
   ],
+  ["quoted keys", withConfig("", `[p]\n${ownKeys('"K"')}`), "K"],
+  ["a bare heading in config", withConfig(`[p]\n${ownKeys("C")}`), "C"],
+  ["a prefixed heading in credentials", withConfig("", `[profile p]\n${ownKeys("K")}`), "K"],
+  ["a stray bare heading", withConfig("[p]\nrole_arn = r", `[p]\n${ownKeys("K")}`), "K"],
   ["keys in both files", withConfig(`[profile p]\n${ownKeys("C")}`, `[p]\n${ownKeys("K")}`), "K"],
   [
     "credential_process",
@@ -242,4 +246,22 @@ test.each([
 ])("AWS_USE_FIPS_ENDPOINT sends %s in %j to %s", (service, region, name) => {
   const host = sourcesOf({ env: { AWS_USE_FIPS_ENDPOINT: "True" } });
   expect(serviceUrl(host, service, region)).toBe(`https://${name}.amazonaws.com/`);
+});
+
+test.each([
+  ['"/a b/get"', ["/a b/get"]],
+  ['"/a b/get" "x #y" # note', ["/a b/get|x #y"]],
+  [String.raw`"get --for \"x y\""`, [expect.any(String), "get|--for|x y"]],
+  ["absent x", ["absent|x"]],
+])("credential_process = %s is unquoted only if no such program exists", async (command, expected) => {
+  const attempts: string[] = [];
+  const run: VendorHost["run"] = async ({ argv }) => {
+    attempts.push(argv.join("|"));
+    throw argv[0]?.endsWith("get") === true
+      ? new FileError("failed")
+      : new FileError("not found", { cause: { code: "ENOENT" } });
+  };
+  const host = sourcesOf(withConfig(`[profile p]\ncredential_process = ${command}`));
+  expect(await rejection(findAwsCredentials({ ...host, run }))).toThrow(FileError);
+  expect(attempts).toEqual([...expected]);
 });

@@ -4,8 +4,10 @@
  * Sources: the AWS SDKs and Tools Reference Guide ("Standardized credential providers"); the AWS SDK for Go for the
  * precedence within a profile.
  */
+import { isMissingProgram } from "../lib/errors/child-error.ts";
 import { textAt, tryParseJson } from "../lib/text/json-path.ts";
 import type { VendorHost } from "../ports/vendor-host.ts";
+import { unquote } from "./ini.ts";
 import { AwsCredentialsError, credentialsOf, temporaryCredentialsOf, type AwsCredentials } from "./keys.ts";
 import { containerCredentials, instanceCredentials } from "./metadata.ts";
 import { loadProfiles, selectedProfile, type AwsProfile } from "./profiles.ts";
@@ -109,6 +111,17 @@ async function ownCredentials(host: VendorHost, profile: AwsProfile): Promise<Aw
   const keys = credentialsOf(profile, ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"]);
   const command = profile("credential_process");
   if (keys !== undefined || command === "") return keys;
+
+  try {
+    return await processCredentials(host, command);
+  } catch (error) {
+    // Quotes around the whole value enclose a path for the AWS CLI, but a command line for the SDK for Go.
+    if (!isMissingProgram(error) || unquote(command) === command) throw error;
+    return processCredentials(host, unquote(command));
+  }
+}
+
+async function processCredentials(host: VendorHost, command: string): Promise<AwsCredentials> {
   const argv = argvOf(command);
   const output = tryParseJson(await host.run({ argv, env: {} }));
   const printed = temporaryCredentialsOf((name) => textAt(output, name), "SessionToken");

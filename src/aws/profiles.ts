@@ -1,12 +1,12 @@
 /** The shared `config` and `credentials` files. Source: the AWS SDKs and Tools Reference Guide. */
 import { ProconsulError } from "../lib/errors.ts";
 import type { VendorHost } from "../ports/vendor-host.ts";
+import { parseIni, type Sections } from "./ini.ts";
 
 /** Returns a setting of a profile; "" if it is absent. */
 export type AwsProfile = (name: string) => string;
 
 type FileHost = Pick<VendorHost, "environment" | "readFile">;
-type Sections = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 export function selectedProfile({ environment }: FileHost): string {
   return environment("AWS_PROFILE") || environment("AWS_DEFAULT_PROFILE") || "default";
@@ -27,32 +27,19 @@ export async function loadProfiles(host: FileHost): Promise<(profile: string) =>
   };
   const credentials = await read("AWS_SHARED_CREDENTIALS_FILE", "credentials");
   const config = await read("AWS_CONFIG_FILE", "config");
-  return (profile) => (name) =>
-    credentials.get(profile)?.get(name) ??
-    config.get(`profile ${profile}`)?.get(name) ??
-    (profile === "default" ? config.get(profile)?.get(name) : undefined) ??
-    "";
-}
 
-function parseIni(text: string): Sections {
-  const sections = new Map<string, Map<string, string>>();
-  let section = new Map<string, string>();
-  // A setting without a value, such as `s3 =`, owns the lines that are indented further.
-  let parentIndent = Infinity;
-  for (const line of text.split(/\r?\n/u)) {
-    const heading = /^\s*\[([^\]]*)\]/u.exec(line)?.[1]?.trim().replaceAll(/\s+/gu, " ");
-    if (heading !== undefined) {
-      section = sections.get(heading) ?? new Map<string, string>();
-      sections.set(heading, section);
-      parentIndent = Infinity;
-    }
-    const [, indent = "", name, rest = ""] = /^(\s*)([\w-]+)\s*=(.*)$/u.exec(line) ?? [];
-    if (name === undefined || indent.length > parentIndent) continue;
-    const value = rest.replace(/\s[#;].*$/u, "").trim();
-    parentIndent = value === "" ? indent.length : Infinity;
-    if (value !== "") section.set(name.toLowerCase(), value);
-  }
-  return sections;
+  return (profile) => {
+    const prefixed = `profile ${profile}`;
+    const documented = [credentials.get(profile), config.get(prefixed)];
+    // The SDK for Go accepts either heading in either file. The documented ones take precedence.
+    const isBareRead = profile === "default" || documented.every((section) => section === undefined);
+    const sections = [
+      ...documented,
+      isBareRead ? config.get(profile) : undefined,
+      credentials.has(profile) ? undefined : credentials.get(prefixed),
+    ];
+    return (name) => sections.find((section) => section?.has(name))?.get(name) ?? "";
+  };
 }
 
 /** Returns the region of the environment or of the selected profile; `undefined` if neither has one. */

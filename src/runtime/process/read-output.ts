@@ -24,7 +24,8 @@ export async function readOutput(request: OutputRequest): Promise<string> {
       chunks.push(chunk);
     }
     const { code } = await exited;
-    if (code !== 0) throw new ChildError(code === null ? "terminated by a signal" : `exit status ${code}`);
+    if (code === null) throw new ChildError("terminated by a signal");
+    if (code !== 0) throw new ChildError(`exit status ${code}`, { cause: { code } });
     return Buffer.concat(chunks).toString();
   } catch (cause) {
     kill();

@@ -64,6 +64,9 @@ Cloud auto-join, the snapshot agent, [AWS Private CA](../mesh/certificate-author
 | \`credential_process\` | a command line, which runs in \`sh\` if it has shell syntax such as \`~\`, \`$VAR\` or a pipe |
 | \`role_arn\` | one of \`source_profile\`, \`credential_source\` and \`web_identity_token_file\`; optionally \`external_id\`, \`role_session_name\`, \`duration_seconds\` |
 
+In both files, \`=\` or \`:\` follows a name, a value may be in double quotes, and \`#\` or \`;\` after a space starts a comment.
+Quotes around a whole \`credential_process\` enclose a program's path if that program exists, and otherwise a command line.
+
 The region selects the partition: China, GovCloud, the European Sovereign Cloud and the isolated regions have their own
 hosts. \`AWS_ENDPOINT_URL\` or \`AWS_ENDPOINT_URL_<SERVICE>\` overrides a host, unless \`AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true\`.
 \`AWS_USE_FIPS_ENDPOINT=true\` and \`AWS_USE_DUALSTACK_ENDPOINT=true\` select the FIPS and IPv6 hosts of EC2, ECS, STS and

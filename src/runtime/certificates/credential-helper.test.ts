@@ -1,0 +1,15 @@
+import { expect, test } from "bun:test";
+import { isMissingProgram } from "../../lib/errors/child-error.ts";
+import { runCredentialHelper } from "./credential-helper.ts";
+
+test.each([
+  ["an absent path", ["/bin/echo --for x"], true],
+  ["an absent name", ["echo --for x"], true],
+  ["too long a name", [`/bin/echo ${"x".repeat(300)}`], true],
+  ["a command that the shell lacks", ["sh", "-c", '"echo x | cat"'], true],
+  ["a failure", ["sh", "-c", "exit 1"], false],
+])("tells whether the program is missing after %s", async (_name, argv, isMissing) => {
+  expect(await runCredentialHelper({ argv, env: {} }, { env: process.env }).catch(isMissingProgram)).toBe(
+    isMissing,
+  );
+});
