@@ -14,6 +14,7 @@ import {
   contentMd5,
   download,
   endpointUrl,
+  isCommitted,
   isSuccess,
   noBody,
   partsOf,
@@ -59,10 +60,14 @@ export class AzureBlobStore implements BackupStore {
   }
 
   async write(name: string, bytes: Uint8Array): Promise<void> {
-    const url = this.#blobUrl(name);
+    const reply = await this.#upload(this.#blobUrl(name), bytes);
+    if (!(await isCommitted(reply, bytes, () => this.read(name)))) throw azureError(reply);
+  }
+
+  /** Returns the reply to the request that commits the blob. */
+  async #upload(url: string, bytes: Uint8Array): Promise<StorageReply> {
     if (bytes.length <= this.#host.partBytes) {
-      await this.#call({ method: "PUT", url, headers: { "x-ms-blob-type": "BlockBlob" }, body: bytes });
-      return;
+      return this.#send({ method: "PUT", url, headers: { "x-ms-blob-type": "BlockBlob" }, body: bytes });
     }
     // Azure discards uncommitted blocks after a week.
     let blocks = "";
@@ -75,7 +80,7 @@ export class AzureBlobStore implements BackupStore {
     const body = new TextEncoder().encode(
       `<?xml version="1.0" encoding="utf-8"?><BlockList>${blocks}</BlockList>`,
     );
-    await this.#call({ method: "PUT", url: url + queryOf({ comp: "blocklist" }), body });
+    return this.#send({ method: "PUT", url: url + queryOf({ comp: "blocklist" }), body });
   }
 
   read(name: string): Promise<Uint8Array> {

@@ -11,6 +11,7 @@ import {
   cachedCredentials,
   download,
   endpointUrl,
+  isCommitted,
   isSuccess,
   noBody,
   queryOf,
@@ -49,11 +50,16 @@ export class GoogleStore implements BackupStore {
   }
 
   async write(name: string, bytes: Uint8Array): Promise<void> {
+    const reply = await this.#upload(name, bytes);
+    if (!(await isCommitted(reply, bytes, () => this.read(name)))) throw googleError(reply);
+  }
+
+  /** Returns the reply that ends the upload. */
+  async #upload(name: string, bytes: Uint8Array): Promise<StorageReply> {
     const type = "application/octet-stream";
     if (bytes.length <= this.#host.partBytes) {
       const url = this.#uploadUrl + queryOf({ uploadType: "media", name });
-      await this.#call({ method: "POST", url, headers: { "content-type": type }, body: bytes });
-      return;
+      return this.#send({ method: "POST", url, headers: { "content-type": type }, body: bytes });
     }
     const started = await this.#call({
       method: "POST",
@@ -67,7 +73,7 @@ export class GoogleStore implements BackupStore {
     });
     const session = started.headers["location"] ?? "";
     if (!URL.canParse(session)) throw transferError(started, "the reply names no upload session");
-    await this.#uploadChunks(session, bytes);
+    return this.#uploadChunks(session, bytes);
   }
 
   read(name: string): Promise<Uint8Array> {
@@ -103,14 +109,13 @@ export class GoogleStore implements BackupStore {
    * Continues from the offset that each reply confirms, which may be less than was sent. A retried chunk is safe:
    * Google ignores bytes that it has. The session's URL is its credential, so no token goes with it.
    */
-  async #uploadChunks(url: string, bytes: Uint8Array): Promise<void> {
+  async #uploadChunks(url: string, bytes: Uint8Array): Promise<StorageReply> {
     for (let at = 0, stalls = 0; ;) {
       const body = bytes.subarray(at, at + this.#host.partBytes);
       const range = body.length === 0 ? "*" : `${at}-${at + body.length - 1}`;
       const headers = { "content-range": `bytes ${range}/${bytes.length}` };
       const reply = await send(this.#host, async () => ({ method: "PUT", url, headers, body }));
-      if (isSuccess(reply)) return;
-      if (reply.status !== resumeIncomplete) throw googleError(reply);
+      if (reply.status !== resumeIncomplete) return reply;
       // No `Range` means that nothing is stored yet.
       const stored = Number(/^bytes=0-(\d+)$/u.exec(reply.headers["range"] ?? "")?.[1] ?? -1) + 1;
       if (stored <= at) stalls += 1;

@@ -100,6 +100,35 @@ describe.each([
     expect(bucket.host.sleptMs[1]).toBeGreaterThan(2_000);
   });
 
+  describe.each([5, 25])(
+    "the last reply to an upload of %d bytes is lost, and the retry is refused",
+    (size) => {
+      const write = (afterCommit: (objects: Bucket["objects"]) => unknown): Promise<void> => {
+        const { bucket } = open();
+        const transfer: typeof bucket.host.transfer = async (request) => {
+          const response = await bucket.host.transfer(request);
+          if (response.status !== 200 || !bucket.objects.has("a")) return response;
+
+          afterCommit(bucket.objects);
+          bucket.intercept = ({ method }) => (method === "GET" ? undefined : reply(404, denial));
+          throw new NetworkError("reset", { errno: "", address: undefined, cause: undefined });
+        };
+        return openRemoteStore(destination, { ...bucket.host, transfer }).write("a", bytes(size));
+      };
+
+      test("the write succeeds if the object has its content", async () => {
+        expect(await write(() => undefined)).toBeUndefined();
+      });
+
+      test("the write fails if the object differs or is absent", async () => {
+        expect(await rejection(write((objects) => objects.set("a", new Uint8Array(size))))).toThrow(
+          "not yours",
+        );
+        expect(await rejection(write((objects) => objects.clear()))).toThrow("not yours");
+      });
+    },
+  );
+
   test("a refusal names its cause, and a proxy's page is not an empty list", async () => {
     const { bucket, store } = open();
     bucket.intercept = () => reply(403, denial);

@@ -17,6 +17,8 @@ import {
   cachedCredentials,
   contentMd5,
   download,
+  isCommitted,
+  isStored,
   isSuccess,
   noBody,
   partsOf,
@@ -78,13 +80,14 @@ export class S3Store implements BackupStore {
     const path = this.#objectPath(name);
     const headers = { "content-type": "application/octet-stream", ...encryptionHeaders(this.#settings) };
     if (bytes.length <= this.#host.partBytes) {
-      await this.#call({ method: "PUT", path, headers, body: bytes });
+      const reply = await this.#send({ method: "PUT", path, headers, body: bytes });
+      if (!(await isCommitted(reply, bytes, () => this.read(name)))) throw s3Error(reply);
       return;
     }
     const started = await this.#call({ method: "POST", path: `${path}?uploads=`, headers });
     const uploadId = textBelow(xmlReply(started, "InitiateMultipartUploadResult"), "UploadId");
     try {
-      await this.#uploadParts(path, uploadId, bytes);
+      await this.#uploadParts(name, uploadId, bytes);
     } catch (error) {
       // The parts of an unfinished upload are invisible, but billed.
       await bestEffort(this.#call({ method: "DELETE", path: path + queryOf({ uploadId }) }));
@@ -120,7 +123,8 @@ export class S3Store implements BackupStore {
     if (!isSuccess(reply) && xmlText(reply.body, "Code") !== "NoSuchKey") throw s3Error(reply);
   }
 
-  async #uploadParts(path: string, uploadId: string, bytes: Uint8Array): Promise<void> {
+  async #uploadParts(name: string, uploadId: string, bytes: Uint8Array): Promise<void> {
+    const path = this.#objectPath(name);
     let parts = "";
     for (const [at, body] of partsOf(this.#host, bytes).entries()) {
       const partNumber = String(at + 1);
@@ -131,13 +135,17 @@ export class S3Store implements BackupStore {
       });
       parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${escapeXml(headers["etag"] ?? "")}</ETag></Part>`;
     }
+
     const body = new TextEncoder().encode(`<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`);
     const headers = { "content-type": "application/xml" };
     const reply = await this.#send(
       { method: "POST", path: path + queryOf({ uploadId }), headers, body },
       completionRetries,
     );
-    if (!isSuccess(reply) || isLateError(reply)) throw s3Error(reply);
+    if (isSuccess(reply) && !isLateError(reply)) return;
+
+    // MinIO answers a repeated completion with NoSuchUpload. A proxy may have repeated it, too.
+    if (!(await isStored(bytes, () => this.read(name)))) throw s3Error(reply);
   }
 
   #objectPath(name: string): string {

@@ -33,6 +33,8 @@ export interface StorageHost extends CloudHost {
 export interface StorageReply extends HttpReply {
   readonly request: Transfer;
   readonly bytes: Uint8Array;
+  /** True if an earlier attempt failed, which may still have taken effect. */
+  readonly isRetry: boolean;
 }
 
 export const noBody: Uint8Array = new Uint8Array(0);
@@ -53,8 +55,12 @@ export function send(
   build: () => Promise<Transfer>,
   policy = storageRetries,
 ): Promise<StorageReply> {
+  let attemptCount = 0;
   const attempt = async (): Promise<StorageReply> => {
     const request = await build();
+    attemptCount += 1;
+    const isRetry = attemptCount > 1;
+
     try {
       const { status, headers, body: bytes } = await host.transfer(request);
       return {
@@ -62,13 +68,14 @@ export function send(
         status,
         headers,
         bytes,
+        isRetry,
         get body() {
           return new TextDecoder().decode(bytes);
         },
       };
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
-      return { request, status: 0, headers: {}, bytes: noBody, body: error.message };
+      return { request, status: 0, headers: {}, bytes: noBody, isRetry, body: error.message };
     }
   };
 
@@ -77,6 +84,29 @@ export function send(
 
 export function isSuccess({ status }: HttpReply): boolean {
   return status >= 200 && status <= 299;
+}
+
+/**
+ * Reports whether the last request of an upload stored `bytes`. A store may refuse a retry because the first attempt
+ * succeeded: the upload is closed, or the bucket forbids overwriting.
+ */
+export async function isCommitted(
+  reply: StorageReply,
+  bytes: Uint8Array,
+  read: () => Promise<Uint8Array>,
+): Promise<boolean> {
+  if (isSuccess(reply)) return true;
+  return reply.isRetry && !storageRetries.isTransient(reply) && isStored(bytes, read);
+}
+
+/** Compares the content, since the name may belong to an older backup. Returns false if the object is unreadable. */
+export async function isStored(bytes: Uint8Array, read: () => Promise<Uint8Array>): Promise<boolean> {
+  try {
+    return Buffer.compare(await read(), bytes) === 0;
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    return false;
+  }
 }
 
 /** Builds the error for a failed request. `reason` comes from the reply, and is stripped of the request's secrets. */
