@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { KeyedBuckets } from "../lib/async/keyed-buckets.ts";
-import { silentLog } from "../lib/log.ts";
+import { silentLog, type Log } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
 import { noMetrics, type Metrics } from "../lib/metrics.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -55,6 +55,7 @@ function catalog(nodes: readonly CheckServiceNode[]): Rpc {
 }
 
 interface World {
+  readonly log?: Log;
   readonly net?: Net;
   readonly rpc?: Rpc;
   readonly metrics?: Metrics;
@@ -64,11 +65,11 @@ interface World {
 async function startServer(
   nodes: readonly CheckServiceNode[],
   changed: Partial<DnsSettings> = {},
-  { net = systemNet, rpc = catalog(nodes), metrics = noMetrics, sources }: World = {},
+  { net = systemNet, rpc = catalog(nodes), metrics = noMetrics, log = silentLog, sources }: World = {},
 ) {
   const local = { ...testSettings, ...changed };
   const rng = seededRng(1);
-  const common = { net, clock: systemClock, log: silentLog };
+  const common = { net, clock: systemClock, log };
   const random = (limit: number): number => rng.below(limit);
   const resolver = new DnsResolver({
     settings: () => local,
@@ -293,9 +294,15 @@ test("drops and counts queries and connections beyond the limits", async () => {
       if (name === "dns.dropped") dropped += 1;
     },
   };
+  const warnings: string[] = [];
+  const log: Log = { ...silentLog, warn: (message) => void warnings.push(message) };
   const silent: Rpc = { call: () => new Promise(() => undefined) };
   const settled = (): Promise<void> => new Promise((turn) => void setImmediate(turn));
-  await using dnsServer = await startServer([], {}, { net: network.host("127.0.0.1"), rpc: silent, metrics });
+  await using dnsServer = await startServer(
+    [],
+    {},
+    { net: network.host("127.0.0.1"), rpc: silent, metrics, log },
+  );
   const client = network.host("127.0.0.1");
   const socket = await client.bindUdp({ host: "127.0.0.1", port: 0 }, () => undefined);
   for (let count = 0; count < 10_002; count += 1) {
@@ -308,4 +315,5 @@ test("drops and counts queries and connections beyond the limits", async () => {
   }
   await settled();
   expect(dropped).toBe(5);
+  expect(warnings).toEqual(["refused a connection: too many DNS connections over TCP"]);
 });

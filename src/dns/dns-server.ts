@@ -25,6 +25,7 @@ import type { DnsClient, DnsReply } from "./resolver-deps.ts";
 import type { DnsResolver } from "./resolver.ts";
 import { parseSimpleQuery } from "./simple-query.ts";
 import { serveStream } from "./stream-questions.ts";
+import { RefusalLog } from "../lib/load/refusal-log.ts";
 import type { RequestTrace } from "../lib/load/request-trace.ts";
 import { callerAddress } from "../lib/scheduling/callers.ts";
 
@@ -50,10 +51,17 @@ export class DnsServer {
   readonly #deps: DnsServerDeps;
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #connections = new Set<Connection>();
+  readonly #overLimit: RefusalLog;
   #pending = 0;
 
   constructor(deps: DnsServerDeps) {
     this.#deps = deps;
+    this.#overLimit = new RefusalLog(deps.clock, (fields) =>
+      deps.log.warn("refused a connection: too many DNS connections over TCP", {
+        ...fields,
+        limit: connectionsMax,
+      }),
+    );
   }
 
   /** Listens on UDP and TCP. Rejects with `NetworkError` if the address cannot be bound. */
@@ -114,6 +122,7 @@ export class DnsServer {
   #accept(connection: Connection): void {
     if (this.#connections.size >= connectionsMax) {
       this.#deps.metrics.count("dns.dropped");
+      this.#overLimit.record(connection.remote.host);
       connection.destroy();
       return;
     }

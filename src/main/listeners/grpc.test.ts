@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { connect, type ConnectionOptions } from "node:tls";
 import type { Config } from "../../config/config.ts";
 import { testLoad } from "../../config/testing/kit.ts";
-import { silentLog } from "../../lib/log.ts";
+import { silentLog, type Log } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import { systemClock } from "../../runtime/clock.ts";
@@ -37,11 +37,11 @@ const nobody = { call: () => Promise.reject(new Error("nobody is asked")) };
 
 async function* neverAny(): AsyncGenerator<ProxyState> {}
 
-function open(config: Config, given: DynamicTls = nothing): Promise<GrpcListeners> {
+function open(config: Config, given: DynamicTls = nothing, log = silentLog): Promise<GrpcListeners> {
   return openGrpcListeners({
     config,
     clock: systemClock,
-    log: silentLog,
+    log,
     metrics: noMetrics,
     rpc: nobody,
     leaves: { get: () => Promise.reject(new Error("no leaf is asked for")) },
@@ -172,4 +172,20 @@ test("ports.grpc and ports.grpc_tls conflict if a file gives them the same numbe
   const port = await freePortRun(1);
   const refusal = await open(load({ ports: { grpc: port, grpc_tls: port } })).then(() => "open", String);
   expect(refusal).toContain("address already in use");
+});
+
+test("a connection beyond the limit is logged with the setting's name", async () => {
+  const port = await freePortRun(1);
+  const warnings: string[] = [];
+  const log: Log = { ...silentLog, named: () => log, warn: (message) => void warnings.push(message) };
+  const config = load({ ports: { grpc: port }, limits: { grpc_max_conns_per_client: 1 } });
+  const listeners = await open(config, nothing, log);
+  const sockets = [1, 2].map(() => createConnection(port, "127.0.0.1").on("error", () => undefined));
+  try {
+    await until("a warning", () => warnings.length > 0);
+    expect(warnings).toEqual([expect.stringContaining("limits.grpc_max_conns_per_client")]);
+  } finally {
+    for (const socket of sockets) socket.destroy();
+    await listeners.close();
+  }
 });

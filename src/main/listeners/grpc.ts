@@ -21,6 +21,7 @@ import type { AuditLog } from "../../ports/audit.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ProxyStates } from "../../mesh/proxy-state.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { RefusalLog } from "../../lib/load/refusal-log.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { buildInfo } from "../../runtime/build-info.ts";
@@ -260,6 +261,11 @@ async function listen(deps: GrpcListenerDeps, wanted: Wanted): Promise<readonly 
   const isTls = certificate !== undefined;
   const refused = (from: string, reason: string): void =>
     log.named("grpc.external").warn("refused a TLS connection", { from, reason });
+  const overLimit = new RefusalLog(deps.clock, (fields) =>
+    log
+      .named("grpc.external")
+      .warn("refused a connection: the client is at limits.grpc_max_conns_per_client", fields),
+  );
   const facts = { port_name: isTls ? "grpc_tls" : "grpc", address: formatListenAddress(address) };
 
   try {
@@ -267,7 +273,10 @@ async function listen(deps: GrpcListenerDeps, wanted: Wanted): Promise<readonly 
       sessions,
       clients,
       onPlaintext: plaintext?.accept,
-      onRejected: () => metrics.count("grpc.server.connection.refused", 1, externalLabels),
+      onRejected: (socket) => {
+        metrics.count("grpc.server.connection.refused", 1, externalLabels);
+        overLimit.record(remoteOf(socket));
+      },
       ...(isTls ? { tls: { tls: () => certificate.current(), refused } } : {}),
       ...(isTls && others !== undefined ? { others: peersAt(certificate, others) } : {}),
     });

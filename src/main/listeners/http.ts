@@ -4,6 +4,7 @@ import type { Config, ListenAddress } from "../../config/config.ts";
 import type { App } from "../../http/app.ts";
 import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
+import { RefusalLog } from "../../lib/load/refusal-log.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { CallerLimits, type CallerRates } from "../../http/guards/caller-limits.ts";
@@ -57,6 +58,9 @@ export async function openListeners(
   const limits = { readTimeouts: timeouts, unreadMs: timeouts.writeMs, headerBytesMax, offersHttp2 };
   const refused = (reason: HttpRefusal): void =>
     metrics.count("http.refused", 1, [{ name: "reason", value: reason }]);
+  const overLimit = new RefusalLog(host.clock, (fields) =>
+    log.named("http").warn("refused a connection: the client is at limits.http_max_conns_per_client", fields),
+  );
   const tls = {
     tls: () => certificate.current(),
     refused: (from: string, reason: string): void =>
@@ -68,6 +72,7 @@ export async function openListeners(
     ...listenSettings(config),
     ...limits,
     refused,
+    onOverLimit: (from: string): void => overLimit.record(from),
     permits,
     threads,
     retention: deps.retention,

@@ -122,12 +122,15 @@ test.each([
 });
 
 test("too many connections", async () => {
-  const to = await port({ connectionsPerClientMax: 1, sweepMs: 60_000 });
+  const clients: string[] = [];
+  const onOverLimit = (from: string): void => void clients.push(from);
+  const to = await port({ onOverLimit, connectionsPerClientMax: 1, sweepMs: 60_000 });
   const first = connect(to, "127.0.0.1");
   first.write(head("/a", "\r\n"));
   await new Promise((resolve) => first.once("data", resolve));
   expect(await exchange(to, "")).toStartWith("HTTP/1.1 429");
   await until("a refusal", () => refusals.length > 0);
   expect(refusals).toEqual(["connections"]);
+  expect(clients).toEqual([expect.stringContaining("127.0.0.1:")]);
   first.destroy();
 });

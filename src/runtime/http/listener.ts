@@ -35,6 +35,8 @@ export interface ListenSettings {
 export interface ListenOptions extends ListenSettings, ConnectionLimits {
   /** Called for each client that is rejected before reaching a handler, or dropped. */
   readonly refused?: (reason: HttpRefusal) => void;
+  /** Called with the remote address of each connection beyond `connectionsPerClientMax`, in addition to `refused`. */
+  readonly onOverLimit?: (from: string) => void;
   /** Absent for plaintext. */
   readonly tls?: HttpsOptions;
   /** The app's permit table. Without it, no response is repeated. */
@@ -169,6 +171,7 @@ class HttpListener implements Listener {
   /** A TLS client cannot be sent a reason before the handshake. */
   #rejectOverLimit(socket: Socket): void {
     this.#options.refused?.("connections");
+    this.#options.onOverLimit?.(remoteOf(socket));
     if (this.#handshake === undefined) refuse(socket, tooManyConnectionsResponse);
     else socket.destroy();
   }

@@ -17,7 +17,7 @@ export interface GrpcListenOptions {
   /** Per-client connection limit, which listeners may share. Default: no limit. */
   readonly clients?: ClientCounts;
   /** Called for each connection above the limit. */
-  readonly onRejected?: () => void;
+  readonly onRejected?: (socket: Socket) => void;
   /** Absent for plaintext. */
   readonly tls?: Pick<ListenerHandshakeOptions, "tls" | "refused">;
   /** Routes some clients elsewhere by SNI. Requires `tls`. */
@@ -71,7 +71,7 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
   const server: Server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => undefined);
     if (clients?.admit(socket) === false) {
-      onRejected?.();
+      onRejected?.(socket);
       socket.destroy();
       return;
     }
