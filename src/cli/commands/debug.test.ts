@@ -125,7 +125,7 @@ describe("debug", () => {
 }`);
   });
 
-  test("captures profiles and keeps the directory with -archive=false", async () => {
+  test("captures served profiles without enable_debug, and keeps the directory with -archive=false", async () => {
     const argv = [
       "debug",
       "-output=found",
@@ -134,7 +134,7 @@ describe("debug", () => {
       "-duration=10s",
       "-interval=10s",
     ];
-    const { exit, files } = await runFake(argv, debugAgent({ EnableDebug: true }, true));
+    const { exit, files } = await runFake(argv, debugAgent({ EnableDebug: false }, true));
     expect(exit).toBe(0);
     const archived = [...files].map(([name, bytes]) =>
       name.endsWith(".json") ? name : `${name} ${text(bytes)}`,
@@ -153,7 +153,7 @@ describe("debug", () => {
   test("without a name the archive has the time in it, and profiles need enable_debug", async () => {
     const { files, stderr } = await runFake(
       ["debug", "-capture=agent", "-capture=pprof"],
-      debugAgent({}, true),
+      debugAgent({}, false),
     );
     expect([...files.keys()]).toEqual(["consul-debug-2023-11-14T22-13-20Z.tar.gz"]);
     expect(stderr).toBe(
@@ -181,6 +181,25 @@ describe("debug", () => {
     expect([...files.keys()].filter((name) => text(files.get(name)).includes("a/b")).toSorted()).toEqual(
       [20, 30].flatMap((second) => views.map((view) => `o/2023-11-14T22-13-${second}Z/load-${view}.json`)),
     );
+  });
+
+  test.each([
+    [401, "Permission denied: profiles require a token with operator:read."],
+    [403, "Permission denied: profiles require a token with operator:read."],
+    [502, "Unexpected response code: 502 (no)"],
+  ])("warns once and keeps the rest if profiles get status %d", async (status, reason) => {
+    const world = debugAgent({}, true);
+    const argv = "debug -output=o -archive=false -capture=pprof -capture=agent".split(" ");
+    const { exit, stderr, files } = await runFake(argv, {
+      ...world,
+      respond: (request) =>
+        request.target.includes("pprof") ? { status, body: "no" } : (world.respond?.(request) ?? {}),
+    });
+    expect({ exit, stderr, names: [...files.keys()] }).toEqual({
+      exit: 0,
+      stderr: `[WARN] Unable to capture pprof. ${reason}\n`,
+      names: ["o/agent.json", "o/index.json"],
+    });
   });
 
   test("reports a failed target and keeps the rest", async () => {

@@ -6,7 +6,8 @@
  */
 import { basename } from "node:path";
 import { agentSelf } from "../../client/agent/agent.ts";
-import { servesProfiles } from "../../client/agent/debug.ts";
+import { probeProfiles } from "../../client/agent/debug.ts";
+import type { HttpClient } from "../../client/http/http-client.ts";
 import { tarGz } from "../../client/operator/archive-tools.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { renderGoDuration } from "../../lib/go/duration.ts";
@@ -81,7 +82,22 @@ function checkTimes({ flags: { duration, interval } }: Context): void {
   }
 }
 
-async function prepare(context: Context, client: Awaited<ReturnType<typeof connect>>): Promise<Plan> {
+/** Returns the reason why profiles cannot be captured, if any. With ACLs, agents serve them without `enable_debug`. */
+async function profilingObstacle(client: HttpClient, isDebugEnabled: boolean): Promise<string | undefined> {
+  try {
+    const access = await probeProfiles(client);
+    if (access === "served") return undefined;
+    if (access === "denied") return "Permission denied: profiles require a token with operator:read.";
+    return isDebugEnabled
+      ? "The target agent has no such profiles."
+      : "Set enable_debug to true on target agent to enable profiling.";
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    return error.message;
+  }
+}
+
+async function prepare(context: Context, client: HttpClient): Promise<Plan> {
   const { host, flags: given } = context;
   checkTimes(context);
 
@@ -97,12 +113,7 @@ async function prepare(context: Context, client: Awaited<ReturnType<typeof conne
   let capture = wanted.filter(isTarget);
 
   if (capture.includes("pprof")) {
-    const isOn = toDebugConfig(self).DebugConfig.EnableDebug;
-    const reason = !isOn
-      ? "Set enable_debug to true on target agent to enable profiling."
-      : (await servesProfiles(client))
-        ? undefined
-        : "The target agent has no such profiles.";
+    const reason = await profilingObstacle(client, toDebugConfig(self).DebugConfig.EnableDebug);
     if (reason !== undefined) {
       context.err(`[WARN] Unable to capture pprof. ${reason}`);
       capture = capture.filter((name) => name !== "pprof");
@@ -201,7 +212,7 @@ The target "load" holds the callers and slow requests that "top" shows.
 An interrupt stops early and keeps the data captured so far.
 
 Secrets are redacted from the configuration, but review the archive before you share it. With ACLs
-enabled, the token requires agent:read and operator:read.`,
+enabled, the token requires agent:read and operator:read. Without ACLs, profiles require enable_debug.`,
   flags,
   flagErrorLine: (message) => `==> Error parsing flags: ${message}`,
   run: async (context) => {

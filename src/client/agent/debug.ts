@@ -39,12 +39,13 @@ export async function agentProfile(
   return undefined;
 }
 
-/** Reports whether the agent serves pprof profiles. */
-export async function servesProfiles(client: HttpClient): Promise<boolean> {
+/** Reports whether the agent serves pprof profiles to the client's token. */
+export async function probeProfiles(client: HttpClient): Promise<"served" | "denied" | "absent"> {
   const reply = await client.request({
     ...apiRoute("GET /debug/pprof/{profile}", { profile: "cmdline" }),
     accept: [200, 401, 403, 404],
   });
   for await (const chunk of reply.body) void chunk;
-  return reply.status === 200;
+  if (reply.status === 200) return "served";
+  return reply.status === 404 ? "absent" : "denied";
 }

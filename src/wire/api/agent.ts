@@ -412,7 +412,7 @@ export const securityApi = area("Security", "See [Hardening](../secure/checklist
 
 export const profileApi = area(
   "Profiling",
-  "Profiles for `go tool pprof` and compatible tools. Requires `enable_debug`.",
+  "Profiles for `go tool pprof` and compatible tools. Requires `enable_debug` if ACLs are disabled.",
   {
     "/debug/pprof/{profile}": {
       GET: {
