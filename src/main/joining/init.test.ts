@@ -108,7 +108,7 @@ test("a log without a matching record needs a cluster ID, and a server that conf
 });
 
 test.each([
-  [undefined, /^Restored.*Created the datacenter ams/su],
+  [undefined, /^Restored.*Restored the datacenter ams/su],
   ["fra", /^Warning: restoring a snapshot of ams as fra/u],
 ])("-restore with the datacenter %p", async (datacenter, expected) => {
   using machine = await TestMachine.create();

@@ -197,8 +197,9 @@ function reportCreation(
   { backup, isRebuild }: { readonly backup: Backup | undefined; readonly isRebuild: boolean },
 ): void {
   const { out, configDir } = machine;
+  const verb = backup === undefined ? "Created" : "Restored";
   out(
-    `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
+    `${verb} the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
   if (isRebuild) out("Keep any other old server stopped until you have moved its data aside.");
 
