@@ -37,6 +37,18 @@ describeInBrowser("application shell", () => {
     expect(problems).toEqual([]);
   });
 
+  test("the navigation bar fits a low window, and headings align with their columns", async () => {
+    // Without ACLs, the bar has at least three items fewer than those that must fit into 800 px.
+    const viewport = { width: 1280, height: 800 - 3 * 24 };
+    const { page } = await openPageInNewContext(`${agent.httpUrl}/ui/dc1/namespaces`, { viewport });
+    await page.locator(".usage").first().waitFor();
+    const layout = `(() => {
+      const bar = document.querySelector(".bar");
+      return [bar.scrollHeight - bar.clientHeight, getComputedStyle(document.querySelector(".sort")).textAlign];
+    })()`;
+    expect(await page.evaluate<unknown>(layout)).toEqual([0, "start"]);
+  });
+
   test("the datacenter menu is not clipped when it opens", async () => {
     const { page } = await openPage(`${agent.httpUrl}/ui/dc1/more`);
     await page.getByLabel("Datacenter: dc1").click();
