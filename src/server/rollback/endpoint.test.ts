@@ -11,6 +11,8 @@ import { features } from "../../wire/gossip/features.ts";
 
 test.each([
   { To: "0.4", afterMs: 0, isPossible: true, isRequested: false },
+  { To: "1.0.0-rc.1", afterMs: 0, isPossible: true, isRequested: false },
+  { To: "v0.2.1", afterMs: 0, isPossible: false, isRequested: true },
   { To: "0.3", afterMs: 0, isPossible: true, isRequested: false },
   { To: "0.2", afterMs: 599_000, isPossible: false, isRequested: true },
   { To: "0.2", afterMs: 600_000, isPossible: false, isRequested: false },

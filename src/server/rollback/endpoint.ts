@@ -1,4 +1,5 @@
 import * as codes from "../../domain/errors/codes.ts";
+import { releaseOf } from "../../lib/text/release-name.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
 import { endpoint } from "../context.ts";
@@ -10,7 +11,7 @@ const listedMax = 1_000;
 export const rollbackEndpoint = endpoint({
   method: operatorCheckRollback,
   handle: async ({ consensus, pool, clock, rollbackRequests, survey }, { To }, { scope }) => {
-    const level = releaseLevels.get(To || "consul");
+    const level = releaseLevels.get(releaseOf(To || "consul"));
     if (level === undefined) {
       throw new RpcError(`${codes.unknownRelease.text}: use one of ${[...releaseLevels.keys()].join(", ")}`);
     }

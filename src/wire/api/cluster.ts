@@ -189,7 +189,9 @@ export const operatorApi = area(
           "Checks whether a server of Consul 1.16 or an earlier release could join now. A Proconsul extension.",
         query: {
           ...datacenter,
-          to: text("Release to go back to: `consul` (the default), or one from `0.1` to `1.0`."),
+          to: text(
+            "Release to go back to: `consul` (the default), or one from `0.1` to `1.0`. A full version such as `v1.0.0-rc.1` counts as its minor release.",
+          ),
         },
         request: { To: "?to" },
         response: RollbackVerdict,

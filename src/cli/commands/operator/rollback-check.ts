@@ -1,5 +1,6 @@
 import { checkRollback } from "../../../client/operator/rollback.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
+import { releaseOf } from "../../../lib/text/release-name.ts";
 import { clientFlags, connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
@@ -16,19 +17,23 @@ them. Repeat it until it finds no obstacle.`,
   flags: {
     ...clientFlags,
     format: formatFlag,
-    to: stringFlag("Release to go back to: consul, or a version such as 0.1.", { initial: "consul" }),
+    to: stringFlag("Release to go back to: consul, or a version such as 0.9 or v1.0.0-rc.1.", {
+      initial: "consul",
+    }),
   },
   run: async (context) => {
     takeArgument(context.args, "none");
     const { flags, out, inline } = context;
     const isJson = isJsonWanted(flags);
     const client = await connect(context);
+    // A leader of an earlier release accepts only the short form.
+    const target = releaseOf(flags.to);
     const verdict = await orFail(
-      checkRollback(client, flags.to),
+      checkRollback(client, target),
       (reason) => `Error querying the leader: ${reason}`,
     );
     const { Possible, Obstacles, Total } = verdict;
-    const release = flags.to === "consul" ? "Consul 1.16" : `Proconsul ${flags.to}`;
+    const release = target === "consul" ? "Consul 1.16" : `Proconsul ${flags.to}`;
     if (isJson) printJson(context, verdict);
     else if (Possible) out(`Yes: a server that runs ${release} can join now.`);
     else {
