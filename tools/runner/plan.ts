@@ -20,9 +20,10 @@ export const coreFiles: readonly string[] = [
   "test/writers/ui-coverage.test.ts",
 ];
 
-/** These start no process, but each runs seeded inputs, large stores or fleets for many seconds. */
+/** These start no process, but each runs seeded inputs, large stores, fleets or a repeated suite for many seconds. */
 const longRunPrefixes: readonly string[] = [
   "sim/",
+  "src/runtime/http/threads/listener.test.ts",
   "test/cli/sites-rollout",
   "test/namespaces/cpu-bounds",
   "test/namespaces/refusals",
