@@ -116,7 +116,7 @@ async function ownCredentials(host: VendorHost, profile: AwsProfile): Promise<Aw
     return await processCredentials(host, command);
   } catch (error) {
     // Quotes around the whole value enclose a path for the AWS CLI, but a command line for the SDK for Go.
-    if (!isMissingProgram(error) || unquote(command) === command) throw error;
+    if (!isMissingProgram(error, argvOf(command)) || unquote(command) === command) throw error;
     return processCredentials(host, unquote(command));
   }
 }

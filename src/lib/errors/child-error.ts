@@ -5,10 +5,13 @@ export class ChildError extends ProconsulError {
   readonly code = "child";
 }
 
-/** Errno names, and the exit status with which a shell reports an unknown command. */
-const missingCodes: ReadonlySet<string> = new Set(["ENOENT", "ENAMETOOLONG", "127"]);
+const missingErrnos: ReadonlySet<string> = new Set(["ENOENT", "ENAMETOOLONG"]);
+/** A shell's exit status for an unknown command. From any other program, it proves that the program exists. */
+const unknownCommandStatus = "127";
 
-/** Reports whether the `code` of the error, or of a cause, means that a program does not exist. */
-export function isMissingProgram(error: unknown): boolean {
-  return missingCodes.has(errnoOf(error)) || (error instanceof Error && isMissingProgram(error.cause));
+/** Reports whether the `code` of the error, or of a cause, means that the program in `argv` does not exist. */
+export function isMissingProgram(error: unknown, argv: readonly string[]): boolean {
+  const code = errnoOf(error);
+  if (missingErrnos.has(code) || (code === unknownCommandStatus && argv[0] === "sh")) return true;
+  return error instanceof Error && isMissingProgram(error.cause, argv);
 }

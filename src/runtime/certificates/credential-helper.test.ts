@@ -7,9 +7,9 @@ test.each([
   ["an absent name", ["echo --for x"], true],
   ["too long a name", [`/bin/echo ${"x".repeat(300)}`], true],
   ["a command that the shell lacks", ["sh", "-c", '"echo x | cat"'], true],
+  ["a program that lacks a tool of its own", ["env", "absent-tool"], false],
   ["a failure", ["sh", "-c", "exit 1"], false],
 ])("tells whether the program is missing after %s", async (_name, argv, isMissing) => {
-  expect(await runCredentialHelper({ argv, env: {} }, { env: process.env }).catch(isMissingProgram)).toBe(
-    isMissing,
-  );
+  const running = runCredentialHelper({ argv, env: {} }, { env: process.env });
+  expect(await running.catch((error: unknown) => isMissingProgram(error, argv))).toBe(isMissing);
 });
