@@ -66,6 +66,7 @@ describe.each([
       const { bucket, store } = open();
       await store.write("a", bytes(size));
       expect(bucket.objects.get("a")).toEqual(bytes(size));
+      expect(bucket.requests.map(({ method }) => method)).not.toContain("GET");
       expect(await store.read("a")).toEqual(bytes(size));
       expect(bucket.requests.filter(({ body }) => body.length > 10 && (body[0] ?? 0) > 127)).toEqual([]);
     },
