@@ -127,6 +127,7 @@ test.each([
   ["quoted keys", withConfig("", `[p]\n${ownKeys('"K"')}`), "K"],
   ["a bare heading in config", withConfig(`[p]\n${ownKeys("C")}`), "C"],
   ["a prefixed heading in credentials", withConfig("", `[profile p]\n${ownKeys("K")}`), "K"],
+  ["a stray prefixed heading", withConfig(`[profile p]\n${ownKeys("C")}`, "[profile p]\nrole_arn = r"), "C"],
   ["a stray bare heading", withConfig("[p]\nrole_arn = r", `[p]\n${ownKeys("K")}`), "K"],
   ["keys in both files", withConfig(`[profile p]\n${ownKeys("C")}`, `[p]\n${ownKeys("K")}`), "K"],
   [

@@ -30,14 +30,16 @@ export async function loadProfiles(host: FileHost): Promise<(profile: string) =>
 
   return (profile) => {
     const prefixed = `profile ${profile}`;
-    const documented = [credentials.get(profile), config.get(prefixed)];
-    // The SDK for Go accepts either heading in either file. The documented ones take precedence.
-    const isBareRead = profile === "default" || documented.every((section) => section === undefined);
-    const sections = [
-      ...documented,
-      isBareRead ? config.get(profile) : undefined,
-      credentials.has(profile) ? undefined : credentials.get(prefixed),
+    const bare = config.get(profile);
+    const documented = [
+      credentials.get(profile),
+      config.get(prefixed),
+      profile === "default" ? bare : undefined,
     ];
+
+    // The SDK for Go accepts either heading in either file. A stray one must not change a profile that exists.
+    const exists = documented.some((section) => section !== undefined);
+    const sections = exists ? documented : [credentials.get(prefixed), bare];
     return (name) => sections.find((section) => section?.has(name))?.get(name) ?? "";
   };
 }
