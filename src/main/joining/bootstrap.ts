@@ -160,7 +160,7 @@ export async function bootstrap(
   });
 
   const ensureTokens = (): Promise<string | undefined> =>
-    poll(machine, (signal) => createTokens(machine, { at, managementToken, signal }), stop.signal);
+    poll(machine, (signal) => createTokens(machine, { at, managementToken, signal }), { stop: stop.signal });
   let problem = await ensureTokens();
   if (backup !== undefined) {
     problem ??= await restore(machine, { at, managementToken, signal: stop.signal }, backup).then(

@@ -77,12 +77,13 @@ export async function openLocalApi(
 export async function poll(
   { host }: Machine,
   attempt: (signal: AbortSignal) => Promise<void>,
-  stop?: AbortSignal,
+  { stop, timeoutMs = startTimeoutMs }: { readonly stop?: AbortSignal; readonly timeoutMs?: number },
 ): Promise<string | undefined> {
-  const signal = AbortSignal.any([
-    AbortSignal.timeout(startTimeoutMs),
-    ...(stop === undefined ? [] : [stop]),
-  ]);
+  // Node 20 collects an `AbortSignal.timeout` that only `AbortSignal.any` holds, so that it never fires.
+  const timeout = new AbortController();
+  using _timer = host.clock.after(timeoutMs, () => timeout.abort());
+  const signal = stop === undefined ? timeout.signal : AbortSignal.any([timeout.signal, stop]);
+
   let problem = "the agent does not respond";
   while (!signal.aborted) {
     try {
@@ -196,7 +197,7 @@ async function awaitHealth(machine: Machine, awaitsRestore: boolean): Promise<vo
     if (tokens.dns) await readOwnToken(dns.client, { signal });
   };
 
-  const problem = await poll(machine, check, hasUnit ? undefined : AbortSignal.timeout(runningTimeoutMs));
+  const problem = await poll(machine, check, { timeoutMs: hasUnit ? startTimeoutMs : runningTimeoutMs });
   if (problem !== undefined) {
     throw new SetupError(
       `the node is not healthy yet: ${problem}\nThe agent keeps trying. See ${hasUnit ? '"journalctl -u proconsul"' : "its log"}, and check the firewall in both directions. If its address or files have changed, restart it. Repeat this command to wait again.`,
