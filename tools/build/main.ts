@@ -1,5 +1,5 @@
 /**
- * Builds the two self-contained distributions: `dist/proconsul.mjs`, a bundle for Node 20 or Bun, and the executable
+ * Builds the two self-contained distributions: `dist/proconsul.mjs`, a bundle for Node 20.18 or Bun, and the executable
  * `dist/proconsul`. Also builds the launcher's bundle, see `app.ts`. With `--native`, the executable is compiled
  * ahead of time.
  */
@@ -13,7 +13,7 @@ import { writeLicenses } from "../packages/licenses.ts";
 import type { Platform } from "../packages/platforms.ts";
 import { executableOptions } from "./compiler-options.mjs";
 import { nativeOptions, shippedHardening } from "./native/options.ts";
-import { builtinModulePolyfill, polyfillScript } from "./node/polyfills.ts";
+import { polyfillScript } from "./node/polyfills.ts";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
@@ -38,7 +38,7 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
     // Also transpiles `using`, which Node 20 lacks.
     target: "node",
     format: "esm",
-    banner: `#!/usr/bin/env node\n${builtinModulePolyfill}\n${polyfills}`,
+    banner: `#!/usr/bin/env node\n${polyfills}`,
     define: definitions(options),
     plugins: [readerPlugin, await threadPlugin(polyfills), options.ui ?? (await uiPlugin())],
   });

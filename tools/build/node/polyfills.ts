@@ -14,10 +14,6 @@ const modules: readonly string[] = [
   "es.promise.with-resolvers",
 ];
 
-/** For Node before 20.16. Only the main thread needs it, to reach the garbage collector. */
-export const builtinModulePolyfill =
-  'process.getBuiltinModule ??= (await import("node:module")).createRequire(import.meta.url);';
-
 /** Returns a script that defines the built-ins. It carries its license, since no other build has this code. */
 export async function polyfillScript(): Promise<string> {
   const entry = join(import.meta.dirname, "entry.js");
