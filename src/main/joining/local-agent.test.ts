@@ -8,6 +8,17 @@ async function start(machine: TestMachine, awaitsRestore = false): Promise<strin
   return machine.outcome(startAgent(await machine.inspect(), { hasChanged: false, awaitsRestore }));
 }
 
+/** Returns a controller that fires the machine's long timers. */
+function controlTimeouts({ host: { clock } }: TestMachine): AbortController {
+  const timeout = new AbortController();
+  const after = clock.after.bind(clock);
+  spyOn(clock, "after").mockImplementation((delayMs, fn) => {
+    if (delayMs >= 1_000) timeout.signal.addEventListener("abort", fn);
+    return after(delayMs, fn);
+  });
+  return timeout;
+}
+
 test("a Unix socket's address is a URL", () => {
   expect(httpAddress({ kind: "unix", path: "/run/http" })).toBe("unix:///run/http");
 });
@@ -34,8 +45,7 @@ test("a poll does not retry after a bug", async () => {
 
 test("a timeout reports the last problem before it", async () => {
   using machine = await TestMachine.configured();
-  const timeout = new AbortController();
-  using _ = spyOn(AbortSignal, "timeout").mockReturnValue(timeout.signal);
+  const timeout = controlTimeouts(machine);
   machine.respond = () => {
     if (machine.requests.length > 2) timeout.abort();
     timeout.signal.throwIfAborted();
@@ -57,8 +67,7 @@ test("an agent without HTTP is not checked", async () => {
 
 test("a clone does not pass with the health of its original", async () => {
   using machine = await TestMachine.configured();
-  const timeout = new AbortController();
-  using _ = spyOn(AbortSignal, "timeout").mockReturnValue(timeout.signal);
+  const timeout = controlTimeouts(machine);
   machine.respond = ({ target }) => {
     if (machine.requests.length > 4) timeout.abort();
     timeout.signal.throwIfAborted();

@@ -77,7 +77,7 @@ export async function openLocalApi(
 export async function poll(
   { host }: Machine,
   attempt: (signal: AbortSignal) => Promise<void>,
-  { stop, timeoutMs = startTimeoutMs }: { readonly stop?: AbortSignal; readonly timeoutMs?: number },
+  { stop, timeoutMs = startTimeoutMs }: { readonly stop?: AbortSignal; readonly timeoutMs?: number } = {},
 ): Promise<string | undefined> {
   // Node 20 collects an `AbortSignal.timeout` that only `AbortSignal.any` holds, so that it never fires.
   const timeout = new AbortController();
