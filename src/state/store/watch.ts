@@ -31,8 +31,8 @@ export function levelOfTopic(name: WatchTopic): Level {
 }
 
 /**
- * Most blocking queries wait for a change of content. A retained reply also depends on the last indexes that it reports,
- * which can move without one.
+ * Most blocking queries wait for a change of content. A retained reply also depends on the last indexes that it
+ * reports, which can move without one.
  */
 export type WatchExtent = "content" | "content and indexes";
 

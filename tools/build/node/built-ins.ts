@@ -1,9 +1,9 @@
 /**
- * Finds the built-ins that bundled code uses, and that one runtime has and another lacks. It reads the bundle, so that it
- * covers the dependencies too.
+ * Finds the built-ins that bundled code uses, and that one runtime has and another lacks. It reads the bundle, so
+ * that it covers the dependencies too.
  *
- * Without types, an instance method is recognized by its name. It is missed if the code or another built-in has a member
- * of that name. New options of an existing function are missed too.
+ * Without types, an instance method is recognized by its name. It is missed if the code or another built-in has a
+ * member of that name. New options of an existing function are missed too.
  */
 import { parseSync, Visitor, type Node } from "oxc-parser";
 import { assert } from "../../../src/lib/assert.ts";

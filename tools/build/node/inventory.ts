@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { openTempDirectory } from "../../../src/runtime/data/scratch-folder.ts";
 
 /**
- * Prints the globals and the modules, with two levels of their members. It runs as text in the other runtime, so it uses
- * nothing outside of itself.
+ * Prints the globals and the modules, with two levels of their members. It runs as text in the other runtime, so it
+ * uses nothing outside of itself.
  */
 function printBuiltIns(modules: Readonly<Record<string, unknown>>): void {
   const names = new Set<string>();
