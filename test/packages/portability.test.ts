@@ -159,9 +159,17 @@ describe.each(ways)("$way", ({ command }) => {
 });
 
 describe.if(haveProgram(oldestNode))("the bundle under Node 20", () => {
+  // The bundle starts itself again. Here it has no extension, and lies near an unrelated program.
+  beforeAll(() => {
+    for (const folder of ["bin", "lib"]) mkdirSync(join(remote, folder));
+    copyFileSync(join(remote, "proconsul.mjs"), join(remote, "lib/proconsul.mjs"));
+    symlinkSync("../lib/proconsul.mjs", join(remote, "bin/consul"));
+    writeFileSync(join(remote, "bin/proconsul"), "");
+  });
+
   const create = (name: string, settings = ""): Promise<LocalMachine> =>
     LocalMachine.create(name, {
-      program: join(remote, "proconsul.mjs"),
+      program: join(remote, "bin/consul"),
       env: { PATH: `${dirname(oldestNode)}:${process.env["PATH"]}` },
       settings: `performance { raft_multiplier = 1, rpc_hold_timeout = "5m" }
         autopilot { server_stabilization_time = "100ms" }

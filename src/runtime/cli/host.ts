@@ -231,10 +231,13 @@ function programPath(): string {
   if (typeof Bun !== "undefined" && Bun.isStandaloneExecutable) return process.execPath;
 
   const script = process.argv[1] ?? "";
-  if (!/\.(?:ts|mjs|js)$/u.test(script) || !existsSync(script)) return process.execPath;
+  if (!existsSync(script)) return process.execPath;
+
   // The root relative to src/main.ts or dist/proconsul.mjs, and to dist/app/build-1/main.js.
   const roots = ["../..", "../../../.."].map((up) => join(realpathSync(script), up));
-  return roots.map((root) => join(root, "bin/proconsul")).find((path) => existsSync(path)) ?? script;
+  // Above a copied bundle, `bin/proconsul` may be another installation. Only the launcher has this file beside it.
+  const root = roots.find((one) => existsSync(join(one, "bin/bunfig.toml")));
+  return root === undefined ? script : join(root, "bin/proconsul");
 }
 
 // Rarely used modules are imported lazily, to keep every command's startup fast.
