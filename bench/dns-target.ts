@@ -7,24 +7,14 @@ export type DnsRole = "leader" | "follower" | "client";
 
 export type DnsTarget = Pick<Target, "name" | "url" | "dnsPort" | "cpuSeconds" | "stop">;
 
-/** Extra flags for the server, and for the queried agent if that is a separate one. */
-export interface ExtraFlags {
-  readonly server: readonly string[];
-  readonly asked: readonly string[];
-}
-
-const noFlags: ExtraFlags = { server: [], asked: [] };
-
 /** Starts the agent and the server that it joins. Rejects if it has not joined within a minute. */
 export async function startDnsTarget(
   program: { readonly name: string; readonly path: string },
   role: DnsRole,
-  { useCache, extra = noFlags }: { readonly useCache: boolean; readonly extra?: ExtraFlags },
+  { useCache }: { readonly useCache: boolean },
 ): Promise<DnsTarget> {
   const hcl = ["-hcl", `dns_config { use_cache = ${useCache} }`];
-  const first = await startTarget(program.name, program.path, {
-    extra: [...(role === "leader" ? hcl : []), ...extra.server],
-  });
+  const first = await startTarget(program.name, program.path, { extra: role === "leader" ? hcl : [] });
   if (role === "leader") return first;
   const host = await LoopbackHost.reserve();
   const node = `bench-${role}`;
@@ -39,7 +29,6 @@ export async function startDnsTarget(
       ...host.flags,
       noUpdateCheck,
       ...hcl,
-      ...extra.asked,
     ],
     { output: "discard" },
   );

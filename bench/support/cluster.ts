@@ -25,8 +25,6 @@ export interface Layout {
   readonly clientConfig?: object;
   /** Turns the audit log off on the last client agent. */
   readonly hasUnauditedClient?: boolean;
-  /** Replaces `-bootstrap-expect`. */
-  readonly engineFlags?: readonly string[] | undefined;
   /** The management token of `config`. */
   readonly token?: string;
   /** Runs `cluster init` and `cluster join`. A program without them gets equivalent settings. */
@@ -70,9 +68,9 @@ export class Member implements AsyncDisposable {
     return (this.agent = new LaunchedAgent(this.#argv, { output: "discard" }));
   }
 
-  async raftStat(name: "term" | "applied_index"): Promise<number> {
+  async term(): Promise<number> {
     const self = await jsonOf<{ Stats: { raft: Record<string, string> } }>(this.http.get("/v1/agent/self"));
-    return Number(self.Stats.raft[name]);
+    return Number(self.Stats.raft["term"]);
   }
 
   /** Waits until the response contains `text` at least `count` times. */
@@ -173,7 +171,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   async term(): Promise<number> {
-    return (await this.leader()).raftStat("term");
+    return (await this.leader()).term();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -187,7 +185,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   async #launch(at: number, layout: Layout, address = this.addressOf(at)): Promise<Member> {
-    const { serverCount = 3, engineFlags = [`-bootstrap-expect=${serverCount}`] } = layout;
+    const { serverCount = 3 } = layout;
     const isServer = at < serverCount;
     const configDir = join(this.folder, `config${at}`);
     const dataDir = join(this.folder, `data${at}`);
@@ -213,7 +211,7 @@ export class Cluster implements AsyncDisposable {
     if (!isServer) await Bun.write(join(configDir, "client.json"), JSON.stringify(layout.clientConfig ?? {}));
     const flags = [`-config-dir=${configDir}`, `-data-dir=${dataDir}`];
     if (this.#hasInit) await (at === 0 ? this.#init(configDir, flags) : this.#join(isServer, flags));
-    else if (isServer) flags.push(...engineFlags);
+    else if (isServer) flags.push(`-bootstrap-expect=${serverCount}`);
     const member = new Member(
       address,
       layout.command?.(at, file) ?? [this.#program, "agent", ...flags],

@@ -12,7 +12,7 @@ export const goLoadOptions = {
 } as const;
 const warmUpStepSeconds = 1;
 /** Operations of the warm-up that one step of a slow load counts for, by a part of its name. */
-const weights = Object.entries({ "a change to": 1_000, "256 KiB": 200, "lock handovers": 20, "1 client": 5 });
+const weights = Object.entries({ "a change to": 1_000, "lock handovers": 20 });
 const rateTable = "Per second";
 
 /** Returns the path of the program. */
@@ -26,7 +26,6 @@ export async function buildGoLoads(folder: string): Promise<string> {
 
 export interface GoTarget {
   readonly args: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
   /** The processes whose CPU time is reported, by role. */
   readonly pids?: Readonly<Record<string, readonly number[]>>;
   /** Overrides the pattern of the loads. */
@@ -60,10 +59,10 @@ function figuresOf(
 
 async function runLoads(
   client: string,
-  { args, env, pids = {}, only = "", loads = {} }: GoTarget,
+  { args, pids = {}, only = "", loads = {} }: GoTarget,
   seconds: number,
 ): Promise<readonly Figure[]> {
-  const variables = { ...process.env, ...env, MEASURED_PIDS: Object.values(pids).flat().join(" ") };
+  const variables = { ...process.env, MEASURED_PIDS: Object.values(pids).flat().join(" ") };
   const { stdout } = await run(client, [...args, String(seconds), only], { env: variables });
   const figures = [...stdout.matchAll(/^(.+?)\t(.+)$/gmu)].flatMap(([, name = "", values = ""]) =>
     figuresOf(name, values.split("\t").map(Number), pids),

@@ -1,9 +1,9 @@
 // Sends the same KV loads through the Go client of Consul or of etcd, and prints a line for each: its name, its rate and
 // the CPU times of cpuMicros per step, separated by tabs.
 //
-//	beside-etcd consul|etcd|https HOST:PORT SECONDS PATTERN
+//	beside-etcd consul|etcd HOST:PORT SECONDS PATTERN
 //
-// bench/beside-etcd.ts and bench/https.ts start the clusters and compare the rates.
+// bench/beside-etcd.ts starts the clusters and compares the rates.
 package main
 
 import (
@@ -179,10 +179,6 @@ func main() {
 			}
 			fmt.Println()
 		}
-	}
-	if os.Args[1] == "https" {
-		measureHTTPS(duration, report)
-		return
 	}
 	target := map[string]func(string) store{"consul": consulStore, "etcd": etcdStore}[os.Args[1]](os.Args[2])
 	keyOf := func(number int64) string { return fmt.Sprint("keys/", number%keyCount) }

@@ -28,8 +28,6 @@ export interface Freeze {
   readonly datacenter: keyof typeof hostsOf;
   /** 0 is the leader; 1 and 2 are the followers. */
   readonly rank: number;
-  /** Makes the leader a follower first. */
-  readonly stepsDown?: boolean;
   /** Extended until there is a leader. */
   readonly durationMs: number;
   /** Each kind of read is sent this often, without waiting for responses. */
@@ -102,22 +100,11 @@ export class Federation implements AsyncDisposable {
   }
 
   /** Stops a server with SIGSTOP, resumes it, and waits until it votes again. Rejects if it does not. */
-  async freeze({
-    datacenter,
-    rank,
-    stepsDown = false,
-    durationMs,
-    readIntervalMs,
-  }: Freeze): Promise<FreezeResult> {
+  async freeze({ datacenter, rank, durationMs, readIntervalMs }: Freeze): Promise<FreezeResult> {
     const servers = this.#servers[datacenter];
     const leader = await findLeader(servers);
     const ranked = servers.toSorted((a, b) => Number(b === leader) - Number(a === leader));
     const victim = must(ranked[rank], "the rank names a server");
-    if (stepsDown && victim === leader) {
-      const { status, text } = await victim.send("/v1/operator/raft/transfer-leader", { method: "POST" });
-      if (status !== 200) throw new Error(`the leadership transfer failed: ${text}`);
-      await this.#observe(marginMs);
-    }
     const reads: Promise<TimedRead>[] = [];
     const reading = setInterval(
       () => reads.push(...readKinds.map((kind) => this.#read(kind))),
