@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dnsLoadGenerator, range, type DnsLoad } from "./dns-load.ts";
 import { startDnsTarget, type DnsRole, type DnsTarget } from "./dns-target.ts";
+import { printHead, printRow } from "./support/table.ts";
 
 const roles: readonly DnsRole[] = ["leader", "follower", "client"];
 
@@ -93,8 +94,7 @@ async function main(): Promise<void> {
       await register(target, "thousand", 1000);
     }
     const columns = targets.flatMap(({ name }) => [`${name}, 1/s`, `${name}, CPU µs`]);
-    console.log(`| question | ${columns.join(" | ")} | ratio | ratio of CPU |`);
-    console.log(`|---|${"---|".repeat(columns.length + 2)}`);
+    printHead(["question", ...columns, "ratio", "ratio of CPU"]);
     for (const load of loads.filter(({ name }) => name.includes(option("--only") ?? ""))) {
       const figures: { readonly rate: number; readonly cpuMicros: number }[] = [];
       for (const target of targets) {
@@ -109,7 +109,7 @@ async function main(): Promise<void> {
         a === undefined || b === undefined
           ? ["", ""]
           : [`${(a.rate / b.rate).toFixed(1)}×`, `${(b.cpuMicros / a.cpuMicros).toFixed(1)}×`];
-      console.log(`| ${load.name} | ${[...cells, ...ratios].join(" | ")} |`);
+      printRow([load.name, ...cells, ...ratios]);
     }
   } finally {
     rmSync(folder, { recursive: true });

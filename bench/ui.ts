@@ -13,6 +13,7 @@ import { buildApp } from "../tools/build/app.ts";
 import { openChromium } from "../tools/harness/chromium.ts";
 import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 import { memoryWhileChanging } from "./ui-memory.ts";
+import { printHead, printRow } from "./support/table.ts";
 
 const visitCount = 3;
 const manyServices = 5_000;
@@ -302,10 +303,8 @@ for (const [name = "", program = ""] of programs) {
     await target.stop();
   }
 }
-console.log(
-  `| | ${programs.map(([name]) => name).join(" | ")} |\n|---|${programs.map(() => "---|").join("")}`,
-);
+printHead(["", ...programs.map(([name]) => name)]);
 for (const name of Object.keys(results[0] ?? {})) {
-  console.log(`| ${name} | ${results.map((figures) => figures[name] ?? "").join(" | ")} |`);
+  printRow([name, ...results.map((figures) => figures[name] ?? "")]);
 }
 console.log(`load average: ${loadavg()[0]?.toFixed(0)}`);

@@ -1,6 +1,6 @@
 /** Warms programs up, measures them in alternating rounds, and prints medians with their ranges as Markdown. */
 import { groupBy } from "../../sim/histories/group-by.ts";
-import { median } from "./table.ts";
+import { median, renderHead, renderRow } from "./table.ts";
 
 /** One measurement of one program. */
 export interface Figure {
@@ -94,9 +94,10 @@ function renderTable(
   samples: readonly Sample[],
   cellsOf: (row: readonly Sample[]) => readonly string[],
 ): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |\n`;
-  const rows = [...groupBy(samples, ({ name }) => name)].map(([name, row]) => line([name, ...cellsOf(row)]));
-  return `${line(heads)}|${"---|".repeat(heads.length)}\n${rows.join("")}`;
+  const rows = [...groupBy(samples, ({ name }) => name)].map(([name, row]) =>
+    renderRow([name, ...cellsOf(row)]),
+  );
+  return [renderHead(heads), ...rows, ""].join("\n");
 }
 
 /** `names` head the columns. A ratio above 1 favours the first. */

@@ -1,13 +1,19 @@
 /** Prints results as Markdown tables. */
 
+export function renderRow(cells: readonly string[]): string {
+  return `| ${cells.join(" | ")} |`;
+}
+
+export function renderHead(cells: readonly string[]): string {
+  return `${renderRow(cells)}\n|${"---|".repeat(cells.length)}`;
+}
+
 export function printRow(cells: readonly string[]): void {
-  console.log(`| ${cells.join(" | ")} |`);
+  console.log(renderRow(cells));
 }
 
 export function printHead(cells: readonly string[]): void {
-  console.log();
-  printRow(cells);
-  console.log(`|${"---|".repeat(cells.length)}`);
+  console.log(`\n${renderHead(cells)}`);
 }
 
 export function renderFigure(value: number): string {
