@@ -337,13 +337,13 @@ describeInBrowser("access control", () => {
       await page.getByRole("button", { name: "New rule…" }).click();
       await page.getByLabel("Name", { exact: true }).fill("web");
       await page.getByRole("dialog").getByRole("button", { name: "Create" }).click();
-      await page.getByText("service web").waitFor();
+      await page.getByRole("cell", { name: "service web" }).waitFor();
       await page.getByRole("button", { name: "Edit…" }).click();
       await page.getByLabel("Bind type").selectOption("templated-policy");
       await page.getByLabel(/^Templated policy/u).selectOption("builtin/service");
       await page.getByLabel("Name variable").fill("web");
       await page.getByRole("dialog").getByRole("button", { name: "Save" }).click();
-      await page.getByText("templated-policy builtin/service (web)").waitFor();
+      await page.getByRole("cell", { name: "templated-policy builtin/service (web)" }).waitFor();
       expect(await definition.inputValue()).not.toContain(provider.clientSecret);
       await page.getByText("Logged in", { exact: true }).click();
       await page.getByRole("button", { name: "Log out" }).click();
