@@ -193,6 +193,9 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
         while (!isOver) {
           const response = await send();
           if (typeof response === "string") lost.push(response);
+          // A TCP upstream has no pool, so this request needs a handshake.
+          const status = await statusOver(mesh.connect("web", "echo:admin"), "/");
+          if (status !== "200") lost.push(`new connection: ${status}`);
           await Bun.sleep(pauseMs);
         }
       });
@@ -207,16 +210,28 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       return lost;
     }
 
+    /** Also abandons a hung request, which makes Envoy close one pooled connection. */
+    async function sendAndShrinkPool(): Promise<CallResult> {
+      const hung = mesh.connect("web", "db");
+      await once(hung, "connect");
+      void statusOver(hung, "/", { "x-hang": "1" });
+      return send().finally(() => hung.destroy());
+    }
+
     test(
       "during root and leaf certificate rotation",
       async () => {
+        await mesh.until(respondingBackends, (ids) => ids === "db1 db2");
+        // Fills Envoy's pool. These connections keep the old certificate.
+        await Promise.all(Array.from({ length: 16 }, () => send()));
         const before = certificateOf(await send());
+
         const lost = await lostDuring(async () => {
           const Config = { PrivateKeyType: "ec", PrivateKeyBits: 384 };
           await mesh.api("/connect/ca/configuration", { Provider: "consul", Config });
           // Leaf certificates rotate within 30 s, or immediately on request.
           for (const name of ["web", "db", "echo"]) await mesh.api(`/agent/connect/ca/leaf/${name}`);
-          await mesh.until(send, (response) => !["", before].includes(certificateOf(response)));
+          await mesh.until(sendAndShrinkPool, (response) => !["", before].includes(certificateOf(response)));
         });
         expect(lost).toEqual([]);
       },
