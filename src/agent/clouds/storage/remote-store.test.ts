@@ -291,17 +291,30 @@ describe("S3", () => {
     expect(bucket.requests.map(({ method }) => method)).toEqual(["PUT", "PUT", "GET"]);
   });
 
-  test("an error inside status 200 fails a multipart upload, which is then aborted", async () => {
+  test.each([
+    ["<Error><Code>InternalError</Code></Error>", "InternalError"],
+    ["", "the reply has no result"],
+    ['<?xml version="1.0"?>  ', "the reply has no result"],
+  ])("status 200 with %j fails a multipart upload, which is then aborted", async (body, message) => {
     const bucket = new Bucket("s3");
     bucket.intercept = ({ method, url }) =>
-      method === "POST" && url.includes("uploadId")
-        ? reply(200, "<Error><Code>InternalError</Code></Error>")
-        : undefined;
-    expect(await rejection(openRemoteStore(s3, bucket.host).write("a", bytes(11)))).toThrow("InternalError");
+      method === "POST" && url.includes("uploadId") ? reply(200, body) : undefined;
+    expect(await rejection(openRemoteStore(s3, bucket.host).write("a", bytes(11)))).toThrow(message);
     expect(bucket.requests.at(-1)).toMatchObject({
       method: "DELETE",
       url: expect.stringContaining("uploadId=u%2B1"),
     });
+  });
+
+  test("a completion without a result succeeds if the object is stored", async () => {
+    const bucket = new Bucket("s3");
+    const transfer: typeof bucket.host.transfer = async (request) => {
+      const response = await bucket.host.transfer(request);
+      return request.method === "POST" && request.url.includes("uploadId") ? reply(200) : response;
+    };
+
+    await openRemoteStore(s3, { ...bucket.host, transfer }).write("a", bytes(11));
+    expect(bucket.objects.get("a")).toEqual(bytes(11));
   });
 });
 

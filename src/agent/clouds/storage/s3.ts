@@ -142,10 +142,12 @@ export class S3Store implements BackupStore {
       { method: "POST", path: path + queryOf({ uploadId }), headers, body },
       completionRetries,
     );
-    if (isSuccess(reply) && !isLateError(reply)) return;
+    if (isSuccess(reply) && reply.body.includes("<CompleteMultipartUploadResult")) return;
 
-    // MinIO answers a repeated completion with NoSuchUpload. A proxy may have repeated it, too.
-    if (!(await isStored(bytes, () => this.read(name)))) throw s3Error(reply);
+    // MinIO answers a repeated completion with NoSuchUpload. A proxy may have repeated it, or cut off the result.
+    if (await isStored(bytes, () => this.read(name))) return;
+    const lacksResult = isSuccess(reply) && !isLateError(reply);
+    throw lacksResult ? transferError(reply, "the reply has no result") : s3Error(reply);
   }
 
   #objectPath(name: string): string {

@@ -59,7 +59,9 @@ export class Bucket {
       return reply(200, "", { etag });
     }
     if (query.get("uploadId") === "u+1") {
-      return method === "POST" ? this.#join(name, body, /<ETag>(.*?)</gu) : reply(204);
+      if (method !== "POST") return reply(204);
+      this.#join(name, body, /<ETag>(.*?)</gu);
+      return reply(200, "<CompleteMultipartUploadResult/>");
     }
 
     return (
