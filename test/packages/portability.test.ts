@@ -164,7 +164,7 @@ describe.if(haveProgram(oldestNode))("the bundle under Node 20", () => {
     for (const folder of ["bin", "lib"]) mkdirSync(join(remote, folder));
     copyFileSync(join(remote, "proconsul.mjs"), join(remote, "lib/proconsul.mjs"));
     symlinkSync("../lib/proconsul.mjs", join(remote, "bin/consul"));
-    writeFileSync(join(remote, "bin/proconsul"), "");
+    for (const name of ["proconsul", "bunfig.toml"]) writeFileSync(join(remote, "bin", name), "");
   });
 
   const create = (name: string, settings = ""): Promise<LocalMachine> =>

@@ -225,6 +225,9 @@ function canRedraw({ isTTY }: NodeJS.WriteStream): boolean {
   return isTTY && process.env["TERM"] !== "dumb";
 }
 
+/** Matches the scripts that `bin/proconsul` runs, and captures the package's root. */
+const launcherEntry = /^(.*\/)(?:src\/main\.ts|dist\/proconsul\.mjs|dist\/app\/[^/]+\/\w+\.js)$/u;
+
 /** Returns the path that re-executes this program: the binary, or the launcher script when an interpreter runs it. */
 function programPath(): string {
   // A native executable shows its entry module as a file that exists.
@@ -233,11 +236,10 @@ function programPath(): string {
   const script = process.argv[1] ?? "";
   if (!existsSync(script)) return process.execPath;
 
-  // The root relative to src/main.ts or dist/proconsul.mjs, and to dist/app/build-1/main.js.
-  const roots = ["../..", "../../../.."].map((up) => join(realpathSync(script), up));
-  // Above a copied bundle, `bin/proconsul` may be another installation. Only the launcher has this file beside it.
-  const root = roots.find((one) => existsSync(join(one, "bin/bunfig.toml")));
-  return root === undefined ? script : join(root, "bin/proconsul");
+  // Above a copied bundle, `bin/proconsul` may be another program. Only the launcher has `bunfig.toml` beside it.
+  const root = launcherEntry.exec(realpathSync(script))?.[1];
+  const hasLauncher = root !== undefined && existsSync(join(root, "bin/bunfig.toml"));
+  return hasLauncher ? join(root, "bin/proconsul") : script;
 }
 
 // Rarely used modules are imported lazily, to keep every command's startup fast.
