@@ -65,7 +65,9 @@ Cloud auto-join, the snapshot agent, [AWS Private CA](../mesh/certificate-author
 | \`role_arn\` | one of \`source_profile\`, \`credential_source\` and \`web_identity_token_file\`; optionally \`external_id\`, \`role_session_name\`, \`duration_seconds\` |
 
 In both files, \`=\` or \`:\` follows a name, a value may be in double quotes, and \`#\` or \`;\` after a space starts a comment.
-Quotes around a whole \`credential_process\` enclose a program's path if that program exists, and otherwise a command line.
+Quotes around a whole \`credential_process\` enclose a program's path. If that program or its interpreter is not found, or
+\`sh\` exits with 127, the content runs as a command line, as in Consul. A profile's heading is \`[NAME]\` in \`credentials\`, and
+\`[profile NAME]\` in \`config\`. The other file's form counts only if neither file has the profile in its own form.
 
 The region selects the partition: China, GovCloud, the European Sovereign Cloud and the isolated regions have their own
 hosts. \`AWS_ENDPOINT_URL\` or \`AWS_ENDPOINT_URL_<SERVICE>\` overrides a host, unless \`AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true\`.
