@@ -17,7 +17,7 @@ test.each([
   ['other = ""\n  key = a', "a"],
   ["s3 =\n  key = a", undefined],
 ])("%j has the value %j", (line, value) => {
-  expect(parseIni(`\ufeff[p] # note\r\n${line}\r\n`).get("p")?.get("key")).toBe(value);
+  expect(parseIni(`\ufeff[p] # note\r\n${line}\r\n`).get("p")?.[0]?.get("key")).toBe(value);
 });
 
 test.each(['[profile "a b"]', "[ profile  'a b' ]", "[profile a b]"])("%s is a profile's heading", (line) => {

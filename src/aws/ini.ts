@@ -1,18 +1,21 @@
 /** The INI dialect of AWS's shared files. Sources: the SDK for Go; the AWS CLI for quoted profile names. */
+import { getOrCreate } from "../lib/collections/get-or-create.ts";
 
-export type Sections = ReadonlyMap<string, ReadonlyMap<string, string>>;
+export type Section = ReadonlyMap<string, string>;
+/** The sections of each heading, in the file's order. */
+export type Sections = ReadonlyMap<string, readonly Section[]>;
 
 /** Lower-cases the names of settings, and omits empty values. `credential_process` keeps its quotes. */
 export function parseIni(text: string): Sections {
-  const sections = new Map<string, Map<string, string>>();
+  const sections = new Map<string, Section[]>();
   let section = new Map<string, string>();
   // A setting without a value, such as `s3 =`, owns the lines that are indented further.
   let parentIndent = Infinity;
   for (const line of text.split(/\r?\n/u)) {
     const heading = parseHeading(line);
     if (heading !== undefined) {
-      section = sections.get(heading) ?? new Map<string, string>();
-      sections.set(heading, section);
+      section = new Map();
+      getOrCreate(sections, heading, () => []).push(section);
       parentIndent = Infinity;
     }
 

@@ -1,7 +1,7 @@
 /** The shared `config` and `credentials` files. Source: the AWS SDKs and Tools Reference Guide. */
 import { ProconsulError } from "../lib/errors.ts";
 import type { VendorHost } from "../ports/vendor-host.ts";
-import { parseIni, type Sections } from "./ini.ts";
+import { parseIni, type Section, type Sections } from "./ini.ts";
 
 /** Returns a setting of a profile; "" if it is absent. */
 export type AwsProfile = (name: string) => string;
@@ -38,9 +38,21 @@ export async function loadProfiles(host: FileHost): Promise<(profile: string) =>
     ];
 
     // The SDK for Go accepts either heading in either file. A stray one must not change a profile that exists.
-    const exists = documented.some((section) => section !== undefined);
-    const sections = exists ? documented : [credentials.get(prefixed), bare];
-    return (name) => sections.find((section) => section?.has(name))?.get(name) ?? "";
+    const exists = documented.some((sections) => sections !== undefined);
+    const chosen = exists ? documented : [credentials.get(prefixed), bare];
+    return mergeSections(chosen.flatMap((sections) => sections?.toReversed() ?? []));
+  };
+}
+
+/** Takes each setting from the first section that has it, but no session token from a section with another key. */
+function mergeSections(sections: readonly Section[]): AwsProfile {
+  const keyIdOf = (section: Section): string | undefined => section.get("aws_access_key_id");
+  const keyId = sections.map(keyIdOf).find((id) => id !== undefined);
+  const ofKey = sections.filter((section) => (keyIdOf(section) ?? keyId) === keyId);
+
+  return (name) => {
+    const candidates = name === "aws_session_token" ? ofKey : sections;
+    return candidates.find((section) => section.has(name))?.get(name) ?? "";
   };
 }
 

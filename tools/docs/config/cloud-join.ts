@@ -68,6 +68,7 @@ In both files, \`=\` or \`:\` follows a name, a value may be in double quotes, a
 Quotes around a whole \`credential_process\` enclose a program's path. If that program or its interpreter is not found, or
 \`sh\` exits with 127, the content runs as a command line, as in Consul. A profile's heading is \`[NAME]\` in \`credentials\`, and
 \`[profile NAME]\` in \`config\`. The other file's form counts only if neither file has the profile in its own form.
+The sections of one profile are merged, and \`credentials\` and later sections win. A replaced key's session token is dropped.
 
 The region selects the partition: China, GovCloud, the European Sovereign Cloud and the isolated regions have their own
 hosts. \`AWS_ENDPOINT_URL\` or \`AWS_ENDPOINT_URL_<SERVICE>\` overrides a host, unless \`AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true\`.
