@@ -53,3 +53,13 @@ test.each([
   clock.advance(0);
   expect(memory.collect).toHaveBeenCalledTimes(count);
 });
+
+test.each([
+  { percent: 94, count: 0 },
+  { percent: 95, count: 1 },
+])("at $percent percent of the limit, a guarded input causes $count collections", ({ percent, count }) => {
+  const memory = memoryAt(percent);
+
+  expect(new Heap(memory, new ManualClock()).collectIfNearlyFull(100)).toBe(count > 0);
+  expect(memory.collect).toHaveBeenCalledTimes(count);
+});
