@@ -9,9 +9,9 @@
 import { parseArgs } from "node:util";
 import { must } from "../src/lib/assert.ts";
 import { program as ownProgram } from "../tools/harness/program.ts";
-import { cpuMeter, readMeters } from "./fanout/meters.ts";
 import { Cluster, jsonOf } from "./support/cluster.ts";
 import { forEachConcurrently, transact, type HttpClient } from "./support/http-client.ts";
+import { cpuMeter, readMeters } from "./support/meters.ts";
 import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({

@@ -4,7 +4,7 @@ import { ports, type Member } from "../support/cluster.ts";
 import type { HttpClient } from "../support/http-client.ts";
 import type { Figure } from "../support/rounds.ts";
 import type { Datacenter } from "./datacenter.ts";
-import { byteMeter, cpuMeter, readMeters, type Meters } from "./meters.ts";
+import { byteMeter, cpuMeter, readMeters, type Meters } from "../support/meters.ts";
 import { options } from "./options.ts";
 
 interface Row {

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { must } from "../../src/lib/assert.ts";
 import { forEachConcurrently } from "../support/http-client.ts";
 import { Cluster, jsonOf, ports, type Member } from "../support/cluster.ts";
-import { byteMeter, cpuMeter, sentBytes, type Meters } from "./meters.ts";
+import { byteMeter, cpuMeter, sentBytes, type Meters } from "../support/meters.ts";
 import { options } from "./options.ts";
 
 const rootToken = "11111111-1111-4111-8111-111111111111";

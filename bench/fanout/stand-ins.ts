@@ -9,7 +9,7 @@ import { forEachConcurrently } from "../support/http-client.ts";
 import type { Figure } from "../support/rounds.ts";
 import { median } from "../support/table.ts";
 import type { Datacenter } from "./datacenter.ts";
-import { cpuMeter, readMeters } from "./meters.ts";
+import { cpuMeter, readMeters } from "../support/meters.ts";
 import { options } from "./options.ts";
 import { followPatches } from "./patch-watcher.ts";
 import { subscribe } from "./subscriber.ts";

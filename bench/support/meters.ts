@@ -1,7 +1,7 @@
 /** Reads CPU time and sent bytes from the kernel. A meter returns the amount since its creation. */
 import { dlopen } from "bun:ffi";
 import { execFileSync } from "node:child_process";
-import { ports, type Member } from "../support/cluster.ts";
+import { ports, type Member } from "./cluster.ts";
 
 export type Meters = Readonly<Record<string, () => number>>;
 
