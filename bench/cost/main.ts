@@ -60,6 +60,20 @@ function cpuMeter({ servers }: Cluster): () => number {
   };
 }
 
+/** Starts all at once, because a young server's CPU time varies with its age. */
+async function startClusters(stack: AsyncDisposableStack): Promise<readonly Cluster[]> {
+  const config = { limits: { http_max_conns_per_client: 5_000 } };
+  const starts = programs.map(async (program) => {
+    const cluster = stack.use(new Cluster());
+    await cluster.start({ program, serverCount: Number(options.servers), config });
+    return cluster;
+  });
+
+  // After a failure, the other clusters must have started before they are disposed.
+  await Promise.allSettled(starts);
+  return Promise.all(starts);
+}
+
 async function takeTurns(subjects: readonly Subject[], { count }: Load, turns: number): Promise<Costs> {
   const meters = subjects.map((one) => ({ ...one, before: one.cpuSeconds(), elapsedMs: 0 }));
 
@@ -130,13 +144,7 @@ const rows = options.rows
   .map((name) => ({ name, load: must(loads[name], `${name} names a row`), rounds: [] as Round[] }));
 for (let round = 0; round < Number(options.rounds); round += 1) {
   await using stack = new AsyncDisposableStack();
-  const clusters: Cluster[] = [];
-  for (const program of programs) {
-    const cluster = stack.use(new Cluster());
-    const config = { limits: { http_max_conns_per_client: 5_000 } };
-    await cluster.start({ program, serverCount: Number(options.servers), config });
-    clusters.push(cluster);
-  }
+  const clusters = await startClusters(stack);
   await Bun.sleep(settleMs);
 
   for (const { name, load, rounds } of rows) {
