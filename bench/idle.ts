@@ -11,8 +11,9 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Application } from "./production/application.ts";
 import type { Layout } from "./support/cluster.ts";
-import { memoryMibOf, threadSecondsOf } from "../tools/harness/process-usage.ts";
+import { memoryMibOf } from "../tools/harness/process-usage.ts";
 import { installPackage } from "./support/installed-package.ts";
+import { cpuMeter } from "./support/meters.ts";
 import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({
@@ -30,22 +31,15 @@ const windows = [
   [Math.floor(settleSeconds * 0.3), Math.ceil(settleSeconds * 0.5)],
   [settleSeconds, settleSeconds + Number(options.seconds)],
 ] as const;
-const sampleIntervalMs = 1_000;
 const root = join(import.meta.dirname, "..");
 const executable = join(root, "dist/proconsul");
 
-/** Returns the mean percentage of a core. Samples repeatedly, because a thread takes its count along when it ends. */
+/** Returns the mean percentage of a core. */
 async function measureCpu(pids: readonly number[], seconds: number): Promise<number> {
-  const sample = (): readonly (readonly [string, number])[] => pids.flatMap(threadSecondsOf);
+  const cpuMs = cpuMeter(pids);
   const startMs = performance.now();
-  const threads = new Map(sample());
-  const total = (): number => [...threads.values()].reduce((sum, one) => sum + one, 0);
-  const before = total();
-  while (performance.now() - startMs < seconds * 1_000) {
-    await Bun.sleep(sampleIntervalMs);
-    for (const [id, used] of sample()) threads.set(id, used);
-  }
-  return ((total() - before) * 100_000) / (performance.now() - startMs) / pids.length;
+  await Bun.sleep(seconds * 1_000);
+  return (cpuMs() * 100) / (performance.now() - startMs);
 }
 
 async function measure(layout: Layout): Promise<readonly Figure[]> {

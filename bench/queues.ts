@@ -8,8 +8,8 @@
  * Handlers do nothing, and finished jobs are deleted.
  */
 import { parseArgs } from "node:util";
-import { threadSecondsOf } from "../tools/harness/process-usage.ts";
 import { program } from "../tools/harness/program.ts";
+import { cpuMeter } from "./support/meters.ts";
 import { startBullMq, startProconsul, type BenchQueue, type QueueSystem } from "./support/queue-systems.ts";
 import { renderTables, roundOptions, takeTurns, warmUp, type Figure, type Sample } from "./support/rounds.ts";
 
@@ -54,14 +54,13 @@ interface Round {
 }
 
 function startClocks(pid: number): (jobCount: number) => Result {
-  const before = new Map(threadSecondsOf(pid));
+  const serverMs = cpuMeter([pid]);
   const usage = process.cpuUsage();
   const startMs = performance.now();
   return (jobCount) => {
     const rate = (jobCount * 1_000) / (performance.now() - startMs);
     const { user, system } = process.cpuUsage(usage);
-    const seconds = threadSecondsOf(pid).reduce((sum, [id, used]) => sum + used - (before.get(id) ?? 0), 0);
-    return { jobCount, rate, serverUs: (seconds * 1e6) / jobCount, clientUs: (user + system) / jobCount };
+    return { jobCount, rate, serverUs: (serverMs() * 1e3) / jobCount, clientUs: (user + system) / jobCount };
   };
 }
 

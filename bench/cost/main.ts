@@ -10,9 +10,9 @@
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { must } from "../../src/lib/assert.ts";
-import { threadSecondsOf } from "../../tools/harness/process-usage.ts";
 import { program as defaultProgram } from "../../tools/harness/program.ts";
 import { Cluster } from "../support/cluster.ts";
+import { totalCpuMeter } from "../support/meters.ts";
 import { renderCell } from "../support/rounds.ts";
 import { median, printHead, printRow, renderFigure } from "../support/table.ts";
 import { Connection } from "./connection.ts";
@@ -41,7 +41,7 @@ const settleMs = 11_000;
 
 interface Subject {
   readonly turn: Turn;
-  readonly cpuSeconds: () => number;
+  readonly pids: readonly number[];
 }
 
 /** Microseconds per operation, by program. */
@@ -49,16 +49,6 @@ type Costs = Readonly<Record<"cpu" | "elapsed", readonly number[]>>;
 
 /** The windows of the warm-up, and then the measured one. */
 type Round = readonly Costs[];
-
-/** Remembers the threads that have ended. */
-function cpuMeter({ servers }: Cluster): () => number {
-  const threads = new Map<string, number>();
-  return () => {
-    for (const [id, seconds] of servers.flatMap(({ agent }) => threadSecondsOf(agent.pid)))
-      threads.set(id, seconds);
-    return [...threads.values()].reduce((sum, seconds) => sum + seconds, 0);
-  };
-}
 
 /** Starts all at once, because a young server's CPU time varies with its age. */
 async function startClusters(stack: AsyncDisposableStack): Promise<readonly Cluster[]> {
@@ -75,7 +65,7 @@ async function startClusters(stack: AsyncDisposableStack): Promise<readonly Clus
 }
 
 async function takeTurns(subjects: readonly Subject[], { count }: Load, turns: number): Promise<Costs> {
-  const meters = subjects.map((one) => ({ ...one, before: one.cpuSeconds(), elapsedMs: 0 }));
+  const meters = subjects.map(({ turn, pids }) => ({ turn, cpuMs: totalCpuMeter(pids), elapsedMs: 0 }));
 
   for (let done = 0; done < turns; done += 1) {
     const drawn = meters.map((meter) => ({ meter, rank: Math.random() }));
@@ -83,12 +73,11 @@ async function takeTurns(subjects: readonly Subject[], { count }: Load, turns: n
       const startMs = performance.now();
       await meter.turn();
       meter.elapsedMs += performance.now() - startMs;
-      meter.cpuSeconds();
     }
   }
 
   return {
-    cpu: meters.map(({ cpuSeconds, before }) => ((cpuSeconds() - before) * 1e6) / count / turns),
+    cpu: meters.map(({ cpuMs }) => (cpuMs() * 1e3) / count / turns),
     elapsed: meters.map(({ elapsedMs }) => (elapsedMs * 1e3) / count / turns),
   };
 }
@@ -103,7 +92,7 @@ async function measure(clusters: readonly Cluster[], load: Load): Promise<Round>
       load.count,
       warmUpTurnCount + turnCount,
     );
-    subjects.push({ turn, cpuSeconds: cpuMeter(cluster) });
+    subjects.push({ turn, pids: cluster.servers.map(({ agent }) => agent.pid) });
   }
 
   const warmUp: Costs[] = [];

@@ -18,11 +18,17 @@ function cpuMsOf(pid: number): number {
   return Number(time[0]) * 1e3 + Number(time[1]) / 1e6;
 }
 
-/** Measures the mean of the processes, in milliseconds. */
-export function cpuMeter(pids: readonly number[]): () => number {
-  const read = (): number => pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0) / pids.length;
+/** Measures the sum of the processes, in milliseconds. */
+export function totalCpuMeter(pids: readonly number[]): () => number {
+  const read = (): number => pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
   const before = read();
   return () => read() - before;
+}
+
+/** Measures the mean of the processes, in milliseconds. */
+export function cpuMeter(pids: readonly number[]): () => number {
+  const total = totalCpuMeter(pids);
+  return () => total() / pids.length;
 }
 
 /** Returns the bytes sent on each open RPC connection from `network`, by the peer's address. Omits silent ones. */

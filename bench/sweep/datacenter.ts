@@ -1,7 +1,7 @@
 /** One server, one client agent, their catalog, and a meter of their CPU time. Disposing kills them. */
-import { threadSecondsOf } from "../../tools/harness/process-usage.ts";
 import { forEachConcurrently, type HttpClient } from "../support/http-client.ts";
 import { Cluster, ports, type Member } from "../support/cluster.ts";
+import { totalCpuMeter } from "../support/meters.ts";
 
 export const appToken = "22222222-2222-4222-8222-222222222222";
 const appRules = [
@@ -14,7 +14,6 @@ const appRules = [
 /** With the idle samples, this outlasts the 10 s after which an idle agent drops its compiled code. */
 const settleMs = 5_000;
 const idleSampleCount = 7;
-const threadPollMs = 2_000;
 
 export const hostOf = (at: number): { readonly Node: string; readonly Address: string } => ({
   Node: `host-${at}`,
@@ -25,8 +24,6 @@ export class Datacenter implements AsyncDisposable {
   readonly #program: string;
   readonly #hasUnauditedClient: boolean;
   readonly #cluster = new Cluster();
-  /** The last reading of each thread, since one that has ended can no longer be read. */
-  readonly #threadSeconds = new Map<string, number>();
   #idleCores = 0;
   #largeCatalog: Promise<void> | undefined;
 
@@ -83,21 +80,14 @@ export class Datacenter implements AsyncDisposable {
 
   /** Returns the CPU time of all threads of both agents during `work`, less their idle cost. */
   async cpuSecondsOf(work: () => Promise<void>): Promise<number> {
-    const before = this.#readCpuSeconds();
+    const cpuMs = totalCpuMeter([this.server.agent.pid, this.client.agent.pid]);
     const startMs = performance.now();
-    const poll = setInterval(() => this.#readCpuSeconds(), threadPollMs);
-    await work().finally(() => clearInterval(poll));
-    return this.#readCpuSeconds() - before - (this.#idleCores * (performance.now() - startMs)) / 1_000;
+    await work();
+    return (cpuMs() - this.#idleCores * (performance.now() - startMs)) / 1_000;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#cluster[Symbol.asyncDispose]();
-  }
-
-  #readCpuSeconds(): number {
-    for (const { agent } of [this.server, this.client].filter((one) => one.agent.isRunning))
-      for (const [id, seconds] of threadSecondsOf(agent.pid)) this.#threadSeconds.set(id, seconds);
-    return [...this.#threadSeconds.values()].reduce((sum, seconds) => sum + seconds, 0);
   }
 
   async #register(host: number, services: readonly string[]): Promise<void> {
