@@ -5,6 +5,7 @@ import { logIndex, term } from "../../domain/log-index.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
 import { MemorySnapshotStore } from "../../raft/node/memory-snapshot-store.ts";
 import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
@@ -24,11 +25,11 @@ function metadataOf(...ends: readonly number[]) {
   };
 }
 
-function serverIn(dataDir: string) {
+function serverIn(dataDir: string, status?: ConsensusStatus) {
   const clock = new ManualClock();
   const stores = { store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) };
   const deps = { config: { dataDir }, clock, log: silentLog } as unknown as ServerDeps;
-  const watch = () => withCommitWatch(deps, stores, { status: () => undefined, machineOf: stateMachine });
+  const watch = () => withCommitWatch(deps, stores, { status: () => status, machineOf: stateMachine });
   return { stores, watch };
 }
 
@@ -70,3 +71,18 @@ test.each([
     expect<unknown>((await listLostWrites(raft)).map((path) => basename(path))).toEqual(expected);
   },
 );
+
+test("a snapshot of entries that the server has applied saves nothing", async () => {
+  using folder = openTempDirectory("lost-writes-");
+  const raft = join(folder.path, "raft");
+  mkdirSync(raft);
+  const status = { appliedIndex: logIndex(90), servers: [] } as unknown as ConsensusStatus;
+  const { stores, watch } = serverIn(folder.path, status);
+  await stores.snapshots.write(metadataOf(50), stateMachine(new StateStore()).snapshot());
+
+  const watched = watch();
+  await watched.snapshots.write(metadataOf(40, 90), stateMachine(new StateStore()).snapshot());
+  await watched.store.close();
+
+  expect(await listLostWrites(raft)).toEqual([]);
+});

@@ -13,3 +13,9 @@ test.each([
   const running = runCredentialHelper({ argv, env: {} }, { env: process.env });
   expect(await running.catch((error: unknown) => isMissingProgram(error, argv))).toBe(isMissing);
 });
+
+test("reports a helper that a signal has ended", async () => {
+  const argv = ["sh", "-c", "kill -KILL $$"];
+  const failure = await runCredentialHelper({ argv, env: {} }, { env: process.env }).catch(String);
+  expect(failure).toContain("terminated by a signal");
+});

@@ -62,3 +62,12 @@ test("a guard follows a changed memory limit, and reads it once a second", async
   await clock.pass(1_000);
   expect(() => step(guard)).toThrow(MemoryLimitError);
 });
+
+test("a guard refuses nothing before a collection has shown what is live", () => {
+  const time = new ManualClock();
+  const memory = { ...processMemory, limitBytes: () => 100, usedBytes: () => 91 };
+  const guard = new MemoryGuard(Object.assign(time, { heap: new Heap(memory, time) }));
+  guard.recordBytes(2 ** 20);
+
+  expect(() => guard.requireRoom()).not.toThrow();
+});
