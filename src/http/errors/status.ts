@@ -63,8 +63,9 @@ export function errorResponseParts(error: unknown): ResponseParts {
   const isRelayed = error instanceof HttpError ? error.status === 500 : error instanceof RpcError;
   const refusal = isRelayed ? namespaceRefusal(error) : undefined;
   if (refusal !== undefined) return refusal;
-  if (error instanceof HttpError)
+  if (error instanceof HttpError) {
     return [isRelayed ? generalStatus(error) : error.status, text, error.headers];
+  }
   if (error instanceof BodyTooLargeError) return [413, text];
   if (error instanceof PermissionDeniedError) return [codes.permissionDenied.status, text];
   if (error instanceof DecodeError) return [400, `Request decode failed: ${text}`];
