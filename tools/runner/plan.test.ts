@@ -66,16 +66,22 @@ test("groups start by their last timings, the unknown and the longest first", ()
   saveTimings(
     root,
     [
-      { name: "a", ms: 1_000, processorMs: 900 },
-      { name: "b", ms: 5_000, processorMs: 100 },
+      { name: "a", ms: 1_000, processorMs: 900, processorMsByFile: { "a/x": 800, "a/y": 100 } },
+      { name: "b", ms: 5_000, processorMs: 100, processorMsByFile: {} },
     ],
     { isCommitted: true },
   );
   const recorded = JSON.parse(readFileSync(join(root, "tools/runner/timings.json"), "utf8")) as unknown;
-  expect(recorded).toEqual({ a: { seconds: 1, cpuSeconds: 1 }, b: { seconds: 5, cpuSeconds: 1 } });
+  expect(recorded).toEqual({
+    a: { seconds: 1, cpuSeconds: 1 },
+    "a/x": { cpuSeconds: 1 },
+    b: { seconds: 5, cpuSeconds: 1 },
+  });
   rmSync(join(root, "node_modules"), { recursive: true });
   expect(order()).toEqual(["new", "b", "a"]);
-  saveTimings(root, [{ name: "a", ms: 9_000, processorMs: 100 }], { isCommitted: false });
+  saveTimings(root, [{ name: "a", ms: 9_000, processorMs: 100, processorMsByFile: {} }], {
+    isCommitted: false,
+  });
   expect(order()).toEqual(["new", "a", "b"]);
 });
 

@@ -56,3 +56,31 @@ test("files that share a process", async () => {
   expect(outcome).toMatchObject({ name: "both", passed: 1, failed: 1, skipped: 0 });
   expect(outcome.output).toContain("(fail) bad");
 });
+
+test("measures each file of a shared process, and keeps the project's preloads", async () => {
+  const project = mkdtempSync(join(root, "project-"));
+  const texts = {
+    "bunfig.toml": '[test]\npreload = ["./setup.ts"]',
+    "setup.ts": "globalThis.isSetUp = true;",
+    "busy.test.ts": `${head}test("spins", () => {
+      const start = process.cpuUsage();
+      while (process.cpuUsage(start).user < 200_000);
+    });`,
+    "idle.test.ts": `${head}test("is set up", () => expect(globalThis.isSetUp).toBe(true));`,
+  };
+  for (const [name, text] of Object.entries(texts)) writeFileSync(join(project, name), text);
+
+  const group = { name: "both", paths: ["busy.test.ts", "idle.test.ts"] };
+  const { passed, processorMs, processorMsByFile } = await runTestGroup({
+    root: project,
+    group,
+    folder: root,
+  });
+
+  expect(passed).toBe(2);
+  expect(Object.keys(processorMsByFile).toSorted()).toEqual(group.paths);
+  expect(processorMsByFile["busy.test.ts"]).toBeGreaterThanOrEqual(200);
+  expect(processorMsByFile["busy.test.ts"] + processorMsByFile["idle.test.ts"]).toBeLessThanOrEqual(
+    processorMs,
+  );
+});

@@ -18,12 +18,16 @@ export interface GroupOutcome {
   readonly ms: number;
   /** CPU time of the process and the children that it waited for. */
   readonly processorMs: number;
+  /** CPU time of each file, if several share the process. */
+  readonly processorMsByFile: Readonly<Record<string, number>>;
   /** Output, without passing tests. */
   readonly output: string;
 }
 
 /** Default timeout of a test. Long enough for a busy host: only a bug reaches it. */
 export const testTimeoutMs = 120_000;
+/** Names the report that `file-times.ts` writes. */
+export const fileTimesVariable = "PROCONSUL_TEST_FILE_TIMES";
 /** Kills a process whose test timeouts cannot fire, such as one in an endless loop. */
 const processTimeoutMs = 15 * 60_000;
 
@@ -50,6 +54,7 @@ export async function runTestGroup(o: {
   const startedAt = performance.now();
   const { name, paths } = o.group;
   const results = join(o.folder, `${name.replaceAll("/", "+")}.xml`);
+  const fileTimes = `${results}.json`;
   const argv = [
     "test",
     // Kills leftover children with the test process, and the test process with this one.
@@ -58,11 +63,12 @@ export async function runTestGroup(o: {
     "--only-failures",
     "--reporter=junit",
     `--reporter-outfile=${results}`,
+    ...(paths.length > 1 ? [`--preload=${join(import.meta.dirname, "file-times.ts")}`] : []),
     ...paths.map((path) => `./${path}`),
   ];
   const child = Bun.spawn([process.execPath, ...argv], {
     cwd: o.root,
-    env: { ...process.env, ...o.env },
+    env: { ...process.env, ...o.env, [fileTimesVariable]: fileTimes },
     stdio: ["ignore", "pipe", "pipe"],
     // A separate process group, so that it can be killed as a whole.
     detached: true,
@@ -89,7 +95,24 @@ export async function runTestGroup(o: {
   const failed = code === 0 && totals !== undefined ? failures : Math.max(1, failures);
   const passed = tests - failures - skipped;
   const processorMs = Number(child.resourceUsage()?.cpuTime.total ?? 0) / 1_000;
-  return { name, passed, failed, skipped, ms, processorMs, output };
+  return {
+    name,
+    passed,
+    failed,
+    skipped,
+    ms,
+    processorMs,
+    processorMsByFile: fileTimesOf(fileTimes),
+    output,
+  };
+}
+
+/** Reads and deletes the report of `file-times.ts`. A single file has none, nor has a process that was killed. */
+function fileTimesOf(file: string): GroupOutcome["processorMsByFile"] {
+  if (!existsSync(file)) return {};
+  const times = JSON.parse(readFileSync(file, "utf8")) as GroupOutcome["processorMsByFile"];
+  rmSync(file);
+  return times;
 }
 
 interface Totals {
