@@ -29,14 +29,19 @@ export function differenceFromCommit(root: string): string | undefined {
 }
 
 /**
- * Returns the version's section, and throws if it is missing, undated or empty. Relative links become file names,
- * because the notes are read outside the repository.
+ * Returns the version's section, and throws if it is missing, undated or empty. Links stay relative: GitHub resolves
+ * them against the repository's root at the release's tag.
  */
 export function releaseNotes(changelog: string, version: string): string {
   const heading = `${version} - `;
   const section = changelog.split(/^## /mu).find((one) => one.startsWith(heading)) ?? "";
   const text = /^\d{4}-\d\d-\d\d\n(.*)/su.exec(section.slice(heading.length))?.[1]?.trim() ?? "";
   if (text === "") throw new Error(`CHANGELOG.md has no entries under "## ${heading}YYYY-MM-DD"`);
-  const unlinked = text.replaceAll(/\[([^\]]+)\]\((?!https?:)([^)]+)\)/gu, "$1 (`$2`)");
-  return `# Proconsul ${version}\n\n${unlinked}\n`;
+  return `# Proconsul ${version}\n\n${unwrap(text)}\n`;
+}
+
+/** Joins the lines of each paragraph and list item, because GitHub shows every line break of a release's notes. */
+function unwrap(markdown: string): string {
+  const codeOrWrap = /^ *```.*?^ *```$|(?<=\S)\n *(?!- |\d+\. |#|\||```)(?=\S)/gmsu;
+  return markdown.replaceAll(codeOrWrap, (match) => (match.startsWith("\n") ? " " : match));
 }

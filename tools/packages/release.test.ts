@@ -87,14 +87,25 @@ test.skipIf(!haveProgram("helm", ["version"]))("helm renders the chart's tarball
   expect(helm("template", "a", file)).toBe(helm("template", "a", join(root, "deploy/helm/proconsul")));
 });
 
-test("the notes are one section of the changelog, without relative links", () => {
+test("the notes are one section of the changelog, with its links", () => {
   const changelog = `# Changelog\n\n## 1.0.10 - 2026-03-01\n\n- Newer.\n\n## 1.0.1 - 2026-02-01\n\n### Added\n
 - [Keys](docs/kv.md#keys) and [more](https://example.com).\n\n## 1.0.0 - 2026-01-01\n`;
   expect(releaseNotes(changelog, "1.0.1")).toBe(
-    "# Proconsul 1.0.1\n\n### Added\n\n- Keys (`docs/kv.md#keys`) and [more](https://example.com).\n",
+    "# Proconsul 1.0.1\n\n### Added\n\n- [Keys](docs/kv.md#keys) and [more](https://example.com).\n",
   );
   for (const other of ["1.0.0", "1.0"])
     expect(() => releaseNotes(changelog, other)).toThrow("has no entries");
+});
+
+test.each([
+  ["a paragraph", "One\ntwo\n`three`.\n\nFour.", "One two `three`.\n\nFour."],
+  ["list items", "- One\n  **two**\n  - three\n1. four\n   1.7", "- One **two**\n  - three\n1. four 1.7"],
+  ["no table", "| a |\n|---|\n| b |", "| a |\n|---|\n| b |"],
+  ["no code", "Run:\n```sh\none\ntwo\n```\n\nThree\nfour.", "Run:\n```sh\none\ntwo\n```\n\nThree four."],
+])("the notes join the lines of %s", (_, text, joined) => {
+  expect(releaseNotes(`## 1.0.0 - 2026-01-01\n\n${text}\n`, "1.0.0")).toBe(
+    `# Proconsul 1.0.0\n\n${joined}\n`,
+  );
 });
 
 test.each(["1.0.0", "1.0.0 - soon"])("the notes need a date, which the heading %s lacks", (heading) => {
