@@ -139,11 +139,12 @@ test.each([
   expect(versionsIn(text)).toEqual([version]);
 });
 
+const { version: ownVersion } = JSON.parse(read("package.json")) as { version: string };
+
 test("the manual and the README name the files and images of this version", () => {
-  const { version } = JSON.parse(read("package.json")) as { version: string };
-  expect(versionsIn(read("README.md"))).toEqual([version]);
+  expect(versionsIn(read("README.md"))).toEqual([ownVersion]);
   expect(new Set([...manual, ...translations].flatMap((page) => versionsIn(read(page))))).toEqual(
-    new Set([version]),
+    new Set([ownVersion]),
   );
 });
 
@@ -186,6 +187,35 @@ test("no release in the changelog repeats a heading", () => {
     const headings = release.split("\n").filter((line) => line.startsWith("### "));
     expect(headings).toEqual([...new Set(headings)]);
   }
+});
+
+/** Returns what would mislead a stranger who reads the version's section as the notes of its release. */
+function faultsOfNotes(changelog: string, version: string): readonly string[] {
+  const sections = changelog.split(/^## /mu).slice(1);
+  const notes = sections.find((one) => one.startsWith(`${version} - `)) ?? "";
+  const hasIntroduction = (section: string): boolean => /^.+\n\nProconsul is /u.test(section);
+  const faults = {
+    "no introduction": !hasIntroduction(notes),
+    "a second introduction": sections.some((one) => one !== notes && hasIntroduction(one)),
+    "called a candidate":
+      !version.includes("-") && /\bthis\s+(is\s+a\s+)?(release\s+)?candidate/iu.test(notes),
+  };
+  return Object.entries(faults).flatMap(([name, isFound]) => (isFound ? [name] : []));
+}
+
+test.each([
+  ["Proconsul is new. It equals the last release candidate.", "This release candidate is old.", []],
+  ["Nothing has changed.", "Old.", ["no introduction"]],
+  ["Proconsul is new.", "Proconsul is old.", ["a second introduction"]],
+  ["Proconsul is new, and this is a release\n  candidate.", "Old.", ["called a candidate"]],
+  ["Proconsul is new. This release candidate keeps the format.", "Old.", ["called a candidate"]],
+])("the notes %j after %j have the faults %j", (notes, earlier, faults) => {
+  const changelog = `## 1.0.0 - 2027-02-01\n\n${notes}\n\n## 1.0.0-rc.1 - 2027-01-01\n\n${earlier}\n`;
+  expect(faultsOfNotes(changelog, "1.0.0")).toEqual(faults);
+});
+
+test("only this version's notes introduce Proconsul, and only a prerelease calls itself a candidate", () => {
+  expect(faultsOfNotes(read("CHANGELOG.md"), ownVersion)).toEqual([]);
 });
 
 test("the changelog has at most 25 kB: shorten the oldest release, as CONTRIBUTING.md says", () => {
