@@ -283,20 +283,22 @@ jobs:
         run: |
           name=ghcr.io/${GITHUB_REPOSITORY,,}
           reference=$name:${GITHUB_REF_NAME#v}-$IMAGE
-          parts=()
+          arches=()
           load() {
             docker load --input "$3/images-$1.tar"
             docker create --pull=never --platform "linux/$1" --name "$1" "proconsul:$IMAGE-$1"
             test "$(docker cp "$1:/usr/bin/proconsul" - | tar -xOf - | sha256sum)" = "$2  -"
             docker tag "proconsul:$IMAGE-$1" "$reference-$1"
-            parts+=("$reference-$1")
+            arches=("$1" "${arches[@]}")
           }
+          # Nothing from the Arm job may replace the image for x86-64, so that is loaded last and listed first.
           if [[ -n $TESTED_ARM64 ]]; then load arm64 "$TESTED_ARM64" "$RUNNER_TEMP/arm64"; fi
           load amd64 "$TESTED" .
 
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          for part in "${parts[@]}"; do docker push "$part"; done
-          docker buildx imagetools create --tag "$reference" "${parts[@]}"
+          # A loaded image can be an index, whose other platforms are not checked.
+          for arch in "${arches[@]}"; do docker push --platform "linux/$arch" "$reference-$arch"; done
+          docker buildx imagetools create --tag "$reference" "${arches[@]/#/$reference-}"
           docker buildx imagetools inspect "$reference" --format '{{json .Manifest.Digest}}' >pushed
           digest=$(grep -oP '^"\Ksha256:[0-9a-f]{64}' pushed)
           printf '%s\n' "name=$name" "digest=$digest" >>"$GITHUB_OUTPUT"

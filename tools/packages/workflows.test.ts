@@ -201,11 +201,15 @@ function pushImage(hasArm: boolean, contents = programs) {
   };
   const { status, stderr } = runStep(jobs.registry, "Push", { env, cwd: folderWith(contents) });
   const pushes = stderr.split("\n").filter((line) => /^(?:push|buildx imagetools create) /u.test(line));
-  return { status, GITHUB_OUTPUT, pushes };
+  return { status, stderr, GITHUB_OUTPUT, pushes };
 }
 
+test.skipIf(process.platform !== "linux")("the Arm job's images cannot replace those for x86-64", () => {
+  expect(pushImage(true).stderr.match(/images-\w+\.tar/gu)).toEqual(["images-arm64.tar", "images-amd64.tar"]);
+});
+
 test.skipIf(process.platform !== "linux").each([
-  { hasArm: true, arches: ["arm64", "amd64"] },
+  { hasArm: true, arches: ["amd64", "arm64"] },
   { hasArm: false, arches: ["amd64"] },
 ])("an image's tag has the version, and covers $arches", ({ hasArm, arches }) => {
   const tag = "ghcr.io/owner/name:1.0.0-native";
@@ -214,7 +218,7 @@ test.skipIf(process.platform !== "linux").each([
 
   expect(status).toBe(0);
   expect(pushes).toEqual([
-    ...parts.map((part) => `push ${part}`),
+    ...arches.map((arch) => `push --platform linux/${arch} ${tag}-${arch}`),
     `buildx imagetools create --tag ${tag} ${parts.join(" ")}`,
   ]);
   expect(readFileSync(GITHUB_OUTPUT, "utf8")).toBe(`name=ghcr.io/owner/name\ndigest=${indexDigest}\n`);
