@@ -3,6 +3,7 @@ import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { noUpdateCheck, type LaunchedAgent, type LoopbackHost } from "../../tools/harness/launch.ts";
 import { run } from "../../tools/harness/programs.ts";
+import { requireRuntimeSettings } from "../../tools/harness/runtime-settings.ts";
 import { jsonOf } from "../support/cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import type { MeteredProcess } from "./meter.ts";
@@ -42,9 +43,10 @@ export class Agent implements MeteredProcess, AsyncDisposable {
     this.#process = this.#launch();
   }
 
-  untilServes(path: string): Promise<void> {
+  async untilServes(path: string): Promise<void> {
     const serves = async (): Promise<boolean> => (await this.http.get(path)).body.length > 0;
-    return this.#process.until(path, serves, { timeoutMs, pollMs: 100 });
+    await this.#process.until(path, serves, { timeoutMs, pollMs: 100 });
+    requireRuntimeSettings(this.pid);
   }
 
   async appliedIndex(): Promise<number> {

@@ -7,6 +7,7 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { must } from "../../src/lib/assert.ts";
 import { LaunchedAgent } from "../../tools/harness/launch.ts";
+import { requireRuntimeSettings } from "../../tools/harness/runtime-settings.ts";
 import { forEachConcurrently, HttpClient } from "./http-client.ts";
 
 export const ports = { rpc: 8300, http: 8500, https: 8501, grpc: 8502, dns: 8600 };
@@ -132,7 +133,9 @@ export class Cluster implements AsyncDisposable {
     this.#hasInit = mayInit && /^\s+cluster\s/mu.test(await this.#run("-help"));
     if (isSecured && !this.#hasInit) await this.#createCertificates();
     const register = async (member: Member): Promise<void> => {
-      if (command === undefined) await member.untilLists("/v1/catalog/nodes", `"${member.address}"`);
+      if (command !== undefined) return;
+      await member.untilLists("/v1/catalog/nodes", `"${member.address}"`);
+      requireRuntimeSettings(member.agent.pid);
     };
     for (let at = 0; at < serverCount; at += 1) await this.#launch(at, layout);
     for (const server of this.servers) await register(server);
