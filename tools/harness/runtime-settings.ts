@@ -24,7 +24,7 @@ export function requireRuntimeSettings(pid: number): void {
   if (isDurableAgent && missingRuntimeSettings(environment) !== undefined && isProconsul(pid)) {
     throw new Error(
       `the agent with the process ID ${pid} runs without its runtime settings, so its figures would mislead: ` +
-        "close all descriptors above 2 before you start the benchmark",
+        "if a wrapper starts it, close all descriptors above 2 there",
     );
   }
   accepted.add(pid);
