@@ -54,6 +54,9 @@ test.if(canRun)(
     const argv = [...command.slice(1), "kv", "get", `-http-addr=${agent.httpUrl}`, "arch"];
     expect(execFileSync(command[0], argv, { encoding: "utf8" })).toBe("arm64\n");
 
+    const host = await (await fetch(`${agent.httpUrl}/v1/agent/host`)).json();
+    expect(host).toMatchObject({ Host: { kernelArch: "aarch64" } });
+
     const resolver = new Resolver();
     resolver.setServers([`127.0.0.1:${agent.dnsPort}`]);
     expect(await until("DNS", () => resolver.resolve4("consul.service.consul"))).toEqual(["127.0.0.1"]);

@@ -62,11 +62,17 @@ async function system(): Promise<JsonObject> {
     platformFamily: known.platformFamily,
     platformVersion,
     kernelVersion: release(),
-    kernelArch: machine(),
+    kernelArch: kernelArch(),
     virtualizationSystem: "",
     virtualizationRole: isGuest ? "guest" : "",
     hostId: await machineId(),
   };
+}
+
+/** Returns what `uname -m` prints. On Linux, Bun's `machine()` has its own name for Arm. */
+function kernelArch(): string {
+  const name = machine();
+  return systemName === "linux" && name === "arm64" ? "aarch64" : name;
 }
 
 async function processCount(): Promise<number> {
