@@ -298,7 +298,10 @@ test(
       () => json(agent, "/v1/agent/services"),
       (services) => JSON.stringify(services).includes('"two"'),
     );
-    expect(agent.output()).toContain("auto-reload: configuration files have changed");
+    await eventually(
+      async () => agent.output(),
+      (output) => output.includes("auto-reload: configuration files have changed"),
+    );
   },
   slowMs,
 );

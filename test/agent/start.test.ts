@@ -24,10 +24,11 @@ interface Line {
   readonly error?: string;
 }
 
-/** Parses a JSON log. Any line that is not JSON fails the test. */
+/** Parses the complete lines of a JSON log. Any that is not JSON fails the test. */
 function logOf(output: string): readonly Line[] {
   return output
     .split("\n")
+    .slice(0, -1)
     .filter((line) => line !== "")
     .map((line) => JSON.parse(line) as Line);
 }
@@ -56,13 +57,11 @@ test(
       writeFileSync(file, JSON.stringify(content));
       const response = await fetch(`${agent.httpUrl}/v1/agent/reload`, { method: "PUT" });
       expect([response.status, await response.text()]).toEqual([500, expect.stringContaining(reason)]);
-      expect(logOf(agent.output())).toContainEqual(
-        expect.objectContaining({
-          "@level": "error",
-          "@message": "Reload config failed",
-          error: expect.stringContaining(reason),
-        }),
-      );
+
+      const isFailure = (line: Line): boolean =>
+        line["@message"] === "Reload config failed" && line.error?.includes(reason) === true;
+      const logged = await until("the log has the reason", () => logOf(agent.output()).find(isFailure));
+      expect(logged["@level"]).toBe("error");
     }
     const services = await (await fetch(`${agent.httpUrl}/v1/agent/services`)).json();
     expect(services).toMatchObject({ web: { Port: 80 } });

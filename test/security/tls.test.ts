@@ -8,6 +8,7 @@ import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/harness/free-ports.ts";
 import { startAgent } from "../../tools/harness/agent-process.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
@@ -49,7 +50,7 @@ test(
     };
     writeFileSync(config, JSON.stringify({ ports: { https: port }, tls: { https } }));
     await using agent = await startAgent(undefined, { extra: [`-config-file=${config}`] });
-    expect(agent.output()).toContain("Started HTTPS server");
+    await until("the log names the listener", () => agent.output().includes("Started HTTPS server"));
     const ca = readFileSync(file("consul-agent-ca.pem"), "utf8");
     for (const host of ["127.0.0.1", "localhost"]) {
       expect(await fetchTrusting(ca, `https://${host}:${port}/v1/status/leader`)).toMatch(
