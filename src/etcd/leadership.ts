@@ -42,6 +42,7 @@ export class Leadership {
   readonly #appender: Appender;
   readonly #snapshots: SnapshotWriter;
   #expiry: Disposable | undefined;
+  #stepDownAtMs = Infinity;
   /** Message with which proposals are refused during a transfer or restore. */
   #exclusion: string | undefined;
   /** True from the check of a user's state on. Another snapshot would supersede its upload. */
@@ -80,6 +81,11 @@ export class Leadership {
 
   get problem(): string | undefined {
     return this.#readProblem ?? this.#appender.refusal;
+  }
+
+  /** True once the step-down is due. After a pause of the process, a request may run before its timer. */
+  get isOverdue(): boolean {
+    return this.#deps.clock.monotonicMs() >= this.#stepDownAtMs;
   }
 
   get #isOver(): boolean {
@@ -240,7 +246,8 @@ export class Leadership {
   #expireAt(expiresMs: number): void {
     const { clock, options } = this.#deps;
     this.#expiry?.[Symbol.dispose]();
-    this.#expiry = clock.after(expiresMs - options.leaseTtlMs * safetyShare - clock.monotonicMs(), () => {
+    this.#stepDownAtMs = expiresMs - options.leaseTtlMs * safetyShare;
+    this.#expiry = clock.after(this.#stepDownAtMs - clock.monotonicMs(), () => {
       const problem = this.#renewalProblem ?? this.#readProblem;
       const cause = problem === undefined ? "" : `: ${problem}`;
       this.#end(new EtcdError("unavailable", `the leader's etcd lease was not renewed in time${cause}`));

@@ -99,7 +99,7 @@ export interface ConsensusStatus {
   readonly repairFromIndex?: number | undefined;
   /** The latest damage of stored data that this process has found. */
   readonly damage?: FoundDamage | undefined;
-  /** Milliseconds until the read lease expires unless renewed. Positive only on a leader. */
+  /** Milliseconds until the read lease expires. Positive only on a leader. If absent, the role decides. */
   readonly leaseMs?: number;
   /** Absent if the servers hold the log themselves. */
   readonly externalLog?: ExternalLog;

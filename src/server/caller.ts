@@ -103,6 +103,8 @@ export class TokenCaller implements Caller {
   isMetered = false;
   /** The namespaces whose rate has admitted the request. A retry is not counted again. */
   admittedIn: Set<string> | undefined;
+  /** The first check of this server's leadership that begins after the request has arrived. */
+  firstCheck = 0;
   readonly #access: Access | undefined;
   /** The last authorizer, used while an expired one is resolved again; `#refusal` is the resolution error. */
   #lastAuthorizer: Authorizer | undefined;

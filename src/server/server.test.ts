@@ -203,6 +203,31 @@ test("a leader that is cut off holds a write before its endpoint", async () => {
   expect(proposals).toHaveBeenCalledTimes(1);
 });
 
+test("a leader without a lease runs a write after a check that began after its arrival", async () => {
+  const [store, clock] = [new StateStore(), new ManualClock()];
+  const consensus = new InstantConsensus(stateMachine(store));
+  const server = new Server({ ...testContext(store, consensus), clock }, catalogEndpoints);
+  await clock.pass(1);
+  const status = { ...consensus.status(), leaseMs: 0 };
+  spyOn(consensus, "status").mockReturnValue(status);
+  const checks: (() => void)[] = [];
+  spyOn(consensus, "verifyLeader").mockImplementation(() => new Promise((pass) => checks.push(pass)));
+  const written: string[] = [];
+
+  for (const Node of ["early", "late"]) {
+    const registration = RegisterRequest.make({ Node, Address: "10.0.0.1" });
+    void server.call(catalogRegister, registration).then(() => written.push(Node));
+    await clock.pass(1);
+  }
+  expect(written).toEqual([]);
+
+  for (const expected of [["early"], ["early", "late"]]) {
+    checks.shift()?.();
+    await clock.pass(1);
+    expect(written).toEqual(expected);
+  }
+});
+
 test("a held request goes on when a leader is known, and a blocking query after its jitter", async () => {
   const [store, clock] = [new StateStore(), new ManualClock()];
   const listeners: (() => void)[] = [];

@@ -309,6 +309,7 @@ export class Server implements RpcService {
     caller: TokenCaller,
   ): Promise<unknown> {
     identify(caller, call);
+    caller.firstCheck = this.#held.nextCheck;
     const position = this.#writes.issuePosition(call, caller.job);
     call.position = position;
     if (position === undefined && isSlowToCompile((call.request as CommonRequest).Filter)) {
@@ -386,14 +387,24 @@ export class Server implements RpcService {
       "only an endpoint that reads peers gets a peer's scope",
     );
     if (caller.signal?.aborted === true && isCancellable(call)) return Promise.reject(new AbandonedError());
-    // A write may answer from the state alone: with a denial, or because it changes nothing.
-    if (needsLeader(endpoint.method, request) && this.#lease.isCutOff()) {
+    if (needsLeader(endpoint.method, request) && this.#needsQuorum(endpoint, caller)) {
       this.#held.wakeAtQuorum();
       return Promise.reject(new NoLeaderError());
     }
     return traceEndpoint(caller, call, () =>
       this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
     );
+  }
+
+  /**
+   * A write may answer from the state alone: with a denial, or because it changes nothing. Only the lease or a quorum
+   * shows that this state is current. Recent contact does not, since a response may have waited out a pause.
+   * An idempotent request has asked the quorum in `#handle`.
+   */
+  #needsQuorum({ method }: Endpoint<unknown, unknown>, caller: TokenCaller): boolean {
+    if (this.#lease.holds()) return false;
+    const isConfirmed = isIdempotent(method) || this.#held.hasPassed(caller.firstCheck);
+    return !isConfirmed || this.#context.consensus.status().isCutOff === true;
   }
 
   /** Holds requests past their hold timeout until this server is ready or leaving, or `limit` resolves. */

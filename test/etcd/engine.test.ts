@@ -1,14 +1,16 @@
 /** The etcd engine on a real etcd: the consensus contract, and the failures that only this engine has. */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, spyOn, test } from "bun:test";
 import { once } from "node:events";
 import { cpSync, rmSync } from "node:fs";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { EtcdClient } from "../../src/etcd/client.ts";
 import { LeadershipLostError, serversFormQuorum } from "../../src/ports/consensus.ts";
+import { monotonicMs } from "../../src/lib/clock.ts";
 import { silentLog, type Log } from "../../src/lib/log.ts";
 import type { Net } from "../../src/lib/net.ts";
 import { rejection } from "../../src/lib/testing/rejection.ts";
 import { text } from "../../src/raft/node/testing/kit.ts";
+import { systemClock } from "../../src/runtime/clock.ts";
 import { systemNet } from "../../src/runtime/net/system-net.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { compact, leaseKeepAlive, range, txn } from "../../src/wire/etcd/api.ts";
@@ -177,6 +179,16 @@ describe.skipIf(!hasEtcd)("leadership", () => {
     await nodes.leader.node.close();
     const again = await nodes.add({ id: nodes.leader.id });
     expect(await leaderOf(nodes)).toBe(again);
+  });
+
+  test("a leader that was paused beyond its lease says so before its timer runs", async () => {
+    await using nodes = await start(1, { leaseTtlMs: 600_000 });
+    const { node } = nodes.leader;
+    expect(node.status().leaseMs).toBeUndefined();
+
+    const laterMs = monotonicMs(systemClock.monotonicMs() + 600_000);
+    using _ = spyOn(systemClock, "monotonicMs").mockReturnValue(laterMs);
+    expect(node.status()).toMatchObject({ role: "leader", leaseMs: 0 });
   });
 
   test.concurrent("a leader that can renew its lease but cannot read steps down", async () => {

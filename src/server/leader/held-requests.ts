@@ -1,3 +1,4 @@
+import { assert } from "../../lib/assert.ts";
 import { pauseOrChange, whenResolved } from "../../lib/async/pause.ts";
 import { NoLeaderError, NotLeaderError } from "../../ports/consensus.ts";
 import { wasInFlight } from "../../wire/rpc/error-text.ts";
@@ -28,6 +29,8 @@ export class HeldRequests {
   #isSuspended = false;
   #isClosed = false;
   #awaitsQuorum = false;
+  /** The numbers of the last leadership check that `wakeAtQuorum` has begun, and of the last that has passed. */
+  readonly #checks = { begun: 0, passed: 0 };
 
   constructor(context: ServerContext, forwarder?: Forwarder) {
     this.#forwarder = forwarder;
@@ -108,14 +111,28 @@ export class HeldRequests {
     return leftMs > timerSlackMs ? leftMs : 0;
   }
 
-  /** Wakes the requests of a leader that is cut off, as soon as a quorum responds. */
+  /** The number of the first leadership check that will begin after now. */
+  get nextCheck(): number {
+    return this.#checks.begun + 1;
+  }
+
+  /** Reports whether a quorum has confirmed this leader in that check, or in a later one. */
+  hasPassed(check: number): boolean {
+    assert(check > 0, "a request has noted its first check");
+    return this.#checks.passed >= check;
+  }
+
+  /** Wakes the requests of a leader that may have a successor, as soon as a quorum confirms it. */
   wakeAtQuorum(): void {
     if (this.#awaitsQuorum) return;
     this.#awaitsQuorum = true;
+    this.#checks.begun += 1;
 
     void Promise.allSettled([this.#context.consensus.verifyLeader()]).then(([{ status }]) => {
       this.#awaitsQuorum = false;
-      if (status === "fulfilled") this.wakeAll();
+      if (status === "rejected") return;
+      this.#checks.passed = this.#checks.begun;
+      this.wakeAll();
     });
   }
 

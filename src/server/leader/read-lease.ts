@@ -3,18 +3,13 @@ import type { RootContext } from "../context.ts";
 /** Bounds the reuse of a status, since a sole voter's endless lease ends when it gets peers. */
 const reuseMsMax = 20;
 
-/** Tells whether this leader may serve a default read without asking a quorum (R22). An external log has no lease. */
+/** Tells whether this leader may answer from its state without asking a quorum (R22). */
 export class ReadLease {
   readonly #deps: Pick<RootContext, "clock" | "consensus">;
   #untilMs = -Infinity;
 
   constructor(deps: Pick<RootContext, "clock" | "consensus">) {
     this.#deps = deps;
-  }
-
-  /** See `ConsensusStatus`. Reads no status while the lease holds. */
-  isCutOff(): boolean {
-    return !this.holds() && this.#deps.consensus.status().isCutOff === true;
   }
 
   holds(): boolean {
