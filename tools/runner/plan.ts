@@ -46,12 +46,20 @@ export const packageFiles: readonly string[] = [
  * another test covers or depends on files that rarely change.
  */
 export const releaseFiles: readonly string[] = [
+  "test/cluster/damage-each-file.test.ts",
   "test/interop/third-party-prometheus.test.ts",
   "test/interop/third-party-template.test.ts",
+  "test/joining/remedies.test.ts",
   "test/listeners/http2-request-bounds.test.ts",
+  "test/packages/arm64.test.ts",
   "test/packages/containers.ts",
   "test/packages/lifecycle.ts",
+  "test/rotation/year-joined.test.ts",
   "test/rotation/year.test.ts",
+  "test/writers/ui/access.test.ts",
+  "test/writers/ui/data.test.ts",
+  "test/writers/ui/mesh.test.ts",
+  "tools/operator/run.test.ts",
   "tools/torture/storage-faults.test.ts",
 ];
 
