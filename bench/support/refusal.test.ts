@@ -1,4 +1,4 @@
-/** Checks that the benchmarks' launchers refuse an agent without its runtime settings. The test responds in its place. */
+/** The benchmarks' launchers must refuse an agent without its runtime settings. The test responds in its place. */
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { rejection } from "../../src/lib/testing/rejection.ts";

@@ -107,7 +107,7 @@ export class EtcdNode implements Consensus {
       servers: configuration.servers,
       configurationIndex: configuration.index,
       lastContactMs: isLeading ? 0 : silentMs,
-      ...(this.#leadership?.isOverdue === true && { leaseMs: 0 }),
+      ...this.#leadership?.leaseStatus(),
       externalLog: {
         engine: "etcd",
         location: space.location,

@@ -8,6 +8,7 @@ import {
   LeadershipLostError,
   NotLeaderError,
   type ConsensusServer,
+  type ConsensusStatus,
   type StateCheck,
   type LoadedState,
   type RestorePlanner,
@@ -83,13 +84,13 @@ export class Leadership {
     return this.#readProblem ?? this.#appender.refusal;
   }
 
-  /** True once the step-down is due. After a pause of the process, a request may run before its timer. */
-  get isOverdue(): boolean {
-    return this.#deps.clock.monotonicMs() >= this.#stepDownAtMs;
-  }
-
   get #isOver(): boolean {
     return this.#stop.signal.aborted;
+  }
+
+  /** Reports a spent lease once the step-down is due. After a pause, a request may run before that timer. */
+  leaseStatus(): Pick<ConsensusStatus, "leaseMs"> {
+    return this.#deps.clock.monotonicMs() >= this.#stepDownAtMs ? { leaseMs: 0 } : {};
   }
 
   append(entry: Entry, decoded?: unknown): Promise<unknown> {

@@ -80,7 +80,7 @@ test("measures each file of a shared process, and keeps the project's preloads",
   expect(passed).toBe(2);
   expect(Object.keys(processorMsByFile).toSorted()).toEqual(group.paths);
   expect(processorMsByFile["busy.test.ts"]).toBeGreaterThanOrEqual(200);
-  expect(processorMsByFile["busy.test.ts"] + processorMsByFile["idle.test.ts"]).toBeLessThanOrEqual(
+  expect(processorMsByFile["busy.test.ts"]! + processorMsByFile["idle.test.ts"]!).toBeLessThanOrEqual(
     processorMs,
   );
 });

@@ -43,7 +43,7 @@ export const applicationMutations: readonly Mutation[] = [
       const endpoint = overrideEndpoints.find(({ method }) => method.name === overrideApply.name);
       // Either guard alone prevents it.
       const patches = new DisposableStack();
-      patches.use(patched(ReadLease.prototype, "isCutOff", () => () => false));
+      patches.use(patched(ReadLease.prototype, "holds", () => () => true));
       patches.use(
         patched(must(endpoint, "the endpoint exists"), "handle", (handle) => (server, request, caller) => {
           const consensus = { ...server.consensus, verifyLeader: () => Promise.resolve() };
