@@ -1,5 +1,5 @@
 /** A leader is paused while responses are on their way to it. When it resumes, they look like fresh contact. */
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { must } from "../../src/lib/assert.ts";
 import type { SimHost } from "../cluster/host.ts";
 import { SimCluster } from "./cluster.ts";
@@ -95,4 +95,51 @@ test("a leader whose followers are too distant for a steady lease takes every wr
 
   expect(leasesMs).toContain(0);
   expect(new Set(statuses)).toEqual(new Set([200]));
+});
+
+test("a key does not expire while its renewal waits for a quorum", () => {
+  const plan = { serverCount: 3, stepMs: 0, network: { ...network, delayMs: 200 } };
+  const cluster = new SimCluster({ plan }).start();
+  const { leader } = cluster;
+  const outcomes: string[] = [];
+
+  for (const key of ["a", "b", "c", "d", "e", "f"]) {
+    const dueMs = cluster.scheduler.nowMs + 10_000;
+    cluster.run(() => http(leader, `PUT /v1/kv/${key}?ttl=10s`));
+    cluster.pass(dueMs - 200 - cluster.scheduler.nowMs);
+    leader.stall(700);
+    const renewal = cluster.run(() => http(leader, `PUT /v1/kv/${key}?renew=1h`));
+    outcomes.push(`${renewal.text.trim()} ${cluster.run(() => http(leader, `GET /v1/kv/${key}`)).status}`);
+  }
+
+  expect(cluster.leader).toBe(leader);
+  expect(outcomes).toEqual(outcomes.map(() => "true 200"));
+});
+
+test("the checks of new writes do not repeat the writes that wait for a transfer", () => {
+  const plan = { serverCount: 3, stepMs: 0, network: { ...network, delayMs: 1 } };
+  const cluster = new SimCluster({ plan }).start();
+  const { leader } = cluster;
+  const consensus = must(leader.core?.consensus, "the leader runs");
+  const target = must(
+    cluster.servers.find((one) => one !== leader),
+    "it has a follower",
+  );
+  const targetId = consensus.status().servers.find(({ address }) => address.startsWith(target.address))?.id;
+  const writeCount = 100;
+  const statuses: number[] = [];
+
+  target.stall(pauseMs);
+  leader.life?.deliver(() => void Promise.allSettled([consensus.transferLeadership(targetId)]));
+  cluster.pass(25);
+  using proposals = spyOn(Object.getPrototypeOf(consensus) as typeof consensus, "propose");
+  for (let at = 0; at < writeCount; at += 1) {
+    void http(leader, `PUT /v1/kv/${at}`).then(({ status }) => statuses.push(status));
+    cluster.pass(4);
+  }
+  expect(statuses).toEqual([]);
+  cluster.until(() => (statuses.length === writeCount ? undefined : "a write has no reply"));
+
+  expect(new Set(statuses)).toEqual(new Set([200]));
+  expect(proposals.mock.calls.length).toBeLessThan(10 * writeCount);
 });

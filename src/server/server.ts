@@ -334,7 +334,12 @@ export class Server implements RpcService {
       }
 
       const method = addressedLike(endpoint.method, call.method);
-      return await this.#callLeader(endpoint, { ...call, method, sinceMs, epoch }, caller);
+      const held = { ...call, method, sinceMs, epoch };
+      if (position === undefined || !this.#isReady) return await this.#callLeader(endpoint, held, caller);
+      // This leader has refused the write for now, and must not expire its keys meanwhile.
+      return await this.#context.pendingWrites.during(call, caller, () =>
+        this.#callLeader(endpoint, held, caller),
+      );
     } finally {
       position?.leave();
     }
@@ -388,7 +393,7 @@ export class Server implements RpcService {
     );
     if (caller.signal?.aborted === true && isCancellable(call)) return Promise.reject(new AbandonedError());
     if (needsLeader(endpoint.method, request) && this.#needsQuorum(endpoint, caller)) {
-      this.#held.wakeAtQuorum();
+      this.#held.wakeAtQuorum(caller);
       return Promise.reject(new NoLeaderError());
     }
     return traceEndpoint(caller, call, () =>

@@ -25,7 +25,9 @@ interface Sleep {
 export class HeldRequests {
   readonly #context: ServerContext;
   readonly #forwarder: Forwarder | undefined;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new Map<() => void, Partial<Caller> | undefined>();
+  /** The callers that the leadership check in flight will wake. */
+  readonly #unconfirmed = new Set<Partial<Caller> | undefined>();
   #isSuspended = false;
   #isClosed = false;
   #awaitsQuorum = false;
@@ -122,25 +124,32 @@ export class HeldRequests {
     return this.#checks.passed >= check;
   }
 
-  /** Wakes the requests of a leader that may have a successor, as soon as a quorum confirms it. */
-  wakeAtQuorum(): void {
+  /**
+   * Wakes the caller as soon as a quorum confirms this leader. The others sleep on: during a transfer, each new write
+   * asks for a check, and would repeat all that the transfer has refused.
+   */
+  wakeAtQuorum(caller: Partial<Caller>): void {
+    this.#unconfirmed.add(caller);
     if (this.#awaitsQuorum) return;
     this.#awaitsQuorum = true;
     this.#checks.begun += 1;
 
     void Promise.allSettled([this.#context.consensus.verifyLeader()]).then(([{ status }]) => {
       this.#awaitsQuorum = false;
-      if (status === "rejected") return;
-      this.#checks.passed = this.#checks.begun;
-      this.wakeAll();
+      if (status === "fulfilled") {
+        this.#checks.passed = this.#checks.begun;
+        for (const [wake, waiter] of this.#waiting) if (this.#unconfirmed.has(waiter)) wake();
+      }
+      this.#unconfirmed.clear();
     });
   }
 
-  #sleep({ signal, job }: Partial<Caller>, { delayMs, isUrgent, end }: Sleep): Promise<void> {
+  #sleep(caller: Partial<Caller>, { delayMs, isUrgent, end }: Sleep): Promise<void> {
+    const { signal, job } = caller;
     const { clock } = this.#context;
     const subscribe = (wake: () => void): Disposable => {
       const all = new DisposableStack();
-      all.use(this.#onWake(wake));
+      all.use(this.#onWake(wake, caller));
       if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
       if (end !== undefined) all.use(whenResolved(end)(wake));
       return all;
@@ -150,13 +159,13 @@ export class HeldRequests {
     return paused;
   }
 
-  #onWake(wake: () => void): Disposable {
-    this.#waiting.add(wake);
+  #onWake(wake: () => void, caller?: Partial<Caller>): Disposable {
+    this.#waiting.set(wake, caller);
     return { [Symbol.dispose]: () => void this.#waiting.delete(wake) };
   }
 
   wakeAll(): void {
-    for (const wake of this.#waiting) wake();
+    for (const wake of this.#waiting.keys()) wake();
   }
 }
 
