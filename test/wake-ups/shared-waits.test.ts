@@ -213,6 +213,8 @@ describe.each(kinds)("the waits of %s", (_, isSubscriber) => {
     const status = consensus.status.bind(consensus);
     consensus.status = () => ({ ...status(), leaseMs: 0 });
     await clock.pass(100);
+    // Without the lease, the write needs a check too, and only that one passes.
+    spyOn(consensus, "verifyLeader").mockResolvedValueOnce();
     await register("a3");
     expect(seenBy(all)).toEqual(["a1,a2,a3", "deposed", "deposed"]);
   });
