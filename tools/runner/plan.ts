@@ -46,14 +46,18 @@ export const packageFiles: readonly string[] = [
  * another test covers or depends on files that rarely change.
  */
 export const releaseFiles: readonly string[] = [
+  "src/runtime/http/threads/listener.test.ts",
   "test/cluster/damage-each-file.test.ts",
   "test/interop/third-party-prometheus.test.ts",
   "test/interop/third-party-template.test.ts",
   "test/joining/remedies.test.ts",
   "test/listeners/http2-request-bounds.test.ts",
+  "test/listeners/unread-connections.test.ts",
   "test/packages/arm64.test.ts",
   "test/packages/containers.ts",
   "test/packages/lifecycle.ts",
+  "test/packages/package-client.test.ts",
+  "test/rotation/credentials/credentials.test.ts",
   "test/rotation/year-joined.test.ts",
   "test/rotation/year.test.ts",
   "test/writers/ui/access.test.ts",
