@@ -203,6 +203,15 @@ test("a leader that is cut off holds a write before its endpoint", async () => {
   expect(proposals).toHaveBeenCalledTimes(1);
 });
 
+test("a leader with a lease asks no quorum before a write", async () => {
+  const store = new StateStore();
+  const consensus = new InstantConsensus(stateMachine(store));
+  const checks = spyOn(consensus, "verifyLeader");
+  const server = serverOn(consensus, store, true);
+  await server.call(catalogRegister, RegisterRequest.make({ Node: "a", Address: "10.0.0.1" }));
+  expect(checks).not.toHaveBeenCalled();
+});
+
 test("a leader without a lease runs a write after a check that began after its arrival", async () => {
   const [store, clock] = [new StateStore(), new ManualClock()];
   const consensus = new InstantConsensus(stateMachine(store));
