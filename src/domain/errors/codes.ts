@@ -52,6 +52,8 @@ export const tooManyOperations: StatusCode = {
 export const batchTooLarge: StatusCode = { text: "A batch may have at most", status: 413 };
 export const tooManyBatches: StatusCode = { text: "Too many batches are in progress", status: 429 };
 export const valueTooLarge: StatusCode = { text: "Value for key", status: 413 };
+/** A request is above a row of `sizeLimits`. */
+export const sizeExceeded: StatusCode = { text: "Size limit exceeded", status: 400 };
 /** The leader refused to write a value that a server could not read back, or that is over a limit. */
 export const unstorable: StatusCode = { text: "Request cannot be stored", status: 400 };
 export const shortOfSpace: ErrorCode = {

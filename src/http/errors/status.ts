@@ -24,6 +24,7 @@ const generalCodes = [
   codes.rateExceeded,
   codes.tryOtherServer,
   codes.unstorable,
+  codes.sizeExceeded,
   codes.invalidTemplatedPolicy,
   codes.tryLater,
   codes.mirroredKey,
