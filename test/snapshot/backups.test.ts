@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runFake, type FakeReply, type SentRequest } from "../../src/cli/testing/fake-host.ts";
+import { sizeProblem } from "../../src/domain/size-limits.ts";
 import { textAt } from "../../src/lib/text/json-path.ts";
 import { snapshotTools } from "../../src/main/snapshot-tools.ts";
 import { systemClock } from "../../src/runtime/clock.ts";
@@ -47,12 +48,12 @@ interface Setup {
   readonly stdin?: string;
   readonly token?: string;
   /** Runs before each write, and may answer in the agent's place. */
-  readonly onWrite?: () => Promise<FakeReply | undefined>;
+  readonly onWrite?: (body: string) => Promise<FakeReply | undefined>;
 }
 
 function run(line: string, snapshot: Uint8Array, { stdin = "", token = secret, onWrite }: Setup = {}) {
   const respond = async ({ method, target, body }: SentRequest): Promise<FakeReply> => {
-    const instead = method === "GET" ? undefined : await onWrite?.();
+    const instead = method === "GET" ? undefined : await onWrite?.(body);
     if (instead !== undefined) return instead;
     const reply = await send(method, target, { body, token });
     return { status: reply.status, headers: Object.fromEntries(reply.headers), body: await reply.bytes() };
@@ -179,6 +180,26 @@ test("a write after the plan wins, and a restore that stops says how far it came
   );
   expect([exit, await api("GET kv/race?raw")]).toEqual([1, "grpc"]);
   expect((await run(line, snapshot)).stdout).toEndWith("Applied 4 changes.\n");
+});
+
+test("an object above a size limit is named, and the others are restored", async () => {
+  const names = ["size-a", "size-b", "size-c"];
+  for (const Name of names) await api("PUT config", { Kind: "service-resolver", Name });
+  const snapshot = await save();
+  for (const name of names) await api(`DELETE config/service-resolver/${name}`);
+
+  // A server of this build stores no such object, so its snapshots have none.
+  const refusal = sizeProblem({ subject: "a chain", max: 1, unit: "targets" }, 2) ?? "";
+  const onWrite = async (body: string): Promise<FakeReply | undefined> =>
+    /size-[ab]/u.test(body) ? { status: 400, body: refusal } : undefined;
+  const { exit, stderr } = await run("snapshot restore -kind=service-resolver -yes S", snapshot, { onWrite });
+
+  expect(stderr.trim().split("\n")).toEqual([
+    `Not applied: create service-resolver size-a: ${refusal}`,
+    `Not applied: create service-resolver size-b: ${refusal}`,
+    "Incomplete: applied 1 of 3 changes, 2 refused. Run the command again to plan the rest.",
+  ]);
+  expect([exit, await field("GET config/service-resolver/size-c", "Name")]).toEqual([1, "size-c"]);
 });
 
 test("config entries are restored and pruned in an order that the servers accept", async () => {

@@ -17,6 +17,7 @@ import { fileSource, loadTextSource } from "../../data-source.ts";
 import type { CliHost } from "../../host.ts";
 import { common, describe, parseIntentionArgs } from "./shared.ts";
 import { contradiction, memberText, requireSameNamespace } from "../../file-flags.ts";
+import { writeEach } from "../../write-each.ts";
 import * as wireIntention from "../../../wire/structs/intention.ts";
 import { pickOf } from "../../../client/json/derive.ts";
 
@@ -172,16 +173,15 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
     }
 
     const client = await connect(context);
-    for (const one of wanted) {
-      if (flags.replace && (await replace(client, one))) continue;
+    return writeEach(context, wanted, async (one) => {
+      if (flags.replace && (await replace(client, one))) return;
       const line = describe({ ...one, permissions: [] });
       await orFail(
         createIntention(client, one.body),
         (reason) => `Error creating intention ${JSON.stringify(line)}: ${reason}`,
       );
       context.out(`Created: ${line}`);
-    }
-    return 0;
+    });
   },
 });
 

@@ -7,6 +7,7 @@ import { warnOfOtherDatacenter } from "../../own-datacenter.ts";
 import { intFlag, listFlag, mapFlag, stringFlag, type FlagValues } from "../../../lib/go/flag-table.ts";
 import { readServiceFiles } from "./service-files.ts";
 import { contradiction } from "../../file-flags.ts";
+import { writeEach } from "../../write-each.ts";
 
 const flags = {
   ...clientFlags,
@@ -100,7 +101,8 @@ describe.
 
 Flags such as -port override the files. Services stay registered until
 "{program} services deregister" removes them. It is an error if the files define
-no service, unless one is {} or has an empty "services" list.`,
+no service, unless one is {} or has an empty "services" list. A service above a size limit is reported, the
+others are registered, and the exit code is 1.`,
   flags,
   run: async (context) => {
     const { args, flags: values } = context;
@@ -117,14 +119,13 @@ no service, unless one is {} or has an empty "services" list.`,
     const client = await connect(context);
     await warnOfOtherDatacenter(context, client, "register a service");
 
-    for (const registration of registrations) {
+    return writeEach(context, registrations, async (registration) => {
       const name = String(registration["Name"]);
       await orFail(
         agentRegisterService(client, registration),
         (reason) => `Error registering service ${JSON.stringify(name)}: ${reason}`,
       );
       context.out(`Registered service: ${name}`);
-    }
-    return 0;
+    });
   },
 });
