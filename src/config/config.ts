@@ -11,7 +11,7 @@ import type { CertificateMonitoring } from "../domain/certificate-expiry.ts";
 import type { ConfigEntry } from "../wire/structs/config/entry.ts";
 import type { CheckDefinition, ServiceDefinition } from "./definitions.ts";
 import type { Settings } from "./settings.ts";
-import type { UiLabel } from "../domain/ui-label.ts";
+import type { UiLabel } from "../domain/ui/label.ts";
 
 /** A listen address: an IP address and port, or a unix socket. */
 export type ListenAddress =

@@ -13,7 +13,7 @@ import { metaProblem } from "../../domain/metadata-rules.ts";
 import { nodeIdProblem } from "../node-id.ts";
 import { allKeys, type KeyPath } from "../keys/keys.ts";
 import { durationMs, type BuildContext } from "../readers.ts";
-import { labelProblem } from "../../domain/ui-label.ts";
+import { labelProblem } from "../../domain/ui/label.ts";
 import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
 import { ignoresDefaultDeny } from "../exposure.ts";
 

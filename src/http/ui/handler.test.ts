@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { UiPageConfig } from "../../domain/ui-page-config.ts";
+import type { UiPageConfig } from "../../domain/ui/page-config.ts";
 import type { HttpRequest, HttpResponse } from "../types.ts";
 import { createUiHandler } from "./handler.ts";
 import type { UiFiles } from "./files.ts";

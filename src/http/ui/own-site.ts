@@ -1,5 +1,5 @@
 /** The built-in web UI: injects the agent's settings into its page and sets security headers. */
-import type { UiPageConfig } from "../../domain/ui-page-config.ts";
+import type { UiPageConfig } from "../../domain/ui/page-config.ts";
 import type { UiSite } from "./site.ts";
 import type { UiFiles } from "./files.ts";
 

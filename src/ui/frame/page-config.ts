@@ -1,6 +1,6 @@
 /** Configuration that the agent embeds in `index.html`. */
 import { assert } from "../../lib/assert.ts";
-import type { UiPageConfig } from "../../domain/ui-page-config.ts";
+import type { UiPageConfig } from "../../domain/ui/page-config.ts";
 
 /** Parses the configuration from the meta tag. */
 export function readPageConfig(page: Document): UiPageConfig {

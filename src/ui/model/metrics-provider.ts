@@ -1,4 +1,4 @@
-import type { UiPageConfig } from "../../domain/ui-page-config.ts";
+import type { UiPageConfig } from "../../domain/ui/page-config.ts";
 
 /** Reports if the agent proxies queries to Prometheus. */
 export function hasPrometheus({ metrics }: UiPageConfig): boolean {

@@ -3,7 +3,7 @@ import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { ReadonlySignal, Signal } from "@preact/signals";
 import { assert } from "../../lib/assert.ts";
-import type { UiPageConfig } from "../../domain/ui-page-config.ts";
+import type { UiPageConfig } from "../../domain/ui/page-config.ts";
 import type { LiveData } from "../data/live.ts";
 import type { TokenStore } from "../data/token.ts";
 import type { Language, Messages } from "../text/language.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { labelProblem, labelStyle } from "./ui-label.ts";
+import { labelProblem, labelStyle } from "./label.ts";
 
 test("accepts a named or hexadecimal color, and no other CSS", () => {
   expect(labelProblem({ text: "生产", color: "#FFcc00" })).toBeUndefined();
