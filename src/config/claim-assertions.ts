@@ -1,6 +1,7 @@
 /** Assertions on JWT claims: filter expressions in which `${node}` is the requesting node's name. */
 import { HilError } from "../domain/hil/parse.ts";
 import { HilTemplate } from "../domain/hil/template.ts";
+import { TextBudget } from "../domain/hil/text-budget.ts";
 import { compileFilter } from "../wire/filter/compile.ts";
 import { FilterError } from "../wire/filter/filter-error.ts";
 import { list, map } from "../wire/schema/collections.ts";
@@ -34,8 +35,11 @@ export function compileAssertion(text: string, node: string): (claims: AssertedC
 
 function filled(text: string, node: string): string {
   if (!text.includes("${")) return text;
-  return HilTemplate.parse(text).check({ variables, functions: noFunctions })({
-    variable: (name) => (name === "node" ? node.toLowerCase() : name === "partition" ? "default" : ""),
-    call: () => "",
-  });
+  return HilTemplate.parse(text)
+    .check({ variables, functions: noFunctions })
+    .render({
+      budget: new TextBudget(),
+      variable: (name) => (name === "node" ? node.toLowerCase() : name === "partition" ? "default" : ""),
+      call: () => "",
+    });
 }

@@ -16,8 +16,38 @@ export interface SizeLimit {
 
 const kibibyte = 1024;
 
+/** Counted for each tag besides its characters, since an empty one has a cost too. */
+export const tagOverhead = 8;
+
 export const sizeLimits = {
-  nodeName: { subject: "a node's name", max: kibibyte, unit: "bytes" },
+  nodeName: { subject: "a node's name", max: kibibyte, unit: "characters" },
+  serviceName: { subject: "a service's name", max: kibibyte, unit: "characters" },
+  serviceId: { subject: "a service's ID", max: 2 * kibibyte, unit: "characters" },
+  // Leaves room for the IDs that an agent derives from the longest service ID.
+  checkId: { subject: "a check's ID", max: 4 * kibibyte, unit: "characters" },
+  repeatedInChecks: {
+    subject: "an instance's tags and names, times its number of checks,",
+    max: 16 * kibibyte * kibibyte,
+    unit: "characters",
+  },
+  failoverTargets: { subject: "a query's Failover", max: 256, unit: "targets" },
+  templateName: { subject: "a query template's Name", max: 512, unit: "characters" },
+  // On Node, 1.0.0-rc.3 overflows its stack at a sum of 7,400 characters.
+  templateExpressions: {
+    subject: "the strings with expressions in a query template",
+    max: 4 * kibibyte,
+    unit: "characters",
+  },
+  patternSteps: {
+    subject: "a query template's Regexp, times the length of the name,",
+    max: 1_000_000,
+    unit: "steps",
+  },
+  selectorPatterns: {
+    subject: "the regular expressions of a binding rule's Selector",
+    max: 100_000,
+    unit: "expanded characters",
+  },
 } as const satisfies Record<string, SizeLimit>;
 
 /** Returns the refusal of a size above its limit, unless the stored object is already as large. */

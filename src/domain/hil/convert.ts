@@ -6,7 +6,9 @@
 import { parseGoBool } from "../../lib/go/bool.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { HilError, type HilValue } from "./parse.ts";
+import { HilError, hasTooManyDigits, type HilValue } from "./parse.ts";
+import type { Position } from "./scan.ts";
+import type { TextBudget } from "./text-budget.ts";
 
 export type HilType = "string" | "int" | "float" | "bool";
 
@@ -24,22 +26,32 @@ export function typeOf(value: HilValue): HilType {
   return typeof value === "number" ? "float" : "bool";
 }
 
-type Conversion = (value: HilValue) => HilValue;
+export function typeError({ line, column }: Position, text: string): HilError {
+  return new HilError(`At column ${column}, line ${line}: ${text}`);
+}
+
+export type Conversion = (value: HilValue, budget: TextBudget) => HilValue;
+
+const identity: Conversion = (value) => value;
+
+function parsing(parse: (text: string) => HilValue): Conversion {
+  return (value, budget) => {
+    const text = String(value);
+    budget.charge(text);
+    return parse(text);
+  };
+}
 
 const conversions: Readonly<Record<HilType, Readonly<Partial<Record<HilType, Conversion>>>>> = {
   float: { int: (value) => truncated(Number(value)), string: (value) => renderFloat(Number(value)) },
   int: { float: Number, string: String },
-  string: {
-    int: (value) => parseInt64(String(value)),
-    float: (value) => parseFloat64(String(value)),
-    bool: (value) => parseBool(String(value)),
-  },
+  string: { int: parsing(parseInt64), float: parsing(parseFloat64), bool: parsing(parseBool) },
   bool: { string: String },
 };
 
 /** Returns the conversion between two types, or `undefined`. Conversions from strings may throw `HilError`. */
 export function conversion(from: HilType, to: HilType): Conversion | undefined {
-  return from === to ? (value) => value : conversions[from][to];
+  return from === to ? identity : conversions[from][to];
 }
 
 /** Go's conversion on amd64: an out-of-range value becomes the minimum int64. */
@@ -48,9 +60,9 @@ function truncated(value: number): bigint {
   return fits ? BigInt(Math.trunc(value)) : -(1n << 63n);
 }
 
-function failed(name: string, parsing: string, problem: string): HilError {
+function failed(name: string, text: string, problem: string): HilError {
   const [builtin = "", parser = ""] = name.split("/");
-  return new HilError(`__builtin_${builtin}: strconv.${parser}: parsing ${quoteGo(parsing)}: ${problem}`);
+  return new HilError(`__builtin_${builtin}: strconv.${parser}: parsing ${quoteGo(text)}: ${problem}`);
 }
 
 const integerForm = /^([+-]?)(0[xX][\da-fA-F_]+|0[bB][01_]+|0[oO]?[0-7_]+|[1-9][\d_]*|0)$/u;
@@ -62,14 +74,16 @@ function parseInt64(text: string): bigint {
   const name = "StringToInt/ParseInt";
   const [, sign = "", digits = ""] = integerForm.exec(text) ?? [];
   if (digits === "" || misplacedUnderscore.test(digits)) throw failed(name, text, "invalid syntax");
+
   const bare = digits.replaceAll("_", "");
+  if (hasTooManyDigits(bare.replace(/^0[box]/iu, ""))) throw failed(name, text, "value out of range");
   const value = BigInt(/^0[0-7]+$/u.test(bare) ? `0o${bare.slice(1)}` : bare.toLowerCase());
   const signed = sign === "-" ? -value : value;
   if (BigInt.asIntN(64, signed) !== signed) throw failed(name, text, "value out of range");
   return signed;
 }
 
-const floatForm = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/u;
+const floatForm = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/u;
 const namedFloats: Readonly<Record<string, number>> = { inf: Infinity, infinity: Infinity, nan: NaN };
 
 function parseFloat64(text: string): number {

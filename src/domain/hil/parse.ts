@@ -192,9 +192,13 @@ function constantOf({ kind, text, at }: Token): HilValue | undefined {
   if (text === "true" || text === "false") return text === "true";
   if (kind === "float") return Number(text);
   if (kind !== "integer") return undefined;
-  const value = BigInt(text);
-  if (value <= int64Max) return value;
+  if (!hasTooManyDigits(text) && BigInt(text) <= int64Max) return BigInt(text);
   throw syntaxError(at, `invalid integer: strconv.Atoi: parsing "${text}": value out of range`);
+}
+
+/** Tests if a number exceeds 64 bits in any base. `BigInt` takes quadratic time for a long one, or throws. */
+export function hasTooManyDigits(digits: string): boolean {
+  return digits.replace(/^0+/u, "").length > 64;
 }
 
 /** Backslashes escape only in quotes. An error's column counts from the start of the run, even across lines. */

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { HilError } from "./parse.ts";
 import measured from "./testdata/templates-1.16.json";
 import { HilTemplate, type HilNames, type HilScope } from "./template.ts";
+import { TextBudget, TextBudgetError, textBudgetChars } from "./text-budget.ts";
 
 const names: HilNames = {
   variables: new Set(["name.full", "name.prefix", "name.suffix", "agent.segment"]),
@@ -21,14 +22,15 @@ function scopeOf(name: string): HilScope {
   return {
     variable: (variable) => variables[variable] ?? "",
     call: (_, argument) => matches[Number(argument)] ?? "",
+    budget: new TextBudget(),
   };
 }
 
 /** Renders with the template's own name first, as validation on creation does. */
 function rendered(template: string, name: string): string {
-  const render = HilTemplate.parse(template).check(names);
-  render(scopeOf("t-"));
-  return render(scopeOf(name));
+  const checked = HilTemplate.parse(template).check(names);
+  checked.evaluate(scopeOf("t-"));
+  return checked.render(scopeOf(name));
 }
 
 describe("templates match Consul 1.16.4", () => {
@@ -96,4 +98,53 @@ test("excessive nesting is rejected", () => {
   ]) {
     expect(() => HilTemplate.parse(deep)).toThrow(HilError);
   }
+});
+
+test.each([
+  ["a sum", `${"1+".repeat(100_000)}1`, "100001"],
+  ["a conjunction", `${"true&&".repeat(50_000)}false`, "false"],
+  ["comparisons", `1==1${"==true".repeat(50_000)}`, "true"],
+  ["integers that become floats", `${"1+".repeat(50_000)}0.5+1`, "50001.5"],
+])("a long chain needs no stack: %s", (_, expression, text) => {
+  expect(rendered(`\${${expression}}`, "t-a")).toBe(text);
+});
+
+test.each([
+  ["a literal", `\${${"9".repeat(400_000)}}`, "value out of range"],
+  ["a string", `\${"${"9".repeat(400_000)}"+1}`, "value out of range"],
+  ["a hexadecimal string", `\${"0x${"f".repeat(400_000)}"+1}`, "value out of range"],
+  ["a malformed float", `\${"${"9".repeat(400_000)}x"+1.5}`, "invalid syntax"],
+])("a long number is an ordinary error: %s", (_, template, problem) => {
+  expect(() => rendered(template, "t-a")).toThrow(HilError);
+  expect(() => rendered(template, "t-a")).toThrow(problem);
+});
+
+test("leading zeros do not count toward a number's size", () => {
+  const zeros = "0".repeat(100);
+  expect(rendered(`\${${zeros}7+"0x${zeros}10"+"0b${"1".repeat(62)}"*0}`, "t-a")).toBe("23");
+});
+
+describe("the text budget", () => {
+  const name = "0".repeat(textBudgetChars / 16);
+  const evaluate = (template: string) => () =>
+    HilTemplate.parse(template).check(names).evaluate(scopeOf(name));
+
+  test("never changes, since apply depends on it", () => {
+    expect(textBudgetChars).toBe(16_777_216);
+  });
+
+  test.each([
+    ["concatenation", (count: number) => `\${"${"${name.full}".repeat(count)}"}`],
+    ["comparison", (count: number) => '${name.full == ""}'.repeat(count)],
+    ["conversion", (count: number) => `\${1${"+name.full".repeat(count)}}`],
+  ])("counts %s", (_, template) => {
+    expect(evaluate(template(16))).not.toThrow();
+    expect(evaluate(template(17))).toThrow(TextBudgetError);
+  });
+
+  test("counts the output only where it is built", () => {
+    const template = "${name.full}".repeat(12_000);
+    expect(evaluate(template)).not.toThrow();
+    expect(() => rendered(template, name)).toThrow(TextBudgetError);
+  });
 });

@@ -6,17 +6,11 @@
  * https://github.com/hashicorp/hil, with the variables and functions of Consul's prepared queries.
  */
 import { unreachable } from "../../lib/assert.ts";
-import { conversion, typeName, typeOf, type HilType } from "./convert.ts";
-import {
-  HilError,
-  parseHil,
-  type ArithmeticOperator,
-  type HilNode,
-  type HilValue,
-  type LogicOperator,
-  type OrderOperator,
-} from "./parse.ts";
+import { conversion, typeError, typeName, typeOf, type HilType } from "./convert.ts";
+import { typedOperator } from "./operators.ts";
+import { HilError, parseHil, type HilNode, type HilValue } from "./parse.ts";
 import type { Position } from "./scan.ts";
+import type { TextBudget } from "./text-budget.ts";
 
 /** Names available to a template: string variables, and functions from an integer to a string. */
 export interface HilNames {
@@ -28,6 +22,14 @@ export interface HilNames {
 export interface HilScope {
   variable(name: string): string;
   call(name: string, argument: bigint): string;
+  readonly budget: TextBudget;
+}
+
+/** A template with valid names and types. Both methods throw `HilError`. */
+export interface CheckedTemplate {
+  render(scope: HilScope): string;
+  /** Fails as `render` does, but neither builds the output nor charges it to the budget. */
+  evaluate(scope: HilScope): void;
 }
 
 interface Typed {
@@ -48,11 +50,17 @@ export class HilTemplate {
     return new HilTemplate(parseHil(text));
   }
 
-  /** Checks names and types, and returns a render function. Both steps throw `HilError`. */
-  check(names: HilNames): (scope: HilScope) => string {
-    checkNames(this.#node, names);
-    const typed = asText(typedOf(this.#node), this.#node.at, 1);
-    return (scope) => String(typed.value(scope));
+  /** Checks names and types. Throws `HilError`. */
+  check(names: HilNames): CheckedTemplate {
+    const node = this.#node;
+    checkNames(node, names);
+    const parts = typedParts(node.kind === "output" ? node.parts : [node], node.at);
+    return {
+      render: (scope) => concatenate(parts, scope),
+      evaluate: (scope) => {
+        for (const part of parts) part.value(scope);
+      },
+    };
   }
 }
 
@@ -79,8 +87,10 @@ function children(node: HilNode): readonly HilNode[] {
       return node.args;
     case "index":
       return [node.target, node.key];
-    case "operation":
-      return node.operands;
+    case "operation": {
+      const { first, operations } = flattenChain(node);
+      return [first, ...operations.map(({ operands }) => operands[1])];
+    }
     case "conditional":
       return [node.condition, node.yes, node.no];
     case "output":
@@ -88,6 +98,22 @@ function children(node: HilNode): readonly HilNode[] {
     default:
       return unreachable(node);
   }
+}
+
+type Operation = Extract<HilNode, { kind: "operation" }>;
+
+/**
+ * Lists the operations of `a + b + c` from left to right. The parser limits all other nesting, but a chain is as deep
+ * as it is long, so recursion over it would overflow the stack.
+ */
+function flattenChain(last: Operation): {
+  readonly first: HilNode;
+  readonly operations: readonly Operation[];
+} {
+  const operations: Operation[] = [];
+  let first: HilNode = last;
+  for (; first.kind === "operation"; first = first.operands[0]) operations.push(first);
+  return { first, operations: operations.reverse() };
 }
 
 function typedOf(node: HilNode): Typed {
@@ -103,26 +129,32 @@ function typedOf(node: HilNode): Typed {
       typedOf(node.key);
       throw typeError(node.at, "invalid index operation into non-indexable type: TypeString");
     case "operation":
-      return typedOperation(node);
+      return typedChain(node);
     case "conditional":
       return typedConditional(node);
     case "output": {
-      const parts = node.parts.map(typedOf).map((part, index) => asText(part, node.at, index + 1));
-      return { type: "string", value: (scope) => parts.map((part) => part.value(scope)).join("") };
+      const parts = typedParts(node.parts, node.at);
+      return { type: "string", value: (scope) => concatenate(parts, scope) };
     }
     default:
       return unreachable(node);
   }
 }
 
-function typeError({ line, column }: Position, text: string): HilError {
-  return new HilError(`At column ${column}, line ${line}: ${text}`);
+function typedParts(parts: readonly HilNode[], at: Position): readonly Typed[] {
+  return parts.map(typedOf).map((part, index) => asText(part, at, index + 1));
+}
+
+function concatenate(parts: readonly Typed[], scope: HilScope): string {
+  const texts = parts.map((part) => String(part.value(scope)));
+  for (const text of texts) scope.budget.charge(text);
+  return texts.join("");
 }
 
 /** Converts an expression to another type. Returns `undefined` if there is no conversion. */
 function converted(typed: Typed, to: HilType): Typed | undefined {
   const convert = conversion(typed.type, to);
-  return convert === undefined ? undefined : { type: to, value: (scope) => convert(typed.value(scope)) };
+  return convert && { type: to, value: (scope) => convert(typed.value(scope), scope.budget) };
 }
 
 function asText(typed: Typed, at: Position, argument: number): Typed {
@@ -142,114 +174,29 @@ function typedCall(node: Extract<HilNode, { kind: "call" }>): Typed {
   return { type: "string", value: (scope) => scope.call(name, argument.value(scope) as bigint) };
 }
 
-type Operands = readonly [Typed, Typed];
-type Operation = Extract<HilNode, { kind: "operation" }>;
+function typedChain(last: Operation): Typed {
+  const { first, operations } = flattenChain(last);
+  const start = typedOf(first);
 
-function typedOperation(node: Operation): Typed {
-  const operands: Operands = [typedOf(node.operands[0]), typedOf(node.operands[1])];
-  const { operator } = node;
-
-  switch (operator) {
-    case "&&":
-    case "||":
-      return typedLogic(node, operator, operands);
-    case "+":
-    case "-":
-    case "*":
-    case "/":
-    case "%":
-      return typedArithmetic(node, operator, operands);
-    case "==":
-    case "!=": {
-      // The first operand determines the comparison type.
-      const [left, right] = operandsAs(node, operands, operands[0].type);
-      const wanted = operator === "==";
-      return { type: "bool", value: (scope) => (left.value(scope) === right.value(scope)) === wanted };
-    }
-    case "<":
-    case "<=":
-    case ">":
-    case ">=": {
-      const [left, right] = operandsAs(node, operands, numberType(operands));
-      return { type: "bool", value: (scope) => order[operator](left.value(scope), right.value(scope)) };
-    }
-    default:
-      return unreachable(operator);
-  }
-}
-
-const order: Readonly<Record<OrderOperator, (left: HilValue, right: HilValue) => boolean>> = {
-  "<": (left, right) => left < right,
-  "<=": (left, right) => left <= right,
-  ">": (left, right) => left > right,
-  ">=": (left, right) => left >= right,
-};
-
-/** If either operand is a float, both are. */
-function numberType([left, right]: Operands): "int" | "float" {
-  return left.type === "float" || right.type === "float" ? "float" : "int";
-}
-
-function operandsAs(node: Operation, operands: Operands, type: HilType): Operands {
-  const [left, right] = operands.map((operand, index) => {
-    const same = converted(operand, type);
-    if (same !== undefined) return same;
-    const wanted = `operand ${index + 1} should be ${typeName[type]}`;
-    throw typeError(node.at, `${wanted}, got ${typeName[operand.type]}`);
+  let { type } = start;
+  const steps = operations.map(({ operator, operands, at }) => {
+    const right = typedOf(operands[1]);
+    const typed = typedOperator(operator, [type, right.type], at);
+    type = typed.type;
+    return { typed, right };
   });
-  return [left as Typed, right as Typed];
-}
 
-function typedLogic(node: Operation, operator: LogicOperator, operands: Operands): Typed {
-  const [left, right] = operands.map((operand) => {
-    const truth = converted(operand, "bool");
-    if (truth !== undefined) return truth;
-    throw typeError(node.at, `logical operators require boolean operands, not ${typeName[operand.type]}`);
-  }) as [Typed, Typed];
   return {
-    type: "bool",
+    type,
     value: (scope) => {
-      // HIL does not short-circuit.
-      const [one, other] = [left.value(scope), right.value(scope)];
-      return operator === "&&" ? one === true && other === true : one === true || other === true;
+      let value = start.value(scope);
+      for (const { typed, right } of steps) {
+        const left = typed.convertLeft(value, scope.budget);
+        value = typed.apply(left, typed.convertRight(right.value(scope), scope.budget), scope.budget);
+      }
+      return value;
     },
   };
-}
-
-function typedArithmetic(node: Operation, operator: ArithmeticOperator, operands: Operands): Typed {
-  const type = numberType(operands);
-  const [left, right] = operandsAs(node, operands, type);
-  if (type === "int") {
-    const applyToIntegers = integers[operator];
-    return {
-      type,
-      value: (scope) => applyToIntegers(left.value(scope) as bigint, right.value(scope) as bigint),
-    };
-  }
-  if (operator === "%") throw typeError(node.at, "modulo cannot be used with floats");
-  const real = floats[operator];
-  return { type, value: (scope) => real(Number(left.value(scope)), Number(right.value(scope))) };
-}
-
-const floats: Readonly<Record<Exclude<ArithmeticOperator, "%">, (left: number, right: number) => number>> = {
-  "+": (left, right) => left + right,
-  "-": (left, right) => left - right,
-  "*": (left, right) => left * right,
-  "/": (left, right) => left / right,
-};
-
-/** 64-bit arithmetic that wraps on overflow. */
-const integers: Readonly<Record<ArithmeticOperator, (left: bigint, right: bigint) => bigint>> = {
-  "+": (left, right) => BigInt.asIntN(64, left + right),
-  "-": (left, right) => BigInt.asIntN(64, left - right),
-  "*": (left, right) => BigInt.asIntN(64, left * right),
-  "/": (left, right) => BigInt.asIntN(64, left / nonZero(right)),
-  "%": (left, right) => left % nonZero(right),
-};
-
-function nonZero(divisor: bigint): bigint {
-  if (divisor === 0n) throw new HilError("__builtin_IntMath: divide by zero");
-  return divisor;
 }
 
 function typedConditional(node: Extract<HilNode, { kind: "conditional" }>): Typed {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { GoRegexp } from "./regexp.ts";
+import { costOf, GoRegexp, matchCostOf, partsMax } from "./regexp.ts";
 
 function compiled(source: string): GoRegexp {
   const regexp = GoRegexp.compile(source);
@@ -149,4 +149,27 @@ test.each<[source: string, text: string, groups: readonly string[] | undefined]>
   ["(a*)*", "b", ["", ""]],
 ])("%p on %p: %p", (source, text, groups) => {
   expect(compiled(source).match(text)).toEqual(groups === undefined ? undefined : [...groups]);
+});
+
+describe("costs", () => {
+  test.each([
+    ["ranges beyond ASCII that ignore case", `(?i)[${"!-\u07ff".repeat(300)}]`],
+    ["such ranges in short classes", `(?i)${"[A-\\xff]".repeat(300)}`],
+    ["one long class", `[${"\\W".repeat(30_000)}]`],
+  ])("a request may not compile %s", (_, source) => {
+    expect(costOf(source)).toBeGreaterThan(partsMax);
+    expect(GoRegexp.compileBounded(source)).toEqual({ problem: expect.stringContaining("too large") });
+    // Apply compiles stored patterns, and must accept what earlier releases did.
+    compiled(source);
+  });
+
+  test("ordinary classes are cheap", () => {
+    expect(costOf("(?i)^[a-z0-9_.-]+@[а-я]+$")).toBeLessThan(40);
+  });
+
+  test("groups make each step of a match more costly", () => {
+    expect(matchCostOf("a*".repeat(300))).toBe(600);
+    expect(matchCostOf("(a*)".repeat(300))).toBe(27_900);
+    expect(matchCostOf("[(]\\(")).toBe(2);
+  });
 });

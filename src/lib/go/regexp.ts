@@ -8,9 +8,14 @@ import { RE2JS, RE2JSException } from "re2js";
 
 /** Maximum expanded size of a pattern; about 10 ms to compile. */
 export const partsMax = 5_000;
-/** Measured compile times, in parts: a Unicode class, and a wide range whose letter case is folded. */
+/** Measured compile times, in parts: a Unicode class, and a range beyond ASCII whose letter case is folded. */
 const unicodeClassParts = 25;
-const foldedRangeParts = 250;
+const wideRangeParts = 250;
+const narrowRangeParts = 20;
+/** Characters of a class that compile in the time of one part. */
+const classCharsPerPart = 8;
+/** Groups whose positions a match copies in the time of one step. */
+const groupsPerStep = 10;
 const unclosedBytesMax = 1_000_000;
 
 /** A compiled pattern. Immutable. */
@@ -80,9 +85,28 @@ const pieces =
 
 /** Estimates the cost of compiling a pattern more closely than `partsOf`, in the same unit. */
 export function costOf(source: string): number {
+  let cost = partsOf(source);
+  if (cost === Infinity) return cost;
+
   const count = (pattern: RegExp): number => source.match(pattern)?.length ?? 0;
-  const foldedRanges = /\(\?[a-zA-Z]*i/u.test(source) ? count(/-(?:\\x\{|[^\0-\u07ff])/gu) : 0;
-  return partsOf(source) + count(/\\[pP]/gu) * unicodeClassParts + foldedRanges * foldedRangeParts;
+  cost += count(/\\[pP]/gu) * unicodeClassParts;
+  if (/\(\?[a-zA-Z]*i/u.test(source)) {
+    cost += count(/-(?:\\x\{|[^\0-\u07ff])/gu) * wideRangeParts;
+    cost += count(/-(?:\\[2-7]|\\x[89a-fA-F]|[\u0080-\u07ff])/gu) * narrowRangeParts;
+  }
+
+  for (const [piece] of source.matchAll(pieces)) {
+    if (piece.startsWith("[")) cost += Math.floor(piece.length / classCharsPerPart);
+  }
+  return cost;
+}
+
+/** Estimates the steps that `match` takes, at worst, for each character of a text. */
+export function matchCostOf(source: string): number {
+  const parts = partsOf(source);
+  if (parts === Infinity) return parts;
+  const groups = Array.from(source.matchAll(pieces)).filter(([piece]) => piece === "(").length;
+  return Math.ceil(parts * (1 + groups / groupsPerStep));
 }
 
 /** Estimates a pattern's size after expanding counted repetitions. Stops counting beyond `partsMax`. */

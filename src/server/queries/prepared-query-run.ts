@@ -136,17 +136,16 @@ function withoutEmpty(instance: CheckServiceNode): CheckServiceNode {
 /** Builds the filter on metadata and tags. */
 function filterOf(wanted: ServiceQuery): (instance: CheckServiceNode) => boolean {
   const tags = (wanted.Tags ?? []).map((tag) => tag.toLowerCase());
-  const needed = tags.filter((tag) => !tag.startsWith("!"));
-  const banned = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
+  const needed = [...new Set(tags.filter((tag) => !tag.startsWith("!")))];
+  const banned = new Set(tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1)));
   const matchesNode = metaMatcher(wanted.NodeMeta);
   const matchesService = metaMatcher(wanted.ServiceMeta);
   return ({ Node: node, Service: service }) => {
     if (!matchesNode(node?.Meta) || !matchesService(service?.Meta)) return false;
     if (tags.length === 0) return true;
     const serviceTags = (service?.Tags ?? []).map((tag) => tag.toLowerCase());
-    return (
-      needed.every((tag) => serviceTags.includes(tag)) && !banned.some((tag) => serviceTags.includes(tag))
-    );
+    const present = new Set(serviceTags);
+    return needed.every((tag) => present.has(tag)) && !serviceTags.some((tag) => banned.has(tag));
   };
 }
 

@@ -28,6 +28,7 @@ import { unlessRefused } from "../refused.ts";
 import { queryAccess } from "./prepared-query-access.ts";
 import { runQuery, runNearest } from "./prepared-query-run.ts";
 import { failOver } from "./query-failover.ts";
+import { querySizeProblem, withoutAdmittedPattern } from "./query-limits.ts";
 import { queryRules } from "./query-rules.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { collectSliced, mapSliced } from "../../lib/async/sliced-work.ts";
@@ -61,27 +62,33 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
 
   const access = queryAccess(caller.authorizer);
   access.demandWrite(query);
-  if (!isNew) {
-    const existing = preparedQueryGet(caller.scope, query.ID);
-    if (existing instanceof Refusal) throw new RpcError(`Prepared Query lookup failed: ${existing.text}`);
-    if (existing === undefined) {
-      throw new RpcError(`Cannot modify non-existent prepared query: '${query.ID}'`);
-    }
-    access.demandWrite(existing);
-  }
+  const existing = isNew ? undefined : storedQuery(caller.scope, query.ID);
+  if (existing !== undefined) access.demandWrite(existing);
 
   switch (request.Op) {
     case "create":
-    case "update": {
-      const problem = firstViolation(queryRules, query);
-      if (problem !== undefined) throw new RpcError(`${codes.invalidQuery.text}: ${problem}`);
+    case "update":
+      validateQuery(query, existing);
       return query;
-    }
     case "delete":
       return query;
     default:
       throw new RpcError(`Unknown prepared query operation: ${request.Op}`);
   }
+}
+
+function storedQuery(scope: Scope, id: string): PreparedQuery {
+  const stored = preparedQueryGet(scope, id);
+  if (stored instanceof Refusal) throw new RpcError(`Prepared Query lookup failed: ${stored.text}`);
+  if (stored === undefined) throw new RpcError(`Cannot modify non-existent prepared query: '${id}'`);
+  return stored;
+}
+
+function validateQuery(query: PreparedQuery, stored: PreparedQuery | undefined): void {
+  const problem = firstViolation(queryRules, withoutAdmittedPattern(query, stored));
+  if (problem !== undefined) throw new RpcError(`${codes.invalidQuery.text}: ${problem}`);
+  const excess = querySizeProblem(query, stored);
+  if (excess !== undefined) throw new RpcError(excess);
 }
 
 const get = endpoint({
@@ -169,7 +176,9 @@ function failoverDeps(server: ServerContext, caller: Caller): Parameters<typeof 
     clock: server.clock,
     peerStates: server.peerStates,
     timeoutMs: (datacenter) => (datacenter === localDatacenter ? undefined : others?.timeoutMs?.(datacenter)),
-    execute: (request, signal) => {
+    execute: async (request, signal) => {
+      // Targets in this datacenter would otherwise follow each other without a pause.
+      await caller.job.checkpoint();
       if (request.Datacenter === localDatacenter) return executeRemote(server, request, caller);
       if (others === undefined) throw new RpcError("no path to other datacenters");
       return others.execute(toRemoteQuery({ server, scope: caller.scope }, request), signal);

@@ -307,3 +307,76 @@ describe("templates", () => {
     expect(preparedQueryList(store)).toHaveLength(1);
   });
 });
+
+test("the longest template wins, as a search through all of them says", () => {
+  const word = fc.string({ unit: fc.constantFrom("a", "b", "-"), maxLength: 5 });
+  fc.assert(
+    fc.property(fc.uniqueArray(word, { maxLength: 12 }), word, (names, tail) => {
+      const store = storeWith(...names.map((name) => ({ name, template: true })));
+      const wanted = `a${tail}`;
+      const [longest] = names.filter((name) => wanted.startsWith(name)).sort((a, b) => b.length - a.length);
+      expect(serviceFor(store, wanted)).toBe(
+        longest === undefined ? undefined : `s${names.indexOf(longest)}`,
+      );
+    }),
+  );
+});
+
+describe("a template that another leader has admitted", () => {
+  const name = "a".repeat(200_000);
+  const repeated = "${name.full}".repeat(12_000);
+
+  test("is stored and evaluated if it has a long sum", () => {
+    const Service = `\${${"1+".repeat(100_000)}1}`;
+    expect(serviceFor(storeWith({ name: "q", template: true, service: { Service } }), "q")).toBe("100001");
+  });
+
+  test.each([
+    ["output", repeated],
+    ["intermediate text", `\${"${repeated}" == ""}`],
+  ])("with too much %s fails its lookups, and can be read, replaced and deleted", (_, Service) => {
+    const store = storeWith({ name, template: true, service: { Service } });
+    expect(serviceFor(store, name)).toStartWith("Size limit exceeded: the expressions of a template");
+    expect(preparedQueryGet(store, idOf(0))).toMatchObject({ Service: { Service } });
+
+    expect(preparedQuerySet(store, 2, queryOf(0, { name, template: true }))).toBeUndefined();
+    expect(serviceFor(store, name)).toBe("s0");
+    expect(preparedQueryDelete(store, 3, idOf(0))).toBeUndefined();
+    expect(preparedQueryList(store)).toEqual([]);
+  });
+
+  test("stays unevaluated also for a name that would be cheap", () => {
+    const Service = `\${"${"${match(1)}".repeat(12_000)}" == ""}`;
+    const store = storeWith({
+      name: name.slice(0, 2_000),
+      template: true,
+      regexp: "^(a*)$",
+      service: { Service },
+    });
+    expect(serviceFor(store, `${name.slice(0, 2_000)}b`)).toStartWith("Size limit exceeded");
+  });
+
+  test.each([
+    ["after a large output", { Service: repeated, Near: "${1/0}" }, "divide by zero"],
+    [
+      "after too much intermediate text",
+      { Service: `\${"${repeated}"}`, Near: "${nope}" },
+      "unknown variable",
+    ],
+  ])("is still refused for an error %s", (_, service, problem) => {
+    const query = queryOf(0, { name, template: true, service });
+    expect(refusal(preparedQuerySet(new StateStore(), 1, query))).toContain(problem);
+  });
+});
+
+test("a long name is refused only by a template that matches its pattern against it", () => {
+  const regexp = "^(.*?)-([^-]+?)$";
+  const store = storeWith(
+    { name: "db", template: true, regexp, service: { Service: "${match(2)}" } },
+    { name: "web", template: true, regexp },
+  );
+  const tail = "-a".repeat(500_000);
+  expect(serviceFor(store, `db${tail}`)).toStartWith("Size limit exceeded: a query template's Regexp");
+  expect(serviceFor(store, `db${tail.slice(0, 2_000)}`)).toBe("a");
+  expect(serviceFor(store, `web${tail}`)).toBe("s1");
+});

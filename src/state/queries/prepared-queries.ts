@@ -83,15 +83,25 @@ export function preparedQueryResolve(
   return rendered instanceof TemplateProblem ? new Refusal(rendered.text) : rendered;
 }
 
-/** Tries each prefix of the name, longest first. */
+/**
+ * Finds the template whose name is the longest prefix. The name that sorts last before `prefix` either is that one, or
+ * shows how much of `prefix` any template can match.
+ */
 function longestTemplate(scope: Scope, name: string): StoredQuery | undefined {
   const templates = preparedQueries.scanIndex(scope, "byTemplateName");
-  if (templates.size === 0) return undefined;
-  for (let length = name.length; length >= 0; length -= 1) {
-    const found = templates.get(name.slice(0, length));
-    if (found !== undefined) return found;
+  for (let prefix = name; ;) {
+    const exact = templates.get(prefix);
+    if (exact !== undefined) return exact;
+    const before = templates.lastBefore(prefix);
+    if (before === undefined) return undefined;
+    prefix = commonPrefix(prefix, lowerName(before.query.Name));
   }
-  return undefined;
+}
+
+function commonPrefix(one: string, other: string): string {
+  let length = 0;
+  while (length < one.length && one[length] === other[length]) length += 1;
+  return one.slice(0, length);
 }
 
 /** Creates or replaces a query. */

@@ -4,6 +4,7 @@ import { parseRules } from "../../../src/acl/rules/parse.ts";
 import { renderRules } from "../../../src/acl/rules/render.ts";
 import { parseSource } from "../../../src/config/sources.ts";
 import { HilTemplate } from "../../../src/domain/hil/template.ts";
+import { TextBudget } from "../../../src/domain/hil/text-budget.ts";
 import { GoRegexp } from "../../../src/lib/go/regexp.ts";
 import { compileFilter } from "../../../src/wire/filter/compile.ts";
 import { parseHcl } from "../../../src/wire/hcl/parse.ts";
@@ -225,8 +226,13 @@ export const textTargets: readonly FuzzTargetPlan[] = [
         variables: new Set(["name.full", "name.prefix", "name.suffix", "agent.segment"]),
         functions: new Set(["match"]),
       };
-      const render = HilTemplate.parse(input).check(names);
-      render({ variable: (name) => name, call: (name, argument) => `${name}${argument}` });
+      HilTemplate.parse(input)
+        .check(names)
+        .render({
+          budget: new TextBudget(),
+          variable: (name) => name,
+          call: (name, argument) => `${name}${argument}`,
+        });
     },
   ),
 ];
