@@ -4,6 +4,7 @@
  * Source: Consul's documentation of anti-entropy and of the catalog API.
  */
 import { localCheckId, localServiceId } from "../domain/local-ids.ts";
+import { InstanceGrowth, noStoredRows } from "../wire/definitions/instance-growth.ts";
 import type { Denial } from "./sync-attempts.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
 import { checkToken, registrationToken, type OwnTokens } from "./registry/registration-token.ts";
@@ -37,7 +38,7 @@ interface CheckWrite {
   readonly entry: CheckEntry;
   /** "" for a node check. */
   readonly serviceId: string;
-  /** Sending the service would reset its overridden tags, so it is sent only if the catalog has lost it. */
+  /** Sends the service only if the catalog has lost it, since that would reset overridden tags, or be refused. */
   readonly withholdsService: boolean;
 }
 
@@ -66,6 +67,23 @@ export function planWrite(sources: Sources, target: Entry, inFlight: ReadonlySet
     if (checkToken(sources, id, row) === token) checks.push({ kind: "check", id, row });
   }
   return { form: "service", entry, token, checks };
+}
+
+/**
+ * Returns the smaller writes to try in turn after a size limit has refused `write`, so that a refused row blocks no
+ * other. A new service keeps as many checks as may fit, since it would look healthy without them.
+ */
+export function planSmallerWrites(write: CatalogWrite, node: string): readonly CatalogWrite[] {
+  if (write.form === "removal") return [];
+  if (write.form === "check") {
+    return write.serviceId === "" || write.withholdsService ? [] : [{ ...write, withholdsService: true }];
+  }
+
+  const growth = new InstanceGrowth(node, noStoredRows);
+  if (write.entry.row.value !== undefined) growth.addService(write.entry.row.value);
+  const fitting = write.checks.filter(({ row }) => row.value && growth.addCheck(row.value) === undefined);
+  const choices = fitting.length > 0 ? [fitting, []] : [[]];
+  return choices.filter(({ length }) => length < write.checks.length).map((checks) => ({ ...write, checks }));
 }
 
 /** Finds a live row whose ID differs only in case. Both share one catalog row, so it overwrites the deleted one. */

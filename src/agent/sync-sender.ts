@@ -21,7 +21,14 @@ import type { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, Row } from "./registry/local-state.ts";
 import { checkToken } from "./registry/registration-token.ts";
 import { catchDenied, nodeAttempt, rowAttempts, type Attempt, type Denial } from "./sync-attempts.ts";
-import { planWrite, recordAnswer, type CatalogWrite, type Entry, type ServiceWrite } from "./sync-plan.ts";
+import {
+  planSmallerWrites,
+  planWrite,
+  recordAnswer,
+  type CatalogWrite,
+  type Entry,
+  type ServiceWrite,
+} from "./sync-plan.ts";
 import { selectRows, sendEach } from "./sync-rows.ts";
 
 export interface SyncSenderDeps extends DeniedRowsDeps {
@@ -44,7 +51,7 @@ export class SyncSender {
   readonly #deps: SyncSenderDeps;
   readonly #owner: Owner;
   readonly #denied: DeniedRows;
-  /** Rows that their namespace or the disks have no room for. They wait for a change or a full sync. */
+  /** Rows that a size limit, a quota or the disks leave no room for. They wait for a change or a full sync. */
   #parked = new WeakSet<Row<unknown>>();
   /** IDs of the checks that unanswered service writes carry. */
   readonly #inFlight = new Set<string>();
@@ -108,11 +115,11 @@ export class SyncSender {
   #sendRow(target: Entry): Promise<boolean> {
     const { kind, id, row } = target;
     return this.#run(rowAttempts[kind][row.deleted ? "remove" : "register"], { [kind]: id }, async () => {
-      const write = planWrite(this.#deps, target, this.#inFlight);
-      const carried = write.form === "service" ? write.checks : [];
+      const planned = planWrite(this.#deps, target, this.#inFlight);
+      const carried = planned.form === "service" ? planned.checks : [];
       for (const check of carried) this.#inFlight.add(check.id);
       try {
-        const denial = await catchDenied(() => this.#transmit(write));
+        const { write, denial } = await this.#transmitWithinLimits(planned);
         if (write.form === "service" && denial === undefined) this.#expireTokens(write);
         recordAnswer(this.#deps.state, { target, write, denial });
         return denial;
@@ -123,6 +130,21 @@ export class SyncSender {
         for (const check of carried) this.#inFlight.delete(check.id);
       }
     });
+  }
+
+  /** Returns the write that the servers have applied or denied: `write`, or a smaller one. */
+  async #transmitWithinLimits(
+    write: CatalogWrite,
+    remaining?: readonly CatalogWrite[],
+  ): Promise<{ readonly write: CatalogWrite; readonly denial: Denial }> {
+    try {
+      return { write, denial: await catchDenied(() => this.#transmit(write)) };
+    } catch (error) {
+      if (!hasCode(error, codes.sizeExceeded)) throw error;
+      const [next, ...rest] = remaining ?? planSmallerWrites(write, this.#owner.node().nodeName);
+      if (next === undefined) throw error;
+      return this.#transmitWithinLimits(next, rest);
+    }
   }
 
   #transmit(write: CatalogWrite): Promise<unknown> {
@@ -188,7 +210,8 @@ export class SyncSender {
 
   #recordFailure(row: Row<unknown>, error: unknown): void {
     if (!isTransient(error)) row.syncError = messageOf(error);
-    if (isNamespaceFull(error) || hasCode(error, codes.shortOfSpace)) this.#parked.add(row);
+    const lacksRoom = isNamespaceFull(error) || hasCode(error, codes.shortOfSpace, codes.sizeExceeded);
+    if (lacksRoom) this.#parked.add(row);
   }
 
   /** Runs one write unless halted, and logs its result. Returns true if the servers applied or denied it. */

@@ -79,6 +79,8 @@ function completeCheck(check: HealthCheck, node: string): HealthCheck {
     ...check,
     Node: check.Node === "" ? node : check.Node,
     CheckID: check.CheckID === "" ? check.Name : check.CheckID,
+    // Apply takes them from the service, so an agent's copies would only enlarge the log.
+    ServiceTags: check.ServiceID === "" ? check.ServiceTags : null,
     Type: check.Type || checkKind(check.Definition) || (check.Definition.SessionName === "" ? "" : "session"),
   };
 }

@@ -162,6 +162,11 @@ export class LocalState {
     });
   }
 
+  /** Counts the rows of `checkRowsOf`. O(1). */
+  countCheckRows(serviceId: string): number {
+    return this.#checksOf.get(serviceId)?.size ?? 0;
+  }
+
   /** Replaces a check's row, preserving the order of each service's checks. */
   setCheckRow(id: string, row: CheckRow): void {
     const before = ownerOf(this.#checks.get(id));

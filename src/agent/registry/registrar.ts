@@ -41,6 +41,7 @@ import type { OwnTokens } from "./registration-token.ts";
 import { awaitCatalog, type ReportWaitDeps } from "./report-wait.ts";
 import { restore, type RestoreDeps } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
+import { checkGrowth, checkRequestSize, warnOfLargeRows } from "./size-checks.ts";
 import { Updater } from "./updater.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf } from "./admission.ts";
@@ -92,6 +93,7 @@ export class Registrar {
         this.#configuration.apply(configured);
         restore(this.#restoreDeps(), persisted);
         restoreDamaged(this.#restoreDeps(), persisted.damaged);
+        warnOfLargeRows(this.#deps);
         // Only superseded files are removed here. That is retried, and the agent can run meanwhile.
         writer.commit([configurationKey]).catch((error: unknown) => {
           log.warn("failed to remove superseded registrations", { error: messageOf(error) });
@@ -172,6 +174,7 @@ export class Registrar {
       input: undefined,
       apply: () => {
         this.#configuration.apply(configured);
+        warnOfLargeRows(this.#deps);
         applied();
         return { saved: this.#writer.commit(keys) };
       },
@@ -182,6 +185,7 @@ export class Registrar {
   /** Registers a service with its checks and its sidecar: all of them, or none. */
   async registerService(definition: ServiceDefinition, options: ServiceOptions): Promise<void> {
     const given = parseServiceRequest(definition, options.token);
+    checkRequestSize(this.#deps, given);
     const admission = new Admission(this.#deps.state);
     const prefetches: Prefetch[] = [];
 
@@ -203,7 +207,7 @@ export class Registrar {
     });
 
     try {
-      await this.#change(keysOfServices(given), input, ({ callers }) => {
+      await this.#change(keysOfServices(given), input, ({ callers, namespace }) => {
         for (const { service, authorizer } of callers) authorizeLocalService(this.#deps, authorizer, service);
         const planner = new Planner(this.#deps, "api");
         const plans = callers.map((one) => planner.service(one));
@@ -214,6 +218,8 @@ export class Registrar {
           }
         }
 
+        const checks = plans.flatMap((plan) => plan.checks.map(({ check }) => check));
+        checkGrowth(this.#deps, { namespace, services: plans.map(({ service }) => service), checks });
         for (const plan of plans) admission.addService(plan);
         this.#putServices(plans, options.replaceExistingChecks);
       });
@@ -270,6 +276,7 @@ export class Registrar {
       }
 
       const plan = new Planner(this.#deps, "api").check(wanted);
+      checkGrowth(this.#deps, { namespace, checks: [plan.check] });
       admission.addCheck(plan);
       this.#writer.putCheck(plan);
     });
@@ -414,10 +421,9 @@ export class Registrar {
       if (!replaceExistingChecks) continue;
       // Maintenance mode belongs to the operator, not to the definition.
       const retained = [maintenanceCheck(plan.service.ID, ""), ...plan.checks.map(({ check }) => check)];
+      const retainedIds = new Set(retained.map(({ CheckID }) => CheckID));
       for (const one of this.#deps.state.checksOf(localServiceId(plan.service), false)) {
-        if (!retained.some(({ CheckID }) => CheckID === one.CheckID)) {
-          this.#writer.removeCheck(localCheckId(one));
-        }
+        if (!retainedIds.has(one.CheckID)) this.#writer.removeCheck(localCheckId(one));
       }
     }
   }

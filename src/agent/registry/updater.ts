@@ -20,6 +20,7 @@ import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import { sameRecord } from "../same.ts";
 import type { Configuration, ConfigurationDeps } from "./configuration.ts";
 import { InvalidDefinitionError } from "./errors.ts";
+import { checkGrowth } from "./size-checks.ts";
 import type { ServiceRow } from "./local-state.ts";
 import type { OwnTokens } from "./registration-token.ts";
 
@@ -68,7 +69,7 @@ export class Updater {
   }
 
   /** The service must exist. Throws `InvalidDefinitionError` or `PermissionDeniedError`, changing nothing. */
-  apply(update: ServiceUpdate, { id: mainId, authorizer, copies }: UpdateInput): UpdatedService {
+  apply(update: ServiceUpdate, { id: mainId, authorizer, namespace, copies }: UpdateInput): UpdatedService {
     const { state, writer, configuration, settings } = this.#deps;
     const plans = this.#changesOf(mainId, update).map(([id, change]) => {
       const row = must(state.services.get(id), "an updated service has a row");
@@ -80,6 +81,8 @@ export class Updater {
       if (problem !== undefined) throw new InvalidDefinitionError(problem);
       return { id, row, definition: applyUpdate(definition, change), result: applyUpdate(current, change) };
     });
+    checkGrowth(this.#deps, { namespace, services: plans.map(({ result }) => result) });
+
     for (const { id, row, definition, result } of plans) {
       // The result may equal the row, and still differ from the catalog's tags.
       row.inSync = false;

@@ -3,6 +3,7 @@
  *
  * Every change is synchronous and takes a validated plan. It is called only within a command of the queue.
  */
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { dnsLabelWarning, isMalformedIp } from "../../wire/definitions/dns-label.ts";
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import { must } from "../../lib/assert.ts";
@@ -276,10 +277,7 @@ export class Writer {
       localServiceId(service),
     )) {
       if (value === undefined || deleted) continue;
-      if (
-        value.ServiceName !== ServiceName ||
-        JSON.stringify(value.ServiceTags) !== JSON.stringify(ServiceTags)
-      ) {
+      if (value.ServiceName !== ServiceName || !isSameValue(value.ServiceTags, ServiceTags)) {
         state.putCheck({ ...value, ServiceName, ServiceTags }, { token, fromConfig, isDamaged });
       }
     }

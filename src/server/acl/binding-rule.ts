@@ -15,6 +15,7 @@ import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
 import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { checkSelectorSize } from "../../acl/login/selector-size.ts";
 import { checkBindingRuleLimits } from "../namespaces/selector-limits.ts";
 import { type SlicedWork, completeWork } from "../../lib/async/sliced-work.ts";
 import { features } from "../../wire/gossip/features.ts";
@@ -111,6 +112,7 @@ async function setRule(
   }
 
   checkBindingRuleLimits(scope, rule, () => rulesOf(scope, rule.AuthMethod));
+  checkSelectorSize(rule, aclBindingRules.get(scope, rule.ID));
   checkBindingRule(rule, known.of({ server, scope }, method).bindingSchema);
   if (rule.BindType === "node" && scope.namespace !== "") {
     throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");

@@ -13,6 +13,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
+import { checkInstanceGrowth, checkNodeName } from "./catalog-growth.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
@@ -34,12 +35,15 @@ const register = endpoint({
   isUnmetered: reportsFailure,
   handle: async (server, request, caller) => {
     const { authorizer, scope } = caller;
+    // The steps below look the name up once for each check.
+    checkNodeName(scope, request.Node);
     refuseStrangersChecks(authorizer, request);
     checkRegisteredChecks(scope, request);
     const given = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
     checkServicesOfChecks(scope, given);
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
+    checkInstanceGrowth(scope, body);
     for (const check of body.Checks ?? []) {
       if (check === null) continue;
       refusePlainLease(scope, check);

@@ -2,7 +2,7 @@
 import { qualify } from "../../domain/qualified-name.ts";
 import { instancesIndex, metaMatcher, type MetaFilters } from "../../state/catalog/reads.ts";
 import { checksInState, serviceChecks } from "../../state/catalog/health.ts";
-import { hasTags } from "../../state/catalog/service-rows.ts";
+import { tagMatcher } from "../../state/catalog/service-rows.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {
@@ -190,13 +190,11 @@ function withGatewaySelectors(
   if (!request.Ingress || (request.NodeMetaFilters === null && !request.TagFilter)) return filter;
   const { tags = [], meta } = instanceQuery(request);
   const matches = metaMatcher(meta);
+  const hasTags = tagMatcher(tags);
   return derivedFilter(
     filter,
     (one: CheckServiceNode) =>
-      matches(one.Node?.Meta) &&
-      one.Service !== null &&
-      hasTags(one.Service, tags) &&
-      (filter?.(one) ?? true),
+      matches(one.Node?.Meta) && one.Service !== null && hasTags(one.Service) && (filter?.(one) ?? true),
   );
 }
 

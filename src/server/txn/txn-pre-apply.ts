@@ -12,6 +12,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { TxnError, TxnOp } from "../../wire/txn/structs.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
+import { CatalogGrowth, checkNodeName } from "../catalog/catalog-growth.ts";
 import type { Tenant } from "../context.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { kvPreApply } from "../kv/kv-pre-apply.ts";
@@ -74,12 +75,14 @@ function refuseStranger({ caller: { authorizer, scope } }: Tenant): void {
 }
 
 function startChecking({ server, caller }: Tenant): Checking {
-  return { server, caller, catalogAuthorizer: new CatalogAuthorizer(caller.scope, caller.authorizer) };
+  const catalogAuthorizer = new CatalogAuthorizer(caller.scope, caller.authorizer);
+  return { server, caller, catalogAuthorizer, growth: new CatalogGrowth(caller.scope) };
 }
 
 interface Checking extends Tenant {
   /** Shared by the operations of one branch and namespace, since it assumes that the earlier ones take effect. */
   readonly catalogAuthorizer: CatalogAuthorizer;
+  readonly growth: CatalogGrowth;
 }
 
 /** Checks the first field that is set, in the FSM's order. Throws `RpcError` or `PermissionDeniedError`. */
@@ -98,15 +101,12 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
 }
 
 function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
-  const { caller, catalogAuthorizer } = checking;
+  const { caller, catalogAuthorizer, growth } = checking;
   if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;
   refuseImported(op.Node?.Node ?? op.Service?.Service ?? op.Check?.Check ?? null);
 
   if (op.Node !== null) {
-    const { Verb, Node } = op.Node;
-    checkNode(Node);
-    if (Verb === "delete" || Verb === "delete-cas") catalogAuthorizer.deleteNode(Node.Node);
-    else catalogAuthorizer.setNode(Node);
+    checkNodeOp(checking, op.Node);
     return op;
   }
 
@@ -114,12 +114,14 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
     const Service = completeService(op.Service.Service);
     catalogAuthorizer.writeService(op.Service.Node, Service);
     checkServiceSize(caller.scope, op.Service.Node, Service);
+    if (storesRow(op.Service)) growth.addService(op.Service.Node, Service);
     return { ...op, Service: { ...op.Service, Service } };
   }
 
   if (op.Check !== null) {
     const Check = checkedCheck(checking, op.Check.Check);
-    if (op.Check.Verb === "set" || op.Check.Verb === "cas") {
+    if (storesRow(op.Check)) {
+      growth.addCheck(Check);
       refusePlainLease(caller.scope, Check);
       refuseDrainCheck(caller.scope, Check);
     }
@@ -132,6 +134,18 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
     requirePermission(caller.authorizer, "session:write", Node);
   }
   return op;
+}
+
+function checkNodeOp({ caller, catalogAuthorizer }: Checking, op: NonNullable<TxnOp["Node"]>): void {
+  const { Verb, Node } = op;
+  checkNode(Node);
+  if (Verb === "delete" || Verb === "delete-cas") catalogAuthorizer.deleteNode(Node.Node);
+  else catalogAuthorizer.setNode(Node);
+  if (storesRow(op)) checkNodeName(caller.scope, Node.Node);
+}
+
+function storesRow({ Verb }: { readonly Verb: string }): boolean {
+  return Verb === "set" || Verb === "cas";
 }
 
 function checkNode({ Node, ID }: { readonly Node: string; readonly ID: string }): void {

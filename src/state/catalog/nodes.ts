@@ -5,10 +5,21 @@
  */
 import * as codes from "../../domain/errors/codes.ts";
 import { gossipCheckId } from "../../domain/well-known-names.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
 import { checkKeyProblem, deleteCheck, ensureCheck } from "./checks.ts";
-import { getCheck, getNode, getNodeById, getService, isCheckOf, nodes, services, checks } from "./tables.ts";
+import {
+  getCheck,
+  getNode,
+  getNodeById,
+  getService,
+  isCheckOf,
+  ownerKey,
+  nodes,
+  services,
+  checks,
+} from "./tables.ts";
 import {
   deleteService,
   ensureService,
@@ -134,7 +145,21 @@ export function restoreRegistration(scope: Scope, lastIndex: number, request: Re
     const row = storedService(service, service.CreateIndex, service.ModifyIndex);
     services.put(scope, row.ModifyIndex, { node: foldName(request.Node), row });
   }
-  for (const check of checksOf(request)) checks.put(scope, check.ModifyIndex, check);
+  for (const check of checksOf(request)) checks.put(scope, check.ModifyIndex, withSharedTags(scope, check));
+}
+
+/**
+ * Replaces a restored check's copy of its service's tags by an equal list that is already in memory: the service's, or
+ * that of another check, if both predate a change of the tags.
+ */
+function withSharedTags(scope: Scope, check: HealthCheck): HealthCheck {
+  const { Node, ServiceID, ServiceTags: own } = check;
+  if (own === null || own.length === 0) return check;
+
+  const current = getService(scope, Node, ServiceID)?.Tags;
+  if (current && isSameValue(own, current)) return { ...check, ServiceTags: current };
+  const earlier = checks.first(scope, ["byService", ownerKey(Node, ServiceID)])?.ServiceTags;
+  return earlier && isSameValue(own, earlier) ? { ...check, ServiceTags: earlier } : check;
 }
 
 export function nodeOf(request: RegisterRequest): Node {

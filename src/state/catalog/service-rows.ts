@@ -126,7 +126,8 @@ export function* forEachRow(
   { view, groups, tags, count }: ServiceLookup,
   visit: (row: ServiceRow) => void,
 ): SlicedWork<void> {
-  const visitTagged = tags && ((one: ServiceRow): void => void (hasTags(one.row, tags) && visit(one)));
+  const hasTags = tags && tagMatcher(tags);
+  const visitTagged = hasTags && ((one: ServiceRow): void => void (hasTags(one.row) && visit(one)));
   for (const { namespace, group, value } of groups) {
     const owner = namespace === undefined ? view() : view().in(namespace);
     if (count > unslicedRowsMax) {
@@ -135,7 +136,11 @@ export function* forEachRow(
   }
 }
 
-export function hasTags(row: NodeService, tags: readonly string[]): boolean {
-  const serviceTags = (row.Tags ?? []).map((tag) => tag.toLowerCase());
-  return tags.every((tag) => serviceTags.includes(tag.toLowerCase()));
+/** Returns a test for instances that have all the tags, ignoring case. Its cost grows only with an instance's tags. */
+export function tagMatcher(tags: readonly string[]): (row: NodeService) => boolean {
+  const wanted = new Set(tags.map((tag) => tag.toLowerCase()));
+  return ({ Tags }) => {
+    const found = (Tags ?? []).map((tag) => tag.toLowerCase()).filter((tag) => wanted.has(tag));
+    return found.length >= wanted.size && (wanted.size <= 1 || new Set(found).size === wanted.size);
+  };
 }

@@ -435,7 +435,7 @@ function changesServiceNames(scope: Scope, { before, after }: Change<ServiceRow>
   if (before === undefined || before.row.Service !== after?.row.Service) {
     return [before, after].some((one) => one !== undefined && !isRedundant(one.row));
   }
-  const [was, is] = [before.row.Tags ?? [], after.row.Tags ?? []];
-  const changed = [...was.filter((tag) => !is.includes(tag)), ...is.filter((tag) => !was.includes(tag))];
+  const [was, is] = [new Set(before.row.Tags), new Set(after.row.Tags)];
+  const changed = [...was, ...is].filter((tag) => !was.has(tag) || !is.has(tag));
   return before.row.Kind !== after.row.Kind || (changed.length > 0 && !isRedundant(before.row, changed));
 }

@@ -148,6 +148,15 @@ export function parseBounded(text: string): BoundedFilter {
   return { expression, comparisons: comparisons.length, parts };
 }
 
+/** Returns the cost of compiling all patterns of a filter of any size; see `costOf`. Throws `FilterError`. */
+export function patternCostOf(text: string): number {
+  const patterns = comparisonsOf(parseFilter(text)).filter(({ operator }) => operator === "matches");
+  // The first pattern of infinite cost ends the compilation with an error.
+  return patterns
+    .map(({ value }) => costOf(value))
+    .reduce((sum, cost) => sum + (cost < Infinity ? cost : 0), 0);
+}
+
 function comparisonsOf(expression: Expression): readonly Match[] {
   if (expression.kind === "match") return [expression];
   return expression.kind === "not" ? comparisonsOf(expression.part) : expression.parts.flatMap(comparisonsOf);
