@@ -24,7 +24,7 @@ const noticeSources: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Heading for the source files that NOTICE lists. */
-const derivedFiles = "==== Files derived from Serf and memberlist (MPL-2.0)";
+const derivedFiles = "==== Files derived from HashiCorp's code (MPL-2.0)";
 
 /** Returns one section for each package that `src` imports, for their dependencies, and for derived source files. */
 export function thirdPartyLicenses(root: string): string {

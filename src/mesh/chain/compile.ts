@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from Consul, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /**
  * Compiles a service's discovery chain: router, then splitters, then resolvers with failover.
  *

@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from Consul, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /** Resolves and collects the targets of one discovery chain. */
 import { type QualifiedName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { secondNs } from "../../lib/duration.ts";

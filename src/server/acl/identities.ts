@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from Consul, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /** Validates and normalizes the service and node identities of tokens and roles. */
 import { identityNameCharacters, isIdentityName } from "../../acl/rules/names.ts";
 import { fitsNamespace } from "../../acl/rules/namespace-rules.ts";

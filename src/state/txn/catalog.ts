@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from Consul, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /** Node, service and check operations of transactions. Source: Consul's state/txn.go. */
 import * as codes from "../../domain/errors/codes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";

@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from Serf, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /**
  * Buffer of recent user events, keyed by Lamport time.
  *

@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from Serf, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /**
  * Name conflict resolution. When two nodes claim one name, each asks the pool which address it has for that name. A
  * node that does not get a majority of the responses shuts down.
