@@ -155,6 +155,7 @@ describe("costs", () => {
   test.each([
     ["ranges beyond ASCII that ignore case", `(?i)[${"!-\u07ff".repeat(300)}]`],
     ["such ranges in short classes", `(?i)${"[A-\\xff]".repeat(300)}`],
+    ["unfinished names of classes", `[${"[:".repeat(3_500)}x]`],
     ["one long class", `[${"\\W".repeat(30_000)}]`],
   ])("a request may not compile %s", (_, source) => {
     expect(costOf(source)).toBeGreaterThan(partsMax);

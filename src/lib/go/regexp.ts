@@ -12,8 +12,9 @@ export const partsMax = 5_000;
 const unicodeClassParts = 25;
 const wideRangeParts = 250;
 const narrowRangeParts = 20;
-/** Characters of a class that compile in the time of one part. */
+/** Characters that are compiled in a class, or searched, in the time of one part. */
 const classCharsPerPart = 8;
+const searchedCharsPerPart = 4_096;
 /** Groups whose positions a match copies in the time of one step. */
 const groupsPerStep = 10;
 const unclosedBytesMax = 1_000_000;
@@ -90,6 +91,8 @@ export function costOf(source: string): number {
 
   const count = (pattern: RegExp): number => source.match(pattern)?.length ?? 0;
   cost += count(/\\[pP]/gu) * unicodeClassParts;
+  // Each `[:` in a class may search the rest of the pattern for the end of a name.
+  cost += Math.floor((count(/\[:/gu) * source.length) / searchedCharsPerPart);
   if (/\(\?[a-zA-Z]*i/u.test(source)) {
     cost += count(/-(?:\\x\{|[^\0-\u07ff])/gu) * wideRangeParts;
     cost += count(/-(?:\\[2-7]|\\x[89a-fA-F]|[\u0080-\u07ff])/gu) * narrowRangeParts;
