@@ -83,10 +83,11 @@ export class Session {
     request: Pick<Request, "nonce" | "refusal">,
   ): boolean {
     const known = this.#subscriptions[kind].names;
+    const wanted = new Set(names);
     return this.receive(kind, {
       ...request,
       subscribe: names.filter((name) => !known.has(name)),
-      unsubscribe: [...known].filter((name) => !names.includes(name)),
+      unsubscribe: [...known].filter((name) => !wanted.has(name)),
       versions: {},
     });
   }

@@ -203,3 +203,12 @@ describe("routes of API gateways", () => {
     });
   });
 });
+
+test("a service is checked once for each protocol, however many rules name it", () => {
+  const Rules = Array.from({ length: 50 }, () => ({ Services: [{ Name: "db" }] }));
+  const entries = [gateway([web, raw]), httpRoute({ Rules }), httpRoute({ Name: "s", Rules }), tcpRoute("t")];
+  const asked: string[] = [];
+  const record = (service: string, protocol: string): undefined => void asked.push(`${protocol} ${service}`);
+  completeWork(bindRoutes(entries, { problemOf: record, nowNs: 1n }));
+  expect(asked).toEqual(["http db", "tcp db"]);
+});

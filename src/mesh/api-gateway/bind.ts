@@ -196,7 +196,7 @@ function addTo(rows: ResourceReference[], row: ResourceReference): void {
 function routeFindings(
   route: GatewayRoute,
   bindings: ReadonlyMap<string, Binding>,
-  { problemOf, known }: BindOptions & { readonly known: Referable },
+  { problemOf, known }: Pick<BindOptions, "problemOf"> & { readonly known: Referable },
 ): readonly UntimedCondition[] {
   const problem = servicesOfRoute(route)
     .map((name) => problemOf(name, protocolOf(route)))
@@ -228,6 +228,23 @@ function acceptanceOf(route: GatewayRoute, chainProblem: string | undefined): Un
     : found.routeUnsupported(unsupported);
 }
 
+/** Checks each service once and in a step of its own, since that compiles its chain. */
+function* checkServices(
+  routes: readonly GatewayRoute[],
+  { problemOf }: BindOptions,
+): SlicedWork<BindOptions["problemOf"]> {
+  const problems = new Map<string, string | undefined>();
+  for (const route of routes) {
+    const protocol = protocolOf(route);
+    for (const service of servicesOfRoute(route)) {
+      const key = `${protocol} ${service}`;
+      if (!problems.has(key)) problems.set(key, problemOf(service, protocol));
+      yield;
+    }
+  }
+  return (service, protocol) => problems.get(`${protocol} ${service}`);
+}
+
 const nameOf = ({ Name }: { readonly Name: string }): string => Name.toLowerCase();
 
 /** Takes and returns entries in their qualified form, and ignores unrelated kinds. */
@@ -255,9 +272,11 @@ export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOption
     const Conditions = newConditions(entry.Status.Conditions, findings, options.nowNs);
     return Conditions && { ...entry, Status: { Conditions } };
   };
+  const allRoutes = [...ofKind("http-route"), ...ofKind("tcp-route")];
+  const problemOf = yield* checkServices(allRoutes, options);
   const routes = yield* collectSliced(
-    [...ofKind("http-route"), ...ofKind("tcp-route")],
-    (route) => applyConditions<GatewayRoute>(route, routeFindings(route, bindings, { ...options, known })),
+    allRoutes,
+    (route) => applyConditions<GatewayRoute>(route, routeFindings(route, bindings, { problemOf, known })),
     1,
   );
   const gateways = yield* collectSliced(

@@ -1,4 +1,5 @@
 /** Orders the rules of an API gateway listener's routes by host. Source: Consul's discoverychain/gateway.go. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { APIGatewayListener } from "../../wire/structs/config/api-gateway.ts";
 import type { HTTPMatch, HTTPRoute, HTTPRouteRule } from "../../wire/structs/config/gateway-routes.ts";
 import { textProblem } from "../envoy-rules/http.ts";
@@ -17,17 +18,17 @@ export function rulesByHost(
   listener: APIGatewayListener,
   routes: readonly HTTPRoute[],
 ): ReadonlyMap<string, readonly MatchedRule[]> {
-  const byHost = new Map<string, readonly MatchedRule[]>();
+  const byHost = new Map<string, (readonly MatchedRule[])[]>();
   for (const route of routes) {
     const rules = (route.Rules ?? []).flatMap((rule, at) =>
       matchesOf(rule).map((match) => ({ id: `${route.Name}/${at}`, rule, match })),
     );
     // Envoy ignores the letter case, and rejects two virtual hosts for one domain.
     for (const host of new Set(hostsOn(route, listener).map((one) => one.toLowerCase()))) {
-      if (textProblem(host) === undefined) byHost.set(host, [...(byHost.get(host) ?? []), ...rules]);
+      if (textProblem(host) === undefined) getOrCreate(byHost, host, () => []).push(rules);
     }
   }
-  return new Map([...byHost].map(([host, rules]) => [host, rules.toSorted(bySpecificity)]));
+  return new Map([...byHost].map(([host, rules]) => [host, rules.flat().sort(bySpecificity)]));
 }
 
 const anything: HTTPMatch = { Headers: null, Method: "", Path: { Match: "prefix", Value: "/" }, Query: null };

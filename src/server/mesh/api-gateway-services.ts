@@ -3,6 +3,7 @@
  * that of a Consul 1.16 server.
  */
 import { joinName, splitQualified } from "../../domain/qualified-name.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { configEntries, entriesMentioning, readConfigEntry } from "../../state/mesh/config-entries.ts";
 import { leafHosts, namedHostsOn, type RoutedListener } from "../../mesh/api-gateway/hosts.ts";
 import { isInConflict } from "../../mesh/api-gateway/conditions.ts";
@@ -56,19 +57,22 @@ function rowsOf(scope: Scope, gateway: APIGateway): readonly GatewayService[] {
   const { Name, Kind: GatewayKind, CreateIndex, ModifyIndex } = gateway;
   const shared = { Gateway: splitQualified(Name), GatewayKind, CreateIndex, ModifyIndex } as const;
   const rows = new Map<string, GatewayService>();
+  const hostsByRow = new Map<string, Set<string>>();
   for (const { listener, routes } of routedListeners(scope, gateway)) {
     const { Port, Protocol } = listener;
     for (const route of routes) {
+      const named = namedHostsOn(route, listener);
       for (const service of servicesOfRoute(route)) {
         const key = `${Port}/${foldName(service)}`;
-        const hosts = [...new Set([...(rows.get(key)?.Hosts ?? []), ...namedHostsOn(route, listener)])];
-        const Hosts = hosts.length === 0 ? null : hosts;
-        rows.set(
-          key,
-          GatewayService.make({ ...shared, Port, Protocol, Hosts, Service: splitQualified(service) }),
-        );
+        const hosts = getOrCreate(hostsByRow, key, () => new Set<string>());
+        for (const host of named) hosts.add(host);
+        rows.set(key, GatewayService.make({ ...shared, Port, Protocol, Service: splitQualified(service) }));
       }
     }
   }
-  return [...rows.values()];
+
+  return Array.from(rows, ([key, row]) => {
+    const hosts = [...(hostsByRow.get(key) ?? [])];
+    return { ...row, Hosts: hosts.length === 0 ? null : hosts };
+  });
 }

@@ -7,6 +7,7 @@ import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { encodedCodec, type Encoded } from "../../wire/schema/encoded.ts";
 import { isRoutingKind, type ConfigEntry, type ConfigKind } from "../../wire/structs/config/entry.ts";
+import { peeredTargets } from "../../wire/structs/config/named-services.ts";
 import { qualifyReference } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import {
@@ -56,13 +57,15 @@ type Mentioning = keyof typeof mentions;
 
 export const configEntries = new Table<
   StoredConfigEntry,
-  "byTarget" | "byMention" | "byNamespace" | "byKind" | "destinations"
+  "byTarget" | "byPeeredTarget" | "byMention" | "byNamespace" | "byKind" | "destinations"
 >({
   name: "config-entries",
   level: "cluster",
   key: ({ key }) => key,
   groups: {
     byTarget: (row) => (isRoutingKind(row.kind) ? namesIn(row, routingTargets) : undefined),
+    byPeeredTarget: (row) =>
+      row.kind === "service-resolver" ? namesIn(row, peeredTargets as ListNames) : undefined,
     byMention: (row) => {
       const list = mentions[row.kind as Mentioning] as ListNames;
       return Object.hasOwn(mentions, row.kind)
@@ -126,11 +129,8 @@ function namesIn(row: StoredConfigEntry, list: ListNames): readonly string[] {
 export function configLinkOf({ kind, name, fields }: StoredConfigEntry): ConfigLink {
   if (kind === "service-defaults") return { kind, name, services: fields.isNil("Destination") ? [] : [name] };
   const linked = kind === gatewayKind ? fields.get("Services") : null;
-  return {
-    kind,
-    name,
-    services: (linked ?? []).map((one) => qualifyReference(fields.get("Namespace"), one)),
-  };
+  const namespace = linked === null ? "" : fields.get("Namespace");
+  return { kind, name, services: (linked ?? []).map((one) => qualifyReference(namespace, one)) };
 }
 
 interface EntryName<K> {
@@ -287,6 +287,11 @@ function* qualifiedForms(rows: Iterable<StoredConfigEntry>): Iterable<ConfigEntr
 export function servicesRoutingTo(scope: Scope, service: string): readonly string[] {
   const rows = configEntries.list(scope, "byTarget", foldName(service));
   return rows.map(({ name }) => name);
+}
+
+/** Lists the services whose resolvers lead to a peer's service with this local name. */
+export function servicesPeeringTo(scope: Scope, name: string): readonly string[] {
+  return configEntries.list(scope, "byPeeredTarget", foldName(name)).map((row) => row.name);
 }
 
 /** Returns the index of the last config entry change. */

@@ -73,8 +73,9 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
 
   // Consul compares these names exactly, so a gateway whose name changes case still holds its old services.
   const except = (replaced?.name ?? name) === name ? { exceptGateway: name } : {};
+  const kept = new Set(services);
   for (const gone of before) {
-    if (!services.includes(gone) && !isReachable(scope, gone)) {
+    if (!kept.has(gone) && !isReachable(scope, gone)) {
       freeVirtualIp(scope, index, { name: gone, peer: "", ...except });
     }
   }

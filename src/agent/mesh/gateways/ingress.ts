@@ -1,10 +1,11 @@
 /** Builds the state of an ingress gateway. */
 import { namespaceOf } from "../../../domain/namespaces.ts";
 import { joinName, wildcardOf } from "../../../domain/qualified-name.ts";
+import { groupBy, indexByName } from "../../../lib/collections/index-by.ts";
 import type { IngressGatewayState, IngressServiceState } from "../../../mesh/proxy-state.ts";
 import { destinationFields, identityOf } from "../../../mesh/service-names.ts";
 import { Upstream } from "../../../wire/definitions/proxy.ts";
-import type { IngressGateway, IngressListener } from "../../../wire/structs/config/gateways.ts";
+import type { IngressGateway, IngressService } from "../../../wire/structs/config/gateways.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
 import { chainEndpoints } from "../upstreams.ts";
@@ -20,13 +21,15 @@ export function ingressGatewayState(deps: StateDeps): IngressGatewayState | unde
     sources.leaf(identityOf(service), { dnsNames: dnsNames(entry, links, deps) }),
     identityOf(service),
   );
-  const listeners = (entry?.Listeners ?? []).map((listener) => ({
-    listener,
-    services: links
-      .filter(({ Port, Protocol }) => Port === listener.Port && Protocol === listener.Protocol)
-      .map((link) => ingressServiceState(deps, listener, link))
-      .filter((one) => one !== undefined),
-  }));
+
+  const linksByPort = groupBy(links, ({ Port }) => Port);
+  const listeners = (entry?.Listeners ?? []).map((listener) => {
+    const listed = indexByName(listener.Services);
+    const services = (linksByPort.get(listener.Port) ?? [])
+      .filter(({ Protocol }) => Protocol === listener.Protocol)
+      .map((link) => ingressServiceState(deps, listed, link));
+    return { listener, services: services.filter((one) => one !== undefined) };
+  });
   if (common === undefined || leaf === undefined) return undefined;
   return { ...common, kind: "ingress-gateway", leaf, entry: entry ?? undefined, listeners };
 }
@@ -34,14 +37,12 @@ export function ingressGatewayState(deps: StateDeps): IngressGatewayState | unde
 /** Returns `undefined` until the service's discovery chain is known. */
 function ingressServiceState(
   deps: StateDeps,
-  { Services, Protocol }: IngressListener,
-  { Service, Port, Hosts }: GatewayService,
+  listed: ReadonlyMap<string, IngressService>,
+  { Service, Port, Protocol, Hosts }: GatewayService,
 ): IngressServiceState | undefined {
   const { readPart, sources, datacenter } = deps;
   const Name = joinName(Service);
-  const named =
-    (Services ?? []).find((one) => one.Name === Name) ??
-    Services?.find((one) => one.Name === wildcardOf(Name));
+  const named = listed.get(Name) ?? listed.get(wildcardOf(Name));
   const chain = readPart(sources.chain(Name, { EvaluateInDatacenter: datacenter }));
   if (named === undefined || chain === undefined) return undefined;
 

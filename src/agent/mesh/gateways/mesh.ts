@@ -1,4 +1,5 @@
 /** Builds the state of a mesh gateway, for WAN federation and cluster peering. */
+import { indexByName } from "../../../lib/collections/index-by.ts";
 import type { MeshGatewayState, ExportedServiceState } from "../../../mesh/proxy-state.ts";
 import { identityOf } from "../../../mesh/service-names.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
@@ -12,12 +13,12 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
   const { read, readPart, sources, service, datacenter, domains } = deps;
   const common = commonState(deps);
   const names = read(sources.serviceNames());
-  const resolvers = read(sources.entries("service-resolver"));
+  const resolvers = indexByName(read(sources.entries("service-resolver")));
   const defaults = read(sources.entry("service-defaults", identityOf(service)));
   const datacenters = read(sources.datacenters());
   const services = (names ?? []).map((name) => ({
     name,
-    resolver: resolvers?.find((one) => one.Name === name),
+    resolver: resolvers.get(name),
     instances: readPart(sources.instances({ service: name, datacenter, filter: "" })) ?? [],
   }));
 

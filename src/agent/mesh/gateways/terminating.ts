@@ -1,5 +1,6 @@
 /** Builds the state of a terminating gateway. */
 import { joinName, splitQualified, wildcardOf } from "../../../domain/qualified-name.ts";
+import { indexByName } from "../../../lib/collections/index-by.ts";
 import type { LinkedServiceState, TerminatingGatewayState } from "../../../mesh/proxy-state.ts";
 import { identityOf } from "../../../mesh/service-names.ts";
 import type { TerminatingGateway } from "../../../wire/structs/config/gateways.ts";
@@ -11,9 +12,10 @@ export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayStat
   const common = commonState(deps);
   const links = read(sources.gatewayServices(identityOf(service)));
   const entry = read(sources.entry("terminating-gateway", identityOf(service)));
+  const listed = indexByName(entry?.Services);
   const services = (links ?? [])
     .filter(({ GatewayKind }) => GatewayKind !== "api-gateway")
-    .map((link) => linkedService(deps, link, entry?.Services ?? []));
+    .map((link) => linkedService(deps, link, listed));
   if (common === undefined || links === undefined || entry === undefined) return undefined;
   return {
     ...common,
@@ -26,7 +28,7 @@ export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayStat
 function linkedService(
   { readPart, readEndpoints, readLeaf, sources, datacenter }: StateDeps,
   link: GatewayService,
-  listed: NonNullable<TerminatingGateway["Services"]>,
+  listed: ReadonlyMap<string, NonNullable<TerminatingGateway["Services"]>[number]>,
 ): LinkedServiceState | undefined {
   const service = joinName(link.Service);
   const isDestination = link.ServiceKind === "destination";
@@ -43,7 +45,7 @@ function linkedService(
   // Without its resolver, the default subset would have all instances.
   if (resolver === undefined) return undefined;
 
-  const row = listed.find(({ Name }) => Name === (link.FromWildcard ? wildcardOf(service) : service));
+  const row = listed.get(link.FromWildcard ? wildcardOf(service) : service);
   return {
     link,
     keepsHost: row?.DisableAutoHostRewrite === true,

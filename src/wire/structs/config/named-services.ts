@@ -1,5 +1,5 @@
 /** The services that config entries refer to. Lists of targets may hold "" and the entry's own name. */
-import { isWildcardName } from "../../../domain/qualified-name.ts";
+import { isWildcardName, localName } from "../../../domain/qualified-name.ts";
 import type { ServiceResolver, ServiceRouter, ServiceSplitter } from "./chain.ts";
 import type { IngressGateway } from "./gateways.ts";
 import type { ServiceIntentions } from "./intentions.ts";
@@ -17,6 +17,16 @@ export function resolverTargets({ Failover, Redirect }: ServiceResolver): readon
   const failovers = Object.values(Failover ?? {});
   const targets = failovers.flatMap(({ Targets }) => Targets ?? []).filter(({ Peer }) => Peer === "");
   return [Redirect, ...failovers, ...targets].map((one) => one?.Service ?? "");
+}
+
+/** Lists the local names of a resolver's targets in peers. The resolvers of these names apply to them. */
+export function peeredTargets({ Name, Failover, Redirect }: ServiceResolver): readonly string[] {
+  const targets = [
+    Redirect ?? [],
+    ...Object.values(Failover ?? {}).map(({ Targets }) => Targets ?? []),
+  ].flat();
+  const names = new Set(targets.filter(({ Peer }) => Peer !== "").map(({ Service }) => Service || Name));
+  return Array.from(names, localName);
 }
 
 /** Omits the wildcard. */

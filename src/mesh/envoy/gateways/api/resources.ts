@@ -1,4 +1,5 @@
 /** Envoy resources of an API gateway. */
+import { groupBy } from "../../../../lib/collections/index-by.ts";
 import type { HTTPRoute } from "../../../../wire/structs/config/gateway-routes.ts";
 import type { JWTProvider } from "../../../../wire/structs/config/jwt-provider.ts";
 import {
@@ -90,9 +91,10 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
 
 function backendsOf(state: ApiGatewayState, context: ProxyContext): ReadonlyMap<string, Backend> {
   const all = state.listeners.flatMap(({ routes }) => routes.flatMap(targetsOfRoute));
+  const byName = groupBy(all, ({ Name }) => Name);
   const pairs = state.upstreams.map((upstream) => {
     const name = upstreamService(upstream.upstream);
-    const targets = all.filter(({ Name }) => Name === name);
+    const targets = byName.get(name) ?? [];
     const plan = planOf(upstream, context);
     const backend = {
       upstream,

@@ -123,6 +123,9 @@ function destinationOf(
   };
 }
 
+/** Merges halves, since a running total would be copied for each filter. */
 function mergeAll(changes: readonly (HTTPHeaderModifiers | null)[]): HTTPHeaderModifiers | null {
-  return changes.reduce(mergeHeaders, null);
+  if (changes.length <= 1) return changes[0] ?? null;
+  const half = changes.length >> 1;
+  return mergeHeaders(mergeAll(changes.slice(0, half)), mergeAll(changes.slice(half)));
 }

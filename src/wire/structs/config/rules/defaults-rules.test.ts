@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import type { JsonObject } from "../../../schema/codec.ts";
+import { ServiceDefaults } from "../defaults.ts";
 import { entryFromJson } from "../from-json.ts";
 import { entryProblem, isEquivalentEntry, normalizeEntry } from "./entry-rules.ts";
 
@@ -78,4 +79,21 @@ test("proxy defaults from an older Consul equal the configured ones, unless a va
     }) as typeof configured;
 
   expect([1_000n, 2_000n].map((ms) => isEquivalentEntry(stored(ms), configured))).toEqual([true, false]);
+});
+
+test("a duplicate address is found in one pass", () => {
+  let reads = 0;
+  const Addresses = new Proxy([...Array.from({ length: 300 }, (_, at) => `h${at}`), "h7"], {
+    get: (list, key): unknown => {
+      reads += 1;
+      return Reflect.get(list, key);
+    },
+  });
+  const entry = ServiceDefaults.make({
+    Kind: "service-defaults",
+    Name: "web",
+    Destination: { Addresses, Port: 1 },
+  });
+  expect(entryProblem(entry)).toContain("Duplicate address 'h7'");
+  expect(reads).toBeLessThan(10 * 300);
 });

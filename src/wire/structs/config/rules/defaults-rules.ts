@@ -113,11 +113,13 @@ function* balanceProblems(direction: "inbound" | "outbound", value: string): Pro
 function* destinationProblems(destination: NonNullable<ServiceDefaults["Destination"]>): Problems {
   const addresses = destination.Addresses ?? [];
   if (addresses.length === 0) yield "Destination must contain at least one valid address";
-  for (const [at, address] of addresses.entries()) {
-    if (addresses.indexOf(address) < at) yield `Duplicate address '${address}' is not allowed`;
+  const seen = new Set<string>();
+  for (const address of addresses) {
+    if (seen.has(address)) yield `Duplicate address '${address}' is not allowed`;
     else if (parseIp(address) === undefined && !isHostName(address)) {
       yield `Destination address '${address}' is invalid Could not validate address ${address} as an IP or Hostname`;
     }
+    seen.add(address);
   }
   const { Port: port } = destination;
   if (port < 1 || port > 65_535) yield `Invalid Port number ${port}`;
