@@ -4,7 +4,12 @@ import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { getSystemMetadata, setSystemMetadata } from "../../state/cluster/system-metadata.ts";
-import { configEntries, configLinkOf, legacyIntentions } from "../../state/mesh/config-entries.ts";
+import {
+  configEntries,
+  configLinkOf,
+  countEntries,
+  legacyIntentions,
+} from "../../state/mesh/config-entries.ts";
 import { linkConfig, unlinkConfig, type WrittenLink } from "../../state/mesh/config-links.ts";
 import { newObjectProblem } from "../../state/namespaces/object-quota.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
@@ -17,7 +22,13 @@ import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { rawValueCodec, type Encoded } from "../../wire/schema/encoded.ts";
 import { ptr } from "../../wire/schema/collections.ts";
 import { struct } from "../../wire/schema/struct.ts";
-import { emptyEntry, hasStatus, isAddedKind, nameOfEntry } from "../../wire/structs/config/entry.ts";
+import {
+  emptyEntry,
+  hasStatus,
+  isAddedKind,
+  nameOfEntry,
+  routingKinds,
+} from "../../wire/structs/config/entry.ts";
 import { ConfigEntryRequest } from "../../wire/structs/config/requests.ts";
 import { StoredConfigEntry, type EntryFields } from "../../wire/structs/config/stored-entry.ts";
 import { Intention, IntentionRequest } from "../../wire/structs/intention.ts";
@@ -180,8 +191,12 @@ function protocolOf(fields: EntryFields): string | undefined {
   return kind === "int" || kind === "float" ? String(value.float()) : undefined;
 }
 
-/** Validating an entry may visit all others, and the end of a migration deletes all legacy intentions. */
+/**
+ * Validating an entry may visit all others and compile their chains, of which a few can be large. The end of a
+ * migration deletes all legacy intentions.
+ */
 const isLong = (scope: Scope): boolean =>
+  routingKinds.some((kind) => countEntries(scope, kind) > 0) ||
   configEntries.scan(scope).size + legacyIntentions.scan(scope).size >= stepsPerYield;
 
 export const configCommands: readonly AnyCommand[] = [

@@ -34,13 +34,18 @@ export function* chainProblems(given: Change): Iterable<string> {
   const touched = servicesTouched(change);
   if (touched.size === 0) return;
 
-  const chains = new Map<string, CompiledDiscoveryChain>();
+  const chains = new Map<string, ChainSummary>();
   const changed: ChangedChain[] = [];
   for (const name of touched) {
     const chain = compiled(after, change, name);
     if (typeof chain !== "string") {
-      chains.set(fold(name), chain);
-      changed.push({ name, after: chain, before: () => compiled(before, change, name) });
+      chains.set(fold(name), summaryOf(chain));
+      changed.push({
+        name,
+        protocol: chain.Protocol,
+        after: () => compiled(after, change, name),
+        before: () => compiled(before, change, name),
+      });
     } else if (compiled(before, change, name) !== chain) yield chain;
   }
 
@@ -53,7 +58,7 @@ export function* chainProblems(given: Change): Iterable<string> {
   for (const gateway of change.listed("ingress-gateway")) {
     yield* listenerProblems(gateway, (name) => chains.get(fold(name)), gateway === entry);
   }
-  for (const [service, { Protocol: protocol }] of chains) {
+  for (const [service, { protocol }] of chains) {
     const intentions = after("service-intentions", service);
     if (intentions !== undefined) yield* l7ProtocolProblems(intentions, protocol);
   }
@@ -125,7 +130,17 @@ export function compiled(
   }
 }
 
-type ChainOf = (service: string) => CompiledDiscoveryChain | undefined;
+/** Replaces a chain during validation, since one change may compile more chains than fit in memory. */
+export interface ChainSummary {
+  readonly protocol: string;
+  readonly startsAtResolver: boolean;
+}
+
+export function summaryOf({ Protocol, Nodes, StartNode }: CompiledDiscoveryChain): ChainSummary {
+  return { protocol: Protocol, startsAtResolver: Nodes?.[StartNode]?.Type === "resolver" };
+}
+
+type ChainOf = (service: string) => ChainSummary | undefined;
 
 export function* listenerProblems(
   gateway: IngressGateway,
@@ -135,12 +150,12 @@ export function* listenerProblems(
   for (const { Protocol: wanted, Services } of gateway.Listeners ?? []) {
     for (const { Name: name } of Services ?? []) {
       const chain = chainOf(name);
-      if (chain === undefined || chain.Protocol === wanted) continue;
+      if (chain === undefined || chain.protocol === wanted) continue;
       // A TCP listener accepts any protocol if the chain neither routes nor splits.
-      const isFree = !isOwn && chain.Nodes?.[chain.StartNode]?.Type === "resolver";
+      const isFree = !isOwn && chain.startsAtResolver;
       if (wanted === "tcp" && isFree) continue;
       const what = `which does not match defined listener protocol ${quoteGo(wanted)}`;
-      yield `service ${quoteGo(name)} has protocol ${quoteGo(chain.Protocol)}, ${what}`;
+      yield `service ${quoteGo(name)} has protocol ${quoteGo(chain.protocol)}, ${what}`;
     }
   }
 }

@@ -8,6 +8,7 @@
  * demand. Source: Consul's discoverychain/compile.go.
  */
 import { type QualifiedName, localName, spelledNamespace } from "../../domain/qualified-name.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { ServiceRoute, type ServiceResolver, type ServiceRouter } from "../../wire/structs/config/chain.ts";
 import {
@@ -38,6 +39,8 @@ class Compiler {
   readonly #overrides: Overrides;
   readonly #targets: TargetResolver;
   readonly #nodes = new Map<string, DiscoveryGraphNode>();
+  /** Caches `isDefaultResolver`, which lists all subsets. */
+  readonly #isPlain = new Map<ServiceResolver, boolean>();
   /** The protocol is overridden to L4, so routers and splitters are ignored. */
   readonly #isL4Override: boolean;
   #isProtocolApplied = false;
@@ -211,7 +214,7 @@ class Compiler {
         Type: "resolver",
         Name: target.ID,
         Resolver: {
-          Default: entry === undefined || isDefaultResolver(entry),
+          Default: entry === undefined || getOrCreate(this.#isPlain, entry, () => isDefaultResolver(entry)),
           ConnectTimeout: target.ConnectTimeout,
           RequestTimeout: entry?.RequestTimeout ?? 0,
           Target: target.ID,

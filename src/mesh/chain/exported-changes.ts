@@ -8,6 +8,7 @@
  * Names compare case-sensitively, as in Consul, since all servers must validate identically.
  */
 import { type QualifiedName, patternsOf } from "../../domain/qualified-name.ts";
+import { assert } from "../../lib/assert.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { ServiceResolver } from "../../wire/structs/config/chain.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
@@ -74,10 +75,12 @@ function* servicesNamed({ entry, isGone, listed }: Change, forPeers: ReadonlySet
   if (entry.Kind === "service-intentions") yield entry.Name;
 }
 
-/** A chain before and after a change. A string is a compile error. */
+/** Compiles a chain before and after a change. A string is a compile error. */
 export interface ChangedChain {
   readonly name: string;
-  readonly after: CompiledDiscoveryChain;
+  /** The protocol after the change. */
+  readonly protocol: string;
+  after(): CompiledDiscoveryChain | string;
   before(): CompiledDiscoveryChain | string;
 }
 
@@ -93,7 +96,7 @@ export function* exportedChainProblems(
     yield;
     if (!isExported(change, forPeers, chain.name)) continue;
     yield* localityProblems(after, chain.name);
-    if (!isL7Protocol(chain.after.Protocol)) yield* targetProblems(chain);
+    if (!isL7Protocol(chain.protocol)) yield* targetProblems(chain);
   }
 }
 
@@ -128,16 +131,18 @@ function resolversOf(find: FindEntry, service: string): readonly ServiceResolver
   return resolvers;
 }
 
-function* targetProblems({ name, before, after }: ChangedChain): Iterable<string> {
+function* targetProblems({ name, protocol, before, after }: ChangedChain): Iterable<string> {
   const old = before();
   if (typeof old === "string") {
     yield `error compiling current discovery chain for ${quoteGo(name)}: ${old}`;
     return;
   }
   const known = new Set(primaryTargets(old).map(([, identity]) => identity));
-  const added = primaryTargets(after).find(([, identity]) => !known.has(identity));
+  const changed = after();
+  assert(typeof changed !== "string", "the changed chain has compiled before");
+  const added = primaryTargets(changed).find(([, identity]) => !known.has(identity));
   if (added === undefined) return;
-  const what = `uses protocol=${quoteGo(after.Protocol)} and cannot introduce new discovery chain targets like`;
+  const what = `uses protocol=${quoteGo(protocol)} and cannot introduce new discovery chain targets like`;
   yield `peer exported service ${quoteGo(name)} ${what} ${quoteGo(added[0])}`;
 }
 

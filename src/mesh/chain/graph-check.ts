@@ -5,7 +5,7 @@
  * stored one only under its exact spelling, links between entries are case-sensitive, and a broken chain of any
  * destination of intentions blocks most writes. Source: validateProposedConfigEntryInServiceGraph.
  */
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { nameOfEntry, routingKinds } from "../../wire/structs/config/entry.ts";
@@ -15,7 +15,13 @@ import { l7ProtocolProblems } from "../../wire/structs/config/rules/intention-gr
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import { hasL7Permissions, ingressServices } from "../../wire/structs/config/named-services.ts";
-import { normalizeForValidation, compiled, listenerProblems } from "./changes.ts";
+import {
+  normalizeForValidation,
+  compiled,
+  listenerProblems,
+  summaryOf,
+  type ChainSummary,
+} from "./changes.ts";
 import { entriesIn, type Change, type FindEntry, type SlicedProblems } from "./entries.ts";
 import {
   exportedChainProblems,
@@ -40,14 +46,22 @@ export function* graphCheckProblems(given: Change): SlicedProblems {
   if (change.entry.Kind === "exported-services") return yield* exportProblems(change);
   const after = overridden(change);
   const { names, gateways, intentions } = yield* collectDependents(scopeOf(change), after);
-  const chains = new Map<string, CompiledDiscoveryChain>();
+  const chains = new Map<string, ChainSummary>();
   const changed: ChangedChain[] = [];
   for (const name of names) {
     yield;
-    const chain = compiled(gathered(after, name), change, name);
+    const compileWith = (find: FindEntry): ReturnType<typeof compiled> =>
+      compiled(gathered(find, name), change, name);
+    const chain = compileWith(after);
     if (typeof chain === "string") return yield chain;
-    chains.set(name, chain);
-    changed.push({ name, after: chain, before: () => compiled(gathered(change.before, name), change, name) });
+    for (let steps = extraSteps(chain); steps > 0; steps -= 1) yield;
+    chains.set(name, summaryOf(chain));
+    changed.push({
+      name,
+      protocol: chain.Protocol,
+      after: () => compileWith(after),
+      before: () => compileWith(change.before),
+    });
   }
   if (changed.length > 0) yield* exportedChainProblems(change, after, changed);
   for (const gateway of gateways) {
@@ -55,9 +69,20 @@ export function* graphCheckProblems(given: Change): SlicedProblems {
     yield;
   }
   for (const one of intentions) {
-    if (hasL7Permissions(one)) yield* l7ProtocolProblems(one, chains.get(one.Name)?.Protocol ?? "");
+    if (hasL7Permissions(one)) yield* l7ProtocolProblems(one, chains.get(one.Name)?.protocol ?? "");
     yield;
   }
+}
+
+const branchesPerStep = 8;
+
+/** A command pauses after a fixed number of steps, so a large chain counts as many. */
+function extraSteps({ Nodes, Targets }: CompiledDiscoveryChain): number {
+  const links = Object.values(Nodes ?? {}).reduce(
+    (sum, node) => sum + ((node?.Routes ?? node?.Splits ?? node?.Resolver?.Failover?.Targets)?.length ?? 0),
+    Object.keys(Targets ?? {}).length,
+  );
+  return Math.min(stepsPerYield, Math.floor(links / branchesPerStep));
 }
 
 interface Dependents {
