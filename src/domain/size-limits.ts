@@ -48,6 +48,36 @@ export const sizeLimits = {
     max: 100_000,
     unit: "expanded characters",
   },
+  chainBranches: { subject: "a discovery chain", max: 30_000, unit: "routes, splits and targets" },
+  chainHeaders: { subject: "a discovery chain", max: 100_000, unit: "header changes" },
+  chainText: {
+    subject: "a discovery chain",
+    max: 8 * kibibyte * kibibyte,
+    unit: "characters of repeated text",
+  },
+  chainDepth: { subject: "a discovery chain", max: 512, unit: "splitters and redirects in a row" },
+  chainDefaults: {
+    subject: "the protocol, external SNI, gateway mode and failover settings of a defaults entry",
+    max: kibibyte,
+    unit: "characters",
+  },
+  entryName: { subject: "a config entry's name", max: 2 * kibibyte, unit: "characters" },
+  httpRouteCopies: {
+    subject: "an http-route",
+    max: 40_000,
+    unit: "combinations of a hostname, match and service",
+  },
+  httpRouteText: {
+    subject: "an http-route",
+    max: 16 * kibibyte * kibibyte,
+    unit: "characters of repeated rules",
+  },
+  matchedIntentions: { subject: "a match of several names", max: 100_000, unit: "intentions" },
+  serviceSpellings: {
+    subject: "a service in an ingress-gateway or http-route",
+    max: 4,
+    unit: "spellings that differ in case",
+  },
 } as const satisfies Record<string, SizeLimit>;
 
 /** Returns the refusal of a size above its limit, unless the stored object is already as large. */

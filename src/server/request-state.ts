@@ -15,6 +15,7 @@ import type { Retention } from "../lib/retention/retention.ts";
 import { CheckedLists } from "./checked-lists.ts";
 import { SharedReads } from "./catalog/shared-reads.ts";
 import { FreshnessTracker } from "./freshness/tracker.ts";
+import { ChainAdmission } from "./mesh/config/chain-admission.ts";
 import { ProposedEntries } from "./mesh/config/proposed-entries.ts";
 
 export interface RequestState {
@@ -29,6 +30,7 @@ export interface RequestState {
   readonly writeWaits: WriteWaits;
   readonly pendingWrites: PendingWrites;
   readonly proposedEntries: ProposedEntries;
+  readonly chainAdmission: ChainAdmission;
   readonly mirrorStatuses: MirrorStatuses;
   readonly rollbackRequests: RollbackRequests;
   readonly restores: RestoreTracker;
@@ -49,6 +51,7 @@ export function newRequestState(retention: Retention): RequestState {
     writeWaits,
     pendingWrites: new PendingWrites(writeWaits),
     proposedEntries: new ProposedEntries(),
+    chainAdmission: new ChainAdmission(),
     mirrorStatuses: new MirrorStatuses(),
     rollbackRequests: new RollbackRequests(),
     restores: new RestoreTracker(),

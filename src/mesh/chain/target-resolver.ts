@@ -194,7 +194,7 @@ export class TargetResolver {
   }
 }
 
-function failoverTargets(failover: ServiceResolverFailover): readonly Redirect[] {
+export function failoverTargets(failover: ServiceResolverFailover): readonly Redirect[] {
   const { Service, ServiceSubset, Datacenters, Targets } = failover;
   const one = { Service, ServiceSubset };
   if ((Datacenters ?? []).length > 0) {

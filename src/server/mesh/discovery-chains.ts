@@ -9,6 +9,7 @@ import { virtualIpsOf } from "../../state/mesh/virtual-ips.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import { readCaConfig } from "../../state/mesh/ca.ts";
+import { checkChainOptions } from "./config/chain-admission.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 function trustDomainIn(scope: Scope): string {
@@ -37,6 +38,7 @@ export function discoveryChain(
   try {
     return scope.cached("discovery chain", request, (recording, request) => {
       const trustDomain = trustDomainIn(recording);
+      checkChainOptions(recording, request);
       const compiled = compileChain(entriesOf(recording), { ...request, trustDomain });
       const chain = withPeerLocalities(compiled, recording);
       const addresses = virtualIpsOf(recording, request.service);

@@ -28,6 +28,7 @@ import {
 import type { ConfigEntryRequest } from "../../../wire/structs/config/requests.ts";
 import { blockingRead, type ReadResult, type SlicedRead } from "../../blocking.ts";
 import { costProblem } from "./entry-cost.ts";
+import { entrySizeProblem } from "./entry-sizes.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
 import { requireEntryRead, demandReplace, requireEntryWrite, mayRead } from "./entry-authorization.ts";
 import { entryProblem, nameProblem, normalizeEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
@@ -90,6 +91,7 @@ const apply = endpoint({
 
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry, caller);
+    refuseIf(entrySizeProblem(caller.scope, Entry));
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
     checkEntryLimits(caller.scope, Entry);
     refuseIf(costProblem(Entry));
@@ -100,7 +102,7 @@ const apply = endpoint({
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
 
-    const { consensus, proposedEntries } = server.unbound ?? server;
+    const { consensus, proposedEntries, chainAdmission } = server.unbound ?? server;
     const write = { kind: Entry.Kind, name: qualifiedNameOf(Entry), entry: Entry };
     const before = readWrittenEntry(caller.scope, write);
     demandReplace(caller.authorizer, before);
@@ -113,7 +115,9 @@ const apply = endpoint({
     const Stamp = changeStamp(server, { caller });
     const done = await proposedEntries.track(
       write,
-      proposeConfigEntry(consensus, { ...request, Entry, Op, Token: "", Stamp }),
+      chainAdmission.admit(caller.scope, Entry, () =>
+        proposeConfigEntry(consensus, { ...request, Entry, Op, Token: "", Stamp }),
+      ),
     );
     server.metrics.timer("config_entry.apply", server.clock.monotonicMs() - startMs);
     return done;

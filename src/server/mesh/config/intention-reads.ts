@@ -12,7 +12,7 @@ import {
 } from "../../../lib/async/sliced-work.ts";
 import { cachedWork } from "../../../state/store/cached-work.ts";
 import { localName, patternsOf } from "../../../domain/qualified-name.ts";
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { groupBy } from "../../../lib/collections/index-by.ts";
 import {
   configEntriesIndex,
   legacyIntentions,
@@ -126,13 +126,7 @@ function intentionsFrom(scope: Scope, name: string): MaybeSliced<readonly Intent
 
 /** Returns an entry's intentions by their source, computed once for each stored entry. */
 function bySource(scope: Scope, entry: ServiceIntentions): ReadonlyMap<string, readonly Intention[]> {
-  return scope.retention.derive(entry, "by source", () => groupBySource(expander(scope)(entry)));
-}
-
-function groupBySource(all: readonly Intention[]): ReadonlyMap<string, readonly Intention[]> {
-  const groups = new Map<string, Intention[]>();
-  for (const one of all) getOrCreate(groups, sourceName(one), () => []).push(one);
-  return groups;
+  return scope.retention.derive(entry, "by source", () => groupBy(expander(scope)(entry), sourceName));
 }
 
 /** Looks up a legacy intention by ID. Throws `RpcError` for a malformed ID. */
@@ -160,13 +154,17 @@ export interface IntentionSubject {
  * Returns the intentions that match a service, by precedence; `*` matches only wildcard intentions. For a destination,
  * it depends on its own intentions; for a source, on all. Has read all that it needs from the scope when it returns.
  */
-export function collectMatches(
+export function collectMatches(scope: Scope, subject: IntentionSubject): MaybeSliced<readonly Intention[]> {
+  return startWork(matchSearch(scope, subject)(subject.name));
+}
+
+/** Like `collectMatches` for many names. Each search reads the scope at once, and does the rest when it runs. */
+export function matchSearch(
   scope: Scope,
-  { side, name, toDestinations = false }: IntentionSubject,
-): MaybeSliced<readonly Intention[]> {
-  if (side === "destination") {
-    return startWork(sortedUnion(patternsOf(name).map((one) => asSliced(intentionsTo(scope, one)))));
-  }
+  { side, toDestinations = false }: Omit<IntentionSubject, "name">,
+): (name: string) => SlicedWork<readonly Intention[]> {
+  if (side === "destination") return (name) => intentionsToAny(scope, patternsOf(name));
+
   // A destination with an instance counts as a service, and its index is part of `matchIndex`.
   const outside = new Set(
     [...externalDestinations(scope)].filter((one) => !hasInstances(...locate(scope, one))),
@@ -175,12 +173,11 @@ export function collectMatches(
     one.SourcePeer === "" &&
     ((toDestinations && one.DestinationName === anyService) ||
       outside.has(destinationOf(one).toLowerCase()) === toDestinations);
-  const parts = patternsOf(name).map((source) => asSliced(intentionsFrom(scope, source)));
-  function* select(): SlicedWork<readonly Intention[]> {
+  function* select(parts: readonly SlicedWork<readonly Intention[]>[]): SlicedWork<readonly Intention[]> {
     const about = yield* concatSliced(parts);
     return yield* sortSliced(yield* filterSliced(about, isSelected), byPrecedence);
   }
-  return startWork(select());
+  return (name) => select(patternsOf(name).map((source) => asSliced(intentionsFrom(scope, source))));
 }
 
 /** Like `collectMatches` for a source, and may omit the intentions that do not match `destination`. */
@@ -203,6 +200,11 @@ function isOutside(scope: Scope, name: string): boolean {
   const defaults = readConfigEntry(scope, { kind: "service-defaults", name });
   const isExternal = defaults?.Name.toLowerCase() === name && defaults.Destination !== null;
   return isExternal && !hasInstances(...locate(scope, name));
+}
+
+/** Like `intentionsTo` for several destinations, by precedence. */
+export function intentionsToAny(scope: Scope, names: readonly string[]): SlicedWork<readonly Intention[]> {
+  return sortedUnion(names.map((name) => asSliced(intentionsTo(scope, name))));
 }
 
 function* sortedUnion(parts: readonly SlicedWork<readonly Intention[]>[]): SlicedWork<readonly Intention[]> {

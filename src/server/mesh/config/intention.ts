@@ -9,11 +9,12 @@ import {
   flatMapSliced,
   type MaybeSliced,
 } from "../../../lib/async/sliced-work.ts";
+import { sizeLimits, sizeProblem } from "../../../domain/size-limits.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
-import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
+import { joinName, patternsOf, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
 import {
   configEntriesIndex,
   ownEntriesIndex,
@@ -41,11 +42,12 @@ import {
 } from "../../blocking.ts";
 import {
   collectIntentions,
-  collectMatches,
   collectMatchesTo,
   intentionById,
   intentionsTo,
+  intentionsToAny,
   matchIndex,
+  matchSearch,
   ownIntentions,
   withNamespaces,
 } from "./intention-reads.ts";
@@ -221,14 +223,22 @@ const match = endpoint({
     const read = function* (scope: Scope): SlicedWork<ReadResult<Matches>> {
       const { authorizer } = caller;
       const index = matchIndex(scope.unwatched("only changed content wakes the reader"), side);
-      const searches = names.map((name) => ({ name, search: collectMatches(scope, { side, name }) }));
+      const searchOf = matchSearch(scope, { side });
+      const searches = names.map((name) => ({ name, search: searchOf(name) }));
       const value: (readonly Intention[])[] = [];
+      let count = 0;
       for (const { name, search } of searches) {
         const isShown = (one: Intention): boolean =>
           side === "destination" ||
           (one.DestinationNS === spelledNamespace(name) && one.DestinationNS !== "*") ||
           mayRead(authorizer, one);
-        value.push(yield* filterSliced(yield* asSliced(search), isShown));
+        const shown = yield* filterSliced(yield* search, isShown);
+        value.push(shown);
+
+        // Each name repeats the intentions with a wildcard.
+        count += shown.length;
+        const problem = names.length > 1 ? sizeProblem(sizeLimits.matchedIntentions, count) : undefined;
+        if (problem !== undefined) throw new RpcError(problem);
       }
       return { index, value };
     };
@@ -260,13 +270,14 @@ const aboutGateway = endpoint({
 
       const collecting = freezingRead(scope, [configEntries.topic, legacyIntentions.topic], function* (view) {
         const { value: services, index } = yield* asSliced(linking);
-        // Deduplicates wildcard intentions, which match every service.
+        // Wildcards match every service, and are read once. Two spellings of a service still match the same intentions.
+        const seen = new Set<string>();
         const byNames = new Map<string, Intention>();
         let stepCount = 0;
         for (const { Service } of services) {
-          const about = yield* asSliced(
-            collectMatches(view(), { side: "destination", name: joinName(Service) }),
-          );
+          const patterns = patternsOf(joinName(Service)).filter((one) => !seen.has(one));
+          for (const one of patterns) seen.add(one);
+          const about = yield* intentionsToAny(view(), patterns);
           yield* forEachSliced(about, (one) =>
             byNames.set(JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one),
           );

@@ -1,0 +1,58 @@
+/** Applies the size limits that concern one config entry alone. `chain-admission.ts` has those of whole chains. */
+import { lowerName } from "../../../domain/lower-name.ts";
+import { sizeLimits, sizeProblem } from "../../../domain/size-limits.ts";
+import { groupBy } from "../../../lib/collections/index-by.ts";
+import { routeSize } from "../../../mesh/api-gateway/size.ts";
+import { servicesOfRoute } from "../../../mesh/api-gateway/targets.ts";
+import { defaultProtocol } from "../../../mesh/chain/entries.ts";
+import { jsonLength } from "../../../mesh/chain/outline.ts";
+import { readWrittenEntry } from "../../../state/mesh/config-entries.ts";
+import type { Scope } from "../../../state/store/scope.ts";
+import { nameOfEntry, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import type { HTTPRoute } from "../../../wire/structs/config/gateway-routes.ts";
+import type { IngressGateway } from "../../../wire/structs/config/gateways.ts";
+import { ingressServices } from "../../../wire/structs/config/named-services.ts";
+import { qualifiedEntry, qualifiedNameOf } from "../../../wire/structs/config/references.ts";
+
+/** Figures by the names of their limits. */
+type Sizes = Readonly<Partial<Record<keyof typeof sizeLimits, number>>>;
+
+/** Returns the first refusal, unless the stored figure is already as large. */
+export function growthProblem(sizes: Sizes, stored: Sizes = {}): string | undefined {
+  return (Object.entries(sizes) as [keyof Sizes, number][])
+    .map(([name, size]) => sizeProblem(sizeLimits[name], size, stored[name]))
+    .find((problem) => problem !== undefined);
+}
+
+/** Takes linear time, so it precedes the checks that repeat the entry's name for each reference. */
+export function entrySizeProblem(scope: Scope, entry: ConfigEntry): string | undefined {
+  const sizes = sizesOf(entry);
+  if (growthProblem(sizes) === undefined) return undefined;
+  const stored = readWrittenEntry(scope, { kind: entry.Kind, name: qualifiedNameOf(entry) });
+  return growthProblem(sizes, stored && sizesOf(stored));
+}
+
+function sizesOf(entry: ConfigEntry): Sizes {
+  // Indexes and replies repeat the name for each service that the entry lists.
+  return { entryName: nameOfEntry(entry).length, ...sizesOfKind(entry) };
+}
+
+function sizesOfKind(entry: ConfigEntry): Sizes {
+  if (entry.Kind === "ingress-gateway") return { serviceSpellings: mostSpellings(entry) };
+  if (entry.Kind === "http-route") return { ...routeSize(entry), serviceSpellings: mostSpellings(entry) };
+
+  // The compiler reads or copies these settings for each target.
+  if (entry.Kind === "service-defaults") {
+    return { chainDefaults: (entry.Protocol + entry.ExternalSNI + entry.MeshGateway.Mode).length };
+  }
+  if (entry.Kind !== "proxy-defaults") return {};
+  const policies = jsonLength(entry.FailoverPolicy) + jsonLength(entry.PrioritizeByLocality);
+  return { chainDefaults: (defaultProtocol(entry) + entry.MeshGateway.Mode).length + policies };
+}
+
+/** Servers compile a service's chain once for each spelling of its name. */
+function mostSpellings(written: IngressGateway | HTTPRoute): number {
+  const entry = qualifiedEntry(written);
+  const names = new Set(entry.Kind === "http-route" ? servicesOfRoute(entry) : ingressServices(entry));
+  return [...groupBy(names, lowerName).values()].reduce((most, { length }) => Math.max(most, length), 0);
+}
