@@ -1,6 +1,7 @@
 /** Tests that slow, idle and oversized clients are rejected and counted. */
 import { afterAll, beforeEach, expect, test } from "bun:test";
 import { connect, type Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { App } from "../../http/app.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { until } from "../testing/until.ts";
@@ -133,4 +134,23 @@ test("too many connections", async () => {
   expect(refusals).toEqual(["connections"]);
   expect(clients).toEqual([expect.stringContaining("127.0.0.1:")]);
   first.destroy();
+});
+
+test("a connection that its client has closed does not count against the next", async () => {
+  const writerCount = 8;
+  const to = await port({ connectionsPerClientMax: writerCount, sweepMs: 60_000 });
+  const statuses = new Set<string>();
+  const write = async (_: unknown, writer: number): Promise<void> => {
+    for (let round = 0; round < 25; round += 1) {
+      // Puts the writers out of step, so that new connections arrive while others wait.
+      for (let turn = (writer + round) % 4; turn > 0; turn -= 1) await nextTurn();
+      const socket = connect(to, "127.0.0.1");
+      socket.write(head("/a", "\r\n"));
+      statuses.add(String(await new Promise((resolve) => socket.once("data", resolve))).slice(0, 12));
+      await new Promise((resolve) => socket.destroy().once("close", resolve));
+    }
+  };
+
+  await Promise.all(Array.from({ length: writerCount }, write));
+  expect([...statuses]).toEqual(["HTTP/1.1 200"]);
 });

@@ -6,6 +6,7 @@
  */
 import { closeSync } from "node:fs";
 import { createServer, type Server as NetServer, type Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { App } from "../../http/app.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { Retention } from "../../lib/retention/retention.ts";
@@ -25,6 +26,8 @@ import { peerHost } from "../../lib/net.ts";
 const keepAliveMs = 30_000;
 /** Connections over a limit that may wait for a second check. */
 const retriesMax = 256;
+/** Turns of the event loop that read the end of a socket's input, end its output, and report it as closed. */
+const closeTurns = 3;
 
 /** Settings that can be reloaded. */
 export interface ListenSettings {
@@ -66,6 +69,11 @@ export async function listenHttp(
   return listener;
 }
 
+/** Resolves once the sockets that clients have closed by now have emitted `close`, however busy the thread is. */
+async function noticeClosedSockets(): Promise<void> {
+  for (let turn = 0; turn < closeTurns; turn += 1) await nextTurn();
+}
+
 class HttpListener implements Listener {
   readonly #app: App;
   readonly #target: ListenTarget;
@@ -76,6 +84,8 @@ class HttpListener implements Listener {
   readonly #handshake: ((socket: Socket) => void) | undefined;
   /** Present if the listener offers HTTP/2. */
   readonly #queue: AcceptQueue | undefined;
+  /** Connections that wait for a second check. */
+  readonly #retrying = new ClientCounts(undefined);
   #retryCount = 0;
   #port = 0;
 
@@ -120,10 +130,14 @@ class HttpListener implements Listener {
   #accept(socket: Socket, isRetry = false): void {
     // Checked before the handshake, which also costs CPU and memory.
     const client = peerHost(socket.remoteAddress);
+    const mayWait = !isRetry && this.#retryCount < retriesMax;
+    // Otherwise it would take the slot that an earlier connection waits for.
+    if (mayWait && this.#retrying.has(client)) return this.#retryAccept(client, socket);
+
     const releaseSlot = this.#clients.acquire(client);
     if (releaseSlot === undefined) {
       if (this.#queue !== undefined) return this.#queue.add(client, socket);
-      return isRetry ? this.#rejectOverLimit(socket) : this.#retryAccept(socket);
+      return mayWait ? this.#retryAccept(client, socket) : this.#rejectOverLimit(socket);
     }
 
     const release = (): void => {
@@ -153,17 +167,14 @@ class HttpListener implements Listener {
     );
   }
 
-  /** The client may have just closed other connections, which their threads have yet to report. */
-  #retryAccept(socket: Socket): void {
-    const { threads } = this.#options;
-    const isFlooded = this.#retryCount >= retriesMax;
-    if (threads === undefined || threads.threads.size === 0 || isFlooded) {
-      return this.#rejectOverLimit(socket);
-    }
+  /** The client may have just closed other connections, which this thread or another has yet to notice. */
+  #retryAccept(client: string, socket: Socket): void {
     socket.on("error", () => undefined);
     this.#retryCount += 1;
-    void threads.sync().then(() => {
+    const stopWaiting = this.#retrying.acquire(client);
+    void Promise.all([noticeClosedSockets(), this.#options.threads?.sync()]).then(() => {
       this.#retryCount -= 1;
+      stopWaiting?.();
       if (!socket.destroyed) this.#accept(socket, true);
     });
   }

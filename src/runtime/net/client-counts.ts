@@ -15,6 +15,10 @@ export class ClientCounts {
     this.#max = max ?? Number.POSITIVE_INFINITY;
   }
 
+  has(client: string): boolean {
+    return this.#counts.has(client);
+  }
+
   /** Counts a connection until it closes. Returns false if its client is at the limit. Unix sockets are exempt. */
   admit(socket: Socket): boolean {
     const release = this.acquire(peerHost(socket.remoteAddress));
