@@ -45,8 +45,8 @@ import { systemRng, systemUuid } from "../runtime/random.ts";
 import { markDataFormat } from "../runtime/data/data-format.ts";
 import { cLibraryWarnings } from "../runtime/host/c-library.ts";
 import {
-  notifyService,
   restartsWithInterrupt,
+  ServiceNotifier,
   serviceNotifyWarnings,
   startWatchdog,
   stopExitCode,
@@ -175,6 +175,7 @@ class Session implements Disposable {
   readonly #logs: AgentLogs;
   readonly #log: Log;
   readonly #undo = new DisposableList();
+  readonly #notifier = new ServiceNotifier(systemClock);
   readonly #ending = new AbortController();
   /** Reloads run in turn, so that the files that were read last take effect. */
   readonly #reloads = new Semaphore(1);
@@ -196,6 +197,7 @@ class Session implements Disposable {
 
   [Symbol.dispose](): void {
     this.#undo[Symbol.dispose]();
+    this.#notifier[Symbol.dispose]();
     this.#autoReload?.[Symbol.dispose]();
     this.#logs[Symbol.dispose]();
   }
@@ -274,7 +276,7 @@ class Session implements Disposable {
       reload: () => this.#reload(),
       joined: () => {
         this.#hasJoined = true;
-        void notifyService("ready");
+        void this.#notifier.notify("ready");
       },
       ended,
       failed: (error) => {
@@ -289,7 +291,7 @@ class Session implements Disposable {
     this.#undo.add(
       releaseMemoryWhenIdle(systemClock, () => this.#process?.consensus?.status().appliedIndex ?? 0),
     );
-    this.#undo.add(startWatchdog(systemClock));
+    this.#undo.add(startWatchdog(systemClock, this.#notifier));
     await this.#autoReload?.start(() => {
       this.#log.info("auto-reload: configuration files have changed");
       this.#reloadNow();
@@ -301,7 +303,7 @@ class Session implements Disposable {
 
     const code = await ended;
     this.#ending.abort();
-    await notifyService("stopping");
+    await this.#notifier.notify("stopping");
     await this.#process.stop();
     return code;
   }
@@ -408,11 +410,11 @@ class Session implements Disposable {
       const running = this.#process;
       if (running === undefined) throw new StillStartingError();
       // The end of a reload must not report an agent as ready that has yet to join.
-      if (this.#hasJoined) await notifyService("reloading");
+      if (this.#hasJoined) await this.#notifier.notify("reloading");
       try {
         await this.#reloads.run(() => this.#applyReload(running));
       } finally {
-        if (this.#hasJoined) await notifyService("ready");
+        if (this.#hasJoined) await this.#notifier.notify("ready");
       }
     } catch (error) {
       this.#log.error("Reload config failed", {

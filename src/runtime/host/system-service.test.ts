@@ -4,8 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { once } from "node:events";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { must } from "../../lib/assert.ts";
 import { systemClock } from "../clock.ts";
-import { notifyService, startWatchdog, stopExitCode } from "./service-notify.ts";
+import { ServiceNotifier, startWatchdog, stopExitCode } from "./service-notify.ts";
+import { until } from "../testing/until.ts";
 import { setOwner } from "../net/socket-owner.ts";
 import { facilityNumber, openSyslog, syslogLine } from "../logging/syslog.ts";
 import type { LogRecord } from "../logging/text-log.ts";
@@ -102,11 +105,33 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
   });
 
   test("notifies the service manager", async () => {
-    await notifyService("ready", path);
+    using notifier = new ServiceNotifier(systemClock, path);
+    await notifier.notify("ready");
     expect(JSON.parse(await line())).toBe("READY=1");
-    await notifyService("reloading", path);
+    await notifier.notify("reloading");
     expect(JSON.parse(await line())).toMatch(/^RELOADING=1\nMONOTONIC_USEC=\d+$/u);
-    await notifyService("stopping", path);
+    await notifier.notify("stopping");
+    expect(JSON.parse(await line())).toBe("STOPPING=1");
+  });
+
+  test("delivers the states that found the socket full later, in order and once each", async () => {
+    using other = must(await openUnixDatagrams(path), "the receiver listens");
+    using notifier = new ServiceNotifier(systemClock, path);
+    child.kill("SIGSTOP");
+    try {
+      await until("the stopped receiver", () =>
+        /\) T /u.test(readFileSync(`/proc/${child.pid}/stat`, "utf8")),
+      );
+      // The receiver prints no such message.
+      while (other.send("BARRIER=1"));
+      for (const state of ["ready", "reloading", "ready"] as const) await notifier.notify(state);
+    } finally {
+      child.kill("SIGCONT");
+    }
+
+    expect(JSON.parse(await line())).toStartWith("RELOADING=1");
+    expect(JSON.parse(await line())).toBe("READY=1");
+    await notifier.notify("stopping");
     expect(JSON.parse(await line())).toBe("STOPPING=1");
   });
 
@@ -115,9 +140,10 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
     async () => {
       const script = `
       import { cLibraryWarnings } from "./c-library.ts";
-      import { notifyService, serviceNotifyWarnings } from "./service-notify.ts";
+      import { systemClock } from "../clock.ts";
+      import { ServiceNotifier, serviceNotifyWarnings } from "./service-notify.ts";
       console.log([...cLibraryWarnings(), ...serviceNotifyWarnings()].join());
-      await notifyService("ready");`;
+      await new ServiceNotifier(systemClock).notify("ready");`;
       const run = (useJit: string): string => {
         const env = { ...process.env, NOTIFY_SOCKET: path, BUN_JSC_useJIT: useJit };
         return spawnSync(process.execPath, ["-e", script], {
@@ -135,10 +161,14 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
   );
 
   test("sends watchdog pings at the requested interval, unless WATCHDOG_PID is another process", async () => {
-    const watchdogEnv = { NOTIFY_SOCKET: path, WATCHDOG_USEC: "20000" };
-    using _other = startWatchdog(systemClock, { ...watchdogEnv, WATCHDOG_PID: "1" });
+    const watchdogEnv = { WATCHDOG_USEC: "20000" };
+    using notifier = new ServiceNotifier(systemClock, path);
+    using _other = startWatchdog(systemClock, notifier, { ...watchdogEnv, WATCHDOG_PID: "1" });
     {
-      using _alive = startWatchdog(systemClock, { ...watchdogEnv, WATCHDOG_PID: String(process.pid) });
+      using _alive = startWatchdog(systemClock, notifier, {
+        ...watchdogEnv,
+        WATCHDOG_PID: String(process.pid),
+      });
       for (let turn = 0; turn < 3; turn += 1) expect(JSON.parse(await line())).toBe("WATCHDOG=1");
     }
   });
@@ -147,7 +177,8 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
     await end();
     const name = `@proconsul-test-${process.pid}`;
     await start(name);
-    await notifyService("ready", name);
+    using notifier = new ServiceNotifier(systemClock, name);
+    await notifier.notify("ready");
     expect(JSON.parse(await line())).toBe("READY=1");
   });
 });
@@ -162,8 +193,19 @@ test("does nothing without a listener", async () => {
   expect(await openUnixDatagrams(join(folder, "nobody"))).toBeUndefined();
   using syslog = await openSyslog("USER", [join(folder, "nobody")]);
   expect(syslog.warnings).toHaveLength(1);
-  await notifyService("ready", join(folder, "nobody"));
-  await notifyService("ready", "");
+});
+
+test("a notifier leaves no timer without a socket path, or once it is disposed", async () => {
+  const clock = new ManualClock();
+  await new ServiceNotifier(clock, "").notify("ready");
+  expect(clock.timerCount).toBe(0);
+
+  {
+    using notifier = new ServiceNotifier(clock, join(folder, "nobody"));
+    await notifier.notify("ready");
+    await notifier.notify("stopping");
+  }
+  expect(clock.timerCount).toBe(0);
 });
 
 describe("socket ownership", () => {
