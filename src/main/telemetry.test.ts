@@ -43,9 +43,9 @@ function deps(failures: number): {
   return { deps: { net, clock, log: silentLog }, clock, packets };
 }
 
-test("an unresolvable DogStatsD address is retried", async () => {
+test.each(["stats:8125", "stats"])("the unresolvable DogStatsD address %s is retried", async (address) => {
   const { deps: net, clock, packets } = deps(3);
-  using telemetry = await openTelemetry(net, configured({ dogstatsd_addr: "stats:8125" }));
+  using telemetry = await openTelemetry(net, configured({ dogstatsd_addr: address }));
   await clock.pass(1_000);
   await clock.pass(2_000);
   telemetry.registry.count("lost");
@@ -61,8 +61,8 @@ test("startup fails if retries are disabled or the address is malformed", async 
   expect(await rejection(openTelemetry(deps(9).deps, configured(never)))).toThrow(
     "failed to initialize telemetry: lookup stats: no such host",
   );
-  expect(await rejection(openTelemetry(deps(9).deps, configured({ dogstatsd_addr: "stats" })))).toThrow(
-    "failed to initialize telemetry: address stats: missing port in address",
+  expect(await rejection(openTelemetry(deps(9).deps, configured({ dogstatsd_addr: "[::1]" })))).toThrow(
+    "failed to initialize telemetry: address [::1]: missing port in address",
   );
 });
 

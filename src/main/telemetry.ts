@@ -6,6 +6,7 @@ import { MetricsRegistry } from "../agent/metrics/registry.ts";
 import {
   addressProblem,
   StatsdSink,
+  withDogstatsdPort,
   type StatsdFlavour,
   type StatsdDeps,
 } from "../agent/metrics/statsd-sink.ts";
@@ -66,10 +67,11 @@ export async function openTelemetry(
 
   const dogstatsd: StatsdFlavour = { kind: "dogstatsd", tags: telemetry.dogstatsdTags, hostName };
   if (dogstatsdAddr !== undefined) {
-    const problem = await addressProblem(deps.net, dogstatsdAddr);
-    if (problem === undefined) open(dogstatsdAddr, dogstatsd);
+    const address = withDogstatsdPort(dogstatsdAddr);
+    const problem = await addressProblem(deps.net, address);
+    if (problem === undefined) open(address, dogstatsd);
     else if (telemetry.retryFailedConnection && problem.startsWith("lookup ")) {
-      sinks.push(retried({ deps, address: dogstatsdAddr, problem }, () => open(dogstatsdAddr, dogstatsd)));
+      sinks.push(retried({ deps, address, problem }, () => open(address, dogstatsd)));
     } else throw new TelemetryError(`failed to initialize telemetry: ${problem}`);
   }
 

@@ -20,6 +20,7 @@ const reconnectMs = 5_000;
 const connectTimeoutMs = 10_000;
 /** UDP reports no delivery failures, so the name is re-resolved periodically. */
 const resolveMs = 30_000;
+const dogstatsdPort = 8125;
 const unixPrefix = "unix://";
 
 /** Line format and transport. */
@@ -243,6 +244,11 @@ export class StatsdSink implements MetricSink, Disposable {
       this.#logUnexpected(error);
     }
   }
+}
+
+/** Adds DogStatsD's default port to a bare host, as Datadog's client does. */
+export function withDogstatsdPort(address: string): string {
+  return address.includes(":") ? address : `${address}:${dogstatsdPort}`;
 }
 
 /** Validates a DogStatsD address. Returns the problem, if any. */

@@ -56,7 +56,7 @@ export const featureKeys = [
   ["telemetry.statsite_address", "string", unset, "restart", "Telemetry.StatsiteAddr",
     "TCP address of a statsite server."],
   ["telemetry.dogstatsd_addr", "string", unset, "restart", "Telemetry.DogstatsdAddr",
-    "UDP address of a DogStatsD server, or a socket such as `unix:///run/datadog/dsd.socket`."],
+    "UDP address of a DogStatsD server, by default on port 8125, or a socket such as `unix:///run/datadog/dsd.socket`."],
   ["telemetry.dogstatsd_tags", "strings", [], "restart", "Telemetry.DogstatsdTags",
     "Tags added to all DogStatsD metrics."],
   ["telemetry.retry_failed_connection", "bool", true, "restart", "Telemetry.RetryFailedConfiguration",
