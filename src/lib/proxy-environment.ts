@@ -49,7 +49,9 @@ function isIgnoredByGo(given: string): boolean {
 
 /** Assumes HTTP if there is no scheme. Returns `undefined` for an invalid URL. */
 export function parseProxyUrl(given: string): URL | undefined {
-  const schemed = /^(?:https?|socks5):\/\//iu.test(given) ? given : `http://${given}`;
+  // As in Go, both schemes let the proxy resolve the name.
+  const text = given.replace(/^socks5h:\/\//iu, "socks5://");
+  const schemed = /^(?:https?|socks5):\/\//iu.test(text) ? text : `http://${text}`;
   return URL.canParse(schemed) ? new URL(schemed) : undefined;
 }
 

@@ -74,8 +74,11 @@ afterAll(() => {
   for (const server of [web, health, socks, tunnels]) server.close();
 });
 
-test("a SOCKS proxy carries HTTP and resolves the name", async () => {
-  const io = systemCheckIo({ env: { HTTP_PROXY: `socks5://u:p@127.0.0.1:${portOf(socks)}` } });
+test.each([
+  ["socks5://u:p", "u:p"],
+  ["socks5h://u:%E9", "u:\xe9"],
+])("the SOCKS proxy %s carries HTTP and resolves the name", async (start, user) => {
+  const io = systemCheckIo({ env: { HTTP_PROXY: `${start}@127.0.0.1:${portOf(socks)}` } });
   const send = async (url: string): Promise<string> => {
     const probe = { method: "GET", url, headers: {}, body: "", timeoutMs: 10_000, followRedirects: true };
     const more = { tlsServerName: "", tlsSkipVerify: false, outputBytesMax: 100 };
@@ -90,7 +93,7 @@ test("a SOCKS proxy carries HTTP and resolves the name", async () => {
   expect(await send("http://other.test:81/")).toBe(
     `Get "http://other.test:81/": socks connect tcp 127.0.0.1:${portOf(socks)}->other.test:81: connection not allowed by ruleset`,
   );
-  expect(seen).toEqual(["u:p", "5 1 0 3 web.test:80", "u:p", "5 1 0 3 other.test:81"]);
+  expect(seen).toEqual([user, "5 1 0 3 web.test:80", user, "5 1 0 3 other.test:81"]);
 });
 
 test("gRPC uses the HTTPS proxy, also for a host that no URL can hold", async () => {

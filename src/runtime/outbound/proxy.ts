@@ -2,6 +2,7 @@
 import type { Socket } from "node:net";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { defaultUserAgent } from "../../lib/user-agent.ts";
+import { percentDecoded } from "../../wire/http/client-url.ts";
 import { dial, startTls, type DialTarget, type Resolving, type SecureOptions } from "./dial.ts";
 import { guarded } from "../../lib/errors/unexpected.ts";
 import { eofError } from "./error-messages.ts";
@@ -19,13 +20,16 @@ function targetOf(url: URL): NetAddress {
 export function proxyAuthorization(proxy: URL): Readonly<Record<string, string>> {
   const { user, password } = credentials(proxy);
   if (user === "" && password === "") return {};
-  return { "Proxy-Authorization": `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}` };
+  return {
+    "Proxy-Authorization": `Basic ${Buffer.from(`${user}:${password}`, "latin1").toString("base64")}`,
+  };
 }
 
+/** Returns byte strings: an escape need not be UTF-8. */
 function credentials(url: URL): { readonly user: string; readonly password: string } {
   return {
-    user: decodeURIComponent(url.username),
-    password: decodeURIComponent(url.password),
+    user: percentDecoded(url.username),
+    password: percentDecoded(url.password),
   };
 }
 
@@ -119,13 +123,17 @@ async function socksConnect(socket: Socket, proxy: URL, target: NetAddress): Pro
   const [version, method] = await read(socket, () => 2);
   if (version !== socksVersion) throw failed(`unexpected protocol version ${version}`);
   if (method === withUser) {
-    socket.write(Buffer.concat([Uint8Array.of(1), lengthPrefixed(user), lengthPrefixed(password)]));
+    socket.write(
+      Buffer.concat([Uint8Array.of(1), ...[user, password].map((text) => lengthPrefixed(text, "latin1"))]),
+    );
     const [, status] = await read(socket, () => 2);
     if (status !== 0) throw failed("username/password authentication failed");
   } else if (method !== withoutUser) throw failed("no acceptable authentication methods");
   const port = Uint8Array.of(target.port >> 8, target.port & 255);
   const name = 3;
-  socket.write(Buffer.concat([Uint8Array.of(socksVersion, 1, 0, name), lengthPrefixed(target.host), port]));
+  socket.write(
+    Buffer.concat([Uint8Array.of(socksVersion, 1, 0, name), lengthPrefixed(target.host, "utf8"), port]),
+  );
   const reply = await read(socket, (bytes) => (bytes.length < 5 ? 5 : replyBytes(bytes)));
   if (reply[1] !== 0) throw failed(refusals[reply[1] ?? 0] ?? `unknown code: ${reply[1]}`);
 }
@@ -136,8 +144,8 @@ function replyBytes(head: Uint8Array): number {
   return 4 + address + 2;
 }
 
-function lengthPrefixed(text: string): Uint8Array {
-  const bytes = Buffer.from(text);
+function lengthPrefixed(text: string, encoding: "latin1" | "utf8"): Uint8Array {
+  const bytes = Buffer.from(text, encoding);
   if (bytes.length > 255) throw new Error("a SOCKS field cannot exceed 255 bytes");
   return Buffer.concat([Uint8Array.of(bytes.length), bytes]);
 }

@@ -136,7 +136,7 @@ function percentEncoded(byte: string): string {
 }
 
 /** Leaves a "%" that starts no escape as it is. */
-function percentDecoded(text: string): ByteString {
+export function percentDecoded(text: string): ByteString {
   const decode = (_escape: string, digits: string): string =>
     byteString(Uint8Array.of(Number.parseInt(digits, 16)));
   return text.replaceAll(/%([\da-f]{2})/giu, decode) as ByteString;
