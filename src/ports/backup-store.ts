@@ -83,3 +83,6 @@ export class UnavailableBackup extends BackupError {
     this.reason = reason;
   }
 }
+
+/** A backup was not deleted, since that would also delete the blob snapshots that somebody took of it. */
+export class SnapshottedBackup extends BackupError {}

@@ -8,8 +8,8 @@ import { parseJoinQuery, type JoinQuery } from "../../config/join-query.ts";
 import { withErrorPrefix, DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { isSecret, withoutPasswords } from "../../lib/text/secret-text.ts";
 import { isAwsThrottling } from "../../aws/replies.ts";
-import { withRetries, type RetryPolicy } from "../../lib/http-retry.ts";
-import { DiscoveryError, redactSecrets, type CloudHost, type Discover } from "./host.ts";
+import type { RetryPolicy } from "../../lib/http-retry.ts";
+import { DiscoveryError, redactSecrets, withCallRetries, type CloudHost, type Discover } from "./host.ts";
 import { warnOfUnknownSettings } from "./known-settings.ts";
 
 const clouds: ReadonlyMap<string, () => Promise<Discover>> = new Map([
@@ -52,9 +52,8 @@ export async function discoverAddresses(query: string, host: CloudHost): Promise
   if (load === undefined) throw new DiscoveryError(`discover: unknown provider ${name}`);
   warnOfUnknownSettings(name, settings, host.log);
   const discover = await load();
-  const call: CloudHost["call"] = (request) => withRetries(() => host.call(request), retries, host.sleeper);
   try {
-    return await discover((key) => settings.get(key) ?? "", { ...host, call });
+    return await discover((key) => settings.get(key) ?? "", withCallRetries(host, retries));
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     const message = withoutSecrets(error.message, settings);

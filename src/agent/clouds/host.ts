@@ -2,7 +2,7 @@
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
-import type { HttpReply, Sleeper } from "../../lib/http-retry.ts";
+import { withRetries, type HttpReply, type RetryPolicy, type Sleeper } from "../../lib/http-retry.ts";
 import { textAt, tryParseJson } from "../../lib/text/json-path.ts";
 import type { Log } from "../../lib/log.ts";
 import type { VendorCall, VendorHost } from "../../ports/vendor-host.ts";
@@ -41,6 +41,11 @@ export function withCallOptions(host: CloudHost, options: Partial<CloudCall>): C
     ...host,
     call: (call) => host.call({ ...call, ...options, headers: { ...call.headers, ...options.headers } }),
   };
+}
+
+/** Returns a host that repeats each call by `policy`. */
+export function withCallRetries<Host extends CloudHost>(host: Host, policy: RetryPolicy): Host {
+  return { ...host, call: (call) => withRetries(() => host.call(call), policy, host.sleeper) };
 }
 
 const metadataTimeoutMs = 5_000;

@@ -119,6 +119,31 @@ test.each<{ readonly by: string; readonly file: string; readonly call: object }>
     file: kubeconfig("", `token: abc\n    ${exec}`),
     call: { headers: { Authorization: "Bearer abc" } },
   },
+  {
+    by: "a final ---",
+    file: `${kubeconfig("", "token: abc")}---\n`,
+    call: { headers: { Authorization: "Bearer abc" } },
+  },
+  {
+    by: "a repeated key",
+    file: kubeconfig("", "token: old\n    token: new"),
+    call: { headers: { Authorization: "Bearer new" } },
+  },
+  {
+    by: "a merge key",
+    file: `common: &common {token: abc}${kubeconfig("", "<<: *common")}`,
+    call: { headers: { Authorization: "Bearer abc" } },
+  },
+  {
+    by: "yes as a boolean and as a string",
+    file: kubeconfig("insecure-skip-tls-verify: Yes", "token: yes"),
+    call: { headers: { Authorization: "Bearer yes" }, tls: { skipsVerify: true } },
+  },
+  {
+    by: "no as a boolean",
+    file: kubeconfig("insecure-skip-tls-verify: no", "token: abc"),
+    call: { tls: { skipsVerify: false } },
+  },
   { by: "a program", file: kubeconfig("", exec), call: { headers: { Authorization: "Bearer of-program" } } },
 ])("a kubeconfig with $by", async ({ file, call }) => {
   const host = fakeCloudHost({
@@ -129,6 +154,13 @@ test.each<{ readonly by: string; readonly file: string; readonly call: object }>
   });
   expect(await discoverAddresses("provider=k8s", host)).toEqual(["10.1.0.1"]);
   expect(host.calls[0]).toMatchObject(call);
+});
+
+test("a kubeconfig that merges a scalar fails the discovery", async () => {
+  const host = fakeCloudHost({ files: { "/k": kubeconfig("", "<<: secret") } });
+  expect(await rejection(discoverAddresses("provider=k8s kubeconfig=/k", host))).toThrow(
+    /^discover-k8s: \/k: invalid YAML;/u,
+  );
 });
 
 test("provideClusterInfo describes the cluster to the plugin", async () => {

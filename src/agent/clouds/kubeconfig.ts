@@ -51,14 +51,27 @@ function defaultPaths({ environment }: CloudHost): readonly string[] {
   return paths.length > 0 ? paths : [`${environment("HOME") || environment("USERPROFILE")}/.kube/config`];
 }
 
+const booleanKeys: readonly unknown[] = ["insecure-skip-tls-verify", "provideClusterInfo"];
+
+/** Reads the booleans of YAML 1.1, only where one is expected: elsewhere, a name such as `no` stays a string. */
+function reviveBoolean(key: unknown, value: unknown): unknown {
+  if (!booleanKeys.includes(key) || typeof value !== "string") return value;
+  return /^(?:y|yes|on)$/iu.test(value);
+}
+
+/** Like Kubernetes' client, reads only the first document, applies `<<`, and takes the last of a repeated key. */
 async function parseYaml(path: string, text: string): Promise<unknown> {
-  const { parse, YAMLError } = await import("yaml");
+  const { parseAllDocuments, YAMLError } = await import("yaml");
   try {
-    return parse(text) as unknown;
+    const [first] = parseAllDocuments(text, { uniqueKeys: false, merge: true });
+    const [problem] = first?.errors ?? [];
+    if (problem !== undefined) throw problem;
+    return first?.toJS({ reviver: reviveBoolean }) as unknown;
   } catch (error) {
     // The messages quote the file, which may hold secrets.
     if (error instanceof ReferenceError) throw new DiscoveryError(`${path}: unresolved YAML alias`);
-    if (!(error instanceof YAMLError)) throw error;
+    // A `<<` whose value is no map gives a plain error.
+    if (!(error instanceof YAMLError)) throw new DiscoveryError(`${path}: invalid YAML`, { cause: error });
     const line = error.linePos?.[0].line;
     throw new DiscoveryError(`${path}${line === undefined ? "" : `:${line}`}: invalid YAML (${error.code})`);
   }

@@ -77,6 +77,14 @@ test("a hold on one backup does not stop the rotation", async () => {
   expect(left()).toBe("own - own new");
 });
 
+test("a backup with blob snapshots stays without a failure", async () => {
+  const { store, run, left } = setUp("own own own new");
+  store.snapshotted.add(backupName(idAt(0)));
+  const { failures, spared } = await run();
+  expect([failures, [...spared.keys()]]).toEqual([[], ["they have blob snapshots"]]);
+  expect(left()).toBe("own - own new");
+});
+
 test("an archived backup stays and one that vanished is ignored, both without a failure", async () => {
   const { store, run, left } = setUp("own own own own new");
   store.unavailable.set(backupName(idAt(0)), "archived").set(backupName(idAt(1)), "absent");

@@ -1,7 +1,7 @@
 /** Deletes the old backups that a new one supersedes. */
 import { readSnapshotBytes } from "../../client/operator/snapshot-archive.ts";
 import { originOf, unknownOrigin, unrelatedReason, type Origin } from "../../client/snapshot/origin.ts";
-import { backupName, isBackupName, UnavailableBackup } from "../../ports/backup-store.ts";
+import { backupName, isBackupName, SnapshottedBackup, UnavailableBackup } from "../../ports/backup-store.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { TakenSnapshot, Target } from "./backup.ts";
 import { attempt } from "./deps.ts";
@@ -72,7 +72,8 @@ export class Rotation {
     for (const name of surplus()) {
       // A hold on one object must not stop the rotation of the others.
       const failure = await attempt(store.remove(name));
-      if (failure instanceof ProconsulError) failures.push(`${name}: ${failure.message}`);
+      if (failure instanceof SnapshottedBackup) spare(name, "they have blob snapshots");
+      else if (failure instanceof ProconsulError) failures.push(`${name}: ${failure.message}`);
       else deleted.push(name);
     }
     return { deleted, spared, failures };

@@ -3,11 +3,28 @@
  *
  * Sources: Microsoft's documentation of managed identities; the azidentity package for how the variables select one.
  */
-import { DiscoveryError, getJson, jsonOf, metadataHost, withCallOptions, type CloudHost } from "../host.ts";
+import type { RetryPolicy } from "../../../lib/http-retry.ts";
+import {
+  DiscoveryError,
+  getJson,
+  jsonOf,
+  metadataHost,
+  withCallOptions,
+  withCallRetries,
+  type CloudHost,
+} from "../host.ts";
 import { requestToken, parseAccessToken } from "../oauth.ts";
 
 const imdsUrl = "http://169.254.169.254/metadata/identity/oauth2/token";
 const metadataHeader = { Metadata: "true" } as const;
+
+/** Status 410 announces an update of the endpoint that takes up to 70 s. These retries take at least 75 s. */
+const updateRetries: RetryPolicy = {
+  retriesMax: 9,
+  firstMs: 2_000,
+  maxMs: 24_000,
+  isTransient: ({ status }) => status === 410,
+};
 
 /** `client` selects a user-assigned identity unless "". Rejects with a `ProconsulError`. */
 export async function managedIdentityToken(
@@ -15,7 +32,7 @@ export async function managedIdentityToken(
   client: string,
   plain: CloudHost,
 ): Promise<string> {
-  const host = metadataHost(plain);
+  const host = withCallRetries(metadataHost(plain), updateRetries);
   const { environment } = host;
   const urlOf = (endpoint: string, version: string, clientParam = "client_id"): string => {
     const query = new URLSearchParams({ "api-version": version, resource });

@@ -6,7 +6,8 @@ import { DiscoveryError } from "../host.ts";
 import { Refused, fakeCloudHost, type CloudWorld } from "../testing/kit.ts";
 
 const api = "GET https://compute.googleapis.com/compute/v1/projects/p1/aggregated/instances";
-const first = `${api}?maxResults=500&returnPartialSuccess=true`;
+const fields = "nextPageToken%2Citems%2F*%2Finstances%28tags%2Fitems%2CnetworkInterfaces%2FnetworkIP%29";
+const first = `${api}?maxResults=500&returnPartialSuccess=true&fields=${fields}`;
 const query = "provider=gce project_name=p1 tag_value=consul";
 
 const machine = (networkIP: string, ...items: readonly string[]): object => ({

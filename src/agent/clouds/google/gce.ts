@@ -9,6 +9,8 @@ import { readGoogleMetadata, googleToken } from "./google-access.ts";
 import { allPages, DiscoveryError, getJson, nonEmpty, requiredSetting, type Discover } from "../host.ts";
 
 const pageSize = 500;
+/** Asks for a partial response: the metadata of one instance can have 512 kB. */
+const fields = "nextPageToken,items/*/instances(tags/items,networkInterfaces/networkIP)";
 
 export const discoverGce: Discover = async (setting, host) => {
   const tag = requiredSetting(setting, "tag_value");
@@ -18,7 +20,7 @@ export const discoverGce: Discover = async (setting, host) => {
   const url = `https://compute.googleapis.com/compute/v1/projects/${encodeURIComponent(project)}/aggregated/instances`;
   return allPages(async (page) => {
     // A zone that is down does not hide the others.
-    const query = new URLSearchParams({ maxResults: String(pageSize), returnPartialSuccess: "true" });
+    const query = new URLSearchParams({ maxResults: String(pageSize), returnPartialSuccess: "true", fields });
     if (page !== "") query.set("pageToken", page);
     const response = await getJson(host, `${url}?${query.toString()}`, headers);
     const machines = Object.entries(at(response, "items") ?? {}).flatMap(([scope, found]) =>

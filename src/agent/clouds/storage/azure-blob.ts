@@ -5,7 +5,12 @@
  * "Authorize with Shared Key".
  */
 import { createHmac } from "node:crypto";
-import { BackupError, type AzureDestination, type BackupStore } from "../../../ports/backup-store.ts";
+import {
+  BackupError,
+  SnapshottedBackup,
+  type AzureDestination,
+  type BackupStore,
+} from "../../../ports/backup-store.ts";
 import { azureCloud, azureToken } from "../azure/azure-access.ts";
 import { allPages } from "../host.ts";
 import { below, parseXml, textBelow } from "../xml.ts";
@@ -104,7 +109,9 @@ export class AzureBlobStore implements BackupStore {
 
   async remove(name: string): Promise<void> {
     const reply = await this.#send({ method: "DELETE", url: this.#blobUrl(name) });
-    if (!isSuccess(reply) && reply.headers["x-ms-error-code"] !== "BlobNotFound") throw azureError(reply);
+    const code = reply.headers["x-ms-error-code"];
+    if (code === "SnapshotsPresent") throw new SnapshottedBackup(azureError(reply).message);
+    if (!isSuccess(reply) && code !== "BlobNotFound") throw azureError(reply);
   }
 
   #blobUrl(name: string): string {

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { signAwsRequest } from "../../../aws/signature.ts";
-import type { AzureDestination, S3Destination } from "../../../ports/backup-store.ts";
+import { SnapshottedBackup, type AzureDestination, type S3Destination } from "../../../ports/backup-store.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
+import { Refused } from "../testing/kit.ts";
 import { stringToSign } from "./azure-blob.ts";
 import { openRemoteStore } from "./remote-store.ts";
 import { Bucket, reply } from "./testing/buckets.ts";
@@ -349,6 +350,58 @@ describe("Azure", () => {
       url: "https://account.blob.core.chinacloudapi.cn/bucket/a?comp=blocklist",
       headers: { authorization: "Bearer token" },
     });
+  });
+});
+
+test("an Azure blob keeps the snapshots that were taken of it", async () => {
+  const bucket = new Bucket("azure");
+  bucket.intercept = () => reply(409, "", { "x-ms-error-code": "SnapshotsPresent" });
+
+  expect(await rejection(openRemoteStore(azure, bucket.host).remove("a"))).toThrow(SnapshottedBackup);
+  expect(bucket.requests.map(({ headers }) => headers["x-ms-delete-snapshots"])).toEqual([undefined]);
+});
+
+describe("a request for credentials", () => {
+  const identity = "GET http://127.0.0.1:1/identity ";
+  const managed = { IDENTITY_ENDPOINT: "http://127.0.0.1:1/identity", IDENTITY_HEADER: "header" };
+  const role = { ...s3, role_arn: "arn:aws:iam::1:role/r", sts_endpoint: "sts.test" };
+  const token = { access_token: "token" };
+  const keys =
+    "<AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>";
+
+  test.each([
+    ["azure", new Refused(429, "")],
+    ["azure", new Refused(410, "")],
+    ["google", new Refused(500, "")],
+    ["s3", new Refused(400, "<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>")],
+  ] as const)("is repeated for %s after %j", async (vendor, refusal) => {
+    const once = (answer: string | object) => () => (bucket.host.calls.length === 1 ? refusal : answer);
+    const bucket: Bucket = new Bucket(vendor, {
+      env: { ...googleLogin.env, ...managed },
+      files: googleLogin.files,
+      answers: {
+        [identity]: once(token),
+        "POST https://login.test/token": once(token),
+        "POST https://sts.test/": once(keys),
+      },
+    });
+
+    const destination = { azure: { ...azure, account_key: "" }, google, s3: role }[vendor];
+    await openRemoteStore(destination, bucket.host).write("a", bytes(1));
+    expect(bucket.host.calls).toHaveLength(2);
+  });
+
+  test.each([
+    [400, 1, 0],
+    [500, 5, 3_750],
+    [410, 10, 70_000],
+  ])("fails with status %d after %d attempts and at least %d ms", async (status, attemptCount, waitedMs) => {
+    const bucket = new Bucket("azure", { env: managed, answers: { [identity]: new Refused(status, "") } });
+    const store = openRemoteStore({ ...azure, account_key: "" }, bucket.host);
+
+    expect(await rejection(store.write("a", bytes(1)))).toThrow(`returned status ${status}`);
+    expect(bucket.host.calls).toHaveLength(attemptCount);
+    expect(bucket.host.sleptMs.reduce((sum, one) => sum + one, 0)).toBeGreaterThanOrEqual(waitedMs);
   });
 });
 

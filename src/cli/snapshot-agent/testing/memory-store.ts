@@ -1,10 +1,17 @@
 /** A destination in memory, with faults. */
-import { BackupError, UnavailableBackup, type BackupStore } from "../../../ports/backup-store.ts";
+import {
+  BackupError,
+  SnapshottedBackup,
+  UnavailableBackup,
+  type BackupStore,
+} from "../../../ports/backup-store.ts";
 
 export class MemoryStore implements BackupStore {
   readonly objects = new Map<string, Uint8Array>();
   /** Names that cannot be deleted. */
   readonly held = new Set<string>();
+  /** Names that have blob snapshots. */
+  readonly snapshotted = new Set<string>();
   /** Names that are listed, but cannot be read. */
   readonly unavailable = new Map<string, UnavailableBackup["reason"]>();
   fault: "none" | "write" | "read" | "damage" = "none";
@@ -26,6 +33,7 @@ export class MemoryStore implements BackupStore {
   }
   async remove(name: string): Promise<void> {
     if (this.held.has(name)) throw new BackupError("legal hold");
+    if (this.snapshotted.has(name)) throw new SnapshottedBackup("SnapshotsPresent");
     this.objects.delete(name);
   }
 }
