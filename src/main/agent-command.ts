@@ -40,7 +40,7 @@ import { hostNodeId, stableHostNodeId } from "../runtime/host/id.ts";
 import { releaseMemoryWhenIdle } from "../runtime/host/memory-release.ts";
 import { onSignals } from "../runtime/host/signals.ts";
 import { exitOnUncaughtError } from "../runtime/logging/uncaught-errors.ts";
-import { systemNet } from "../runtime/net/system-net.ts";
+import { agentNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import { markDataFormat } from "../runtime/data/data-format.ts";
 import { cLibraryWarnings } from "../runtime/host/c-library.ts";
@@ -349,7 +349,7 @@ class Session implements Disposable {
     const rng = systemRng();
     const log = this.#log.named("auto_config");
     const random = (limit: number): number => rng.below(limit);
-    const deps = { config, net: systemNet, clock: systemClock, log, random };
+    const deps = { config, net: agentNet, clock: systemClock, log, random };
     const loadWith: Enrolment["loadWith"] = ({ Config }) => this.#load(autoConfigSettings(Config));
     const first = await Promise.race([enrol(deps, loadWith, ending.signal), ended]);
     ending.abort();

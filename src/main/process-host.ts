@@ -11,7 +11,7 @@ import { openAgentFiles, type JournaledAgentFiles } from "../runtime/data/agent-
 import { openPrivateFile } from "../runtime/data/private-file.ts";
 import { memoryLimitBytes } from "../runtime/host/memory-limit.ts";
 import { listenHttp } from "../runtime/http/listener.ts";
-import { systemNet } from "../runtime/net/system-net.ts";
+import { agentNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import type { AgentCore } from "./agent-core.ts";
 import type { ClientCoreDeps } from "./client/client-core.ts";
@@ -38,7 +38,7 @@ export interface ProcessHost {
 export function systemHost({ dataDir }: Config): ProcessHost {
   return {
     clock: systemClock,
-    net: systemNet,
+    net: agentNet,
     rng: systemRng(),
     uuid: systemUuid,
     memoryLimitBytes: memoryLimitBytes(),

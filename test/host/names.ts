@@ -43,6 +43,19 @@ export const nameRows: readonly Row[] = [
   badFirst("are the agent itself, or fail", ["127.0.0.1", nameServers.SERVFAIL]),
   badFirst("are silent, or down", [nameServers.silent, "127.0.0.57"]),
   {
+    name: "commands, peering, mirrors and backups wait for a slow first name server, as other programs do",
+    needs: "namespaces",
+    observe: async (scene) => {
+      scene.write("resolv.conf", `nameserver ${nameServers.slow}\nnameserver ${nameServers.public}\n`);
+      const probe = [process.execPath, join(import.meta.dirname, "reached-addresses.ts")];
+      const watches = [{ type: "key", key: "absent", args: ["sh", "-c", '"$@" >>reached', "sh", ...probe] }];
+      await scene.agent({ watches }, scene.isolated(setup));
+      await happens(() => scene.read("reached").includes("\n"));
+      return scene.read("reached").split("\n")[0];
+    },
+    want: '["127.0.0.1"]',
+  },
+  {
     name: "recursors that refuse or are silent cost no lookup, also with over 512 pending",
     observe: async (scene) => {
       const servers = await Promise.all(

@@ -11,6 +11,7 @@ import { markerPath, readLogId, refuseRaftData, writeLogId } from "../../runtime
 import { readPasswordFile } from "../../runtime/etcd/password-file.ts";
 import { systemUuid } from "../../runtime/random.ts";
 import { systemSha256 } from "../../runtime/sha256.ts";
+import { systemNet } from "../../runtime/net/system-net.ts";
 import { currentAgeMsMax } from "../../wire/rpc/freshness.ts";
 import { EtcdError, isWrongLog } from "../../wire/etcd/errors.ts";
 import type { PoolDeps } from "../gossip/pools.ts";
@@ -29,7 +30,8 @@ const roundPauseMs = 500;
 
 /** Finds or creates the log. Rejects if etcd stays unavailable, refuses this server, or holds another log. */
 export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<ExternalEngine> {
-  const { config, net, clock, metrics } = deps;
+  const { config, clock, metrics } = deps;
+  const net = { ...deps.net, resolve: (host: string) => systemNet.resolve(host) };
   const { dataDir, datacenter } = config;
   const { endpoints, prefix, leaseTtlMs, username } = etcd;
   const log = deps.log.named("server.etcd");

@@ -283,8 +283,7 @@ const certificates: CertificateTools = {
 
 async function resolve(name: string): Promise<readonly string[]> {
   const { systemNet } = await import("../net/system-net.ts");
-  const found = await systemNet.resolve(name);
-  return found.toSorted((a, b) => Number(a.includes(":")) - Number(b.includes(":")));
+  return systemNet.resolve(name);
 }
 
 function lazyMesh(): MeshNet {

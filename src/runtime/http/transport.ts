@@ -21,7 +21,6 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { dialedAddresses } from "../../lib/ip.ts";
 import { defaultUserAgent } from "../../lib/user-agent.ts";
-import type { ResolveHost } from "../net/addresses.ts";
 import type { SocketOptions } from "../outbound/connect.ts";
 import { widenOffer } from "../tls/client-offer.ts";
 import { bareName, serviceNameProblem } from "../tls/host-names.ts";
@@ -57,15 +56,13 @@ type DialOptions = SocketOptions & { readonly dialSignal?: AbortSignal | undefin
 /** Makes an agent connect to a host with `connectHost`, and run its TLS handshake on that socket. */
 function dialWithFallback(agent: http.Agent, host: string, closed: AbortSignal): void {
   const secure = agent instanceof https.Agent ? agent.createConnection.bind(agent) : undefined;
-  let resolveHost: ResolveHost | undefined;
 
   const dial = async (options: DialOptions): Promise<Duplex> => {
     // Loaded on demand, since most commands name an IP address.
-    const [{ connectHost }, { createHostResolver, withSystemFallback }] = await Promise.all([
+    const [{ connectHost }, { resolveWithSystem: resolveHost }] = await Promise.all([
       import("../outbound/connect.ts"),
       import("../net/addresses.ts"),
     ]);
-    resolveHost ??= withSystemFallback(createHostResolver());
 
     const { port, noDelay, keepAlive, keepAliveInitialDelay, dialSignal } = options;
     const signal = AbortSignal.any(dialSignal === undefined ? [closed] : [closed, dialSignal]);

@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { createSocket, type Socket } from "node:dgram";
+import { ADDRCONFIG, type LookupAddress } from "node:dns";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decode, encode, type Answer } from "dns-packet";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { until } from "../testing/until.ts";
-import { createHostResolver, withSystemFallback, type NameSources, type ResolveHost } from "./addresses.ts";
+import { createHostResolver, createSystemResolver, type NameSources, type ResolveHost } from "./addresses.ts";
 import { haveLinux } from "../../../tools/harness/host-needs.ts";
 
 const never = new AbortController().signal;
@@ -71,6 +72,12 @@ it("returns IP addresses as is, and prefers the hosts file to DNS", async () => 
 
 it("resolves short names with the search domains", async () => {
   expect(await hostAddresses("near", never)).toHaveLength(1);
+});
+
+it("resolves short names in the machine's domain if resolv.conf has no search list", async () => {
+  const resolvConf = join(folder, "absent.conf");
+  const resolveHost = createHostResolver({ ...sources, resolvConf, hostName: "me.domain.test" });
+  expect(await resolveHost("near", never)).toHaveLength(1);
 });
 
 it("does not wait for a server that ignores AAAA queries", async () => {
@@ -141,13 +148,43 @@ it("applies edits of both files to the next lookup", async () => {
   expect(await resolveHost("moving", never)).toEqual(["127.0.1.1"]);
 });
 
-test.if(haveLinux())(
-  "with the fallback, the system resolves a name for which the name server fails",
-  async () => {
-    const known = withSystemFallback(hostAddresses, async () => ["127.0.0.2"]);
-    expect(await known("broken.test", never)).toEqual(["127.0.0.2"]);
+test("the system gets one lookup for each name at a time, also after its callers gave up", async () => {
+  const asked: string[] = [];
+  let answer = Promise.withResolvers<readonly LookupAddress[]>();
+  const resolveHost = createSystemResolver(sources.hostsFile, (host) => {
+    asked.push(host);
+    return answer.promise;
+  });
 
-    const unknown = withSystemFallback(hostAddresses, () => Promise.reject(new Error("no such host")));
-    expect(await rejection(unknown("broken.test", never))).toThrow("lookup broken.test: server misbehaving");
-  },
-);
+  const impatient = new AbortController();
+  const first = rejection(resolveHost("a.test", impatient.signal));
+  await until("the lookup", () => asked.length === 1);
+  impatient.abort();
+  expect(await first).toThrow("lookup a.test: i/o timeout");
+
+  const later = [resolveHost("a.test", never), resolveHost("b.test", never), resolveHost("::2", never)];
+  answer.resolve([
+    { address: "::1", family: 6 },
+    { address: "127.0.0.1", family: 4 },
+  ]);
+  expect(await Promise.all(later)).toEqual([["::1", "127.0.0.1"], ["::1", "127.0.0.1"], ["::2"]]);
+  expect(asked).toEqual(["a.test", "b.test"]);
+
+  answer = Promise.withResolvers();
+  const failed = rejection(resolveHost("a.test", never));
+  await until("another lookup", () => asked.length === 3);
+  answer.reject(new Error("getaddrinfo ENOTFOUND"));
+  expect(await failed).toThrow("lookup a.test: no such host");
+});
+
+it("asks the system for the configured address families, except for a name in the hosts file", async () => {
+  const given: number[] = [];
+  const resolveHost = createSystemResolver(sources.hostsFile, async (_host, hints) => {
+    given.push(hints);
+    return [];
+  });
+
+  await resolveHost("both.test", never);
+  await resolveHost("other.test", never);
+  expect(given).toEqual([0, ADDRCONFIG]);
+});

@@ -1,11 +1,16 @@
 /**
- * Resolves hostnames with the hosts file and DNS. DNS answers are not cached.
+ * Resolves hostnames in two ways. Neither caches an answer.
  *
- * `getaddrinfo` is the last resort: while a name server is silent it blocks a thread of the small pool that also writes
- * files. Measured with 12 such names on two cores: a small file write waited 12 s.
+ * `resolveWithSystem` calls `getaddrinfo`, and so finds the host that other programs find. While a name server is
+ * silent, each name holds a thread, and further lookups wait once all are held. An agent's checks may name hundreds of
+ * hosts, so `createHostResolver` reads the hosts file and asks DNS itself.
  */
+import { ADDRCONFIG, type LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import { hostname } from "node:os";
+import { orAborted } from "../../lib/async/or-aborted.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { errnoOf } from "../../lib/errors.ts";
 import { parsedFile } from "../host/parsed-file.ts";
 import { addressesInHosts, parseHosts, parseResolvConf, searchNames } from "./host-files.ts";
@@ -17,17 +22,19 @@ export interface NameSources {
   readonly resolvConf: string;
   /** Name servers as `address:port`. Default: the system's. */
   readonly servers?: readonly string[];
+  /** Default: the machine's. */
+  readonly hostName?: string;
 }
 
 const systemSources: NameSources = { hostsFile: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
 
-/** Returns at least one address, IPv4 first. Rejects with a Go-style error, also when `signal` aborts. */
+/** Returns at least one address, the preferred one first. Rejects with a Go-style error, also when `signal` aborts. */
 export type ResolveHost = (host: string, signal: AbortSignal) => Promise<readonly string[]>;
 
-/** The name servers were silent or failed, and the system was not asked. */
-class NameServerError extends Error {}
+/** Shared by the whole process, as the threads are. */
+export const resolveWithSystem: ResolveHost = createSystemResolver();
 
-/** Creates a resolver that parses the files at first use, and again when they change. */
+/** Creates a resolver that prefers IPv4. It parses the files at first use, and again when they change. */
 export function createHostResolver(sources = systemSources): ResolveHost {
   const loadHosts = parsedFile(sources.hostsFile, parseHosts);
   // The runtime's resolvers read options from this file when they are created, so a change replaces them too.
@@ -39,7 +46,7 @@ export function createHostResolver(sources = systemSources): ResolveHost {
   return async (host, signal) => {
     if (isIP(host) !== 0) return [host];
     // On other platforms these files are not authoritative, and the system resolver does not block.
-    if (process.platform !== "linux") return systemLookup(host, signal);
+    if (process.platform !== "linux") return resolveWithSystem(host, signal);
 
     const listed = addressesInHosts(await loadHosts(), host).filter((one) => isIP(one) !== 0);
     if (listed.length > 0) return listed.sort((a, b) => isIP(a) - isIP(b));
@@ -48,7 +55,7 @@ export function createHostResolver(sources = systemSources): ResolveHost {
     const addresses = sources.servers ?? conf.servers.filter((one) => isIP(one) !== 0);
     const servers = new NameServers(addresses, pool, conf.serverTimeoutMs);
     let failure: unknown;
-    for (const name of searchNames(host, conf)) {
+    for (const name of searchNames(host, conf, sources.hostName ?? hostname())) {
       if (signal.aborted) break;
       const result = await servers.query(name, signal);
       if (result.addresses.length > 0) return result.addresses;
@@ -56,40 +63,39 @@ export function createHostResolver(sources = systemSources): ResolveHost {
     }
 
     // Another system source, such as mDNS or LDAP, may still know the host.
-    if (failure === undefined && !signal.aborted) return systemLookup(host, signal);
+    if (failure === undefined && !signal.aborted) return resolveWithSystem(host, signal);
     const reason = errnoOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";
-    throw new NameServerError(`lookup ${host}: ${reason}`, { cause: failure });
+    throw new Error(`lookup ${host}: ${reason}`, { cause: failure });
   };
 }
 
-/**
- * Also asks the system after a name server's failure, since `myhostname` or mDNS may know the host. That can block a
- * thread, so it does not suit the many lookups of checks. Rejects with the first error.
- */
-export function withSystemFallback(
-  resolveHost: ResolveHost,
-  lookUp: ResolveHost = systemLookup,
-): ResolveHost {
-  return (host, signal) =>
-    resolveHost(host, signal).catch((error: unknown) => {
-      if (!(error instanceof NameServerError) || signal.aborted) throw error;
-      return lookUp(host, signal).catch(() => Promise.reject(error));
-    });
-}
+type LookUp = (host: string, hints: number) => Promise<readonly LookupAddress[]>;
 
-async function systemLookup(host: string, signal: AbortSignal): Promise<readonly string[]> {
-  let giveUp = (): void => undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    giveUp = () => reject(new Error("i/o timeout"));
-  });
-  signal.addEventListener("abort", giveUp);
-  try {
-    const found = await Promise.race([lookup(host, { all: true }), late]);
+/** Keeps the system's order of addresses. Callers share a name's pending lookup, which outlives their signals. */
+export function createSystemResolver(
+  hostsFile = systemSources.hostsFile,
+  lookUp: LookUp = (host, hints) => lookup(host, { all: true, hints }),
+): ResolveHost {
+  const loadHosts = parsedFile(hostsFile, parseHosts);
+  const pending = new Map<string, Promise<readonly string[]>>();
+
+  const start = async (host: string): Promise<readonly string[]> => {
+    // ADDRCONFIG spares a host without IPv6 the AAAA query, which some name servers ignore. But glibc then also
+    // replaces the ::1 of the hosts file.
+    const asksDns = process.platform === "linux" && addressesInHosts(await loadHosts(), host).length === 0;
+    const found = await lookUp(host, asksDns ? ADDRCONFIG : 0);
     return found.map(({ address }) => address);
-  } catch (error) {
-    const reason = signal.aborted ? "i/o timeout" : "no such host";
-    throw new Error(`lookup ${host}: ${reason}`, { cause: error });
-  } finally {
-    signal.removeEventListener("abort", giveUp);
-  }
+  };
+
+  return async (host, signal) => {
+    if (isIP(host) !== 0) return [host];
+
+    try {
+      const shared = getOrCreate(pending, host, () => start(host).finally(() => pending.delete(host)));
+      return await orAborted(shared, signal);
+    } catch (error) {
+      const reason = signal.aborted ? "i/o timeout" : "no such host";
+      throw new Error(`lookup ${host}: ${reason}`, { cause: error });
+    }
+  };
 }

@@ -6,16 +6,18 @@ import { environmentValue, type Environment } from "../../lib/environment.ts";
 import type { Log } from "../../lib/log.ts";
 import { normalizePem } from "../../lib/tls/pem.ts";
 import { runCredentialHelper } from "../certificates/credential-helper.ts";
+import type { Resolving } from "../outbound/dial.ts";
 import { callOutside, transferOutside } from "../outbound/outside-call.ts";
 import { outsideHost, readAs } from "../certificates/outside-host.ts";
 import type { TlsMaterial } from "../tls/material.ts";
 import { systemRng } from "../random.ts";
+import { resolveWithSystem } from "./addresses.ts";
 
 const timeoutMs = 30_000;
 /** A page of a thousand instances has several megabytes. */
 const responseBytesMax = 32 * 1024 * 1024;
 
-export interface CloudHostDeps {
+export interface CloudHostDeps extends Resolving {
   readonly clock: Clock;
   readonly log: Log;
   /** Cancels all requests. */
@@ -23,7 +25,7 @@ export interface CloudHostDeps {
   readonly env: Environment;
 }
 
-export function cloudHost({ clock, log, signal, env }: CloudHostDeps): CloudHost {
+export function cloudHost({ clock, log, signal, env, resolveHost }: CloudHostDeps): CloudHost {
   return {
     environment: (name) => environmentValue(env, name),
     readFile: (path) => outsideHost.readFile(path),
@@ -42,6 +44,7 @@ export function cloudHost({ clock, log, signal, env }: CloudHostDeps): CloudHost
           timeoutMs: wantedMs,
           responseBytesMax,
           signal,
+          resolveHost,
         },
       ),
     run: (program) => runCredentialHelper(program, { env, signal }),
@@ -57,15 +60,18 @@ const transferMs = 300_000;
 /** A store that ignores ranges sends a whole backup in one response. */
 const objectBytesMax = 2 ** 31;
 
+/** Only commands use object stores, so names go to the system's resolver. */
 export function storageHost(deps: CloudHostDeps): StorageHost {
+  const { resolveHost = resolveWithSystem } = deps;
   const limits = {
     env: deps.env,
     signal: deps.signal,
+    resolveHost,
     timeoutMs: transferMs,
     responseBytesMax: objectBytesMax,
   };
   return {
-    ...cloudHost(deps),
+    ...cloudHost({ ...deps, resolveHost }),
     run: (program) => runCredentialHelper(program, { ...deps, keepsTerminal: true }),
     partBytes,
     transfer: ({ authority = "", ...call }) =>

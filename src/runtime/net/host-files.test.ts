@@ -20,7 +20,15 @@ test.each([
     names: ["web.x.a.test", "web.x"],
   },
 ])("$host is queried as $names", ({ conf, host, names }) => {
-  expect(searchNames(host, parseResolvConf(conf))).toEqual(names);
+  expect(searchNames(host, parseResolvConf(conf), "me")).toEqual(names);
+});
+
+test.each([
+  { conf: "nameserver 10.0.0.1\n", ownName: "me.corp.test", names: ["db.corp.test", "db"] },
+  { conf: "", ownName: "me.", names: ["db"] },
+  { conf: "search a.test\n", ownName: "me.corp.test", names: ["db.a.test", "db"] },
+])("on $ownName, a short name is queried as $names", ({ conf, ownName, names }) => {
+  expect(searchNames("db", parseResolvConf(conf), ownName)).toEqual(names);
 });
 
 test.each([

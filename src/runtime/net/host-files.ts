@@ -30,7 +30,8 @@ function hostKey(name: string): string {
 
 export interface ResolvConf {
   readonly servers: readonly string[];
-  readonly search: readonly string[];
+  /** Absent without a `search` or `domain` line. */
+  readonly search: readonly string[] | undefined;
   readonly ndots: number;
   /** Time that one server gets for one name, over all attempts. */
   readonly serverTimeoutMs: number;
@@ -48,7 +49,7 @@ export function parseResolvConf(text: string): ResolvConf {
   return {
     servers: lines.flatMap(([key, address]) => (key === "nameserver" ? (address ?? []) : [])),
     // The last line wins. `domain` is the legacy form of `search`.
-    search: lines.findLast(([key]) => key === "search" || key === "domain")?.slice(1) ?? [],
+    search: lines.findLast(([key]) => key === "search" || key === "domain")?.slice(1),
     ndots: option("ndots", 1),
     serverTimeoutMs: Math.max(1, option("timeout", 5)) * Math.max(1, option("attempts", 2)) * 1_000,
   };
@@ -56,11 +57,12 @@ export function parseResolvConf(text: string): ResolvConf {
 
 /**
  * Returns the names to query, in order. A name with fewer than `ndots` dots tries the search domains first. Others are
- * first tried as given.
+ * first tried as given. The default search domain is that of `ownName`, the machine's hostname.
  */
-export function searchNames(host: string, { search, ndots }: ResolvConf): readonly string[] {
+export function searchNames(host: string, { search, ndots }: ResolvConf, ownName: string): readonly string[] {
   if (host.endsWith(".")) return [withoutDot(host)];
-  const inDomains = search.map((domain) => withoutDot(`${host}.${domain}`));
+  const domains = search ?? /\.(.+)/u.exec(ownName)?.slice(1) ?? [];
+  const inDomains = domains.map((domain) => withoutDot(`${host}.${domain}`));
   const dots = host.split(".").length - 1;
   return dots >= ndots ? [host, ...inDomains] : [...inDomains, host];
 }

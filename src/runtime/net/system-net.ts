@@ -1,5 +1,5 @@
 /** Implements `Net` from `lib/net.ts` on real sockets. */
-import { createServer, type Socket } from "node:net";
+import { createServer, isIP, type Socket } from "node:net";
 import { bindErrorMessage } from "../../lib/text/bind-text.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import {
@@ -11,7 +11,7 @@ import {
   type NetListener,
 } from "../../lib/net.ts";
 import { connectHost } from "../outbound/connect.ts";
-import { createHostResolver, withSystemFallback } from "./addresses.ts";
+import { createHostResolver, resolveWithSystem, type ResolveHost } from "./addresses.ts";
 import { SocketConnection, toNetworkError } from "./socket-connection.ts";
 import { bindDatagrams } from "./udp.ts";
 import { serveDatagrams } from "./udp-server.ts";
@@ -21,23 +21,29 @@ import { startTimer } from "../timer.ts";
 const resolveTimeoutMs = 30_000;
 
 const socketOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true };
-const resolveHost = createHostResolver();
-const resolveToDial = withSystemFallback(resolveHost);
+const resolveWithDns = createHostResolver();
 
 type Wrap = (socket: Socket) => Connection;
 
+/** Asks the system's resolver for every name. */
 export const systemNet: Net = {
   ...tcpNet((socket) => new SocketConnection(socket)),
   bindUdp: (at, receive) => bindDatagrams(at, receive).catch(throwNetworkError),
   serveUdp: (at, serve) => serveDatagrams(at, serve).catch(throwNetworkError),
-  resolve: async (host) => {
-    try {
-      return await resolveHost(host, AbortSignal.timeout(resolveTimeoutMs));
-    } catch (error) {
-      throw toLookupError(host, error);
-    }
-  },
+  resolve: (host) => resolveIpv4First(host, resolveWithSystem),
 };
+
+/** Like `systemNet`, but `resolve` asks DNS itself: an agent may look up many join addresses, recursors and sinks. */
+export const agentNet: Net = { ...systemNet, resolve: (host) => resolveIpv4First(host, resolveWithDns) };
+
+async function resolveIpv4First(host: string, resolveHost: ResolveHost): Promise<readonly string[]> {
+  try {
+    const found = await resolveHost(host, AbortSignal.timeout(resolveTimeoutMs));
+    return found.toSorted((a, b) => isIP(a) - isIP(b));
+  } catch (error) {
+    throw toLookupError(host, error);
+  }
+}
 
 /** `wrap` receives each socket that is dialed or accepted, and may set its options. */
 export function tcpNet(wrap: Wrap): Pick<Net, "connect" | "listen"> {
@@ -63,7 +69,7 @@ async function connectTcp(
   };
   const late = new AbortController();
   using _timer = startTimer(timeoutMs, () => late.abort());
-  return wrap(await connectHost({ host: to.host, resolveHost: resolveToDial }, options, late.signal));
+  return wrap(await connectHost({ host: to.host, resolveHost: resolveWithSystem }, options, late.signal));
 }
 
 function listenTcp(at: NetAddress, accept: (socket: Socket) => void): Promise<NetListener> {

@@ -7,6 +7,7 @@ import { errnoOf } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { codingsOf } from "../../wire/http/response-parser.ts";
 import { Deadline } from "./deadline.ts";
+import type { Resolving } from "./dial.ts";
 import { exchange, type HttpEnvironment } from "./exchange.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 import type { HttpProbeResponse } from "./http-request.ts";
@@ -30,7 +31,7 @@ export interface OutsideResponse<Body = string> {
   readonly body: Body;
 }
 
-export interface OutsideLimits extends HttpEnvironment {
+export interface OutsideLimits extends HttpEnvironment, Resolving {
   readonly timeoutMs: number;
   readonly responseBytesMax: number;
   /** Cancels the request before its timeout. */
@@ -79,6 +80,7 @@ async function receive(
     body,
     tlsServerName,
     tlsSkipVerify,
+    resolveHost: limits.resolveHost,
   };
 
   using deadline = new Deadline(limits.timeoutMs, limits.signal ?? new AbortController().signal);
