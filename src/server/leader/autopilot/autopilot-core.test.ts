@@ -4,7 +4,6 @@ import { monotonicMs, wallMs } from "../../../lib/clock.ts";
 import { recordCases } from "../../../lib/testing/recorded.ts";
 import type { ConsensusServer } from "../../../ports/consensus.ts";
 import {
-  isHealthy,
   nextView,
   quorumOf,
   type AutopilotSettings,
@@ -64,6 +63,23 @@ function inputs(nowMs: number, over: Partial<ClusterInputs> = {}): ClusterInputs
     ownLog: { lastIndex: 1_000, lastTerm: 2 },
     ...over,
   };
+}
+
+function isHealthy(
+  server: { readonly nodeStatus: NodeStatus; readonly stats: ServerLogStats },
+  ownLog: ClusterInputs["ownLog"],
+  settings: AutopilotSettings,
+): boolean {
+  return nextView(
+    undefined,
+    inputs(0, {
+      settings,
+      ownLog,
+      configuration: [raft("b")],
+      known: new Map([["b", known("b", server.nodeStatus)]]),
+      stats: new Map([["b", server.stats]]),
+    }),
+  ).healthy;
 }
 
 describe("health", () => {

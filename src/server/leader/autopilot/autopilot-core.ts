@@ -198,7 +198,7 @@ function leaderLog({ ownLog, leaderId, stats }: ClusterInputs): LogEnd {
 }
 
 /** Checks a server's status, last contact and log against the leader's. */
-export function isHealthy(
+function isHealthy(
   { nodeStatus, stats }: { readonly nodeStatus: NodeStatus; readonly stats: ServerLogStats },
   leader: LogEnd,
   settings: Pick<AutopilotSettings, "lastContactThresholdMs" | "maxTrailingLogs">,
