@@ -56,12 +56,11 @@ export const sizeLimits = {
     unit: "characters of repeated text",
   },
   chainDepth: { subject: "a discovery chain", max: 512, unit: "splitters and redirects in a row" },
-  chainDefaults: {
-    subject: "the protocol, external SNI, gateway mode and failover settings of a defaults entry",
-    max: kibibyte,
+  repeatedEntryName: {
+    subject: "a config entry's name, times the services that it lists,",
+    max: 16 * kibibyte * kibibyte,
     unit: "characters",
   },
-  entryName: { subject: "a config entry's name", max: 2 * kibibyte, unit: "characters" },
   httpRouteCopies: {
     subject: "an http-route",
     max: 40_000,

@@ -1,12 +1,16 @@
-/** Reduces a router, splitter or resolver to the figures that determine the size of its discovery chains. */
+/** Reduces a config entry to the figures that determine the size of its discovery chains. */
+import { sizeLimits } from "../../domain/size-limits.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { ServiceResolver, ServiceRouter, ServiceSplitter } from "../../wire/structs/config/chain.ts";
 import type { HTTPHeaderModifiers } from "../../wire/structs/config/common.ts";
+import type { ProxyDefaults, ServiceDefaults } from "../../wire/structs/config/defaults.ts";
+import { defaultProtocol } from "./entries.ts";
 import { failoverTargets } from "./target-resolver.ts";
 import type { Redirect } from "./targets.ts";
 
 /** An entry in its qualified form. */
-export type RoutingEntry = ServiceRouter | ServiceSplitter | ServiceResolver;
+export type ChainEntry = RoutingEntry | ServiceDefaults | ProxyDefaults;
+type RoutingEntry = ServiceRouter | ServiceSplitter | ServiceResolver;
 
 /** The references of one entry to one destination. */
 export interface Branch {
@@ -35,7 +39,28 @@ interface Reference extends Redirect {
   readonly ResponseHeaders?: HTTPHeaderModifiers | null;
 }
 
-export function outlineOf(entry: RoutingEntry): Outline {
+/** Text up to this length stays within its limit, even if the largest chain repeats it for each branch. */
+export const harmlessText: number = sizeLimits.chainText.max / sizeLimits.chainBranches.max;
+
+/** Returns `undefined` for ordinary defaults, which cannot take a chain beyond a limit. */
+export function outlineOf(entry: ChainEntry): Outline | undefined {
+  if (entry.Kind !== "service-defaults" && entry.Kind !== "proxy-defaults") return routingOutline(entry);
+  const repeatedText = defaultsText(entry);
+  if (repeatedText <= harmlessText) return undefined;
+  return { branches: [], failovers: [], hasDefaultSubset: false, repeatedText };
+}
+
+/** Measures the settings that the compiler reads or copies for each target. */
+function defaultsText(entry: ServiceDefaults | ProxyDefaults): number {
+  const { Mode } = entry.MeshGateway;
+  if (entry.Kind === "service-defaults") {
+    return entry.Protocol.length + entry.ExternalSNI.length + Mode.length;
+  }
+  const policies = jsonLength(entry.FailoverPolicy) + jsonLength(entry.PrioritizeByLocality);
+  return defaultProtocol(entry).length + Mode.length + policies;
+}
+
+function routingOutline(entry: RoutingEntry): Outline {
   const resolver = entry.Kind === "service-resolver" ? entry : undefined;
   const references = referencesOf(entry);
   const failovers = Object.values(resolver?.Failover ?? {}).map(failoverTargets);
@@ -113,7 +138,7 @@ function settingsText({ Subsets, Failover, LoadBalancer, PrioritizeByLocality }:
   );
 }
 
-export function jsonLength(value: object | null): number {
+function jsonLength(value: object | null): number {
   return value === null ? 0 : JSON.stringify(value).length;
 }
 

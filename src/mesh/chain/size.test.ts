@@ -7,13 +7,13 @@ import { qualifiedEntry } from "../../wire/structs/config/references.ts";
 import { compileChain } from "./compile.ts";
 import { entriesIn } from "./entries.ts";
 import { ChainError } from "./error.ts";
-import { outlineOf, type RoutingEntry } from "./outline.ts";
+import { outlineOf, type ChainEntry } from "./outline.ts";
 import { ChainCounter, type ChainSize } from "./size.ts";
 
 const http = entryFromJson({ Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } });
 const times = <T>(length: number, make: (at: number) => T): T[] =>
   Array.from({ length }, (_, at) => make(at));
-const parse = (json: JsonObject): RoutingEntry => qualifiedEntry(entryFromJson(json)) as RoutingEntry;
+const parse = (json: JsonObject): ChainEntry => qualifiedEntry(entryFromJson(json)) as ChainEntry;
 
 const router = (Name: string, destinations: readonly JsonObject[]): JsonObject => ({
   Kind: "service-router",
@@ -42,7 +42,7 @@ function counterOf(entries: readonly JsonObject[]): { counter: ChainCounter; loo
     lookups += 1;
     return known
       .filter(({ entry }) => entry.Kind === kind && entry.Name.toLowerCase() === name.toLowerCase())
-      .map(({ outline }) => outline);
+      .flatMap(({ outline }) => outline ?? []);
   });
   return { counter, lookups: () => lookups };
 }
@@ -112,7 +112,7 @@ test("subsets times failover targets are counted, not expanded", () => {
   const routes = times(3000, (at) => ({ Service: "b", ServiceSubset: `s${at}` }));
   const { counter, lookups } = counterOf([router("a", routes), resolver("b", failover(3000))]);
   expect(counter.sizeOf("a").chainBranches).toBe(3000 * 3001 + 1);
-  expect(lookups()).toBeLessThan(3100);
+  expect(lookups()).toBeLessThan(3 * 3000);
 });
 
 test("routes to one target share its failover, but each repeats the splits and redirects", () => {
@@ -164,6 +164,10 @@ test.each<readonly [string, readonly JsonObject[]]>([
   ["datacenter", [resolver("b", { Redirect: { Datacenter: long } })]],
   ["peer", [resolver("b", { Failover: { "*": { Targets: [{ Peer: long }] } } })]],
   ["service", [splitter("b", [{ Service: long }])]],
+  ["protocol", [{ Kind: "service-defaults", Name: "b", Protocol: long }]],
+  ["SNI", [{ Kind: "service-defaults", Name: "b", ExternalSNI: long }, resolver("b", {})]],
+  ["default protocol", [{ Kind: "proxy-defaults", Name: "global", Config: { protocol: long } }]],
+  ["default region", [{ Kind: "proxy-defaults", Name: "global", FailoverPolicy: { Regions: [long] } }]],
   ["filter", [resolver("b", { Subsets: { v1: { Filter: long } } })]],
   ["hash policy", [resolver("b", { LoadBalancer: { HashPolicies: [{ FieldValue: long }] } })]],
   ["region", [resolver("b", { Failover: { "*": { Policy: { Regions: [long] } } } })]],
@@ -225,7 +229,7 @@ test("the count of a dense cycle or a long path is abandoned", () => {
     ),
   );
   expect(dense.counter.sizeOf("n0").chainBranches).toBe(Infinity);
-  expect(dense.lookups()).toBeLessThan(10 * sizeLimits.chainBranches.max);
+  expect(dense.lookups()).toBeLessThan(20 * sizeLimits.chainBranches.max);
   expect(dense.counter.sizeOf("other").chainBranches).toBe(1);
 
   const path = (length: number): ChainSize =>

@@ -7,10 +7,10 @@
 import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import { sizeLimits } from "../../domain/size-limits.ts";
-import type { Branch, Outline, RoutingEntry } from "./outline.ts";
+import type { Branch, ChainEntry, Outline } from "./outline.ts";
 
 /** Returns the versions of an entry. Ignores case. */
-export type FindOutlines = (kind: RoutingEntry["Kind"], name: string) => readonly Outline[];
+export type FindOutlines = (kind: ChainEntry["Kind"], name: string) => readonly Outline[];
 
 /** The figures of a chain, by the names of their limits. `Infinity` stands for a count that was abandoned. */
 export type ChainSize = Readonly<
@@ -89,7 +89,11 @@ export class ChainCounter {
         ),
       )
       .reduce(larger);
-    const repeatedText = Math.max(cost.repeatedText, ...routers.map((one) => one.repeatedText));
+    const repeatedText = Math.max(
+      cost.repeatedText,
+      mostText(routers),
+      mostText(this.#find("proxy-defaults", "global")),
+    );
 
     // An overflow times zero is NaN.
     const figure = (count: number): number =>
@@ -145,10 +149,14 @@ export class ChainCounter {
     };
   }
 
+  #target(service: string): Cost {
+    return { ...plainTarget, repeatedText: mostText(this.#find("service-defaults", service)) };
+  }
+
   /** Returns the cost of a target with its failover. */
   #resolver(service: string): Cost {
     const versions = this.#find("service-resolver", service);
-    if (versions.length === 0) return plainTarget;
+    if (versions.length === 0) return this.#target(service);
 
     return this.#shared(`resolver/${lowerName(service)}`, () => {
       let most = free;
@@ -179,10 +187,10 @@ export class ChainCounter {
   /** Returns the cost of following a service's redirects. Failover targets have no failover themselves. */
   #redirects(service: string): Cost {
     const versions = this.#find("service-resolver", service);
-    if (versions.length === 0) return plainTarget;
+    if (versions.length === 0) return this.#target(service);
 
     return this.#shared(`redirects/${lowerName(service)}`, () => {
-      let most = free;
+      let most = this.#target(service);
       for (const { branches, hasDefaultSubset, repeatedText } of versions) {
         let cost = { ...plainTarget, each: hasDefaultSubset ? 2 : 1, repeatedText };
         for (const name of this.#visit(branches).flatMap((redirect) =>
@@ -236,6 +244,9 @@ export class ChainCounter {
     return cost;
   }
 }
+
+const mostText = (versions: readonly Outline[]): number =>
+  versions.reduce((most, { repeatedText }) => Math.max(most, repeatedText), 0);
 
 function larger(a: Cost, b: Cost): Cost {
   const { max } = Math;

@@ -225,7 +225,7 @@ test("a chain at all limits at once is accepted, and its reply is bounded", asyn
   const Remove = times(990, (at) => `h${at}`);
   const Splits = times(100, (at) => ({ Weight: 1, Service: Name, ServiceSubset: `s${at}` }));
   const entries = [
-    { Kind: "service-defaults", Name: "far", Protocol: "http", ExternalSNI: "x".repeat(1020) },
+    { Kind: "service-defaults", Name: "far", Protocol: "http", ExternalSNI: "x".repeat(270) },
     redirect(0, "n1"),
     resolver(Name, 290),
     { Kind: "service-splitter", Name: "inner", Splits },
@@ -259,10 +259,15 @@ const spellings = (count: number) => times(count, (at) => ({ Name: "S".repeat(at
 const text = (length: number): string => "x".repeat(length);
 
 test.each<readonly [keyof typeof sizeLimits, number, (size: number) => JsonObject]>([
-  ["chainDefaults", 1024, (size) => ({ Kind: "service-defaults", Name: "db", ExternalSNI: text(size) })],
-  ["chainDefaults", 1024, (size) => ({ Kind: "service-defaults", Name: "db", Protocol: text(size) })],
-  ["chainDefaults", 1024, (size) => ({ ...http, Config: { protocol: text(size) } })],
-  ["chainDefaults", 994, (size) => ({ ...http, FailoverPolicy: { Regions: [text(size)] } })],
+  [
+    "repeatedEntryName",
+    256,
+    (size) => ({
+      Kind: "terminating-gateway",
+      Name: text(65_536),
+      Services: times(size, (at) => ({ Name: `s${at}` })),
+    }),
+  ],
   ["httpRouteCopies", 100, (size) => httpRoute(size, [rule, rule, rule, rule])],
   [
     "httpRouteText",
@@ -287,18 +292,24 @@ test.each<readonly [keyof typeof sizeLimits, number, (size: number) => JsonObjec
   expect(await write(make(largest + 1))).toBe("ok");
 });
 
-test("a long name is refused only for a new entry", async () => {
-  const { write, remove, copy } = await setUp();
-  const gateway = (length: number) => ({ Kind: "terminating-gateway", Name: text(length) });
-  expect([await write(gateway(2048)), await write(gateway(2049))]).toEqual([
-    "ok",
-    refusal(sizeLimits.entryName),
-  ]);
-  await copy(gateway(2049));
-  expect([await write({ ...gateway(2049), Meta: { a: "b" } }), await remove(gateway(2049))]).toEqual([
-    "ok",
-    "ok",
-  ]);
+test.each<JsonObject>([
+  { Kind: "service-defaults", Name: "db", Protocol: "http", ExternalSNI: text(50_000) },
+  { ...http, FailoverPolicy: { Regions: [text(50_000)] } },
+])("long settings of $Kind are refused only if many targets repeat them", async (defaults) => {
+  const { write, remove, hold } = await setUp();
+  const Routes = times(200, () => ({ Destination: { Service: "db" } }));
+  const front = { Kind: "service-router", Name: "front", Routes };
+  const commit = hold();
+  const replies = [write(front)];
+  await settled();
+  replies.push(write(defaults));
+  await settled();
+  commit();
+  const tooLong = refusal(sizeLimits.chainText);
+  expect([...(await Promise.all(replies)), await write(defaults)]).toEqual(["ok", tooLong, tooLong]);
+
+  await remove(front);
+  expect([await write(defaults), await write(front)]).toEqual(["ok", tooLong]);
 });
 
 test("a match of many names is refused once it repeats too many intentions", async () => {

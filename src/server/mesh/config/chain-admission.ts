@@ -6,10 +6,16 @@ import { localName } from "../../../domain/qualified-name.ts";
 import { sizeLimits, sizeProblem } from "../../../domain/size-limits.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { isSameValue } from "../../../lib/collections/same-value.ts";
-import { outlineOf, type Outline, type RoutingEntry } from "../../../mesh/chain/outline.ts";
+import { routedServices } from "../../../mesh/chain/exported-changes.ts";
+import { harmlessText, outlineOf, type ChainEntry, type Outline } from "../../../mesh/chain/outline.ts";
 import { ChainCounter, type FindOutlines } from "../../../mesh/chain/size.ts";
 import type { ChainRequest } from "../../../mesh/chain/target-resolver.ts";
-import { readConfigEntry, servicesPeeringTo, servicesRoutingTo } from "../../../state/mesh/config-entries.ts";
+import {
+  readConfigEntry,
+  servicesPeeringTo,
+  servicesRoutingTo,
+  walkEntriesOf,
+} from "../../../state/mesh/config-entries.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { sizeOf } from "../../../wire/namespaces/row-size.ts";
@@ -21,7 +27,7 @@ import { routingTargets } from "../../../wire/structs/config/routing-targets.ts"
 import { growthProblem } from "./entry-sizes.ts";
 
 interface Proposal {
-  readonly entry: RoutingEntry;
+  readonly entry: ChainEntry;
   readonly outline: Outline;
 }
 
@@ -32,10 +38,12 @@ export class ChainAdmission {
 
   /** Calls `propose` at once, or rejects with `RpcError`. */
   async admit<T>(scope: Scope, written: ConfigEntry, propose: () => Promise<T>): Promise<T> {
-    if (!isRouting(written)) return propose();
-
+    if (!isInChains(written)) return propose();
     const entry = qualifiedEntry(written);
-    const proposal = { entry, outline: outlineOf(entry) };
+    const outline = outlineOf(entry);
+    if (outline === undefined) return propose();
+
+    const proposal = { entry, outline };
     this.#check(scope, proposal);
 
     const peered = entry.Kind === "service-resolver" ? peeredTargets(entry) : [];
@@ -77,7 +85,14 @@ export class ChainAdmission {
   }
 
   /** Lists the services whose chains may contain the entry. */
-  #affected(scope: Scope, { Kind, Name }: RoutingEntry): Iterable<string> {
+  #affected(scope: Scope, { Kind, Name }: ChainEntry): Iterable<string> {
+    if (Kind === "proxy-defaults") {
+      const proposed = [...this.#proposals.values()].flatMap((listed) =>
+        Array.from(listed, ({ entry }) => entry.Name),
+      );
+      return new Set([...routedServices((kind) => walkEntriesOf(scope, kind)), ...proposed]);
+    }
+
     const names = new Map([[foldName(Name), Name]]);
     // A router only starts a chain. The iteration also visits names added during it.
     for (const name of Kind === "service-router" ? [] : names.values()) {
@@ -92,17 +107,20 @@ export class ChainAdmission {
 const entryKey = (kind: string, name: string): string => `${kind}/${foldName(name)}`;
 const targetKey = (name: string): string => `to/${foldName(localName(name))}`;
 
-const isRouting = (entry: ConfigEntry): entry is RoutingEntry => isRoutingKind(entry.Kind);
+function isInChains(entry: ConfigEntry): entry is ChainEntry {
+  return isRoutingKind(entry.Kind) || entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults";
+}
 
 function storedOutlines(scope: Scope): FindOutlines {
-  const outlines = new Map<RoutingEntry, Outline>();
+  const outlines = new Map<ChainEntry, Outline | undefined>();
   return (kind, name) => {
     const entry = readConfigEntry(scope, { kind, name });
-    return entry === undefined ? [] : [getOrCreate(outlines, entry, () => outlineOf(entry))];
+    const outline = entry && getOrCreate(outlines, entry, () => outlineOf(entry));
+    return outline === undefined ? [] : [outline];
   };
 }
 
-function isLarger(scope: Scope, entry: RoutingEntry): boolean {
+function isLarger(scope: Scope, entry: ChainEntry): boolean {
   const stored = readConfigEntry(scope, { kind: entry.Kind, name: entry.Name });
   const unindexed = { CreateIndex: 0, ModifyIndex: 0 };
   return sizeOf({ ...entry, ...unindexed }) > sizeOf({ ...stored, ...unindexed });
@@ -110,12 +128,11 @@ function isLarger(scope: Scope, entry: RoutingEntry): boolean {
 
 /** Throws `RpcError` if the targets of a chain would repeat too much of a read's datacenter and gateway mode. */
 export function checkChainOptions(scope: Scope, request: Omit<ChainRequest, "trustDomain">): void {
-  const { chainBranches, chainText } = sizeLimits;
   const length = (request.datacenter + (request.overrides?.meshGateway ?? "")).length;
   // Ordinary options never hide a chain, also if it is above the limits.
-  if (length * chainBranches.max <= chainText.max) return;
+  if (length <= harmlessText) return;
 
   const size = new ChainCounter(storedOutlines(scope)).sizeOf(request.service);
-  const problem = sizeProblem(chainText, length * size.chainBranches);
+  const problem = sizeProblem(sizeLimits.chainText, length * size.chainBranches);
   if (problem !== undefined) throw new RpcError(problem);
 }

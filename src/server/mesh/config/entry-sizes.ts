@@ -4,15 +4,13 @@ import { sizeLimits, sizeProblem } from "../../../domain/size-limits.ts";
 import { groupBy } from "../../../lib/collections/index-by.ts";
 import { routeSize } from "../../../mesh/api-gateway/size.ts";
 import { servicesOfRoute } from "../../../mesh/api-gateway/targets.ts";
-import { defaultProtocol } from "../../../mesh/chain/entries.ts";
-import { jsonLength } from "../../../mesh/chain/outline.ts";
 import { readWrittenEntry } from "../../../state/mesh/config-entries.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { nameOfEntry, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import type { HTTPRoute } from "../../../wire/structs/config/gateway-routes.ts";
 import type { IngressGateway } from "../../../wire/structs/config/gateways.ts";
 import { ingressServices } from "../../../wire/structs/config/named-services.ts";
-import { qualifiedEntry, qualifiedNameOf } from "../../../wire/structs/config/references.ts";
+import { qualifiedEntry, qualifiedNameOf, referencesOf } from "../../../wire/structs/config/references.ts";
 
 /** Figures by the names of their limits. */
 type Sizes = Readonly<Partial<Record<keyof typeof sizeLimits, number>>>;
@@ -33,21 +31,11 @@ export function entrySizeProblem(scope: Scope, entry: ConfigEntry): string | und
 }
 
 function sizesOf(entry: ConfigEntry): Sizes {
-  // Indexes and replies repeat the name for each service that the entry lists.
-  return { entryName: nameOfEntry(entry).length, ...sizesOfKind(entry) };
-}
-
-function sizesOfKind(entry: ConfigEntry): Sizes {
-  if (entry.Kind === "ingress-gateway") return { serviceSpellings: mostSpellings(entry) };
-  if (entry.Kind === "http-route") return { ...routeSize(entry), serviceSpellings: mostSpellings(entry) };
-
-  // The compiler reads or copies these settings for each target.
-  if (entry.Kind === "service-defaults") {
-    return { chainDefaults: (entry.Protocol + entry.ExternalSNI + entry.MeshGateway.Mode).length };
-  }
-  if (entry.Kind !== "proxy-defaults") return {};
-  const policies = jsonLength(entry.FailoverPolicy) + jsonLength(entry.PrioritizeByLocality);
-  return { chainDefaults: (defaultProtocol(entry) + entry.MeshGateway.Mode).length + policies };
+  // Indexes and replies repeat the name for each reference.
+  const sizes = { repeatedEntryName: nameOfEntry(entry).length * referencesOf(entry).length };
+  if (entry.Kind === "ingress-gateway") return { ...sizes, serviceSpellings: mostSpellings(entry) };
+  if (entry.Kind !== "http-route") return sizes;
+  return { ...sizes, ...routeSize(entry), serviceSpellings: mostSpellings(entry) };
 }
 
 /** Servers compile a service's chain once for each spelling of its name. */
