@@ -80,6 +80,10 @@ it("resolves short names in the machine's domain if resolv.conf has no search li
   expect(await resolveHost("near", never)).toHaveLength(1);
 });
 
+it("asks the system for a name that the name servers lack", async () => {
+  expect(await hostAddresses("localhost", never)).toContain("127.0.0.1");
+});
+
 it("does not wait for a server that ignores AAAA queries", async () => {
   expect(await hostAddresses("old.test", AbortSignal.timeout(20_000))).toHaveLength(1);
 });
