@@ -94,7 +94,7 @@ const apply = endpoint({
     refuseIf(entrySizeProblem(caller.scope, Entry));
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
     checkEntryLimits(caller.scope, Entry);
-    refuseIf(costProblem(Entry));
+    refuseIf(costProblem(caller.scope, Entry));
     refuseIf(entryProblem(Entry));
     if (Entry.Kind === "inline-certificate") {
       for (const reason of certificateProblems(Entry)) refuseIf(reason);

@@ -1,32 +1,56 @@
 /** Limits the regular expressions and filters of a config entry as a whole, before any is compiled. */
 import { costOf } from "../../../lib/go/regexp.ts";
+import { readWrittenEntry } from "../../../state/mesh/config-entries.ts";
+import type { Scope } from "../../../state/store/scope.ts";
 import { FilterError } from "../../../wire/filter/filter-error.ts";
 import { FilterSizeError, parseBounded } from "../../../wire/filter/request-filter.ts";
 import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
 
 /** Cost of all patterns beyond their length, which the size of a request limits. See `costOf`. */
 const expansionMax = 100_000;
 
-/** Returns the reason to refuse a write. Stored entries are not checked. */
-export function costProblem(entry: ConfigEntry): string | undefined {
+/** Returns the reason to refuse a write. Refuses only growth. */
+export function costProblem(scope: Scope, entry: ConfigEntry): string | undefined {
+  const { expansion, largeFilters } = measure(entry);
+  if (expansion <= expansionMax && largeFilters.size === 0) return undefined;
+
+  const stored = readWrittenEntry(scope, { kind: entry.Kind, name: qualifiedNameOf(entry) });
+  const before = stored && measure(stored);
+  for (const [filter, problem] of largeFilters) if (before?.largeFilters.has(filter) !== true) return problem;
+  if (expansion <= Math.max(expansionMax, before?.expansion ?? 0)) return undefined;
+  const limit = `repetitions and classes may add at most ${expansionMax} characters`;
+  return `the regular expressions of the entry are too large: ${limit}`;
+}
+
+interface EntryCost {
+  readonly expansion: number;
+  /** The refusals of subsets' filters, by the filter's text. */
+  readonly largeFilters: ReadonlyMap<string, string>;
+}
+
+function measure(entry: ConfigEntry): EntryCost {
   let expansion = 0;
   const add = (cost: number, { length }: string): void => {
     // A pattern of infinite cost is never compiled.
     if (cost < Infinity) expansion += Math.max(0, cost - length);
   };
   for (const pattern of patternsOf(entry)) add(costOf(pattern), pattern);
-  for (const [name, { Filter }] of Object.entries(
-    (entry.Kind === "service-resolver" && entry.Subsets) || {},
-  )) {
+
+  const largeFilters = new Map<string, string>();
+  const subsets = (entry.Kind === "service-resolver" && entry.Subsets) || {};
+  for (const [name, { Filter }] of Object.entries(subsets)) {
     try {
       if (Filter !== "") add(parseBounded(Filter).parts, Filter);
     } catch (error) {
-      if (error instanceof FilterSizeError) return `Subset ${JSON.stringify(name)}: ${error.message}`;
       // Validation reports syntax errors.
       if (!(error instanceof FilterError)) throw error;
+      if (error instanceof FilterSizeError && !largeFilters.has(Filter)) {
+        largeFilters.set(Filter, `Subset ${JSON.stringify(name)}: ${error.message}`);
+      }
     }
   }
-  return expansion > expansionMax ? "the regular expressions of the entry are too large" : undefined;
+  return { expansion, largeFilters };
 }
 
 /** Finds patterns by their fields' names, so that those of new kinds count too. */
