@@ -4,7 +4,7 @@
  * One pass runs at a time, and changes that arrive meanwhile trigger another. A failure brings the next full sync
  * forward to 15 s plus jitter, and never postpones it. `SyncSender` sends the writes.
  *
- * Source: Consul's documentation of anti-entropy.
+ * Source of the timing and the log lines: Consul's agent/ae and agent/local.
  */
 import { hasCode } from "../domain/errors/match.ts";
 import { localServiceId } from "../domain/local-ids.ts";

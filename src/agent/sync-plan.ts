@@ -1,7 +1,7 @@
 /**
  * Plans the catalog write that syncs one local row, and records its result in the local state. Does no I/O.
  *
- * Source: Consul's documentation of anti-entropy and of the catalog API.
+ * Source of the rules: Consul's agent/local.
  */
 import { localCheckId, localServiceId } from "../domain/local-ids.ts";
 import { InstanceGrowth, noStoredRows } from "../wire/definitions/instance-growth.ts";

@@ -1,8 +1,7 @@
 /**
  * Sends the node and the unsynced rows to the catalog, with the writes that `sync-plan.ts` plans.
  *
- * A failed write is logged, and the others continue. Source: Consul's documentation of anti-entropy and of the catalog
- * API.
+ * A failed write is logged, and the others continue. Source of the requests and log lines: Consul's agent/local.
  */
 import type { Access } from "../acl/access.ts";
 import * as codes from "../domain/errors/codes.ts";

@@ -1,7 +1,7 @@
 /**
  * Classes of IP addresses, each defined by its prefixes.
  *
- * Source: the flags in the documentation of go-sockaddr/template. RFC 6890 and RFC 4291 define the prefixes.
+ * Source of the flags: go-sockaddr's ifaddrs.go. RFC 6890 and RFC 4291 define the prefixes.
  */
 import { must } from "../../lib/assert.ts";
 import { once } from "../../lib/once.ts";

@@ -1,7 +1,7 @@
 /**
  * Evaluates `math`. Every operation keeps some leading bits of an address, and replaces the others.
  *
- * Source: the package documentation of go-sockaddr/template, and the results that our tests record.
+ * Source of the rules and messages: go-sockaddr's ifaddrs.go.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseGoInt, parseGoUint } from "./go-numbers.ts";

@@ -1,7 +1,7 @@
 /**
  * Evaluates `include` and `exclude`. A criterion parses its argument into tests, and one loop applies them.
  *
- * Source: the package documentation of go-sockaddr/template, and the results that our tests record.
+ * Source of the rules and messages: go-sockaddr's ifaddrs.go.
  */
 import { quoteGo, quoteGoAscii } from "../../lib/go/quote.ts";
 import { GoRegexp } from "../../lib/go/regexp.ts";

@@ -1,7 +1,7 @@
 /**
  * Evaluates `sort`. Each key ranks an address, and lower ranks come first.
  *
- * Source: the package documentation of go-sockaddr/template, and the results that our tests record.
+ * Source of the rules and messages: go-sockaddr's ifaddrs.go and sockaddrs.go.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
 import { isPrivate } from "./address-classes.ts";

@@ -1,7 +1,7 @@
 /**
  * Validates `auto_config`.
  *
- * Source: Consul's configuration reference. The messages and their precedence are those that the test pins.
+ * Source of the rules, the messages and their precedence: Consul's agent/config/builder.go.
  */
 import { firstViolation, type Rule } from "../../lib/rules.ts";
 import { AssertionError, compileAssertion } from "../claim-assertions.ts";

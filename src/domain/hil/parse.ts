@@ -6,7 +6,7 @@
  *     operand    = NUMBER | "true" | "false" | '"' template '"' | "(" expression ")" | ( "-" | "!" ) operand
  *                | NAME [ "[" expression "]" | "(" [ expression { "," expression } [ "," ] ] ")" ]
  *
- * Source: the section "Syntax" of HIL's README, and the results that our tests record. Error messages match Consul's.
+ * Source of the grammar and the error messages: the parser of hashicorp/hil.
  */
 import { int64Max } from "../../lib/go/integers.ts";
 import { quoteGo } from "../../lib/go/quote.ts";

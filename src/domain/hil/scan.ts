@@ -1,7 +1,7 @@
 /**
  * Reads a HIL template on demand. The parser knows whether text or an expression comes next, and asks for that.
  *
- * Source: the section "Syntax" of HIL's README, and the results that our tests record.
+ * Source of the tokens and the error messages: the scanner of hashicorp/hil.
  */
 
 /** A 1-based position. Columns count code points, and only LF ends a line. */

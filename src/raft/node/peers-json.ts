@@ -2,8 +2,8 @@
  * Parses `peers.json`, the configuration that an operator supplies to recover from a loss of quorum.
  *
  * The format is a list of `{"id", "address", "non_voter"}`. The legacy format is a list of addresses, whose IDs are
- * taken from the last known configuration. Error messages are Consul's, in the precedence that the test pins.
- * Source: protocol/raft.md §6.
+ * taken from the last known configuration.
+ * Source: protocol/raft.md §6; for most error messages and their precedence, hashicorp/raft's configuration.go.
  */
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";

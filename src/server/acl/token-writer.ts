@@ -1,7 +1,7 @@
 /**
  * Writes tokens for the API and for logins, and returns the stored result. `token-rules` decides what is valid.
  *
- * Source: Consul's HTTP API documentation of tokens.
+ * Source of the rules: Consul's auth/token_writer.go.
  */
 import { tokenHash } from "../../acl/hashes.ts";
 import { checkHolderSize } from "../../acl/rules-limit.ts";

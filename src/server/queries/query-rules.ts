@@ -1,8 +1,7 @@
 /**
  * Validates a prepared query before it enters the log. The FSM validates the name and the template.
  *
- * Source: Consul's HTTP API documentation of prepared queries. The messages and their precedence are those that the
- * test pins.
+ * Source of the rules, the messages and their precedence: Consul's prepared_query_endpoint.go.
  */
 import { metaProblem } from "../../domain/metadata-rules.ts";
 import { namespaceNameProblem } from "../../domain/namespaces.ts";

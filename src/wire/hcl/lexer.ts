@@ -3,8 +3,7 @@
  *
  * Skips comments (`#`, `//`, `/* … *\/`). Keeps `${…}` in strings verbatim, including quotes and line breaks.
  *
- * Source: the scanner of hashicorp/hcl v1, for the tokens and error messages. Strings follow the section "Syntax" of
- * its README, and the results that our tests record.
+ * Source: the scanner of hashicorp/hcl v1, for the tokens, the strings and the error messages.
  */
 import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { positionAt, type TextPosition } from "../../lib/text/text-position.ts";

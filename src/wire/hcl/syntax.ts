@@ -7,7 +7,7 @@
  *
  * `parse.ts` converts the tree to plain values. Callers that need the original syntax use the tree directly.
  *
- * Source: the section "Syntax" of HCL 1's README, and the results that our tests record. Error messages match Consul's.
+ * Source of the grammar and the error messages: the parser of hashicorp/hcl v1.
  */
 import { unreachable } from "../../lib/assert.ts";
 import { HclLexer, type HclToken } from "./lexer.ts";

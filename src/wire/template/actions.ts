@@ -1,8 +1,7 @@
 /**
  * Parses a template's text and actions in one pass, with a stack of the blocks that await their `{{end}}`.
  *
- * Source: "Text and spaces", "Actions" and "Variables" in the documentation of Go's text/template, and the results that
- * our tests record.
+ * Source of the grammar and most error messages: Go's text/template/parse.
  */
 import type { Fail, TemplateCursor } from "./cursor.ts";
 import { PipelineParser, type Expression } from "./pipelines.ts";

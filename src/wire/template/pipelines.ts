@@ -4,8 +4,7 @@
  *     pipeline = ( value | call ) { "|" call }       value = LITERAL | source { FIELD }
  *     call     = FUNCTION { value }                  source = "." | VARIABLE | FUNCTION | "(" pipeline ")"
  *
- * Source: "Arguments" and "Pipelines" in the documentation of Go's text/template, and the results that our tests
- * record.
+ * Source of the grammar and most error messages: Go's text/template/parse.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
 import { unquoteDouble, unquoteRaw } from "../filter/unquote.ts";

@@ -1,8 +1,7 @@
 /**
  * Renders a subset of Go's text/template, for address, page and bootstrap templates.
  *
- * Source: the documentation of Go's text/template, and the results that our tests record. Most error messages match
- * Go's.
+ * Source of the rules and most error messages: Go's text/template.
  */
 import { must, unreachable } from "../../lib/assert.ts";
 import { ActionParser, type Binding, type Block, type Statement } from "./actions.ts";

@@ -1,7 +1,7 @@
 /**
  * Decides which token writes are valid, and which fields the server sets. Reads no state and no clock.
  *
- * Source: Consul's HTTP API documentation of tokens. The messages and their precedence are those that the test pins.
+ * Source of the rules, the messages and their precedence: Consul's auth/token_writer.go.
  */
 import { tokenNameLengthMax } from "../../../acl/login/token-name.ts";
 import { isExpired, tokenExpirationMs } from "../../../acl/token-expiration.ts";

@@ -1,4 +1,4 @@
-/** `Intention.Apply` writes or deletes one intention. Source: Consul's HTTP API documentation of intentions. */
+/** `Intention.Apply` writes or deletes one intention. Source of the rules: Consul's intention_endpoint.go. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { joinName } from "../../../domain/qualified-name.ts";
 import { readWrittenEntry } from "../../../state/mesh/config-entries.ts";

@@ -1,8 +1,8 @@
 /**
  * Authorizes and validates an `Intention.Apply` request, and converts it to a mutation of the destination's entry.
  *
- * All operations take the same steps, and a table holds their differences. Source: Consul's HTTP API documentation of
- * intentions. The messages and their precedence are those that `intention-apply.test.ts` pins.
+ * All operations take the same steps, and a table holds their differences. Source of the rules, the messages and their
+ * precedence: Consul's intention_endpoint.go.
  */
 import { isStrangerWithout, type Authorizer } from "../../../acl/authorizer.ts";
 import { permits } from "../../../acl/declared-checks.ts";
