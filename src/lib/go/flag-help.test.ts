@@ -34,15 +34,13 @@ test("the usage after a bad flag is Go's list", () => {
   );
 });
 
-// Line breaks recorded from Consul, which wraps at 67 columns.
-test("wrapping minimizes raggedness as Consul does", () => {
-  const text =
-    "Path to a directory to read configuration files from. This will read every file ending in '.json' as configuration in this directory in alphabetical order. Can be specified multiple times.";
-  expect(wrapText(text, 67)).toEqual([
-    "Path to a directory to read configuration files from. This",
-    "will read every file ending in '.json' as configuration in this",
-    "directory in alphabetical order. Can be specified multiple times.",
-  ]);
+test("wrapping ends a line early if that evens out the next ones", () => {
+  // Filling each line would leave 0 and 9 spaces, whose squares sum to more than those of 4 and 5.
+  expect(wrapText("Waits for the next heartbeat.", 13)).toEqual(["Waits for", "the next", "heartbeat."]);
+});
+
+test("spaces at the end of the last line cost nothing", () => {
+  expect(wrapText("Waits for the next one.", 18)).toEqual(["Waits for the next", "one."]);
 });
 
 test("no word is lost and no line too long unless a word is", () => {

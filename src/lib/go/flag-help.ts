@@ -14,6 +14,8 @@ const overlongPenalty = 100_000;
 /**
  * Wraps `text` to `width` with minimum raggedness, as Consul wraps its help: minimizes the sum of squared trailing
  * spaces over all lines but the last.
+ *
+ * Source: follows `WrapWords` of github.com/kr/text, with its penalty. Copyright 2012 Keith Rarick, MIT License.
  */
 export function wrapText(text: string, width: number): readonly string[] {
   const words = text.split(/\s+/u).filter((word) => word !== "");
