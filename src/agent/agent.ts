@@ -27,7 +27,7 @@ import { LeafCertificates, type LeafTools } from "./leaf-certificates/leaf-certi
 import type { MetricsRegistry } from "./metrics/registry.ts";
 import { LocalState } from "./registry/local-state.ts";
 import { Registrar } from "./registry/registrar.ts";
-import { handleRemoteExec, type RunProgram } from "./remote-exec/remote-exec.ts";
+import { runRemoteJob, type RunProgram } from "./remote-exec/remote-exec.ts";
 import type {
   AgentReload,
   AgentHost,
@@ -200,7 +200,7 @@ export class Agent {
     if (run === undefined) return undefined;
     const { nodeName, datacenter } = this.settings;
     const execDeps = { run, rpc, clock, log, nodeName, datacenter, token: () => this.tokens.agent };
-    return (event) => void handleRemoteExec(execDeps, event);
+    return (event) => void runRemoteJob(execDeps, event);
   }
 
   /**

@@ -80,14 +80,14 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
   const body = only(entityHeader("Body"));
   const target = targetOf(url, "IAM", settings.IAMEndpoint);
 
-  const errorPrefix = `iam_request_headers[${entityHeader("Body")}] error`;
-  const parameters = fieldsOf(body, errorPrefix);
+  const subject = `iam_request_headers[${entityHeader("Body")}] error`;
+  const parameters = fieldsOf(body, subject);
   const isUser =
     parameters.get("Action") === "GetUser" && onlyHas(parameters, ["Action", "Version", "UserName"]);
   const isRole =
     parameters.get("Action") === "GetRole" && onlyHas(parameters, ["Action", "Version", "RoleName"]);
   if (!(isUser && parameters.has("UserName")) && !(isRole && parameters.has("RoleName"))) {
-    throw new LoginError(`${errorPrefix}: the request must be for exactly one user or role`);
+    throw new LoginError(`${subject}: the request must be for exactly one user or role`);
   }
 
   checkServerId(headers, settings.ServerIDHeaderValue);
@@ -122,11 +122,11 @@ function addressOf(text: string): URL {
 }
 
 /** Parses a form body. Rejects duplicate fields. */
-function fieldsOf(body: string, errorPrefix: string): ReadonlyMap<string, string> {
+function fieldsOf(body: string, subject: string): ReadonlyMap<string, string> {
   const given = [...new URLSearchParams(body)];
   const fields = new Map(given);
-  if (fields.size < given.length) throw new LoginError(`${errorPrefix}: a field is given twice`);
-  if ((fields.get("Action") ?? "") === "") throw new LoginError(`${errorPrefix}: missing field "Action"`);
+  if (fields.size < given.length) throw new LoginError(`${subject}: a field is given twice`);
+  if ((fields.get("Action") ?? "") === "") throw new LoginError(`${subject}: missing field "Action"`);
   return fields;
 }
 

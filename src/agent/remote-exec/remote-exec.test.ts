@@ -6,7 +6,7 @@ import type { Rpc } from "../../wire/rpc/method.ts";
 import { kvsApply, kvsGet } from "../../wire/rpc/methods.ts";
 import { DirEntry, IndexedDirEntries, type KeyRequest, type KVSRequest } from "../../wire/kv/structs.ts";
 import type { RemoteProgram } from "./job.ts";
-import { handleRemoteExec, type RunProgram } from "./remote-exec.ts";
+import { runRemoteJob, type RunProgram } from "./remote-exec.ts";
 
 const utf8 = new TextEncoder();
 const textOf = (bytes: Uint8Array | null): string => new TextDecoder().decode(bytes ?? new Uint8Array(0));
@@ -59,7 +59,7 @@ async function obey({ job, run, writesMax = 100 }: World, clock = new ManualCloc
     token: () => "agent-secret",
   };
   const Payload = utf8.encode('{"Prefix":"_rexec","Session":"s1"}');
-  await handleRemoteExec(deps, {
+  await runRemoteJob(deps, {
     ID: "e1",
     Name: "_rexec",
     Payload,

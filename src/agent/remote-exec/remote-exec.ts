@@ -47,7 +47,7 @@ const notStartedCode = 255;
 const utf8 = new TextEncoder();
 
 /** Handles a remote exec event. Logs failures and never rejects. */
-export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): Promise<void> {
+export async function runRemoteJob(deps: RemoteExecDeps, event: UserEvent): Promise<void> {
   const { log, clock, run } = deps;
   log.debug("received remote exec event", { id: event.ID });
   const order = parseJobLocation(event.Payload);

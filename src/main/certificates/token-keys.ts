@@ -34,8 +34,8 @@ export function tokenKeys(settings: Settings, clock: Clock): TokenKeys {
 }
 
 function configuredKeys(pems: readonly string[]): KeySource {
-  const errorPrefix = "auto_config.authorization.static has invalid configuration";
-  return withErrorPrefix(errorPrefix, { from: JwtError, to: JwtError }, () => fixedKeys(pems));
+  const failure = "auto_config.authorization.static has invalid configuration";
+  return withErrorPrefix(failure, { from: JwtError, to: JwtError }, () => fixedKeys(pems));
 }
 
 /** Returns an HTTP reader that trusts `ca`, or the system's CAs if it is unset. */

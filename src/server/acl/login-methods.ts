@@ -72,8 +72,8 @@ export class MethodValidators {
       return validator;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
-      const errorPrefix = `auth method validator for ${quoteGo(name)} could not be initialized`;
-      throw new LoginError(`${errorPrefix}: ${error.message}`, { cause: error });
+      const failure = `auth method validator for ${quoteGo(name)} could not be initialized`;
+      throw new LoginError(`${failure}: ${error.message}`, { cause: error });
     }
   }
 

@@ -34,8 +34,8 @@ export interface KeySource {
 /** Parses static PEM keys. Throws a `JwtError` that identifies the invalid key. */
 export function fixedKeys(pems: readonly string[]): KeySource {
   const keys = pems.map((pem, index) => {
-    const errorPrefix = `error parsing public key JWTValidationPubKeys[${index}]`;
-    return withErrorPrefix(errorPrefix, { from: JwtError, to: JwtError }, () => publicKeyOf(pem));
+    const failure = `error parsing public key JWTValidationPubKeys[${index}]`;
+    return withErrorPrefix(failure, { from: JwtError, to: JwtError }, () => publicKeyOf(pem));
   });
   return { current: () => Promise.resolve(keys) };
 }

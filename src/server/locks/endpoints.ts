@@ -7,7 +7,7 @@ import { barrierProgress } from "../../state/locks/barrier.ts";
 import { contenderProgress } from "../../state/locks/waiters.ts";
 import { claimProgress, watchWorker } from "../../state/queues/work-queue.ts";
 import { kvMaxIndex } from "../../state/kv/kv.ts";
-import { sessionMaxIndex } from "../../state/sessions/session.ts";
+import { sessionsIndex } from "../../state/sessions/session.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import * as methods from "../../wire/locks/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -54,7 +54,7 @@ async function proposeRequest(
     if (request.IsUncounted) body.IsUncounted = server.consensus.gate.has(features.queueStalls);
     if (request.Op === "acquire") {
       body.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));
-      body.Index = Math.max(kvMaxIndex(scope), sessionMaxIndex(scope));
+      body.Index = Math.max(kvMaxIndex(scope), sessionsIndex(scope));
     }
     const reply = unlessRefused(
       await proposeKeyWrite(

@@ -5,7 +5,7 @@ import { sessionCommand } from "../../fsm/sessions/commands.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseGoDuration, renderGoDurationMs } from "../../lib/go/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { sessionGet, sessionMaxIndex } from "../../state/sessions/session.ts";
+import { sessionGet, sessionsIndex } from "../../state/sessions/session.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
   sessionApply,
@@ -163,7 +163,7 @@ async function get(
     caller,
     await blockingRead({ server, caller }, request, (scope) => {
       const session = sessionGet(scope, idOf(request));
-      return { index: sessionMaxIndex(scope), value: session === undefined ? [] : [session] };
+      return { index: sessionsIndex(scope), value: session === undefined ? [] : [session] };
     }),
   );
 }
@@ -201,7 +201,7 @@ async function renew(
   server.metrics.timer("session.renew", server.clock.monotonicMs() - startMs);
   return {
     Sessions: session === undefined ? null : [session],
-    Index: sessionMaxIndex(caller.scope),
+    Index: sessionsIndex(caller.scope),
     KnownLeader: false,
     LastContact: 0,
     ConsistencyLevel: "",
@@ -223,7 +223,7 @@ async function listSessions(
     node === undefined ? server.checkedLists.follow<Session>(caller, "sessions", idKey) : undefined;
   const { value, meta } = await blockingRead({ server, caller }, options, (scope) =>
     withIndex(
-      sessionMaxIndex(scope),
+      sessionsIndex(scope),
       node === undefined
         ? cachedWork(scope, ["sessions"], (recording) =>
             collectSliced(sessions.walk(recording), (session) => session),

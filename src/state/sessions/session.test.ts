@@ -6,7 +6,7 @@ import { Session } from "../../wire/sessions/structs.ts";
 import { deleteNode, ensureNode, sessionDestroy, deleteCheck, ensureCheck } from "../testing/at-once.ts";
 import { kvGet, kvLock, kvSet } from "../kv/kv.ts";
 import { Refusal } from "../store/refusal.ts";
-import { nodeSessions, sessionCreate, sessionGet, sessionList, sessionMaxIndex } from "./session.ts";
+import { nodeSessions, sessionCreate, sessionGet, sessionList, sessionsIndex } from "./session.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { kvs } from "../kv/tables.ts";
@@ -57,7 +57,7 @@ describe("creation", () => {
     const { store } = setup();
     const response = sessionCreate(store, 10, Session.make({ ID: s1, Node: "n1", ...given }));
     expect(response).toEqual(new Refusal(text));
-    expect(sessionMaxIndex(store)).toBe(0);
+    expect(sessionsIndex(store)).toBe(0);
   });
 
   test("finds a session by id and by node, in any letter case", () => {
@@ -127,7 +127,7 @@ describe("session invalidation", () => {
   test("a zero LockDelay starts no delay, and destroying an unknown session is a no-op", () => {
     const { store, delays } = withLock({});
     expect(sessionDestroy(store, 20, s2)).toBeUndefined();
-    expect(sessionMaxIndex(store)).toBe(10);
+    expect(sessionsIndex(store)).toBe(10);
     sessionDestroy(store, 21, s1);
     expect(delays).toEqual([]);
   });

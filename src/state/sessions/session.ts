@@ -33,7 +33,7 @@ export interface SessionListing {
 }
 
 /** The last index at which any session changed. */
-export function sessionMaxIndex(scope: Scope): number {
+export function sessionsIndex(scope: Scope): number {
   return sessions.lastIndex(scope);
 }
 
@@ -44,12 +44,12 @@ export function sessionGet(scope: Scope, id: string): Session | undefined {
 
 /** Lists all sessions in id order. */
 export function sessionList(scope: Scope): SessionListing {
-  return { index: sessionMaxIndex(scope), sessions: sessions.all(scope) };
+  return { index: sessionsIndex(scope), sessions: sessions.all(scope) };
 }
 
 /** Lists a node's sessions in id order. The node name is case-insensitive. */
 export function nodeSessions(scope: Scope, node: string): SessionListing {
-  return { index: sessionMaxIndex(scope), sessions: sessions.list(scope, "byNode", foldName(node)) };
+  return { index: sessionsIndex(scope), sessions: sessions.list(scope, "byNode", foldName(node)) };
 }
 
 /** Creates a session. Its node and checks must exist, and only a check that follows it may be critical. */

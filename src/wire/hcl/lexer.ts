@@ -8,7 +8,7 @@
 import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { positionAt, type TextPosition } from "../../lib/text/text-position.ts";
 import { HclError } from "./hcl-error.ts";
-import { unindentHeredoc, unquote } from "./strings.ts";
+import { stripIndent, unquote } from "./strings.ts";
 
 export type HclToken =
   | { readonly kind: "EOF"; readonly at: number; readonly text: string }
@@ -160,7 +160,7 @@ export class HclLexer {
         this.#at = lineEnd + 1;
         const body = this.#text.slice(bodyStart, lineStart);
         const indent = line.slice(0, line.length - line.trimStart().length);
-        const value = dash === "" ? body : unindentHeredoc(body, indent);
+        const value = dash === "" ? body : stripIndent(body, indent);
         return { kind: "HEREDOC", at: start, text: this.#text.slice(start, lineEnd), value };
       }
       lineStart = lineEnd + 1;

@@ -80,7 +80,7 @@ function interpolationEnd(text: string, start: number): number | undefined {
  * Strips the closing anchor's indent from a `<<-` heredoc, provided that every line has it. `body` ends in a line
  * break.
  */
-export function unindentHeredoc(body: string, indent: string): string {
+export function stripIndent(body: string, indent: string): string {
   const lines = body.split("\n");
   const last = lines.pop();
   if (last !== "" || !lines.every((line) => line.startsWith(indent))) return body;

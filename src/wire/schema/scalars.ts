@@ -135,7 +135,7 @@ function narrowed(base: Codec<number>, goType: string, max: number): Codec<numbe
     fromJson: (value, path, origin = "stored") => {
       const number = base.fromJson(value, path, origin);
       if (Math.abs(number) > max && origin !== "stored") {
-        throw new DecodeError(`${errorPrefix(path)}number ${base.json(number)} overflows ${goType}`);
+        throw new DecodeError(`${fieldLabel(path)}number ${base.json(number)} overflows ${goType}`);
       }
       return number;
     },
@@ -143,7 +143,7 @@ function narrowed(base: Codec<number>, goType: string, max: number): Codec<numbe
 }
 
 /** Returns an error prefix: the field path without the struct name. */
-function errorPrefix(path: string): string {
+function fieldLabel(path: string): string {
   return path === "" ? "" : `${path.slice(path.indexOf(".") + 1)}: `;
 }
 
@@ -252,9 +252,7 @@ function durationFromJson(value: JsonValue, path: string, origin?: Origin): numb
   if (origin === "input") {
     if (value < int64Min || value > int64Max) throw jsonMismatch(value, path, "time.Duration");
     if (lacksUnit(value)) {
-      throw new DecodeError(
-        `${errorPrefix(path)}${missingUnitText(value)}; a bare number counts nanoseconds`,
-      );
+      throw new DecodeError(`${fieldLabel(path)}${missingUnitText(value)}; a bare number counts nanoseconds`);
     }
   }
   return Math.trunc(Number(value));

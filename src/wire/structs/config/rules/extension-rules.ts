@@ -26,8 +26,8 @@ import { asMultiError, first, type Problems } from "./problems.ts";
 /** Yields the first error of each extension, prefixed with its index. */
 export function* extensionProblems(given: readonly EnvoyExtension[] | null): Problems {
   for (const [at, extension] of (given ?? []).entries()) {
-    const errorPrefix = `invalid EnvoyExtensions[${at}]`;
-    const [problem] = first(problemsOf(extension), errorPrefix);
+    const location = `invalid EnvoyExtensions[${at}]`;
+    const [problem] = first(problemsOf(extension), location);
     if (problem !== undefined) yield problem;
   }
 }

@@ -6,9 +6,9 @@ import { limitProblems } from "./defaults-rules.ts";
 import { first, type Problems } from "./problems.ts";
 import { rateProblems } from "./request-limit-rules.ts";
 
-export function* jwtProblems(jwt: IntentionJWTRequirement | null | undefined, errorPrefix: string): Problems {
+export function* jwtProblems(jwt: IntentionJWTRequirement | null | undefined, location: string): Problems {
   for (const [at, { Name, VerifyClaims }] of (jwt?.Providers ?? []).entries()) {
-    const provider = `${errorPrefix}.Providers[${at}]`;
+    const provider = `${location}.Providers[${at}]`;
     if (Name === "") yield `${provider}.Name is required`;
     for (const [index, { Path }] of (VerifyClaims ?? []).entries()) {
       if (Path === null || Path.length === 0 || Path.includes("")) {
@@ -18,17 +18,17 @@ export function* jwtProblems(jwt: IntentionJWTRequirement | null | undefined, er
   }
 }
 
-export function* gatewayRateProblems(limits: GatewayRateLimits | null, errorPrefix: string): Problems {
-  if (limits !== null) yield* rateProblems(limits.InstanceLevel, `${errorPrefix}.InstanceLevel`);
+export function* gatewayRateProblems(limits: GatewayRateLimits | null, location: string): Problems {
+  if (limits !== null) yield* rateProblems(limits.InstanceLevel, `${location}.InstanceLevel`);
 }
 
 const countMax = 2 ** 32 - 1;
 
-export function* targetLimitProblems(limits: UpstreamConfig["Limits"], errorPrefix: string): Problems {
+export function* targetLimitProblems(limits: UpstreamConfig["Limits"], location: string): Problems {
   if (limits === null) return;
-  yield* first(limitProblems(limits), `${errorPrefix}: `);
+  yield* first(limitProblems(limits), `${location}: `);
   for (const name of ["MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests"] as const) {
-    if ((limits[name] ?? 0) > countMax) yield `${errorPrefix}.${name} must be at most ${countMax}`;
+    if ((limits[name] ?? 0) > countMax) yield `${location}.${name} must be at most ${countMax}`;
   }
 }
 

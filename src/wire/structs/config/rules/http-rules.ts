@@ -10,12 +10,12 @@ export function upperCase(given: readonly string[] | null): readonly string[] | 
   return given && given.map((method) => method.toUpperCase());
 }
 
-/** `errorPrefix` must include its trailing space or dot. */
-export function* methodProblems(given: readonly string[] | null, errorPrefix: string): Problems {
+/** `location` must include its trailing space or dot. */
+export function* methodProblems(given: readonly string[] | null, location: string): Problems {
   for (const [at, method] of (given ?? []).entries()) {
-    if (!httpMethods.has(method)) yield `${errorPrefix}Methods contains an invalid method ${quoteGo(method)}`;
+    if (!httpMethods.has(method)) yield `${location}Methods contains an invalid method ${quoteGo(method)}`;
     if ((given ?? []).indexOf(method) < at) {
-      yield `${errorPrefix}Methods contains ${quoteGo(method)} more than once`;
+      yield `${location}Methods contains ${quoteGo(method)} more than once`;
     }
   }
 }
@@ -26,15 +26,15 @@ interface Paths {
   readonly PathRegex: string;
 }
 
-export function* pathProblems(match: Paths, errorPrefix: string, separator: " " | "."): Problems {
+export function* pathProblems(match: Paths, location: string, separator: " " | "."): Problems {
   for (const name of ["PathExact", "PathPrefix"] as const) {
     const path = match[name];
     if (path !== "" && !path.startsWith("/")) {
-      yield `${errorPrefix}${separator}${name} doesn't start with '/': ${quoteGo(path)}`;
+      yield `${location}${separator}${name} doesn't start with '/': ${quoteGo(path)}`;
     }
   }
   if ([match.PathExact, match.PathPrefix, match.PathRegex].filter((path) => path !== "").length > 1) {
-    yield `${errorPrefix} should only contain at most one of PathExact, PathPrefix, or PathRegex`;
+    yield `${location} should only contain at most one of PathExact, PathPrefix, or PathRegex`;
   }
 }
 
@@ -49,21 +49,21 @@ interface Named {
   readonly IgnoreCase?: boolean;
 }
 
-/** Validates header or query parameter matchers. `errorPrefix` is the path of the list. */
+/** Validates header or query parameter matchers. `location` is the path of the list. */
 export function* namedProblems(
   given: readonly Named[] | null,
-  errorPrefix: string,
+  location: string,
   matchTypes: string,
 ): Problems {
   for (const [at, one] of (given ?? []).entries()) {
-    if (one.Name === "") yield `${errorPrefix}[${at}] missing required Name field`;
+    if (one.Name === "") yield `${location}[${at}] missing required Name field`;
     const { Exact, Regex, Prefix = "", Suffix = "", Contains = "" } = one;
     const texts = [Exact, Regex, Prefix, Suffix, Contains].filter((text) => text !== "");
     if (texts.length + Number(one.Present) !== 1) {
-      yield `${errorPrefix}[${at}] should only contain one of ${Contains === "" ? "" : "Contains, "}${matchTypes}`;
+      yield `${location}[${at}] should only contain one of ${Contains === "" ? "" : "Contains, "}${matchTypes}`;
     }
     if (one.IgnoreCase === true && (one.Present || Regex !== "")) {
-      yield `${errorPrefix}[${at}] should set one of Exact, Prefix, Suffix, or Contains when using IgnoreCase`;
+      yield `${location}[${at}] should set one of Exact, Prefix, Suffix, or Contains when using IgnoreCase`;
     }
   }
 }

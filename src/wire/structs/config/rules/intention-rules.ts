@@ -65,14 +65,14 @@ export function* intentionProblems(entry: ServiceIntentions, writer: IntentionWr
   if (sources.length === 0) yield "At least one source is required";
   const seen = new Set<string>();
   for (const [at, source] of sources.entries()) {
-    const errorPrefix = `Sources[${at}]`;
-    yield* sourceProblems(source, { path: errorPrefix, isForAll: entry.Name === anyService, writer });
+    const location = `Sources[${at}]`;
+    yield* sourceProblems(source, { path: location, isForAll: entry.Name === anyService, writer });
     const namespace = sourceNamespace(entry, source);
     if (namespace === anyService && source.Name !== anyService) {
-      yield `${errorPrefix}.Name: exact value cannot follow wildcard namespace`;
+      yield `${location}.Name: exact value cannot follow wildcard namespace`;
     }
     const name = `${source.Peer === "" ? "" : `peer(${quoteGo(source.Peer)}) `}${quoteGo(qualify(namespace, source.Name))}`;
-    if (seen.has(name)) yield `${errorPrefix} defines ${name} more than once`;
+    if (seen.has(name)) yield `${location} defines ${name} more than once`;
     seen.add(name);
   }
 }
@@ -100,54 +100,54 @@ interface SourceContext {
 
 function* sourceProblems(
   source: SourceIntention,
-  { path: errorPrefix, isForAll, writer }: SourceContext,
+  { path: location, isForAll, writer }: SourceContext,
 ): Problems {
   const permissions = source.Permissions ?? [];
-  if (source.Name === "") yield `${errorPrefix}.Name is required`;
+  if (source.Name === "") yield `${location}.Name is required`;
   if (source.SamenessGroup !== "") {
-    yield `${errorPrefix}.SamenessGroup: Sameness groups are a Consul Enterprise feature. `;
+    yield `${location}.SamenessGroup: Sameness groups are a Consul Enterprise feature. `;
   }
-  for (const problem of wildcardProblems(source.Name, source.Peer)) yield `${errorPrefix}.${problem}`;
+  for (const problem of wildcardProblems(source.Name, source.Peer)) yield `${location}.${problem}`;
   if (Buffer.byteLength(source.Description) > descriptionLengthMax) {
-    yield `${errorPrefix}.Description exceeds maximum length ${descriptionLengthMax}`;
+    yield `${location}.Description exceeds maximum length ${descriptionLengthMax}`;
   }
 
   if (writer === "legacy") {
-    if (source.Peer !== "") yield `${errorPrefix}.Peer cannot be set by legacy intentions`;
-    for (const problem of metaProblems(source.LegacyMeta)) yield `${errorPrefix}.${problem}`;
+    if (source.Peer !== "") yield `${location}.Peer cannot be set by legacy intentions`;
+    for (const problem of metaProblems(source.LegacyMeta)) yield `${location}.${problem}`;
   } else if (Object.keys(source.LegacyMeta ?? {}).length > 0) {
-    yield `${errorPrefix}.LegacyMeta must be omitted`;
+    yield `${location}.LegacyMeta must be omitted`;
   }
 
   if (permissions.length === 0 && !isDecision(source.Action)) {
-    yield `${errorPrefix}.Action must be set to 'allow' or 'deny'`;
+    yield `${location}.Action must be set to 'allow' or 'deny'`;
   }
   if (permissions.length > 0 && source.Action !== "") {
-    yield `${errorPrefix}.Action must be omitted if Permissions are specified`;
+    yield `${location}.Action must be omitted if Permissions are specified`;
   }
   if (permissions.length > 0 && isForAll) {
-    yield `${errorPrefix}.Permissions cannot be specified on intentions with wildcarded destinations`;
+    yield `${location}.Permissions cannot be specified on intentions with wildcarded destinations`;
   }
 
-  if (source.Type !== "consul") yield `${errorPrefix}.Type must be set to 'consul'`;
+  if (source.Type !== "consul") yield `${location}.Type must be set to 'consul'`;
   for (const [at, one] of permissions.entries()) {
-    yield* permissionProblems(one, `${errorPrefix}.Permissions[${at}]`);
+    yield* permissionProblems(one, `${location}.Permissions[${at}]`);
   }
 }
 
 function* permissionProblems({ Action, HTTP: http, JWT }: IntentionPermission, start: string): Problems {
   if (!isDecision(Action)) yield `${start}.Action must be set to 'allow' or 'deny'`;
-  const errorPrefix = `${start}.HTTP`;
+  const location = `${start}.HTTP`;
   if (http === null) {
-    yield `${errorPrefix} is required`;
+    yield `${location} is required`;
     return;
   }
-  yield* pathProblems(http, errorPrefix, ".");
-  yield* namedProblems(http.Header, `${errorPrefix}.Header`, headerMatchTypes);
-  yield* methodProblems(http.Methods, `${errorPrefix}.`);
+  yield* pathProblems(http, location, ".");
+  yield* namedProblems(http.Header, `${location}.Header`, headerMatchTypes);
+  yield* methodProblems(http.Methods, `${location}.`);
   const paths = http.PathExact + http.PathPrefix + http.PathRegex;
   if (paths === "" && (http.Header ?? []).length + (http.Methods ?? []).length === 0) {
-    yield `${errorPrefix} should not be empty`;
+    yield `${location} should not be empty`;
   }
   yield* tokenProblems(JWT);
 }

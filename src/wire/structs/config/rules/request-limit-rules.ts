@@ -19,30 +19,30 @@ export function* rateLimitProblems(limits: RateLimits | null): Problems {
   const where = "RateLimits.InstanceLevel";
   yield* rateProblems(limits.InstanceLevel, where);
   for (const [at, route] of (limits.InstanceLevel.Routes ?? []).entries()) {
-    const errorPrefix = `${where}.Routes[${at}]`;
+    const location = `${where}.Routes[${at}]`;
     if (route.PathExact + route.PathPrefix + route.PathRegex === "") {
-      yield `${errorPrefix} must contain one of PathExact, PathPrefix, or PathRegex`;
+      yield `${location} must contain one of PathExact, PathPrefix, or PathRegex`;
     }
-    yield* pathProblems(route, errorPrefix, ".");
-    yield* regexProblems(route.PathRegex, `${errorPrefix}.PathRegex`);
-    if (route.RequestsPerSecond === 0) yield `${errorPrefix}.RequestsPerSecond must be greater than 0`;
-    else yield* rateProblems(route, errorPrefix);
+    yield* pathProblems(route, location, ".");
+    yield* regexProblems(route.PathRegex, `${location}.PathRegex`);
+    if (route.RequestsPerSecond === 0) yield `${location}.RequestsPerSecond must be greater than 0`;
+    else yield* rateProblems(route, location);
   }
 }
 
-export function* rateProblems(rate: RequestRate, errorPrefix: string): Problems {
+export function* rateProblems(rate: RequestRate, location: string): Problems {
   for (const name of ["RequestsPerSecond", "RequestsMaxBurst"] as const) {
     if (rate[name] < 0 || rate[name] > tokensMax) {
-      yield `${errorPrefix}.${name} must be between 0 and ${tokensMax}`;
+      yield `${location}.${name} must be between 0 and ${tokensMax}`;
     }
   }
   if (rate.RequestsPerSecond === 0 && rate.RequestsMaxBurst > 0) {
-    yield `${errorPrefix}.RequestsPerSecond must be greater than 0 if RequestsMaxBurst is set`;
+    yield `${location}.RequestsPerSecond must be greater than 0 if RequestsMaxBurst is set`;
   }
 }
 
 /** Envoy would reject the whole route configuration, which also carries the intentions. */
-function* regexProblems(pattern: string, errorPrefix: string): Problems {
+function* regexProblems(pattern: string, location: string): Problems {
   const compiled = GoRegexp.compile(pattern);
-  if ("problem" in compiled) yield `${errorPrefix} is invalid: ${compiled.problem}`;
+  if ("problem" in compiled) yield `${location} is invalid: ${compiled.problem}`;
 }

@@ -12,14 +12,14 @@ import type {
 import { localityRefusal } from "./defaults-rules.ts";
 import { asMultiError, first, metaProblems, type Problems } from "./problems.ts";
 
-type IsSubset = (name: string) => boolean;
+type HasSubset = (name: string) => boolean;
 
 export function* resolverProblems(entry: ServiceResolver): Problems {
   if (entry.Name === "") yield "Name is required";
   yield* asMultiError(metaProblems(entry.Meta));
   yield* subsetProblems(entry);
-  const isSubset: IsSubset = (name) => Object.hasOwn(entry.Subsets ?? {}, name);
-  if (entry.DefaultSubset !== "" && !isSubset(entry.DefaultSubset)) {
+  const hasSubset: HasSubset = (name) => Object.hasOwn(entry.Subsets ?? {}, name);
+  if (entry.DefaultSubset !== "" && !hasSubset(entry.DefaultSubset)) {
     yield `DefaultSubset ${quoteGo(entry.DefaultSubset)} is not a valid subset`;
   }
   if ((entry.PrioritizeByLocality?.Mode ?? "") !== "") yield localityRefusal;
@@ -27,10 +27,10 @@ export function* resolverProblems(entry: ServiceResolver): Problems {
   if (entry.Redirect !== null) {
     yield* first(enterpriseProblems(entry.Redirect), "Redirect: ");
     if (failovers.length > 0) yield "Redirect and Failover cannot both be set";
-    yield* redirectProblems(entry.Redirect, entry.Name, isSubset);
+    yield* redirectProblems(entry.Redirect, entry.Name, hasSubset);
   }
   for (const [subset, failover] of failovers) {
-    yield* failoverProblems(failover, { subset, name: entry.Name, isSubset });
+    yield* failoverProblems(failover, { subset, name: entry.Name, hasSubset });
   }
   for (const name of ["ConnectTimeout", "RequestTimeout"] as const) {
     if (entry[name] < 0) yield `Bad ${name} '${renderDuration(entry[name])}', must be >= 0`;
@@ -75,73 +75,77 @@ function* enterpriseProblems({ Partition = "", SamenessGroup = "" }: RedirectTar
   if (SamenessGroup !== "") yield "Setting SamenessGroup requires Consul Enterprise";
 }
 
-function* redirectProblems(redirect: ServiceResolverRedirect, name: string, isSubset: IsSubset): Problems {
+function* redirectProblems(redirect: ServiceResolverRedirect, name: string, hasSubset: HasSubset): Problems {
   const { Service, ServiceSubset, Datacenter, Peer } = redirect;
   if (Service + ServiceSubset + Datacenter + Peer + redirect.Namespace === "") yield "Redirect is empty";
   if (Peer !== "" && ServiceSubset !== "") yield "Redirect.Peer cannot be set with Redirect.ServiceSubset";
   if (Peer !== "" && Datacenter !== "") yield "Redirect.Peer cannot be set with Redirect.Datacenter";
   if (Service === "" && ServiceSubset !== "") yield "Redirect.ServiceSubset defined without Redirect.Service";
   if (Service === "" && Peer !== "") yield "Redirect.Peer defined without Redirect.Service";
-  if (ServiceSubset !== "" && Service === name && redirect.Namespace === "" && !isSubset(ServiceSubset)) {
+  if (ServiceSubset !== "" && Service === name && redirect.Namespace === "" && !hasSubset(ServiceSubset)) {
     yield `Redirect.ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
   }
 }
 
 function* failoverProblems(
   failover: ServiceResolverFailover,
-  { subset, name, isSubset }: { readonly subset: string; readonly name: string; readonly isSubset: IsSubset },
+  {
+    subset,
+    name,
+    hasSubset,
+  }: { readonly subset: string; readonly name: string; readonly hasSubset: HasSubset },
 ): Problems {
-  const errorPrefix = `Bad Failover[${quoteGo(subset)}]`;
+  const location = `Bad Failover[${quoteGo(subset)}]`;
   const { Service, ServiceSubset } = failover;
   const datacenters = failover.Datacenters ?? [];
   const targets = failover.Targets ?? [];
 
-  yield* first(enterpriseProblems(failover), `${errorPrefix}: `);
-  if (subset !== "*" && !isSubset(subset)) yield `${errorPrefix}: not a valid subset subset`;
+  yield* first(enterpriseProblems(failover), `${location}: `);
+  if (subset !== "*" && !hasSubset(subset)) yield `${location}: not a valid subset subset`;
   if (Service + ServiceSubset + failover.Namespace === "" && datacenters.length + targets.length === 0) {
     const fieldList = "Service, ServiceSubset, Namespace, Targets, SamenessGroup, or Datacenters";
-    yield `${errorPrefix}: one of ${fieldList} is required`;
+    yield `${location}: one of ${fieldList} is required`;
   }
   if ((failover.Policy?.Mode ?? "") !== "") {
-    yield `${errorPrefix}: Setting failover policies requires Consul Enterprise`;
+    yield `${location}: Setting failover policies requires Consul Enterprise`;
   }
   if (
     ServiceSubset !== "" &&
     (Service === "" || Service === name) &&
     failover.Namespace === "" &&
-    !isSubset(ServiceSubset)
+    !hasSubset(ServiceSubset)
   ) {
-    yield `${errorPrefix}: ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(Service)}`;
+    yield `${location}: ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(Service)}`;
   }
 
-  yield* targetProblems(failover, { errorPrefix, name, isSubset });
-  if (datacenters.includes("")) yield `${errorPrefix}.Datacenters: found empty datacenter`;
+  yield* targetProblems(failover, { location, name, hasSubset });
+  if (datacenters.includes("")) yield `${location}.Datacenters: found empty datacenter`;
 }
 
 function* targetProblems(
   { Service, ServiceSubset, Datacenters, Targets }: ServiceResolverFailover,
   {
-    errorPrefix,
+    location,
     name,
-    isSubset,
-  }: { readonly errorPrefix: string; readonly name: string; readonly isSubset: IsSubset },
+    hasSubset,
+  }: { readonly location: string; readonly name: string; readonly hasSubset: HasSubset },
 ): Problems {
   const targets = Targets ?? [];
   if (targets.length > 0) {
-    if ((Datacenters ?? []).length > 0) yield `${errorPrefix}: Targets cannot be set with Datacenters`;
-    if (ServiceSubset !== "") yield `${errorPrefix}: Targets cannot be set with ServiceSubset`;
-    if (Service !== "") yield `${errorPrefix}: Targets cannot be set with Service`;
+    if ((Datacenters ?? []).length > 0) yield `${location}: Targets cannot be set with Datacenters`;
+    if (ServiceSubset !== "") yield `${location}: Targets cannot be set with ServiceSubset`;
+    if (Service !== "") yield `${location}: Targets cannot be set with Service`;
   }
 
   for (const [at, target] of targets.entries()) {
-    const start = `${errorPrefix}.Targets[${at}]: `;
+    const start = `${location}.Targets[${at}]: `;
     yield* first(enterpriseProblems(target), start);
     if (target.Peer !== "" && target.ServiceSubset !== "") {
       yield `${start}Peer cannot be set with ServiceSubset`;
     }
     if (target.Peer !== "" && target.Datacenter !== "") yield `${start}Peer cannot be set with Datacenter`;
     const isOwn = (target.Service === "" || target.Service === name) && target.Namespace === "";
-    if (target.ServiceSubset !== "" && isOwn && !isSubset(target.ServiceSubset)) {
+    if (target.ServiceSubset !== "" && isOwn && !hasSubset(target.ServiceSubset)) {
       yield `${start}ServiceSubset ${quoteGo(target.ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
     }
   }

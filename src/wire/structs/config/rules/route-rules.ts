@@ -40,26 +40,26 @@ const retryReasons: ReadonlySet<string> = new Set([
 
 function* routeProblems(
   { Match: match, Destination: destination }: ServiceRoute,
-  errorPrefix: string,
+  location: string,
 ): Problems {
   const http = match?.HTTP ?? null;
   if (http !== null) {
-    yield* pathProblems(http, errorPrefix, " ");
-    yield* namedProblems(http.Header, `${errorPrefix} Header`, headerMatchTypes);
-    yield* namedProblems(http.QueryParam, `${errorPrefix} QueryParam`, "Present, Exact, or Regex");
-    yield* methodProblems(http.Methods, `${errorPrefix} `);
+    yield* pathProblems(http, location, " ");
+    yield* namedProblems(http.Header, `${location} Header`, headerMatchTypes);
+    yield* namedProblems(http.QueryParam, `${location} QueryParam`, "Present, Exact, or Regex");
+    yield* methodProblems(http.Methods, `${location} `);
   }
   if (destination === null) return;
   const hasPrefix = http !== null && http.PathExact + http.PathPrefix !== "";
   if (destination.PrefixRewrite !== "" && !hasPrefix) {
-    yield `${errorPrefix} cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix`;
+    yield `${location} cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix`;
   }
-  yield* retryConditionProblems(destination.RetryOn, errorPrefix);
+  yield* retryConditionProblems(destination.RetryOn, location);
 }
 
-export function* retryConditionProblems(conditions: readonly string[] | null, errorPrefix: string): Problems {
+export function* retryConditionProblems(conditions: readonly string[] | null, location: string): Problems {
   const odd = (conditions ?? []).find((reason) => !retryReasons.has(reason));
-  if (odd !== undefined) yield `${errorPrefix} contains an invalid retry condition: ${quoteGo(odd)}`;
+  if (odd !== undefined) yield `${location} contains an invalid retry condition: ${quoteGo(odd)}`;
 }
 
 /** Weights count in hundredths of a percent. */
@@ -92,8 +92,8 @@ export function* splitterProblems(entry: ServiceSplitter): Problems {
   // Splits with header modifiers may share a destination.
   const plain = splits.filter((one) => one.RequestHeaders === null && one.ResponseHeaders === null);
   for (const { Service, ServiceSubset, Namespace, Partition } of plain) {
-    const errorPrefix = `service=${quoteGo(Service || entry.Name)}, subset=${quoteGo(ServiceSubset)}`;
-    const target = `${errorPrefix}, namespace=${quoteGo(Namespace)}, partition=${quoteGo(Partition)}`;
+    const location = `service=${quoteGo(Service || entry.Name)}, subset=${quoteGo(ServiceSubset)}`;
+    const target = `${location}, namespace=${quoteGo(Namespace)}, partition=${quoteGo(Partition)}`;
     if (seen.has(target)) yield `split destination occurs more than once: ${target}`;
     seen.add(target);
   }
