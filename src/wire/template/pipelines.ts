@@ -1,5 +1,5 @@
 /**
- * Parses a template's pipeline into an expression, by shifting values onto a stack of open parentheses.
+ * Parses a template's pipeline into an expression.
  *
  *     pipeline = ( value | call ) { "|" call }       value = LITERAL | source { FIELD }
  *     call     = FUNCTION { value }                  source = "." | VARIABLE | FUNCTION | "(" pipeline ")"
@@ -22,22 +22,6 @@ export type Expression =
       readonly args: readonly Expression[];
       readonly fail: Fail;
     };
-
-interface OpenCall {
-  readonly name: string;
-  readonly from: number;
-  readonly args: Expression[];
-}
-
-/** An unfinished pipeline: the outermost, or one in parentheses that begin at `from`. */
-interface Group {
-  readonly from: number;
-  readonly outer: Group | undefined;
-  readonly depth: number;
-  /** Result of the finished commands. */
-  result?: Expression | undefined;
-  call?: OpenCall | undefined;
-}
 
 const functionRule = /(?!(?:true|false|nil)(?![\p{L}\p{Nd}_]))[\p{L}_][\p{L}\p{Nd}_]*/uy;
 /** Matches a variable, any other word, or a dot. A dot before a name is left to `fieldRule`. */
@@ -64,77 +48,70 @@ export class PipelineParser {
     this.#functions = functions;
   }
 
-  /** Parses the pipeline at the cursor, inside `depth` blocks. */
+  /** Parses the pipeline at the cursor, inside `depth` blocks and parentheses. */
   parse(depth: number): Expression {
-    const cursor = this.#cursor;
-    let group: Group = { from: cursor.at, outer: undefined, depth };
-    for (;;) {
-      cursor.skipSpace();
-      const from = cursor.at;
-      const name = group.call === undefined ? cursor.take(functionRule)?.[0] : undefined;
-      if (name !== undefined) {
-        group.call = { name, from, args: [] };
-        continue;
+    let result = this.#call(depth, []) ?? this.#requiredValue(depth);
+    while (this.#cursor.take(pipeRule) !== undefined) {
+      const call = this.#call(depth, [result]);
+      if (call === undefined) {
+        this.#requiredValue(depth);
+        return this.#cursor.fail("only a function can receive a pipeline's value");
       }
-
-      const literal = readLiteral(cursor);
-      if (literal === undefined && cursor.take(openRule) !== undefined) {
-        group = { from, outer: group, depth: group.depth + 1 };
-        cursor.checkDepth(group.depth);
-        continue;
-      }
-
-      const value: Expression | undefined =
-        literal === undefined ? this.#reference(from) : { kind: "constant", value: literal };
-      // A command without a pipe after it ends its group, whose result is then a value of the outer group.
-      let command = this.#shift(group, value);
-      while (command !== undefined && cursor.take(pipeRule) === undefined) {
-        if (group.outer === undefined) return command;
-        if (cursor.take(closeRule) === undefined) cursor.fail("unclosed left paren");
-        command = this.#shift(group.outer, this.#withFields(command, group.from));
-        group = group.outer;
-      }
+      result = call;
     }
+    return result;
   }
 
-  /** Adds a value to the group's command; `undefined` means that none follows. Returns the command if that ends it. */
-  #shift(group: Group, value: Expression | undefined): Expression | undefined {
-    const { call, result: piped } = group;
-    if (call === undefined) {
-      if (value === undefined) {
-        this.#cursor.close("command");
-        this.#cursor.fail("missing value for command");
-      }
-      if (piped !== undefined) this.#cursor.fail("only a function can receive a pipeline's value");
-      group.result = value;
-    } else if (value === undefined) {
-      if (piped !== undefined) call.args.push(piped);
-      group.result = this.#finishCall(call);
-      group.call = undefined;
-    } else {
-      call.args.push(value);
-      return undefined;
-    }
-    return group.result;
+  /** Reads a function with its arguments, to which it appends `piped`. */
+  #call(depth: number, piped: readonly Expression[]): Expression | undefined {
+    this.#cursor.skipSpace();
+    const from = this.#cursor.at;
+    const name = this.#cursor.take(functionRule)?.[0];
+    if (name === undefined) return undefined;
+
+    const args: Expression[] = [];
+    for (let arg = this.#value(depth); arg !== undefined; arg = this.#value(depth)) args.push(arg);
+    return this.#callOf(name, from, [...args, ...piped]);
   }
 
-  #finishCall({ name, from, args }: OpenCall): Expression {
+  #callOf(name: string, from: number, args: readonly Expression[]): Expression {
     if (!this.#functions.has(name)) this.#cursor.fail(`function ${quoteGo(name)} not defined`);
     return { kind: "call", name, args, fail: this.#cursor.failureSince(from) };
   }
 
-  /** Reads a dot or a word, with its fields. */
-  #reference(from: number): Expression | undefined {
-    const start = this.#cursor.at;
-    const name = this.#cursor.take(sourceRule)?.[0];
+  #requiredValue(depth: number): Expression {
+    const value = this.#value(depth);
+    if (value !== undefined) return value;
+    this.#cursor.close("command");
+    return this.#cursor.fail("missing value for command");
+  }
+
+  #value(depth: number): Expression | undefined {
+    this.#cursor.skipSpace();
+    const from = this.#cursor.at;
+    const literal = readLiteral(this.#cursor);
+    if (literal !== undefined) return { kind: "constant", value: literal };
+
+    const source = this.#source(depth);
+    return source && this.#withFields(source, from);
+  }
+
+  #source(depth: number): Expression | undefined {
+    const cursor = this.#cursor;
+    if (cursor.take(openRule) !== undefined) {
+      cursor.checkDepth(depth + 1);
+      const inner = this.parse(depth + 1);
+      if (cursor.take(closeRule) === undefined) cursor.fail("unclosed left paren");
+      return inner;
+    }
+
+    const from = cursor.at;
+    const name = cursor.take(sourceRule)?.[0];
     if (name === undefined) return undefined;
-    let source: Expression;
-    if (name === "" || name === ".") source = { kind: "dot" };
-    else if (name.startsWith("$")) {
-      source = { kind: "variable", name, fail: this.#cursor.failureSince(start) };
-    } else if (namedConstants.has(name)) source = { kind: "constant", value: namedConstants.get(name) };
-    else source = this.#finishCall({ name, from: start, args: [] });
-    return this.#withFields(source, from);
+    if (name === "" || name === ".") return { kind: "dot" };
+    if (name.startsWith("$")) return { kind: "variable", name, fail: cursor.failureSince(from) };
+    if (namedConstants.has(name)) return { kind: "constant", value: namedConstants.get(name) };
+    return this.#callOf(name, from, []);
   }
 
   #withFields(source: Expression, from: number): Expression {
