@@ -8,7 +8,6 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseHostPort } from "../../lib/net.ts";
-import { firstViolation, type Rule } from "../../lib/rules.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
 import { isJsonArray, list } from "../../wire/schema/collections.ts";
 import { parseJsonDocument } from "../../wire/schema/json-document.ts";
@@ -34,7 +33,7 @@ export function parsePeersJson(text: string, known?: Configuration): Configurati
   const peers = isLegacyFormat(json)
     ? json.map((one) => ({ ID: idOf(one.trim(), known), Address: one.trim(), NonVoter: false }))
     : parsePeers(json);
-  const [problem] = violations(peers);
+  const problem = findProblem(peers);
   if (problem !== undefined) throw new DecodeError(problem);
   return {
     servers: peers.map(({ ID, Address, NonVoter }) => ({
@@ -79,41 +78,28 @@ function idOf(address: string, known: Configuration | undefined): string {
   );
 }
 
-interface Listed {
-  readonly peer: Peer;
-  readonly all: readonly Peer[];
-  /** The first peer of the file with each ID, and with each address. */
-  readonly firstById: ReadonlyMap<string, Peer>;
-  readonly firstByAddress: ReadonlyMap<string, Peer>;
-}
-
 const unprintable = /[^!-~]/u;
 
-const peerRules: readonly Rule<Listed>[] = [
-  ({ peer, all }) => peer.ID === "" && `empty ID in configuration: ${renderAll(all)}`,
-  ({ peer }) => peer.Address === "" && `empty address in configuration: ${render(peer)}`,
-  ({ peer }) => unprintable.test(peer.ID) && `invalid ID ${quoteGo(peer.ID)} in configuration`,
-  ({ peer }) =>
-    (unprintable.test(peer.Address) || parseHostPort(peer.Address) === undefined) &&
-    `invalid address ${quoteGo(peer.Address)} in configuration: expected host:port`,
-  ({ peer, firstById }) =>
-    firstById.get(peer.ID) !== peer && `found duplicate ID in configuration: ${peer.ID}`,
-  ({ peer, firstByAddress }) =>
-    firstByAddress.get(peer.Address) !== peer && `found duplicate address in configuration: ${peer.Address}`,
-];
+function findProblem(peers: readonly Peer[]): string | undefined {
+  const ids = new Set<string>();
+  const addresses = new Set<string>();
+  for (const peer of peers) {
+    const { ID, Address } = peer;
+    if (ID === "") return `empty ID in configuration: ${renderAll(peers)}`;
+    if (Address === "") return `empty address in configuration: ${render(peer)}`;
+    if (unprintable.test(ID)) return `invalid ID ${quoteGo(ID)} in configuration`;
+    if (unprintable.test(Address) || parseHostPort(Address) === undefined) {
+      return `invalid address ${quoteGo(Address)} in configuration: expected host:port`;
+    }
 
-/** Yields the first violation of each peer, and then that of the whole list. */
-function* violations(all: readonly Peer[]): Generator<string> {
-  const firstBy = (key: "ID" | "Address"): ReadonlyMap<string, Peer> =>
-    new Map(all.toReversed().map((peer) => [peer[key], peer]));
-  const indexes = { firstById: firstBy("ID"), firstByAddress: firstBy("Address") };
-  for (const peer of all) {
-    const violation = firstViolation(peerRules, { peer, all, ...indexes });
-    if (violation !== undefined) yield violation;
+    if (ids.has(ID)) return `found duplicate ID in configuration: ${ID}`;
+    if (addresses.has(Address)) return `found duplicate address in configuration: ${Address}`;
+    ids.add(ID);
+    addresses.add(Address);
   }
-  if (all.every(({ NonVoter }) => NonVoter)) {
-    yield `need at least one voter in configuration: ${renderAll(all)}`;
-  }
+
+  const hasVoter = peers.some(({ NonVoter }) => !NonVoter);
+  return hasVoter ? undefined : `need at least one voter in configuration: ${renderAll(peers)}`;
 }
 
 /** Formats a peer as Go prints the struct. */
