@@ -213,6 +213,15 @@ test("a read's long options are refused only if many targets repeat them", async
   }
 });
 
+test("ordinary options read a chain of any count", async () => {
+  const { store, restore } = await setUp();
+  // The count takes the longest failover, although no route leads to its subset.
+  restore({ ...resolver("db", 0), Failover: { s199: { Datacenters: times(1000, (at) => `d${at}`) } } });
+  restore(router("db", 199));
+  const datacenter = "d".repeat(63);
+  expect(discoveryChain(store, { service: "front", datacenter }).Datacenter).toBe(datacenter);
+});
+
 test("a chain at all limits at once is accepted, and its reply is bounded", async () => {
   const { store, write, restore } = await setUp();
   const redirect = (at: number, Service: string) => ({
