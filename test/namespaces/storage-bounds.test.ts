@@ -2,13 +2,18 @@
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { registerCommand } from "../../src/fsm/catalog/catalog-commands.ts";
+import { propose } from "../../src/fsm/propose.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import { CoordinationWorld as World } from "../../src/http/testing/coordination-world.ts";
+import { consensusIn } from "../../src/server/namespaces/binding.ts";
 import { StateStore } from "../../src/state/store/store.ts";
 import { unwrapRecord } from "../../src/wire/namespaces/envelope.ts";
 import { RecordSplitter } from "../../src/wire/snapshot/record-splitter.ts";
 import { recordTypeName } from "../../src/wire/snapshot/record-types.ts";
 import type { NamespaceQuota } from "../../src/wire/namespaces/structs.ts";
+import type { JsonObject } from "../../src/wire/schema/codec.ts";
+import { RegisterRequest } from "../../src/wire/structs/catalog.ts";
 import { prepare } from "../wake-ups/writes.ts";
 import { requestOf, Tenant } from "./tenant.ts";
 import { accessAndMeshWrites, dataWrites, removals, type Write } from "./writes.ts";
@@ -113,8 +118,9 @@ const churns: Readonly<Record<string, (world: World, name: string) => Promise<st
     return reply;
   },
   "service names": (world, Service) => cycle(world, { Service: { ID: "s", Service } }),
-  "service kinds": (world, Kind) => cycle(world, { Service: { Service: "s", Kind } }),
-  checks: (world, CheckID) => cycle(world, { Service: { Service: "s" }, Check: { CheckID, ServiceID: "s" } }),
+  "service kinds": (world, Kind) => cycle(world, { Service: { ID: "s", Service: "s", Kind } }),
+  checks: (world, CheckID) =>
+    cycle(world, { Service: { ID: "s", Service: "s" }, Check: { Node: "n", CheckID, ServiceID: "s" } }),
   "config entries": async (world, Name) => {
     const reply = await world.text("PUT config?ns=team", { Kind: "service-defaults", Name });
     await world.send(`DELETE config/service-defaults/${Name}?ns=team`);
@@ -122,10 +128,12 @@ const churns: Readonly<Record<string, (world: World, name: string) => Promise<st
   },
 };
 
-async function cycle(world: World, rows: object): Promise<string> {
-  const reply = await world.text("PUT catalog/register?ns=team", { ...node, ...rows });
-  await world.text("PUT catalog/deregister?ns=team", { Node: "n", ServiceID: "s" });
-  return reply;
+/** Registers the rows as a leader without size limits would. */
+async function cycle(world: World, rows: JsonObject): Promise<string> {
+  const request = RegisterRequest.fromJson({ ...node, ...rows }, "");
+  const refusal = await propose(consensusIn(world.context, "team"), registerCommand, request);
+  expect(refusal).toBeUndefined();
+  return world.text("PUT catalog/deregister?ns=team", { Node: "n", ServiceID: "s" });
 }
 
 test.each(Object.entries(churns))(

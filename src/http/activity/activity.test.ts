@@ -220,11 +220,11 @@ describe("the timeline", () => {
     const [world, copy] = [await World.recording(), new World()];
     await world.deploy("web");
     const churn = async (one: World, from: number): Promise<void> => {
-      for (let Port = from; Port < from + 200; Port += 1) {
+      for (let Port = from; Port < from + 400; Port += 1) {
         await one.send("PUT catalog/register", {
           Node: "a",
           Address: "10.0.0.1",
-          Service: { Service: "x", ID: "x".repeat(4000), Port },
+          Service: { Service: "x", ID: "x".repeat(2000), Port },
         });
         expect(activityLog.read(one.store).bytes).toBeLessThanOrEqual(activityBytesMax);
       }
