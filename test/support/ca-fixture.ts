@@ -1,7 +1,7 @@
 /** Test fixture: a certificate authority on an in-memory state store, with real keys. */
 import { openAuthority } from "../../src/main/certificates/open-authority.ts";
 import { allowAll, type Authorizer } from "../../src/acl/authorizer.ts";
-import { silentLog } from "../../src/lib/log.ts";
+import { silentLog, type Log } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { ManualClock } from "../../src/lib/testing/manual-clock.ts";
 import { renderSpiffeId, trustDomainOf } from "../../src/domain/spiffe.ts";
@@ -33,6 +33,7 @@ interface WorldOptions {
   readonly primary?: PrimaryCaClient;
   /** Host access for external providers. */
   readonly host?: ExternalHost;
+  readonly log?: Log;
 }
 
 export class CaFixture {
@@ -83,7 +84,7 @@ export class CaFixture {
   /** Opens another server's CA manager on the same state. */
   open(
     settings: JsonObject = {},
-    { provider = "consul", primary, host = outsideHost }: WorldOptions = {},
+    { provider = "consul", primary, host = outsideHost, log = silentLog }: WorldOptions = {},
   ): CaManager {
     const { clock, store, consensus } = this;
     return openAuthority({
@@ -93,7 +94,7 @@ export class CaFixture {
       clock,
       store,
       consensus,
-      log: silentLog,
+      log,
       metrics: noMetrics,
       uuid: () => crypto.randomUUID(),
       initial: { provider, settings: { ...presets, ...settings }, clusterId: testClusterId },

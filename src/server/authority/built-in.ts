@@ -16,7 +16,7 @@ import { emptyName, writeRequest, type ParsedCsr } from "../../wire/x509/request
 import { checkIntermediate, checkIntermediateRequest } from "./intermediate-rules.ts";
 import { CaError, type CaStore } from "./ca-store.ts";
 import { caCommonName, formerStateIds, providerStateId, serialBytes } from "./names.ts";
-import type { CaProvider, ProviderConfig } from "./provider.ts";
+import type { ActiveConfig, CaProvider, ProviderConfig } from "./provider.ts";
 
 export interface BuiltInDeps {
   readonly caStore: CaStore;
@@ -206,10 +206,14 @@ export class BuiltInProvider implements CaProvider {
     await caStore.setProviderState({ ...state, PrivateKey, IntermediateCert: intermediate, RootCert: root });
   }
 
-  async cleanup({ isOther, settings }: Parameters<CaProvider["cleanup"]>[0]): Promise<void> {
+  async cleanup({ isOther, settings }: ActiveConfig): Promise<void> {
     // Keep the state if the new configuration uses the same key and root.
     if (!isOther && this.#idOf(builtInSettings(settings)) === this.#id) return;
     await this.#deps.caStore.deleteProviderState(this.#id);
+  }
+
+  async abandon(active: ActiveConfig | undefined): Promise<void> {
+    if (active !== undefined) await this.cleanup(active);
   }
 
   stop(): void {

@@ -47,10 +47,15 @@ export class CaStore {
     }
   }
 
+  /** True if the running change has outlasted its leadership. */
+  get isDeposed(): boolean {
+    return this.#fence?.aborted === true;
+  }
+
   /** Abandons a remote call of the running change with its leadership, so that it cannot delay the next one. */
   whileLeading<T>(call: Promise<T>): Promise<T> {
     return orAborted(call, this.#fence).catch((error: unknown) => {
-      throw this.#fence?.aborted === true ? new NotLeaderError() : error;
+      throw this.isDeposed ? new NotLeaderError() : error;
     });
   }
 
@@ -111,7 +116,7 @@ export class CaStore {
   }
 
   async #propose(request: Partial<CaRequest>): Promise<unknown> {
-    if (this.#fence?.aborted === true) throw new NotLeaderError();
+    if (this.isDeposed) throw new NotLeaderError();
     const { Config } = request;
     const origin =
       Config && !hasRefusedChange(this.config()?.Config ?? {}, Config.Config ?? {}) ? "copy" : "input";

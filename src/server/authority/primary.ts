@@ -12,6 +12,7 @@ import { checkUpdate, isSameConfig, loadOrCreateConfig } from "./configuration.t
 import { CaError, type CaStore } from "./ca-store.ts";
 import { isSignerDue } from "./chain.ts";
 import { stopOnFailure, type CaProvider, type OpenProvider } from "./provider.ts";
+import { ProviderChange } from "./provider-change.ts";
 import { describeRoot, rotatedRoots, withSigner } from "./roots.ts";
 import { ForeignRootError } from "./signing-problems.ts";
 
@@ -54,6 +55,7 @@ export class PrimaryCa implements CaRole {
 
   async #activate(provider: CaProvider, config: CaConfiguration): Promise<Signing> {
     const { caStore, log } = this.#deps;
+    await provider.prepare?.();
     const next = await this.#describe(provider, config);
     const active = caStore.activeRoot();
     if (active !== undefined && (await isSigner(provider, active))) {
@@ -67,52 +69,49 @@ export class PrimaryCa implements CaRole {
     }
     const root = active?.ID === next.ID ? { ...next, IntermediateCerts: active.IntermediateCerts } : next;
     const signing = await this.#withNewSigner(provider, root);
-    await this.#write(signing, { ...config, State: provider.state });
+    await this.#write({ provider, root: signing }, config);
     log.info("initialized primary datacenter CA with provider", { provider: config.Provider });
     return { provider, root: signing };
   }
 
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
-    const { caStore, log } = this.#deps;
-    const current = caStore.config();
+    const current = this.#deps.caStore.config();
     if (current === undefined) throw new CaError(codes.caInitializing.text);
     checkUpdate(wanted, current);
-    const isSameProvider = wanted.Provider === current.Provider;
     if (now !== undefined && isSameConfig(wanted, current)) return now;
 
-    const config: CaConfiguration = {
-      ...wanted,
-      ClusterID: current.ClusterID,
-      State: isSameProvider ? current.State : null,
-    };
+    const change = new ProviderChange(this.#deps, current, wanted);
+    const config = { ...change.config, ModifyIndex: current.ModifyIndex };
     const provider = await this.#open(config);
+    const { root, isRotated } = await change.attempt(provider, this.#switchTo(provider, config, now));
+    if (isRotated) await change.retire(now?.provider, provider);
+    return { provider, root };
+  }
 
-    try {
-      const next = await this.#describe(provider, config);
-      const active = caStore.activeRoot();
-      if (active?.ID === next.ID && (await isSigner(provider, active))) {
-        const root = {
-          ...next,
-          IntermediateCerts: active.IntermediateCerts,
-          SigningKeyID: active.SigningKeyID,
-        };
-        await caStore.setConfig({ ...config, State: provider.state, ModifyIndex: current.ModifyIndex });
-        log.info("CA provider config updated");
-        return { provider, root };
-      }
-
-      const isForced = config.ForceWithoutCrossSigning;
-      const isSameRoot = active?.ID === next.ID;
-      const crossed = isSameRoot ? next : await this.#crossSigned({ active, next, now, isForced });
-      const root = await this.#withNewSigner(provider, crossed);
-      await this.#write(root, { ...config, State: provider.state, ModifyIndex: current.ModifyIndex });
-      log.info("CA rotated to new root under provider", { provider: config.Provider });
-      await this.#retire(now?.provider, { isOther: !isSameProvider, config });
-      return { provider, root };
-    } catch (error) {
-      await this.#retire(provider, { isOther: !isSameProvider, config: current });
-      throw error;
+  /** Stores the configuration, with a new root or signer if the provider has one. */
+  async #switchTo(
+    provider: CaProvider,
+    config: CaConfiguration,
+    now: Signing | undefined,
+  ): Promise<{ readonly root: CaRoot; readonly isRotated: boolean }> {
+    const { caStore, log } = this.#deps;
+    const next = await this.#describe(provider, config);
+    const active = caStore.activeRoot();
+    if (active?.ID === next.ID && (await isSigner(provider, active))) {
+      const { IntermediateCerts, SigningKeyID } = active;
+      await provider.prepare?.();
+      await caStore.setConfig({ ...config, State: provider.state });
+      log.info("CA provider config updated");
+      return { root: { ...next, IntermediateCerts, SigningKeyID }, isRotated: false };
     }
+
+    const isForced = config.ForceWithoutCrossSigning;
+    const isSameRoot = active?.ID === next.ID;
+    const crossed = isSameRoot ? next : await this.#crossSigned({ active, next, now, isForced });
+    const root = await this.#withNewSigner(provider, crossed);
+    await this.#write({ provider, root }, config);
+    log.info("CA rotated to new root under provider", { provider: config.Provider });
+    return { root, isRotated: true };
   }
 
   async renew({ provider, root }: Signing): Promise<Signing | undefined> {
@@ -123,7 +122,7 @@ export class PrimaryCa implements CaRole {
     const { caStore } = this.#deps;
     const config = caStore.config();
     if (config === undefined) return undefined;
-    await this.#write(next, { ...config, State: provider.state });
+    await this.#write({ provider, root: next }, config);
     log.info("generated new intermediate certificate for primary datacenter");
     return { provider, root: next };
   }
@@ -167,28 +166,25 @@ export class PrimaryCa implements CaRole {
     return { ...next, IntermediateCerts: [await now.provider.crossSign(next.RootCert)] };
   }
 
-  async #write(root: CaRoot, config: CaConfiguration): Promise<void> {
+  async #write({ provider, root }: Signing, config: CaConfiguration): Promise<void> {
     const { caStore, clock } = this.#deps;
+    await provider.prepare?.();
+
+    const former = caStore.activeRoot();
     const { index, roots } = caStore.roots();
     const { ModifyIndex } = caStore.config() ?? CaConfiguration.zero;
     const next = rotatedRoots(roots, root, clock.wallMs());
-    await caStore.setRootsAndConfig({ roots: next, index, config: { ...config, ModifyIndex } });
+    await caStore.setRootsAndConfig({
+      roots: next,
+      index,
+      config: { ...config, State: provider.state, ModifyIndex },
+    });
     // The FSM silently ignores the write if the roots changed concurrently.
     if (caStore.activeRoot()?.ID !== root.ID) {
       throw new CaError("could not atomically update roots and config");
     }
-  }
 
-  /** Cleans up an unused provider. `config` is the active configuration. */
-  async #retire(
-    provider: CaProvider | undefined,
-    { isOther, config }: { readonly isOther: boolean; readonly config: CaConfiguration },
-  ): Promise<void> {
-    try {
-      await provider?.cleanup({ isOther, settings: config.Config ?? {} });
-    } catch (error) {
-      this.#deps.log.warn("failed to clean up old provider", { error: String(error) });
-    }
+    await provider.removeFormerSigner?.(former?.SigningKeyID);
   }
 }
 

@@ -20,6 +20,12 @@ export interface ProviderConfig {
 /** IDs of external resources that a provider created, stored with the configuration. */
 export type ProviderState = Readonly<Record<string, string>> | null;
 
+/** The stored configuration, as seen by a provider that does not serve it. */
+export interface ActiveConfig extends Pick<ProviderConfig, "settings" | "state"> {
+  /** True if its provider is of another type. */
+  readonly isOther: boolean;
+}
+
 export interface CaProvider {
   readonly state: ProviderState;
   /** True if `crossSign` is supported. Without it, a root rotation interrupts connections. */
@@ -45,10 +51,19 @@ export interface CaProvider {
     readonly opaque: string;
   }): Promise<void>;
   /**
-   * Releases the resources of an unused provider, except those shared with the active `settings`. `isOther` is true if
-   * the active provider is of another type.
+   * Applies the settings to resources that the active provider may share. Idempotent. It must precede `sign`, and is a
+   * change's last step before the log, so that a refusal leaves those resources as they were.
    */
-  cleanup(inForce: { readonly isOther: boolean; readonly settings: JsonObject }): Promise<void>;
+  prepare?(): Promise<void>;
+  /** Deletes the signer that the now stored one has replaced, if it has this key ID. Logs a failure. */
+  removeFormerSigner?(signingKeyId: string | undefined): Promise<void>;
+  /** Releases the resources of a replaced provider, except those that `active` uses. */
+  cleanup(active: ActiveConfig): Promise<void>;
+  /**
+   * Gives up a provider whose change has failed. Deletes nothing in an external system, and logs what may remain there.
+   * Without `active`, the outcome is unknown, and nothing may be undone.
+   */
+  abandon(active: ActiveConfig | undefined): Promise<void>;
   /** Stops background work, for example on loss of leadership. */
   stop(): void;
 }

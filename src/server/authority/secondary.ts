@@ -14,6 +14,7 @@ import { CaError } from "./ca-store.ts";
 import { chainOf, isSignerDue, isSignerValid } from "./chain.ts";
 import type { RoleDeps } from "./primary.ts";
 import { stopOnFailure, type CaProvider } from "./provider.ts";
+import { ProviderChange } from "./provider-change.ts";
 import { rotatedRoots, withSigner } from "./roots.ts";
 
 /** RPCs to the primary datacenter. Both reject with a `ProconsulError`. */
@@ -53,10 +54,10 @@ export class SecondaryCa implements CaRole {
     if (current === undefined) throw new CaError(codes.caInitializing.text);
     checkUpdate(wanted, current);
     if (now !== undefined && isSameConfig(wanted, current)) return now;
-    const isOther = wanted.Provider !== current.Provider;
-    const config = { ...wanted, ClusterID: current.ClusterID, State: isOther ? null : current.State };
-    const signing = await this.#connect(config);
-    await now?.provider.cleanup({ isOther, settings: config.Config ?? {} });
+
+    const change = new ProviderChange(this.#deps, current, wanted);
+    const signing = await this.#connect(change.config, change);
+    await change.retire(now?.provider, signing.provider);
     log.info("Secondary CA provider config updated");
     return signing;
   }
@@ -95,18 +96,20 @@ export class SecondaryCa implements CaRole {
       provider.stop();
       return undefined;
     }
+    await stopOnFailure(provider, Promise.resolve(provider.prepare?.()));
     this.#seenIndex = 0;
     this.#unconfirmed = provider;
     return { provider, root };
   }
 
   /** Starts from the primary's roots. */
-  async #connect(config: CaConfiguration): Promise<Signing> {
+  async #connect(config: CaConfiguration, change?: ProviderChange): Promise<Signing> {
     const roots = await this.#deps.caStore.whileLeading(this.#primary.roots(0));
     const [clusterId = ""] = roots.TrustDomain.split(".");
     if (clusterId === "") throw new CaError("trust domain from primary datacenter is not initialized");
     const provider = await this.#open(config, clusterId);
-    return stopOnFailure(provider, this.#adopt(provider, { roots, config, isDue: false }));
+    const adopting = this.#adopt(provider, { roots, config, isDue: false });
+    return change?.attempt(provider, adopting) ?? stopOnFailure(provider, adopting);
   }
 
   #open(config: CaConfiguration, clusterId: string): Promise<CaProvider> {
@@ -133,9 +136,12 @@ export class SecondaryCa implements CaRole {
     const active = caStore.activeRoot();
     const isCurrent = active?.ID === next.ID && (await signsFor(provider, active));
     const root = isCurrent && !o.isDue ? active : await this.#newIntermediate(provider, next);
+    await provider.prepare?.();
+
     const current = caStore.config();
     const isUnchanged = root === active && current !== undefined && isSameConfig(o.config, current);
     if (!isUnchanged) await this.#write(root, { ...o.config, State: provider.state });
+    await provider.removeFormerSigner?.(active?.SigningKeyID);
     return { provider, root };
   }
 

@@ -125,6 +125,9 @@ export class MockAws {
         return { status: 200, body: "" };
       case "GetCertificateAuthorityCertificate":
         return { status: 200, body: { Certificate: authority.certificate } };
+      case "UpdateCertificateAuthority":
+      case "DeleteCertificateAuthority":
+        return { status: 200, body: "" };
       default:
         return refused("InvalidActionException");
     }

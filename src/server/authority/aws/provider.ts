@@ -20,7 +20,7 @@ import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
 import { caCommonName } from "../names.ts";
 import type { ExternalProviderDeps } from "../external.ts";
-import type { CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
+import type { ActiveConfig, CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { AwsClient, AwsError } from "./client.ts";
 
@@ -60,6 +60,8 @@ export class AwsProvider implements CaProvider {
   readonly #settings: AwsSettings;
   readonly #client: AwsClient;
   #arn = "";
+  /** Set before the request, whose response may be lost. */
+  #mayHaveCreated = false;
 
   private constructor(deps: ExternalProviderDeps, config: ProviderConfig, client: AwsClient) {
     this.#deps = deps;
@@ -72,7 +74,12 @@ export class AwsProvider implements CaProvider {
   static async open(deps: ExternalProviderDeps, config: ProviderConfig): Promise<AwsProvider> {
     const arn = awsSettings(config.settings).existingArn || (config.state?.[arnKey] ?? "");
     const provider = new AwsProvider(deps, config, await AwsClient.open(deps, arn));
-    await provider.#ensure(arn);
+    try {
+      await provider.#ensure(arn);
+    } catch (error) {
+      await provider.abandon();
+      throw error;
+    }
     return provider;
   }
 
@@ -96,6 +103,7 @@ export class AwsProvider implements CaProvider {
     const { clusterId, datacenter, isPrimary } = this.#config;
     const { key } = this.#settings;
     const uniqueId = this.#deps.uuid();
+    this.#mayHaveCreated = true;
     const made = await this.#client.call("CreateCertificateAuthority", {
       CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
       CertificateAuthorityConfiguration: {
@@ -221,11 +229,10 @@ export class AwsProvider implements CaProvider {
     });
   }
 
-  async cleanup({ isOther, settings }: Parameters<CaProvider["cleanup"]>[0]): Promise<void> {
-    const { existingArn, deletesOnExit } = this.#settings;
+  async cleanup({ state }: ActiveConfig): Promise<void> {
     try {
-      if (!deletesOnExit || this.#arn === "") return;
-      if (!isOther && awsSettings(settings).existingArn === existingArn) return;
+      // The state has the active CA's ARN, whether the settings name it or have inherited it.
+      if (!this.#settings.deletesOnExit || state?.[arnKey] === this.#arn) return;
       await this.#call("UpdateCertificateAuthority", { Status: "DISABLED" });
       await this.#call("DeleteCertificateAuthority", { PermanentDeletionTimeInDays: 7 });
     } catch (error) {
@@ -234,6 +241,19 @@ export class AwsProvider implements CaProvider {
       // Last, because a stopped client does not retry.
       this.stop();
     }
+  }
+
+  abandon(): Promise<void> {
+    if (this.#mayHaveCreated) {
+      this.#deps.log.warn(
+        "a new private CA may remain in AWS, which bills it: delete it if it stays unused",
+        {
+          pca: this.#arn || "unknown",
+          consul_cluster_id: this.#config.clusterId,
+        },
+      );
+    }
+    return Promise.resolve();
   }
 
   stop(): void {

@@ -3,6 +3,8 @@
  * mounts are created. Source: Vault's API documentation of the PKI secrets engine, and Consul's provider.
  */
 import * as codes from "../../../domain/errors/codes.ts";
+import { hexText } from "../../../lib/bytes/hex-text.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
 import { renderGoDurationMs } from "../../../lib/go/duration.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
 import { stringMember } from "../../../lib/text/json-path.ts";
@@ -13,7 +15,7 @@ import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
 import { caCommonName } from "../names.ts";
 import type { ExternalProviderDeps } from "../external.ts";
-import type { CaProvider, ProviderConfig } from "../provider.ts";
+import type { ActiveConfig, CaProvider, ProviderConfig } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { VaultClient } from "./client.ts";
 import { vaultSettings, type VaultMount, type VaultSettings } from "./settings.ts";
@@ -25,6 +27,13 @@ export interface VaultDeps extends ExternalProviderDeps {
 
 const leafRole = "leaf-cert";
 
+/** The former default issuer of the intermediate mount. */
+interface ReplacedIssuer {
+  readonly id: string;
+  readonly certificate: string;
+  readonly followsLatest: boolean;
+}
+
 export class VaultProvider implements CaProvider {
   readonly state = null;
   readonly supportsCrossSigning = true;
@@ -33,6 +42,9 @@ export class VaultProvider implements CaProvider {
   readonly #config: ProviderConfig;
   readonly #settings: VaultSettings;
   readonly #client: VaultClient;
+  #isPrepared = false;
+  /** Present until its successor is stored. */
+  #replaced: ReplacedIssuer | undefined;
 
   private constructor(deps: VaultDeps, config: ProviderConfig, client: VaultClient) {
     this.#deps = deps;
@@ -42,12 +54,12 @@ export class VaultProvider implements CaProvider {
     this.renewSigning = config.isPrimary ? () => this.#renewSigning() : undefined;
   }
 
-  /** Logs in and prepares the mount of the intermediate certificate. Rejects with a `ProconsulError`. */
+  /** Logs in and creates the intermediate mount if it is missing. Rejects with a `ProconsulError`. */
   static async open(deps: VaultDeps, config: ProviderConfig): Promise<VaultProvider> {
     const client = await VaultClient.open(deps, vaultSettings(config.settings));
     const provider = new VaultProvider(deps, config, client);
     try {
-      await provider.#prepareIntermediate();
+      await provider.#ensureIntermediate();
     } catch (error) {
       client.stop();
       throw error;
@@ -55,12 +67,19 @@ export class VaultProvider implements CaProvider {
     return provider;
   }
 
-  async #prepareIntermediate(): Promise<void> {
-    const { intermediate, intermediateTtlMs, leafTtlMs } = this.#settings;
-    const config = { max_lease_ttl: renderGoDurationMs(intermediateTtlMs) };
-    if ((await this.#client.text(intermediate, "ca/pem")) === undefined) {
-      await this.#mount(intermediate, "intermediate CA backend for Consul Connect", config);
-    } else await this.#optional(() => this.#client.write(mountsOf(intermediate), "tune", config));
+  async #ensureIntermediate(): Promise<void> {
+    const { intermediate } = this.#settings;
+    if ((await this.#client.text(intermediate, "ca/pem")) !== undefined) return;
+    await this.#mount(intermediate, "intermediate CA backend for Consul Connect", this.#intermediateConfig());
+  }
+
+  #intermediateConfig(): Record<string, string> {
+    return { max_lease_ttl: renderGoDurationMs(this.#settings.intermediateTtlMs) };
+  }
+
+  async prepare(): Promise<void> {
+    if (this.#isPrepared) return;
+    const { intermediate, leafTtlMs } = this.#settings;
     await this.#client.write(intermediate, `roles/${leafRole}`, {
       allow_any_name: true,
       allowed_uri_sans: "spiffe://*",
@@ -69,8 +88,12 @@ export class VaultProvider implements CaProvider {
       no_store: true,
       require_cn: false,
     });
+    await this.#optional(() =>
+      this.#client.write(mountsOf(intermediate), "tune", this.#intermediateConfig()),
+    );
     const tidy = { enabled: true, tidy_expired_issuers: true };
     await this.#optional(() => this.#client.write(intermediate, "config/auto-tidy", tidy));
+    this.#isPrepared = true;
   }
 
   #mount(mount: VaultMount, description: string, config: Record<string, string>): Promise<unknown> {
@@ -82,7 +105,7 @@ export class VaultProvider implements CaProvider {
     try {
       await call();
     } catch (error) {
-      if (!(error instanceof CaError)) throw error;
+      if (!(error instanceof ProconsulError)) throw error;
       this.#deps.log.debug("Vault rejected an optional setting", { error: error.message });
     }
   }
@@ -162,14 +185,29 @@ export class VaultProvider implements CaProvider {
     const former = stringMember(issuers, "default");
     if (former === issuer) return;
     const followsLatest = issuers["default_follows_latest_issuer"] === true;
-    await this.#client.write(intermediate, "config/issuers", {
-      default: issuer,
+    if (former !== "")
+      this.#replaced = { id: former, certificate: await this.signingCertificate(), followsLatest };
+    await this.#setDefaultIssuer({ id: issuer, followsLatest });
+  }
+
+  async #setDefaultIssuer({ id, followsLatest }: Omit<ReplacedIssuer, "certificate">): Promise<void> {
+    await this.#client.write(this.#settings.intermediate, "config/issuers", {
+      default: id,
       default_follows_latest_issuer: followsLatest,
     });
-    if (former === "") return;
+  }
+
+  async removeFormerSigner(signingKeyId: string | undefined): Promise<void> {
+    const { intermediate } = this.#settings;
+    const former = this.#replaced;
+    this.#replaced = undefined;
+    if (former === undefined) return;
+
     await this.#optional(async () => {
-      const { key_id: formerKey } = await this.#client.read(intermediate, `issuer/${former}`);
-      await this.#client.remove(intermediate, `issuer/${former}`);
+      // The mount may hold the key of another datacenter, or of another CA altogether.
+      if (hexText(readCertificate(former.certificate).subjectKeyId) !== signingKeyId) return;
+      const { key_id: formerKey } = await this.#client.read(intermediate, `issuer/${former.id}`);
+      await this.#client.remove(intermediate, `issuer/${former.id}`);
       await this.#client.remove(intermediate, `key/${String(formerKey)}`);
     });
   }
@@ -222,11 +260,24 @@ export class VaultProvider implements CaProvider {
   }
 
   /** Removes the intermediate mount unless it is still in use. Leaf certificates carry their own chain. */
-  async cleanup({ isOther, settings }: Parameters<CaProvider["cleanup"]>[0]): Promise<void> {
+  async cleanup({ isOther, settings }: ActiveConfig): Promise<void> {
     this.stop();
     const { intermediate } = this.#settings;
-    if (!isOther && vaultSettings(settings).intermediate.path === intermediate.path) return;
-    await this.#client.remove(mountsOf(intermediate), "");
+    const active = isOther ? undefined : vaultSettings(settings);
+    if ([active?.intermediate.path, active?.root.path].includes(intermediate.path)) return;
+
+    // A secondary's settings are often a copy of the primary's, so the mount may be the primary's.
+    if (this.#config.isPrimary) await this.#client.remove(mountsOf(intermediate), "");
+    else this.#deps.log.info("the former intermediate mount stays in Vault", { mount: intermediate.path });
+  }
+
+  async abandon(active: ActiveConfig | undefined): Promise<void> {
+    const { root, intermediate } = this.#settings;
+    const mounts = this.#config.isPrimary ? [root, intermediate] : [intermediate];
+    this.#deps.log.warn("a failed CA change may have left mounts or keys in Vault: remove only unused ones", {
+      mounts: mounts.map(({ path }) => path).join(" "),
+    });
+    if (active !== undefined && this.#replaced !== undefined) await this.#setDefaultIssuer(this.#replaced);
   }
 
   stop(): void {

@@ -65,7 +65,7 @@ Other variables, such as \`VAULT_ADDR\` and \`VAULT_TOKEN\`, have no effect.
 | Setting | Meaning |
 |---|---|
 | \`ExistingARN\` | the private CA to use; without it, the leader creates one |
-| \`DeleteOnExit\` | deletes the created CA when you switch to another provider |
+| \`DeleteOnExit\` | deletes the CA, even an existing one, once an accepted change has replaced it |
 
 Servers use the [AWS credential chain](configuration.md#aws-credentials), and refresh temporary credentials five minutes
 before they expire. The region comes from \`AWS_REGION\`, the profile, the CA's ARN or the instance, in this order. It
