@@ -57,6 +57,8 @@ export interface CliFiles {
   remove(path: string): Promise<void>;
   /** Returns the size in bytes; `undefined` for a pipe or similar. */
   size(path: string): Promise<number | undefined>;
+  /** Returns the time of the last change, in milliseconds since 1970. */
+  modifiedMs(path: string): Promise<number>;
   /** Appends to an existing file. */
   append(path: string, text: string): Promise<void>;
   /** Reports whether a file or directory exists. */
@@ -326,6 +328,11 @@ export interface CliHost {
   readonly programPath: string;
   /** Returns `user@host` of this process. */
   operatorName(): string;
+  readonly processes: {
+    readonly ownPid: number;
+    hostName(): string;
+    isRunning(pid: number): Promise<boolean>;
+  };
   readonly build: CliBuild;
   readonly env: Environment;
   /** Program and arguments that precede a command line if `SHELL` is unset. */

@@ -204,6 +204,7 @@ function fakeFiles({ files, modes, folders }: FakeDisk): CliHost["files"] {
       modes.delete(from);
     },
     remove: async (path) => void files.delete(path),
+    modifiedMs: async () => 0,
     size: async (path) => files.get(path)?.length,
   };
 }
@@ -280,6 +281,7 @@ function fakeMachine(
   CliHost,
   | "defaultShell"
   | "operatorName"
+  | "processes"
   | "onQuitKey"
   | "makeFifo"
   | "outputOf"
@@ -292,6 +294,7 @@ function fakeMachine(
   return {
     defaultShell: ["/bin/sh", "-c"],
     operatorName: () => "operator@host",
+    processes: { ownPid: 1, hostName: () => "host", isRunning: async () => false },
     onQuitKey: (fn) => {
       if (world.pressesQuit === true) fn();
       return { [Symbol.dispose]: () => undefined };

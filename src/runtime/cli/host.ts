@@ -149,6 +149,7 @@ const files: CliFiles = {
     const found = await named("stat", path, stat(path));
     return found.isFile() ? found.size : undefined;
   },
+  modifiedMs: async (path) => (await named("stat", path, stat(path))).mtimeMs,
   append: (path, text) => named("open", path, appendFile(path, text)),
   exists: (path) =>
     access(path).then(
@@ -319,6 +320,11 @@ export function openCliHost(deps: CliDeps): CliHost {
     programName: "proconsul",
     programPath: programPath(),
     operatorName,
+    processes: {
+      ownPid: process.pid,
+      hostName: hostname,
+      isRunning: async (pid) => (await import("../data/lock-owner.ts")).isRunning(pid),
+    },
     build: buildInfo(),
     env: process.env,
     defaultShell,

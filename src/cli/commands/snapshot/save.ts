@@ -8,8 +8,8 @@ import { snapshotSave } from "../../../client/operator/snapshot.ts";
 import { clientFlags, connect, serverFlags, staleOption } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { optionalStringFlag } from "../../../lib/go/flag-table.ts";
-import type { CliHost } from "../../host.ts";
 import { longWork, type LongWork } from "../../output/long-work.ts";
+import { removeAbandoned, unverifiedPath, type UnverifiedHost } from "./unverified.ts";
 
 /** Inserts the `-append-filename` parts between the file's stem and extension. */
 async function appendToName(client: HttpClient, file: string, parts: string): Promise<string> {
@@ -44,17 +44,20 @@ interface Plan {
 
 /** Writes a snapshot atomically and returns its index. */
 export async function saveSnapshot(
-  { files }: Pick<CliHost, "files">,
+  host: UnverifiedHost,
   { client, stale, file }: Plan,
   { progress, stop }: LongWork,
 ): Promise<number> {
+  const { files } = host;
+  await removeAbandoned(host, file);
+
   progress.begin("Waiting for the snapshot", "time");
   const { index, archive } = await orFail(
     snapshotSave(client, { ...stale, signal: stop, onBytes: (count, total) => progress.add(count, total) }),
     (reason) => `Error saving snapshot: ${reason}`,
   );
 
-  const unverified = `${file}.unverified`;
+  const unverified = unverifiedPath(host, file);
   try {
     progress.begin("Saving the snapshot", "bytes");
     await orFail(

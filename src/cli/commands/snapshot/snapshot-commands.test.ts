@@ -58,6 +58,13 @@ describe("snapshot save", () => {
     expect([...outcome.files.keys()]).toEqual([name]);
   });
 
+  test("removes the file of a killed save", async () => {
+    // The tag is the CRC-32 of "host".
+    const files = { "b/old.snap.cf2713fd-7-0123abcd.unverified": "", "b/notes.unverified": "" };
+    const outcome = await runFake(["snapshot", "save", "b/a.snap"], { ...serving, files });
+    expect([...outcome.files.keys()]).toEqual(["b/notes.unverified", "b/a.snap"]);
+  });
+
   test("leaves nothing behind if the archive is broken", async () => {
     const world: FakeWorld = { respond: () => ({ body: archive.subarray(0, 100) }) };
     const outcome = await runFake(["snapshot", "save", "a.snap"], world);
