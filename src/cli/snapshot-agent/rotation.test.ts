@@ -47,6 +47,7 @@ function setUp(line: string, index = origin.index) {
 test.each([
   ["own meshless damaged own new", "- - - own new", []],
   ["dc2 own own dc2 dc2 new", "dc2 - own dc2 dc2 new", ["datacenter dc2"]],
+  ["own own dc2 dc2 new", "- own dc2 dc2 new", ["datacenter dc2"]],
   ["other other own own new", "other other - own new", ["another cluster"]],
   ["own own new own own", "- own new own own", ["ahead of this clock"]],
 ])("of %s, %s remain", async (line, remaining, reasons) => {

@@ -66,8 +66,8 @@ export class Rotation {
     };
 
     await inspect(surplus());
-    // In a shared destination, the newer backups may be another cluster's too.
-    if (isShared) await inspect([...older]);
+    // The newer backups may be another cluster's too, and must not displace ours.
+    if (isShared || surplus().length > 0) await inspect([...older]);
 
     for (const name of surplus()) {
       // A hold on one object must not stop the rotation of the others.
