@@ -20,6 +20,7 @@ export interface Redirection {
   readonly exceptUsers: readonly string[];
 }
 
+const program = ["iptables", "-t", "nat"];
 const inbound = "CONSUL_PROXY_INBOUND";
 const toInboundPort = "CONSUL_PROXY_IN_REDIRECT";
 const outbound = "CONSUL_PROXY_OUTPUT";
@@ -30,7 +31,12 @@ const dnsChain = "CONSUL_DNS_REDIRECT";
 export function redirectionRules(given: Redirection): readonly (readonly string[])[] {
   const chains = [inbound, toInboundPort, outbound, toOutboundPort, dnsChain].map((name) => ["-N", name]);
   const rules = [...chains, ...outboundRules(given), ...inboundRules(given)];
-  return rules.map((rule) => ["iptables", "-t", "nat", ...rule]);
+  return rules.map((rule) => [...program, ...rule]);
+}
+
+/** Returns the command that undoes one of `redirectionRules`. It deletes one rule or an empty chain, and flushes none. */
+export function reverseRule(rule: readonly string[]): readonly string[] {
+  return rule.with(program.length, rule[program.length] === "-N" ? "-X" : "-D");
 }
 
 function outboundRules(given: Redirection): readonly (readonly string[])[] {

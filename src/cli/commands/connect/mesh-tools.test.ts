@@ -80,6 +80,47 @@ describe("connect redirect-traffic", () => {
     }
   });
 
+  /** Runs the command with an iptables that fails the lines that match. */
+  async function failing(pattern: RegExp): Promise<FakeOutcome & { readonly ran: readonly string[] }> {
+    const ran: string[] = [];
+    const flags = [
+      "-proxy-uid=99",
+      "-proxy-inbound-port=1",
+      "-netns=/a",
+      "-exclude-outbound-port=2",
+      "-exclude-uid=x",
+    ];
+    const outcome = await runFake(["connect", "redirect-traffic", ...flags], {
+      child: ({ argv }) => {
+        ran.push(argv.join(" "));
+        return { ended: Promise.resolve({ kind: "exit", code: pattern.test(argv.join(" ")) ? 2 : 0 }) };
+      },
+    });
+    return { ...outcome, ran };
+  }
+
+  test.each([/owner x/u, /-N CONSUL_PROXY_OUTPUT/u, /-N/u])(
+    "a failure at %p reverses only the earlier commands",
+    async (pattern) => {
+      const { exit, stderr, ran } = await failing(pattern);
+      const failedAt = ran.findIndex((line) => pattern.test(line));
+      const reversed = ran
+        .slice(0, failedAt)
+        .map((line) => line.replace("-N", "-X").replace(/ -[AI] /u, " -D "));
+      expect(ran.slice(failedAt + 1)).toEqual(reversed.toReversed());
+      expect([exit, stderr.trimEnd().split("\n")]).toEqual([
+        1,
+        [expect.stringContaining(`${ran[failedAt]}, err`)],
+      ]);
+    },
+  );
+
+  test("a failed reversal follows the first error, and does not stop the others", async () => {
+    const { stderr, ran } = await failing(/owner x|-D OUTPUT/u);
+    expect(stderr).toMatch(/^.*owner x.*\n.*remain.*\n.*-D OUTPUT -p tcp -j CONSUL_PROXY_OUTPUT\n$/u);
+    expect(ran.at(-1)).toEndWith("-X CONSUL_PROXY_INBOUND");
+  });
+
   const service = {
     Port: 21_000,
     Proxy: {

@@ -5,9 +5,15 @@ import { CommandFailure, defineCommand, orFail, type CommandContext } from "../.
 import type { ChildSpec, CliHost } from "../../host.ts";
 import { nftScript } from "../../redirect/nft-script.ts";
 import { registeredPorts } from "../../redirect/registered-proxy.ts";
-import { defaultOutboundPort, redirectionRules, type Redirection } from "../../redirect/rules.ts";
+import {
+  defaultOutboundPort,
+  redirectionRules,
+  reverseRule,
+  type Redirection,
+} from "../../redirect/rules.ts";
 import { ChildError } from "../../../lib/errors/child-error.ts";
 import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
+import { shellWord } from "../../../lib/text/shell-word.ts";
 
 const again = "May be given several times.";
 
@@ -22,7 +28,8 @@ transparent proxy.
 Uses nft, or iptables if nft is missing or fails, or if a flag gives a name instead of a number. Requires
 the privileges to run them.
 
-With nft, it replaces the table "ip consul_tproxy" in one step. It does not remove existing iptables rules.`,
+With nft, it replaces the table "ip consul_tproxy" in one step. It does not remove existing iptables rules.
+If an iptables command fails, the earlier commands of this run are reversed.`,
   flags: {
     ...clientFlags,
     ...tenancyFlags,
@@ -105,7 +112,38 @@ async function install(
       err(`${error.message}\n==> Trying iptables`);
     }
   }
-  for (const rule of redirectionRules(redirection)) await apply(host, [...inside, ...rule]);
+
+  const undo: (readonly string[])[] = [];
+  try {
+    for (const rule of redirectionRules(redirection)) {
+      await apply(host, [...inside, ...rule]);
+      undo.unshift([...inside, ...reverseRule(rule)]);
+    }
+  } catch (error) {
+    // A part of the rules would redirect the excluded traffic, and its chains would fail the next run.
+    const failed = await applyEach(host, undo);
+    if (failed.length === 0 || !(error instanceof CommandFailure)) throw error;
+    throw new CommandFailure(
+      [error.message, "==> Some rules remain. Remove them with:", ...failed].join("\n"),
+    );
+  }
+}
+
+/** Runs all commands, and returns the lines of those that failed. */
+async function applyEach(
+  host: CliHost,
+  commands: readonly (readonly string[])[],
+): Promise<readonly string[]> {
+  const failed: string[] = [];
+  for (const argv of commands) {
+    try {
+      await apply(host, argv);
+    } catch (error) {
+      if (!(error instanceof CommandFailure)) throw error;
+      failed.push(`    ${argv.map(shellWord).join(" ")}`);
+    }
+  }
+  return failed;
 }
 
 async function hasNft(host: CliHost): Promise<boolean> {
