@@ -75,6 +75,16 @@ describe("debug", () => {
     expect(await runFake(["debug", ...argv], world)).toMatchObject({ exit: 1, stdout: "", stderr });
   });
 
+  test.each(["found/", "found//", "found/./"])(
+    "-output=%s puts the archive beside the directory",
+    async (output) => {
+      const argv = ["debug", `-output=${output}`, "-capture=agent"];
+      const { stdout, files } = await runFake(argv, debugAgent({ EnableDebug: true }, false));
+      expect(stdout).toEndWith("Saved debug archive: found.tar.gz\n");
+      expect([...files.keys()]).toEqual(["found.tar.gz"]);
+    },
+  );
+
   test("archives the capture and explains missing profiles", async () => {
     const argv = ["debug", "-output=found", "-duration=20s", "-interval=10s"];
     const { exit, stdout, stderr, files } = await runFake(argv, debugAgent({ EnableDebug: true }, false));

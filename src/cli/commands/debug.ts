@@ -4,7 +4,7 @@
  * Files are written to a directory as they arrive, so an interrupt loses nothing. The directory is archived at the end.
  * Names and contents match Consul's, so its tools can read them.
  */
-import { basename } from "node:path";
+import { basename, dirname, sep } from "node:path";
 import { agentSelf } from "../../client/agent/agent.ts";
 import { probeProfiles } from "../../client/agent/debug.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
@@ -126,12 +126,18 @@ async function prepare(context: Context, client: HttpClient): Promise<Plan> {
     : [];
   if (loadViews.length === 0) capture = capture.filter((name) => name !== "load");
 
-  const folder = given.output === "" ? `consul-debug-${fileTime(host.clock.wallMs())}` : given.output;
-  if (await host.files.exists(folder)) {
-    throw new CommandFailure(`output directory already exists: ${folder}`);
-  }
-  await host.files.makeDirectory(folder);
+  const folder = await createFolder(context, given.output || `consul-debug-${fileTime(host.clock.wallMs())}`);
   return { version, folder, capture, loadViews };
+}
+
+/** Creates a new directory. Returns its path without a final "/" or "/.", which would put the archive inside it. */
+async function createFolder({ host: { files } }: Context, path: string): Promise<string> {
+  const folder = path.replaceAll(sep, "/").replace(/(?<=.)(?:\/\.?)+$/su, "");
+  // Below a missing parent, `new/../old` would pass for a new directory.
+  if (folder.split("/").includes("..")) await files.makeDirectory(dirname(folder));
+  if (await files.exists(folder)) throw new CommandFailure(`output directory already exists: ${path}`);
+  await files.makeDirectory(folder);
+  return folder;
 }
 
 /** Captures for the duration. Failures are reported and do not stop the capture. */
@@ -187,7 +193,10 @@ async function pack(context: Context, folder: string, names: readonly string[]):
   }
   await files.write(`${folder}.tar.gz.tmp`, chunks());
   await files.rename(`${folder}.tar.gz.tmp`, `${folder}.tar.gz`);
-  await files.removeTree(folder);
+
+  // Files that somebody else has put there are not in the archive.
+  for (const name of names) await files.remove(`${folder}/${name}`);
+  if ((await files.listTree(folder)).length === 0) await files.removeTree(folder);
 }
 
 async function withErrorPrefix<Value>(what: string, work: Promise<Value>): Promise<Value> {
