@@ -35,6 +35,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
+import { moveReplacedAside, requireFreeKeyPath } from "./operator-files.ts";
 import { requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
 import {
   authoritiesByHash,
@@ -89,6 +90,7 @@ async function createSecrets(
     DNSToken: randomUUID(),
   });
   requireNoConflicts(machine, settings);
+  await requireFreeKeyPath(machine);
 
   // An existing CA is never overwritten. The key is written first, so a certificate implies its key.
   const hasAuthority = await host.files.exists(join(configDir, fileNames.ca));
@@ -158,11 +160,9 @@ async function createCluster(
   await saveNodeId(machine, config, await read(fileNames.nodeId));
   await moveGeneratedAside(machine);
   const managementToken = await chooseManagementToken(machine, backup);
-  await writeConfigFiles(machine, {
-    ...nodeFile,
-    [fileNames.managementToken]: `${managementToken}\n`,
-    ...secrets,
-  });
+  const files = { ...nodeFile, [fileNames.managementToken]: `${managementToken}\n`, ...secrets };
+  await moveReplacedAside(machine, files);
+  await writeConfigFiles(machine, files);
 
   const formerServers = [...new Set([...remembered, ...retryJoin])];
   await bootstrap(machine, { managementToken, backup, formerServers: isRebuild ? formerServers : undefined });

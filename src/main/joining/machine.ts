@@ -34,12 +34,7 @@ const generatedHeaders: Readonly<Record<string, string>> = {
   "00-gossip.hcl": "# A key for this machine only.",
   "00-hardening.hcl": "# Written at the first installation.",
 };
-const generatedSecrets = [
-  "consul-agent-ca.pem",
-  "dc1-server-consul-0.pem",
-  "dc1-server-consul-0-key.pem",
-  fileNames.recoveryToken,
-];
+const generatedTlsFiles = ["consul-agent-ca.pem", "dc1-server-consul-0.pem", "dc1-server-consul-0-key.pem"];
 
 export interface UserFile extends ConfigSource {
   readonly tree: SettingTree;
@@ -171,20 +166,21 @@ export async function writeConfigFiles(
   }
 }
 
-export async function moveGeneratedAside({
-  host,
-  out,
-  configDir,
-  generated,
-  securityText,
-}: Machine): Promise<void> {
+/** Returns the operator's file that mentions `name`, as a setting or a script's argument may. */
+export function namingFile({ userFiles }: ConfigFiles, name: string): string | undefined {
+  return userFiles.find(({ text }) => text.replaceAll("\\/", "/").includes(name))?.name;
+}
+
+export async function moveGeneratedAside(machine: Machine): Promise<void> {
+  const { host, out, configDir, generated, securityText } = machine;
   if (generated.length === 0) return;
   const target = join(configDir, "package-defaults");
   await createDirectory(target, { mode: 0o700 });
+
+  // `tls cert create` gives the operator's certificates the same names.
+  const secrets = generatedTlsFiles.filter((name) => namingFile(machine, name) === undefined);
   // A restored directory has brought its own recovery token.
-  const secrets = generatedSecrets.filter(
-    (name) => securityText === undefined || name !== fileNames.recoveryToken,
-  );
+  if (securityText === undefined) secrets.push(fileNames.recoveryToken);
   for (const name of [...secrets, ...generated]) {
     if (await host.files.exists(join(configDir, name))) {
       await host.files.rename(join(configDir, name), join(target, name));

@@ -41,6 +41,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "../machine.ts";
+import { moveReplacedAside, requireFreeKeyPath } from "../operator-files.ts";
 import {
   requireEngine,
   requireFreePorts,
@@ -174,12 +175,14 @@ async function writeReply(
   { CAKey, CAs }: JoinReply,
   files: Record<string, string>,
 ): Promise<void> {
-  await moveGeneratedAside(machine);
-  await writeConfigFiles(machine, {
+  const planned = {
     ...(CAKey === "" ? {} : { [fileNames.caKey]: CAKey }),
     [fileNames.ca]: (CAs ?? []).map((pem) => `${pem.trim()}\n`).join(""),
     ...files,
-  });
+  };
+  await moveGeneratedAside(machine);
+  await moveReplacedAside(machine, planned);
+  await writeConfigFiles(machine, planned);
 }
 
 /** Returns `undefined` if the log must be inspected again. */
@@ -198,6 +201,7 @@ async function prepare(machine: Machine, enrollment: Enrollment): Promise<Prepar
     (isAgentRunning(machine) && machine.securityText && loadWrittenConfig(machine).tokens.agent_recovery) ||
     randomUUID();
   const config = await previewJoin(machine, plan, { isServer, recoveryToken, Datacenter, Domain });
+  if (isServer) await requireFreeKeyPath(machine);
   if (step === "enroll-unused") await requireUnusedData(machine, log, cluster.identity);
 
   const isMember = step === "enroll-member";
