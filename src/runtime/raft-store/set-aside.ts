@@ -6,11 +6,15 @@ import { ignoreMissing } from "../data/missing-file.ts";
 import { syncDirectory } from "../data/sync.ts";
 
 const retainedMax = 3;
+/** The operator may keep other files there, such as a copy under another name. */
+const archiveName = /^\d{8}T\d{9}Z$/u;
 
 /** Creates a new directory for damaged files, and removes the oldest beyond the limit. */
 async function createArchiveFolder(raft: string): Promise<string> {
   const root = join(raft, "damaged");
-  const earlier = ((await readdir(root).catch(ignoreMissing)) ?? []).sort();
+  const earlier = ((await readdir(root).catch(ignoreMissing)) ?? [])
+    .filter((name) => archiveName.test(name))
+    .sort();
   for (const name of earlier.slice(0, 1 - retainedMax)) {
     await rm(join(root, name), { recursive: true, force: true });
   }
