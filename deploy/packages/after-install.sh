@@ -5,13 +5,25 @@ set -e
 config=/etc/proconsul.d
 data=/var/lib/proconsul
 
-# Succeeds on a first installation that finds no data and no configuration of the operator.
 # dpkg passes "configure" and the previous version, rpm the number of installed versions.
+case "$1 ${2-}" in
+  "configure " | "1 ") is_first=true ;;
+  *) is_first=false ;;
+esac
+
+# Succeeds on a first installation that finds no data and no configuration of the operator.
 is_fresh() {
-  case "$1 ${2-}" in
-    "configure " | "1 ") [ -z "$(ls -A $data)" ] && [ "$(ls -A $config)" = agent.hcl ] ;;
-    *) return 1 ;;
-  esac
+  $is_first && [ -z "$(ls -A $data)" ] && [ "$(ls -A $config)" = agent.hcl ]
+}
+
+# provide MODE PATH: creates a directory of the agent's user. An existing one keeps its owner and mode, unless a first
+# installation finds it empty, like a volume that was mounted for it.
+provide() {
+  if [ -L "$2" ]; then return; fi
+  if [ -e "$2" ]; then
+    if ! $is_first || [ -n "$(ls -A -I lost+found "$2")" ]; then return; fi
+  fi
+  install -d -m "$1" -o proconsul -g proconsul "$2"
 }
 
 # Writes a configuration that passes `operator security`, with secrets for this machine only. Discards the CA's key.
@@ -71,14 +83,16 @@ fi
 if ! getent passwd proconsul >/dev/null; then
   useradd --system --gid proconsul --home-dir $data --no-create-home --shell /usr/sbin/nologin proconsul
 fi
-# The configuration may hold keys and tokens.
-chown root:proconsul $config
-if [ -e $config/agent.hcl ]; then chown root:proconsul $config/agent.hcl; fi
+# The configuration may hold keys and tokens. An upgrade unpacks it as root's, and keeps any other owner.
+if $is_first; then from=; else from=--from=root:root; fi
+chown $from root:proconsul $config
+if [ -e $config/agent.hcl ]; then chown $from root:proconsul $config/agent.hcl; fi
 # systemd creates a unit's directories only since version 235.
-install -d -m 700 -o proconsul -g proconsul $data /var/lib/proconsul-snapshots
-install -d -m 750 -o proconsul -g proconsul /var/log/proconsul
+if $is_first; then install -d -m 700 -o proconsul -g proconsul $data; else provide 700 $data; fi
+provide 700 /var/lib/proconsul-snapshots
+provide 750 /var/log/proconsul
 # This advice is not in agent.hcl: at an upgrade, any change to that file makes dpkg prompt those who have edited it.
-if is_fresh "$@"; then
+if is_fresh; then
   harden
   echo 'To create a cluster, run "sudo proconsul cluster init -datacenter=NAME" on its first server.'
   echo 'To join one, run the command that "sudo proconsul cluster invite" prints there.'

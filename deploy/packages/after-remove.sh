@@ -13,11 +13,20 @@ fi
 if [ "$1" = purge ]; then
   rm -rf /var/lib/proconsul /var/log/proconsul
   # Backups stay.
-  rm -d /var/lib/proconsul-snapshots 2>/dev/null || true
-  # The files that after-install.sh generates.
-  for name in 00-gossip.hcl 00-hardening.hcl recovery.token consul-agent-ca.pem dc1-server-consul-0.pem dc1-server-consul-0-key.pem; do
-    rm -f "/etc/proconsul.d/$name"
-  done
+  [ -L /var/lib/proconsul-snapshots ] || rm -d /var/lib/proconsul-snapshots 2>/dev/null || true
+  # The files that after-install.sh generates. `tls cert create` gives the operator's certificates the same names, so
+  # these go only with the generated configuration, and only if no other file names them.
+  if [ -e /etc/proconsul.d/00-hardening.hcl ]; then
+    rm /etc/proconsul.d/00-hardening.hcl
+    settings=$(cat /etc/proconsul.d/*.hcl /etc/proconsul.d/*.json 2>/dev/null || true)
+    for name in consul-agent-ca.pem dc1-server-consul-0.pem dc1-server-consul-0-key.pem; do
+      case $settings in
+        *"$name"*) ;;
+        *) rm -f "/etc/proconsul.d/$name" ;;
+      esac
+    done
+  fi
+  rm -f /etc/proconsul.d/00-gossip.hcl /etc/proconsul.d/recovery.token
   # The files of `cluster init` and `cluster join`. The names in tls may be the operator's on other machines.
   if [ -e /etc/proconsul.d/cluster-security.hcl ]; then
     cd /etc/proconsul.d

@@ -11,12 +11,15 @@ call() {
     -X "$method" "$@" "$CONSUL_HTTP_ADDR/v1/acl/$path"
 }
 
+# Kubernetes then repeats the Job.
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
 # write PATH BODY
 write() {
-  response=$(echo "$2" | call management PUT "$1" --data-binary @-) || {
-    echo "cannot write $1: $response" >&2
-    exit 1
-  }
+  response=$(echo "$2" | call management PUT "$1" --data-binary @-) || fail "cannot write $1: $response"
 }
 
 # grant NAME NUMBER RULES: the number gives the token a fixed accessor ID, under which a new secret replaces the old.
@@ -24,10 +27,21 @@ grant() {
   name="kubernetes-$1" accessor="6b387300-0000-4000-8000-00000000000$2"
   id=$(call management GET "policy/name/$name?consistent" 2>/dev/null | sed -nE 's/.*"ID": ?"([^"]+)".*/\1/p')
   write "policy${id:+/$id}" "{\"Name\":\"$name\",\"Rules\":\"$(echo "$3" | sed 's/"/\\"/g')\"}"
-  if call "$1" GET "token/self?consistent" >/dev/null 2>&1; then
+  if response=$(call "$1" GET "token/self?consistent" 2>&1); then
     echo "kept token $name"
     return
   fi
+
+  # The old token may work and have added policies. It goes only for a new secret that the servers can accept.
+  case $response in
+    *"ACL not found"*) ;;
+    *) fail "cannot check token $name: $response" ;;
+  esac
+  x='[0-9a-fA-F][0-9a-fA-F][0-9a-fA-F][0-9a-fA-F]'
+  case $(cat "/consul/secrets/$1") in
+    $x$x-$x-$x-$x-$x$x$x) ;;
+    *) fail "cannot create token $name: its secret is not a UUID" ;;
+  esac
   call management DELETE "token/$accessor" >/dev/null 2>&1 || true
   write token "{\"AccessorID\":\"$accessor\",\"SecretID\":\"$(cat "/consul/secrets/$1")\",
     \"Description\":\"$name\",\"Policies\":[{\"Name\":\"$name\"}]}"

@@ -1,0 +1,72 @@
+/** Runs the Helm chart's scripts on a temporary directory, against a scripted API. */
+import { expect, test } from "bun:test";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { openTempDirectory } from "../../src/runtime/data/scratch-folder.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+
+const hasTools = process.platform === "linux" && haveProgram("curl", ["-V"]);
+
+/** Returns the exit code. `folder` replaces the script's volumes, and its `bin` holds programs that precede the system's. */
+async function runScript(
+  name: string,
+  folder: string,
+  respond: (request: Request) => Response,
+): Promise<number> {
+  await using api = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: respond });
+  const text = readFileSync(join(import.meta.dirname, "../../deploy/helm/proconsul/scripts", name), "utf8");
+  const script = text.replaceAll(/\/(?:backups|consul\/secrets|tmp\/header)\b/gu, (path) => folder + path);
+  const env = {
+    PATH: `${folder}/bin:${process.env["PATH"]}`,
+    KEEP: "2",
+    MAX_AGE: "1h",
+    CONSUL_HTTP_ADDR: api.url.origin,
+  };
+  return await Bun.spawn(["sh", "-c", script], { cwd: folder, env, stdout: "ignore", stderr: "ignore" })
+    .exited;
+}
+
+function createVolumes(folder: string): void {
+  for (const name of ["backups", "bin", "consul/secrets", "tmp"])
+    mkdirSync(join(folder, name), { recursive: true });
+}
+
+test.skipIf(!hasTools)("the backup job counts and deletes only its own earlier backups", async () => {
+  using folder = openTempDirectory("proconsul-chart-");
+  createVolumes(folder.path);
+  writeFileSync(join(folder.path, "bin/consul"), '#!/bin/sh\necho >"$3"\n', { mode: 0o700 });
+  const nameOf = (text: string): string => `proconsul-${text}.snap`;
+  const kept = ["1.0.0", "2020-01-22", "20200103T000000Z", "29990101T000000Z", "before-upgrade"].map(nameOf);
+  const surplus = ["20200101T000000Z", "20200102T000000Z"].map(nameOf);
+  for (const name of [...kept, ...surplus]) writeFileSync(join(folder.path, "backups", name), "");
+
+  expect(await runScript("backup.sh", folder.path, () => new Response("true"))).toBe(0);
+
+  const left = readdirSync(join(folder.path, "backups"));
+  expect(left).toEqual(expect.arrayContaining(kept));
+  expect(left).toHaveLength(kept.length + 1);
+});
+
+test.skipIf(!hasTools).each([
+  { status: 200, body: "{}", secret: crypto.randomUUID(), exit: 0, deletions: 0 },
+  { status: 500, body: "No cluster leader", secret: crypto.randomUUID(), exit: 1, deletions: 0 },
+  { status: 403, body: "Permission denied", secret: crypto.randomUUID(), exit: 1, deletions: 0 },
+  { status: 403, body: "ACL not found", secret: "mistyped", exit: 1, deletions: 0 },
+  { status: 403, body: "ACL not found", secret: crypto.randomUUID(), exit: 0, deletions: 1 },
+])("after $body, the tokens job deletes $deletions tokens and exits with $exit", async (row) => {
+  using folder = openTempDirectory("proconsul-chart-");
+  createVolumes(folder.path);
+  for (const name of ["management", "agent", "dns", "metrics", "backup"]) {
+    writeFileSync(join(folder.path, "consul/secrets", name), name === "dns" ? row.secret : name);
+  }
+  let deletions = 0;
+
+  const exit = await runScript("create-tokens.sh", folder.path, ({ method, headers }) => {
+    if (method === "DELETE") deletions += 1;
+    return headers.get("x-consul-token") === row.secret
+      ? new Response(row.body, { status: row.status })
+      : new Response("{}");
+  });
+
+  expect({ exit, deletions }).toEqual({ exit: row.exit, deletions: row.deletions });
+});
