@@ -7,13 +7,13 @@ import { haveProgram } from "../../tools/harness/needs.ts";
 
 const hasTools = process.platform === "linux" && haveProgram("curl", ["-V"]);
 
-/** Returns the exit code. `folder` replaces the script's volumes, and its `bin` holds programs that precede the system's. */
+/** Returns the exit code. `folder` replaces the script's volumes, and its `bin` leads the PATH. */
 async function runScript(
   name: string,
   folder: string,
   respond: (request: Request) => Response,
 ): Promise<number> {
-  await using api = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: respond });
+  using api = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: respond });
   const text = readFileSync(join(import.meta.dirname, "../../deploy/helm/proconsul/scripts", name), "utf8");
   const script = text.replaceAll(/\/(?:backups|consul\/secrets|tmp\/header)\b/gu, (path) => folder + path);
   const env = {

@@ -34,7 +34,7 @@ export function redirectionRules(given: Redirection): readonly (readonly string[
   return rules.map((rule) => [...program, ...rule]);
 }
 
-/** Returns the command that undoes one of `redirectionRules`. It deletes one rule or an empty chain, and flushes none. */
+/** Returns the command that undoes one of `redirectionRules`. It deletes one rule, or an empty chain. */
 export function reverseRule(rule: readonly string[]): readonly string[] {
   return rule.with(program.length, rule[program.length] === "-N" ? "-X" : "-D");
 }

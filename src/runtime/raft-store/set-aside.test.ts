@@ -8,8 +8,9 @@ test("only generated directories count towards the limit, and are removed", asyn
   using raft = openTempDirectory("proconsul-aside-");
   const generated = [1, 2, 3].map((day) => `2020010${day}T000000000Z`);
   const operators = ["2019-incident", "notes"];
-  for (const name of [...generated, ...operators])
+  for (const name of [...generated, ...operators]) {
     mkdirSync(join(raft.path, "damaged", name), { recursive: true });
+  }
   mkdirSync(join(raft.path, "snapshots/1-2-3"), { recursive: true });
 
   await setSnapshotAside(join(raft.path, "snapshots"), "1-2-3");

@@ -41,7 +41,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "../machine.ts";
-import { moveReplacedAside, requireFreeKeyPath } from "../operator-files.ts";
+import { moveReplacedAside, requireFreeKeyPath } from "../files/operator-files.ts";
 import {
   requireEngine,
   requireFreePorts,

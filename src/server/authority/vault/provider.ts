@@ -185,8 +185,10 @@ export class VaultProvider implements CaProvider {
     const former = stringMember(issuers, "default");
     if (former === issuer) return;
     const followsLatest = issuers["default_follows_latest_issuer"] === true;
-    if (former !== "")
+
+    if (former !== "") {
       this.#replaced = { id: former, certificate: await this.signingCertificate(), followsLatest };
+    }
     await this.#setDefaultIssuer({ id: issuer, followsLatest });
   }
 

@@ -1,7 +1,7 @@
 /** Protects the operator's files in the configuration directory from a machine's first setup. */
 import { join } from "node:path";
-import { asideName } from "./local-log.ts";
-import { fileNames, namingFile, readOptional, SetupError, type Machine } from "./machine.ts";
+import { asideName } from "../local-log.ts";
+import { fileNames, namingFile, readOptional, SetupError, type Machine } from "../machine.ts";
 
 /** Rejects if the cluster's CA key would replace a key that the operator's settings use. */
 export async function requireFreeKeyPath(machine: Machine): Promise<void> {

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
-import { initCluster } from "./init.ts";
-import { moveGeneratedAside } from "./machine.ts";
+import { initCluster } from "../init.ts";
+import { moveGeneratedAside } from "../machine.ts";
 import { moveReplacedAside, requireFreeKeyPath } from "./operator-files.ts";
-import { invited } from "./testing/cluster.ts";
-import { TestMachine } from "./testing/machine.ts";
+import { invited } from "../testing/cluster.ts";
+import { TestMachine } from "../testing/machine.ts";
 
 function init(machine: TestMachine): Promise<string> {
   machine.write("agent", "#!/bin/sh\nexec sleep 60\n", 0o700);
