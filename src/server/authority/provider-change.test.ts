@@ -156,6 +156,10 @@ test("an accepted change removes the former signer, but no other key and no moun
   const ca = await world.start("vault", world.paths("root", "leaves"));
   const [companyKey = ""] = world.keys("company");
 
+  const signers = world.keys("leaves");
+  await ca.configure({ ...world.paths("root", "leaves"), LeafCertTTL: "5h" }, asVault);
+  expect(world.keys("leaves")).toEqual(signers);
+
   await ca.configure(world.paths("next", "leaves"), asVault);
   expect([world.keys("leaves").length, await signsWithStoredSigner(ca)]).toEqual([1, true]);
 
@@ -257,3 +261,29 @@ test.each([true, false])(
     );
   },
 );
+
+test("a leader that is deposed before its write stores and deletes nothing", async () => {
+  using world = new World();
+  const ca = await world.start("vault", world.paths("root", "leaves"));
+  const stored = ca.caStore.config();
+  world.services.set("https://vault.test", (request) => {
+    if (request.path.endsWith("/auto-tidy")) ca.authority.stop();
+    return world.vault.answer(request);
+  });
+
+  const outcome = await ca.configure(world.paths("root", "other"), asVault).catch((error: unknown) => error);
+
+  expect([outcome, ca.caStore.config(), world.deletions()]).toEqual([expect.any(NotLeaderError), stored, []]);
+});
+
+test("a bug in an optional call to Vault is not ignored", async () => {
+  using world = new World();
+  const ca = await world.start("consul");
+  world.services.set("https://vault.test", (request) =>
+    request.path.endsWith("/auto-tidy")
+      ? Promise.reject(new TypeError("a bug"))
+      : world.vault.answer(request),
+  );
+
+  expect(await rejection(ca.configure(world.paths("root", "leaves"), asVault))).toThrow("a bug");
+});

@@ -121,6 +121,17 @@ describe("connect redirect-traffic", () => {
     expect(ran.at(-1)).toEndWith("-X CONSUL_PROXY_INBOUND");
   });
 
+  test("a bug during the reversal is not taken for a failed command", async () => {
+    const outcome = runFake(["connect", "redirect-traffic", "-proxy-uid=99", "-proxy-inbound-port=1"], {
+      child: ({ argv }) => ({
+        ended: argv.includes("-X")
+          ? Promise.reject(new TypeError("a bug"))
+          : Promise.resolve({ kind: "exit", code: argv.includes("-N") ? 0 : 2 }),
+      }),
+    });
+    expect(await outcome.then(({ stderr }) => stderr, String)).toContain("a bug");
+  });
+
   const service = {
     Port: 21_000,
     Proxy: {

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
-import { mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { rejection } from "../../../lib/testing/rejection.ts";
 import { openCliHost, type CliDeps } from "../../../runtime/cli/host.ts";
 import { openTempDirectory } from "../../../runtime/data/scratch-folder.ts";
 import { removeAbandoned, unverifiedPath, type UnverifiedHost } from "./unverified.ts";
@@ -70,9 +71,16 @@ test("a long name fits, and what cannot be listed or removed fails no save", asy
   leave(unverifiedPath(writer(endedPid), file));
   const directory = unverifiedPath(writer(endedPid), file);
   mkdirSync(directory);
+  const link = unverifiedPath(writer(endedPid), file);
+  symlinkSync("missing", link);
 
   await removeAbandoned(host, join(folder.path, "missing/a.snap"));
   await removeAbandoned(host, file);
 
-  expect(readdirSync(folder.path)).toEqual([basename(directory)]);
+  expect(readdirSync(folder.path).toSorted()).toEqual([basename(directory), basename(link)].toSorted());
+});
+
+test("a bug is not taken for a file error", async () => {
+  const files = { ...host.files, listDirectory: () => Promise.reject(new TypeError("a bug")) };
+  expect(await rejection(removeAbandoned({ ...host, files }, "a.snap"))).toThrow("a bug");
 });
