@@ -82,3 +82,17 @@ test("a certificate that the operator's settings name stays, although the packag
 
   expect(names.map((name) => machine.has(`config/${name}`))).toEqual([false, true, true, false]);
 });
+
+test.each([
+  { earlier: "user.hcl", moved: ["recovery.token", "tls/ca-key.pem", "tls/ca.pem"] },
+  { earlier: "cluster-node.hcl", moved: ["tls/ca-key.pem", "tls/ca.pem"] },
+])("beside $earlier, $moved are moved", async ({ earlier, moved }) => {
+  using machine = new TestMachine();
+  const planned = { "recovery.token": "new", "tls/ca.pem": "new", "tls/ca-key.pem": "new" };
+  for (const name of Object.keys(planned)) machine.write(`config/${name}`, name);
+  machine.write(`config/${earlier}`, "");
+
+  await moveReplacedAside(await machine.inspect(), planned);
+
+  expect(asideTexts(machine).toSorted()).toEqual([...moved]);
+});

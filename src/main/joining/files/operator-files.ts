@@ -20,10 +20,12 @@ export async function moveReplacedAside(
   machine: Machine,
   planned: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { host, out, configDir, securityText } = machine;
+  const { host, out, configDir, securityText, nodeText } = machine;
   if (securityText !== undefined) return;
 
   for (const [name, text] of Object.entries(planned)) {
+    // An interrupted setup has written the other files.
+    if (nodeText !== undefined && name !== fileNames.ca && name !== fileNames.caKey) continue;
     const path = join(configDir, name);
     const found = await readOptional(machine, path);
     if (found === undefined || found.trim() === text.trim()) continue;
