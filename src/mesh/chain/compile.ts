@@ -1,257 +1,240 @@
-// SPDX-License-Identifier: MPL-2.0
-// Derived from Consul, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
-
 /**
- * Compiles a service's discovery chain: router, then splitters, then resolvers with failover.
+ * Compiles a service's discovery chain: fills in the graph that `graph.ts` finds with the settings of the config
+ * entries and of the request.
  *
- * The chain is a graph whose nodes reference their successors by key and end at targets. Config entries are read on
- * demand. Source: Consul's discoverychain/compile.go.
+ * Source of the rules and messages: Consul 1.16.
  */
 import { type QualifiedName, localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { ServiceRoute, type ServiceResolver, type ServiceRouter } from "../../wire/structs/config/chain.ts";
 import {
+  type ServiceResolver,
+  ServiceResolverSubset,
+  ServiceRoute,
+  ServiceSplit,
+} from "../../wire/structs/config/chain.ts";
+import type { ProxyDefaults } from "../../wire/structs/config/defaults.ts";
+import type {
   CompiledDiscoveryChain,
   DiscoveryGraphNode,
-  type DiscoveryRoute,
-  type DiscoverySplit,
+  DiscoveryTarget,
 } from "../../wire/structs/discovery-chain.ts";
 import { findCycle } from "./cycles.ts";
-import { isL7Protocol, type FindEntry } from "./entries.ts";
+import { type FindEntry, isL7Protocol } from "./entries.ts";
 import { ChainError } from "./error.ts";
 import { flattenSplitters } from "./flatten.ts";
-import { customizationHash, noOverrides, type Overrides } from "./overrides.ts";
-import { TargetResolver, type ChainRequest } from "./target-resolver.ts";
-import { defaultTenancy, serviceOfTarget, type TargetKey, targetKeyOf } from "./targets.ts";
+import { type ChainGraph, type Fork, type Leaf, chainError, searchGraph } from "./graph.ts";
+import { type Overrides, customizationHash, noOverrides } from "./overrides.ts";
+import { type Destination, failoverOf, hasKeys, subsetOf } from "./redirects.ts";
+import { defaultTenancy, serviceOfTarget, sniOf } from "./targets.ts";
 
-/** Throws `ChainError`. Virtual IPs do not come from config entries, so the caller fills them in. */
+export interface ChainRequest {
+  readonly service: QualifiedName;
+  /** Datacenter of the requesting proxy. */
+  readonly datacenter: string;
+  readonly trustDomain: string;
+  readonly overrides?: Overrides;
+}
+
+/** Settings that apply to the whole chain. */
+interface Settings {
+  readonly trustDomain: string;
+  readonly overrides: Overrides;
+  readonly proxyDefaults: ProxyDefaults | undefined;
+}
+
+const defaultConnectTimeoutNs = 5e9;
+
+/** Throws `ChainError`. A blocking query watches each entry that this looks up, so it looks up no needless one. */
 export function compileChain(find: FindEntry, request: ChainRequest): CompiledDiscoveryChain {
-  return new Compiler(find, request).chain();
-}
+  const { service, datacenter, trustDomain, overrides = noOverrides } = request;
+  const proxyDefaults = find("proxy-defaults", "global");
+  const serviceDefaults = find("service-defaults", service);
+  const settings = { trustDomain, overrides, proxyDefaults };
 
-/** Maximum splitter depth; beyond it, validating a change would take seconds. */
-const splittersMax = 500;
+  const isL4 = overrides.protocol !== "" && !isL7Protocol(overrides.protocol);
+  const hidden = isL4 ? [find("service-router", service), find("service-splitter", service)] : [];
+  const graph = searchGraph({ find: isL4 ? withoutL7Entries(find) : find, service, datacenter });
+  const { start, protocol } = graph;
 
-class Compiler {
-  readonly #find: FindEntry;
-  readonly #request: ChainRequest;
-  readonly #overrides: Overrides;
-  readonly #targets: TargetResolver;
-  readonly #nodes = new Map<string, DiscoveryGraphNode>();
-  /** Caches `isDefaultResolver`, which lists all subsets. */
-  readonly #isPlain = new Map<ServiceResolver, boolean>();
-  /** The protocol is overridden to L4, so routers and splitters are ignored. */
-  readonly #isL4Override: boolean;
-  #isProtocolApplied = false;
-  #splittersDeep = 0;
-
-  constructor(find: FindEntry, request: ChainRequest) {
-    this.#find = find;
-    this.#request = request;
-    this.#overrides = request.overrides ?? noOverrides;
-    this.#targets = new TargetResolver(find, request);
-    this.#isL4Override = this.#overrides.protocol !== "" && !isL7Protocol(this.#overrides.protocol);
-  }
-
-  chain(): CompiledDiscoveryChain {
-    const { service, datacenter } = this.#request;
-    const router = this.#unlessL4Override(this.#find("service-router", service));
-    const start = router === undefined ? this.#next(targetKeyOf(service, datacenter)) : this.#router(router);
-    const cycle = findCycle(this.#nodes, start);
-    if (cycle !== undefined) throw new ChainError(`detected circular reference: [${cycle.join(" -> ")}]`);
-    const nodes = flattenSplitters(this.#nodes, start);
-    const { protocol } = this.#targets;
-    if (!isL7Protocol(protocol) && [...this.#nodes.values()].some(({ Type }) => Type !== "resolver")) {
-      const what = `uses a protocol ${quoteGo(protocol)} that does not permit advanced routing or splitting behavior`;
-      throw new ChainError(`discovery chain ${quoteGo(service)} ${what}`);
-    }
-    return this.#result(start, nodes);
-  }
-
-  #result(StartNode: string, nodes: ReadonlyMap<string, DiscoveryGraphNode>): CompiledDiscoveryChain {
-    const { service, datacenter } = this.#request;
-    const serviceDefaults = this.#find("service-defaults", service);
-    const wanted = this.#overrides.protocol;
-    const { protocol } = this.#targets;
-    const isProtocolApplied = this.#isProtocolApplied || (wanted !== "" && wanted !== protocol);
-    const extensions = [this.#find("proxy-defaults", "global"), serviceDefaults].flatMap(
-      (entry) => entry?.EnvoyExtensions ?? [],
-    );
-
-    return CompiledDiscoveryChain.make({
-      ServiceName: localName(service),
-      Namespace: spelledNamespace(service),
-      Partition: defaultTenancy,
-      Datacenter: datacenter,
-      CustomizationHash: customizationHash({
-        ...this.#targets.applied(),
-        protocol: isProtocolApplied ? wanted : "",
-      }),
-      Default: this.#isDefault(nodes.get(StartNode)),
-      Protocol: wanted === "" ? protocol : wanted,
-      ServiceMeta: serviceDefaults?.Meta ?? null,
-      EnvoyExtensions: extensions.length === 0 ? null : extensions,
-      StartNode,
-      Nodes: Object.fromEntries(nodes),
-      Targets: Object.fromEntries(this.#targets.all),
-    });
-  }
-
-  /** Reports whether the chain is just a default resolver for the requested service. */
-  #isDefault(start: DiscoveryGraphNode | undefined): boolean {
-    if (start?.Resolver?.Default !== true) return false;
-    const target = this.#targets.all.get(start.Resolver.Target);
-    return target !== undefined && serviceOfTarget(target) === this.#request.service;
-  }
-
-  /** Returns an L7 entry, unless a protocol override disables it. */
-  #unlessL4Override<T>(entry: T | undefined): T | undefined {
-    if (entry === undefined || !this.#isL4Override) return entry;
-    this.#isProtocolApplied = true;
-    return undefined;
-  }
-
-  #add(node: DiscoveryGraphNode): string {
-    const key = `${node.Type}:${node.Name}`;
-    this.#nodes.set(key, node);
-    return key;
-  }
-
-  #router(router: ServiceRouter): string {
-    this.#targets.recordProtocol(router.Name);
-    const { service, datacenter } = this.#request;
-    const Routes = (router.Routes ?? []).map((Definition): DiscoveryRoute => {
-      const {
-        Service = "",
-        ServiceSubset = "",
-
-        Partition = "",
-      } = Definition.Destination ?? {};
-      const targetKey = {
-        ...targetKeyOf(Service || service, datacenter),
-        ServiceSubset,
-
-        Partition: Partition || defaultTenancy,
-      };
-      return {
-        Definition: {
-          ...Definition,
-          Destination: Definition.Destination && asWritten(Definition.Destination),
-        },
-        NextNode: ServiceSubset === "" ? this.#next(targetKey) : this.#resolver(targetKey),
-      };
-    });
-    // Catch-all route.
-    const rest = {
-      Definition: catchAllRoute(router.Name),
-      NextNode: this.#next(targetKeyOf(router.Name, datacenter)),
-    };
-    return this.#add(
-      DiscoveryGraphNode.make({
-        Type: "router",
-        Name: nodeName(router.Name),
-        Routes: [...Routes, rest],
-      }),
+  const nodes = nodesOf(graph, settings);
+  if (start.type !== "resolver" && !isL7Protocol(protocol)) {
+    throw chainError(
+      service,
+      `uses a protocol ${quoteGo(protocol)} that does not permit advanced routing or splitting behavior`,
     );
   }
 
-  #next(targetKey: TargetKey): string {
-    return this.#splitter(serviceOfTarget(targetKey)) ?? this.#resolver(targetKey);
-  }
+  const extensions = [...(proxyDefaults?.EnvoyExtensions ?? []), ...(serviceDefaults?.EnvoyExtensions ?? [])];
+  return {
+    ServiceName: localName(service),
+    Namespace: spelledNamespace(service),
+    Partition: defaultTenancy,
+    Datacenter: datacenter,
+    CustomizationHash: customizationHash(effectiveOverrides(graph, settings, hidden.some(Boolean))),
+    Default:
+      start.type === "resolver" &&
+      isBlank(start.destination.resolver) &&
+      serviceOfTarget(start.destination.key) === service,
+    Protocol: overrides.protocol || protocol,
+    ServiceMeta: serviceDefaults?.Meta ?? null,
+    EnvoyExtensions: extensions.length > 0 ? extensions : null,
+    StartNode: start.key,
+    Nodes: Object.fromEntries(nodes),
+    Targets: targetsOf(graph, settings),
+    AutoVirtualIPs: null,
+    ManualVirtualIPs: null,
+  };
+}
 
-  /** Returns undefined if the service has no splitter. */
-  #splitter(service: QualifiedName): string | undefined {
-    const Name = nodeName(service);
-    const key = `splitter:${Name}`;
-    if (this.#nodes.has(key)) return key;
-    const entry = this.#unlessL4Override(this.#find("service-splitter", service));
-    if (entry === undefined) return undefined;
+function withoutL7Entries(find: FindEntry): FindEntry {
+  return (kind, name) =>
+    kind === "service-router" || kind === "service-splitter" ? undefined : find(kind, name);
+}
 
-    const empty = DiscoveryGraphNode.make({ Type: "splitter", Name });
-    // Add a placeholder first, since a successor may lead back here.
-    this.#add(empty);
-
-    this.#splittersDeep += 1;
-    if (this.#splittersDeep > splittersMax) {
-      throw new ChainError(
-        `discovery chain ${quoteGo(this.#request.service)} splits more than ${splittersMax} times in a row`,
-      );
-    }
-    const Splits = (entry.Splits ?? []).map((Definition): DiscoverySplit => {
-      const { Service, ServiceSubset, Weight } = Definition;
-      const isOther = Service !== "" && Service !== service && ServiceSubset === "";
-      const targetKey = { ...targetKeyOf(Service || service, this.#request.datacenter), ServiceSubset };
-      return {
-        Definition: asWritten(Definition),
-        Weight,
-        NextNode: isOther ? this.#next(targetKey) : this.#resolver(targetKey),
-      };
-    });
-    this.#splittersDeep -= 1;
-
-    return this.#add({ ...empty, Splits, LoadBalancer: this.#hashing(Splits) });
-  }
-
-  /** A splitter uses the first hash-based load balancer among its splits. */
-  #hashing(splits: readonly DiscoverySplit[]): DiscoveryGraphNode["LoadBalancer"] {
-    for (const { NextNode } of splits) {
-      const { Type, LoadBalancer = null } = this.#nodes.get(NextNode) ?? {};
-      if (Type === "resolver" && ["maglev", "ring_hash"].includes(LoadBalancer?.Policy ?? "")) {
-        return LoadBalancer;
-      }
-    }
-    return null;
-  }
-
-  #resolver(targetKey: TargetKey): string {
-    const resolved = this.#targets.resolve(targetKey);
-    const { target, entry } = resolved;
-    const key = `resolver:${target.ID}`;
-    if (this.#nodes.has(key)) return key;
-    return this.#add(
-      DiscoveryGraphNode.make({
-        Type: "resolver",
-        Name: target.ID,
-        Resolver: {
-          Default: entry === undefined || getOrCreate(this.#isPlain, entry, () => isDefaultResolver(entry)),
-          ConnectTimeout: target.ConnectTimeout,
-          RequestTimeout: entry?.RequestTimeout ?? 0,
-          Target: target.ID,
-          Failover: this.#targets.failover(resolved),
-        },
-        LoadBalancer: entry?.LoadBalancer ?? null,
-      }),
+/** Clears the overrides that change nothing. */
+function effectiveOverrides(graph: ChainGraph, settings: Settings, hidesEntries: boolean): Overrides {
+  const { protocol, connectTimeoutNs, meshGateway } = settings.overrides;
+  const changesTimeout =
+    connectTimeoutNs > 0 && graph.destinations.some((one) => configuredTimeoutNs(one) !== connectTimeoutNs);
+  const changesGateway =
+    meshGateway !== "" &&
+    graph.destinations.some(
+      (one) => !one.defaults?.ExternalSNI && configuredGateway(one, settings) !== meshGateway,
     );
+  return {
+    protocol: hidesEntries || protocol !== graph.protocol ? protocol : "",
+    connectTimeoutNs: changesTimeout ? connectTimeoutNs : 0,
+    meshGateway: changesGateway ? meshGateway : "",
+  };
+}
+
+/** Returns the flattened nodes. Throws `ChainError` for a cycle or too many splits. */
+function nodesOf(
+  { vertices, start }: ChainGraph,
+  settings: Settings,
+): ReadonlyMap<string, DiscoveryGraphNode> {
+  // Thousands of leaves can share an entry with thousands of subsets.
+  const blank = new Map<string | undefined, boolean>();
+  const isDefault = ({ destination: { resolver } }: Leaf): boolean =>
+    getOrCreate(blank, resolver?.Name, () => isBlank(resolver));
+
+  const nodes = new Map<string, DiscoveryGraphNode>();
+  for (const [key, one] of vertices) {
+    nodes.set(key, one.type === "resolver" ? leafNode(one, settings, isDefault(one)) : forkNode(one));
   }
+
+  const cycle = findCycle(nodes, start.key);
+  if (cycle !== undefined) throw new ChainError(`detected circular reference: [${cycle.join(" -> ")}]`);
+  return flattenSplitters(nodes, start.key);
 }
 
-/** Reports whether a resolver has only default settings. */
-function isDefaultResolver(entry: ServiceResolver): boolean {
-  const { DefaultSubset, Subsets, Redirect, Failover, ConnectTimeout, RequestTimeout } = entry;
-  const isPlain = DefaultSubset === "" && Redirect === null && ConnectTimeout === 0 && RequestTimeout === 0;
-  const isEmpty = Object.keys(Subsets ?? {}).length + Object.keys(Failover ?? {}).length === 0;
-  return isPlain && isEmpty && entry.LoadBalancer === null && entry.PrioritizeByLocality === null;
+function forkNode({ type, name, edges }: Fork): DiscoveryGraphNode {
+  const node = { Type: type, Name: name, Routes: null, Splits: null, Resolver: null, LoadBalancer: null };
+  if (type === "router") {
+    const Routes = edges.map(({ via: { route = ServiceRoute.zero }, to }) => ({
+      Definition: { ...route, Destination: route.Destination && withLocalName(route.Destination) },
+      NextNode: to.key,
+    }));
+    return { ...node, Routes };
+  }
+
+  const Splits = edges.map(({ via: { split = ServiceSplit.zero }, to }) => ({
+    Definition: withLocalName(split),
+    Weight: split.Weight,
+    NextNode: to.key,
+  }));
+  // Envoy sets hash policies on the route, so all splits share one.
+  const hashing = edges
+    .map(({ to }) => (to.type === "resolver" ? to.destination.resolver?.LoadBalancer : null))
+    .find((balancer) => balancer?.Policy === "maglev" || balancer?.Policy === "ring_hash");
+  return { ...node, Splits, LoadBalancer: hashing ?? null };
 }
 
-function nodeName(service: QualifiedName): string {
-  return `${localName(service)}.${spelledNamespace(service)}.${defaultTenancy}`;
+function withLocalName<T extends { readonly Service: string }>(reference: T): T {
+  return { ...reference, Service: localName(reference.Service) };
 }
 
-function asWritten<T extends { readonly Service: string }>(destination: T): T {
-  return { ...destination, Service: localName(destination.Service) };
-}
-
-function catchAllRoute(service: QualifiedName): ServiceRoute {
-  return ServiceRoute.fromJson(
-    {
-      Match: { HTTP: { PathPrefix: "/" } },
-      Destination: {
-        Service: localName(service),
-        Namespace: spelledNamespace(service),
-        Partition: defaultTenancy,
-      },
+function leafNode(
+  { name, destination, failover }: Leaf,
+  settings: Settings,
+  isDefault: boolean,
+): DiscoveryGraphNode {
+  const Policy = failoverOf(destination)?.Policy ?? settings.proxyDefaults?.FailoverPolicy ?? null;
+  return {
+    Type: "resolver",
+    Name: name,
+    Routes: null,
+    Splits: null,
+    Resolver: {
+      ConnectTimeout: timeoutNs(destination, settings),
+      Default: isDefault,
+      RequestTimeout: destination.resolver?.RequestTimeout ?? 0,
+      Target: destination.id,
+      Failover: failover.length > 0 ? { Targets: failover.map(({ id }) => id), Policy, Regions: null } : null,
     },
-    "",
-  );
+    LoadBalancer: destination.resolver?.LoadBalancer ?? null,
+  };
+}
+
+/** Reports whether an entry is absent or sets nothing. */
+function isBlank(resolver: ServiceResolver | undefined): boolean {
+  if (resolver === undefined) return true;
+  const { DefaultSubset, ConnectTimeout, RequestTimeout, Redirect, LoadBalancer, PrioritizeByLocality } =
+    resolver;
+  const values = [
+    DefaultSubset,
+    ConnectTimeout,
+    RequestTimeout,
+    Redirect,
+    LoadBalancer,
+    PrioritizeByLocality,
+  ];
+  return !values.some(Boolean) && !hasKeys(resolver.Subsets) && !hasKeys(resolver.Failover);
+}
+
+/** Different keys can share an ID. The last one wins here, although the first one defines the node. */
+function targetsOf({ destinations }: ChainGraph, settings: Settings): Record<string, DiscoveryTarget> {
+  const targets: Record<string, DiscoveryTarget> = {};
+  for (const one of destinations) targets[one.id] = targetAt(one, settings);
+  return targets;
+}
+
+function targetAt(destination: Destination, settings: Settings): DiscoveryTarget {
+  const { key, id, resolver, defaults } = destination;
+  const { trustDomain, overrides, proxyDefaults } = settings;
+  const isPeered = key.Peer !== "";
+  const externalSni = defaults?.ExternalSNI ?? "";
+  const External = externalSni !== "";
+  const Name = isPeered ? "" : sniOf(key, trustDomain);
+  const isDirect = [defaults, proxyDefaults].some((entry) => entry?.TransparentProxy.DialedDirectly);
+  const locality = resolver?.PrioritizeByLocality ?? proxyDefaults?.PrioritizeByLocality ?? null;
+
+  return {
+    ConnectTimeout: timeoutNs(destination, settings),
+    ID: id,
+    ...key,
+    Locality: null,
+    MeshGateway: { Mode: External ? "" : overrides.meshGateway || configuredGateway(destination, settings) },
+    Subset: subsetOf(destination) ?? ServiceResolverSubset.zero,
+    TransparentProxy: { OutboundListenerPort: 0, DialedDirectly: isDirect && !External },
+    External,
+    SNI: externalSni || Name,
+    Name,
+    PrioritizeByLocality: isPeered ? null : locality,
+  };
+}
+
+function timeoutNs(destination: Destination, { overrides }: Settings): number {
+  return overrides.connectTimeoutNs > 0 ? overrides.connectTimeoutNs : configuredTimeoutNs(destination);
+}
+
+function configuredTimeoutNs({ resolver }: Destination): number {
+  return resolver !== undefined && resolver.ConnectTimeout >= 1
+    ? resolver.ConnectTimeout
+    : defaultConnectTimeoutNs;
+}
+
+function configuredGateway({ defaults }: Destination, { proxyDefaults }: Settings): string {
+  return defaults?.MeshGateway.Mode || (proxyDefaults?.MeshGateway.Mode ?? "");
 }

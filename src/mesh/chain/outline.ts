@@ -5,7 +5,7 @@ import type { ServiceResolver, ServiceRouter, ServiceSplitter } from "../../wire
 import type { HTTPHeaderModifiers } from "../../wire/structs/config/common.ts";
 import type { ProxyDefaults, ServiceDefaults } from "../../wire/structs/config/defaults.ts";
 import { defaultProtocol } from "./entries.ts";
-import { failoverTargets } from "./target-resolver.ts";
+import { failoverTargets } from "./redirects.ts";
 import type { Redirect } from "./targets.ts";
 
 /** An entry in its qualified form. */

@@ -1,8 +1,7 @@
 /** Caches compiled discovery chains until a config entry they depend on changes. */
 import { entriesOf } from "../../state/mesh/config-entries.ts";
 import { trustDomainOf } from "../../domain/spiffe.ts";
-import { compileChain } from "../../mesh/chain/compile.ts";
-import type { ChainRequest } from "../../mesh/chain/target-resolver.ts";
+import { type ChainRequest, compileChain } from "../../mesh/chain/compile.ts";
 import { ChainError } from "../../mesh/chain/error.ts";
 import { getPeering } from "../../state/peering/peerings.ts";
 import { virtualIpsOf } from "../../state/mesh/virtual-ips.ts";

@@ -9,7 +9,7 @@ import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { routedServices } from "../../../mesh/chain/exported-changes.ts";
 import { harmlessText, outlineOf, type ChainEntry, type Outline } from "../../../mesh/chain/outline.ts";
 import { ChainCounter, type FindOutlines } from "../../../mesh/chain/size.ts";
-import type { ChainRequest } from "../../../mesh/chain/target-resolver.ts";
+import type { ChainRequest } from "../../../mesh/chain/compile.ts";
 import {
   readConfigEntry,
   servicesPeeringTo,
