@@ -11,7 +11,7 @@ import { watchRemoval } from "../catalog/misspelled-checks.ts";
 import { Refusal } from "../store/refusal.ts";
 import { sessionDestroy, sessionGet } from "../sessions/session.ts";
 import type { StateStore } from "../store/store.ts";
-import { txnCheck, txnNode, txnService } from "./catalog.ts";
+import { txnCatalog } from "./catalog.ts";
 import { txnKv } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
 import { txnKvExtended } from "./extended.ts";
@@ -154,10 +154,8 @@ function applyExtended(scope: Scope, index: number, op: TxnOp): MaybeSliced<Outc
 /** Dispatches on the first field that is set, in Consul's order. */
 function applyOne(scope: Scope, index: number, op: TxnOp): MaybeSliced<Outcome> {
   if (op.KV !== null) return txnKv(scope, index, op.KV);
-  const { Node, Service, Check } = op;
-  if (Node !== null) return txnNode(scope.peer(Node.Node.PeerName), index, Node);
-  if (Service !== null) return txnService(scope.peer(Service.Service.PeerName), index, Service);
-  if (Check !== null) return txnCheck(scope.peer(Check.Check.PeerName), index, Check);
+  const catalogWork = txnCatalog(scope, index, op);
+  if (catalogWork !== undefined) return catalogWork;
   if (op.Session !== null) return endSession(scope, index, op.Session);
   return new Refusal("no operation specified");
 }
