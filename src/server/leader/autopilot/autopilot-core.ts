@@ -1,12 +1,7 @@
-// SPDX-License-Identifier: MPL-2.0
-// Derived from raft-autopilot, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
-
 /**
- * Autopilot's cluster view, as pure functions.
+ * Autopilot's view of the servers: their health, and the failures that the cluster tolerates.
  *
- * A server is healthy if it is alive in gossip, has recent leader contact, has the leader's term, and trails its log by
- * little. Here, it must also have no other data than the leader. Source: for `isHealthy`, Consul's HTTP API
- * documentation of autopilot; for the view, hashicorp/raft-autopilot (state.go).
+ * Source of the rules: raft-autopilot 0.1.6, and Consul's documentation of `/v1/operator/autopilot/health`.
  */
 import type { MonotonicMs, WallMs } from "../../../lib/clock.ts";
 import type { ConsensusServer } from "../../../ports/consensus.ts";
@@ -14,7 +9,7 @@ import type { ConsensusServer } from "../../../ports/consensus.ts";
 /** A server's gossip status. `leaving` counts as alive, so that it is not removed too early. */
 export type NodeStatus = "unknown" | "alive" | "failed" | "left";
 /** A server's role in the Raft configuration. */
-export type RaftState = "leader" | "voter" | "non-voter";
+type RaftState = "leader" | "voter" | "non-voter";
 
 /** The autopilot configuration, with durations in milliseconds. */
 export interface AutopilotSettings {
@@ -77,7 +72,7 @@ export interface ServerView extends KnownServer {
 /** An immutable snapshot of autopilot's state. */
 export interface ClusterView {
   /** When the first view of the current series was built. */
-  readonly firstStateMs: MonotonicMs;
+  readonly observedSinceMs: MonotonicMs;
   readonly healthy: boolean;
   /** Number of healthy voters that can fail without losing quorum or data. */
   readonly failureTolerance: number;
@@ -108,33 +103,12 @@ export interface ClusterInputs {
   readonly differingIds?: readonly string[];
 }
 
-const noStats: ServerLogStats = { lastContactMs: 0, lastTerm: 0, lastIndex: 0 };
+/** The fewest voters that survive a failure. */
+export const tolerantVotersMin = 3;
 
-/** Computes the view that follows `previous`. */
-export function nextView(previous: ClusterView | undefined, inputs: ClusterInputs): ClusterView {
-  const views = inputs.configuration.map((server) => serverView(previous, inputs, server));
-  const servers = new Map(views.map((view) => [view.id, view]));
-  const voters = views.filter(({ state }) => state !== "non-voter");
-  const ids = voters.map(({ id }) => id);
-  // A server that counts other voters may block an election. One that lacks the latest change is only lagging.
-  const agrees = ({ voterIds = ids, lastIndex }: ServerLogStats): boolean =>
-    lastIndex < (inputs.configurationIndex ?? 0) || areSameServers(voterIds, ids);
-  const healthyVoters = voters.filter(({ healthy, stats }) => healthy && agrees(stats)).length;
-  const spareVoters = Math.max(0, healthyVoters - quorumOf(voters.length, inputs.settings));
-
-  return {
-    firstStateMs: previous?.firstStateMs ?? inputs.nowMs,
-    healthy: views.every(({ healthy }) => healthy),
-    failureTolerance: voters.some(({ hasOtherData }) => hasOtherData) ? 0 : spareVoters,
-    servers,
-    removed: [...inputs.known.values()].filter(
-      ({ id, nodeStatus }) => nodeStatus === "failed" && !servers.has(id),
-    ),
-    settings: inputs.settings,
-    builtMs: inputs.nowMs,
-    leader: views.find(({ state }) => state === "leader")?.id,
-    voters: voters.sort(compareVoters).map(({ id }) => id),
-  };
+/** Returns the number of voters that the cluster needs. */
+export function quorumOf(voterCount: number, settings?: Pick<AutopilotSettings, "hasExternalLog">): number {
+  return settings?.hasExternalLog === true ? 1 : Math.floor(voterCount / 2) + 1;
 }
 
 /** Compares two lists of distinct IDs or addresses, in any order. */
@@ -142,82 +116,95 @@ export function areSameServers(a: readonly string[], b: readonly string[]): bool
   return a.length === b.length && a.every((one) => b.includes(one));
 }
 
-/** The fewest voters that survive a failure. */
-export const tolerantVotersMin = 3;
+export function nextView(previous: ClusterView | undefined, inputs: ClusterInputs): ClusterView {
+  const { nowMs, settings, configuration, known } = inputs;
+  const all = configuration.map((server) => observe(server, previous?.servers.get(server.id), inputs));
+  const servers = new Map(all.map((server) => [server.id, server]));
+  const voters = all.filter(({ state }) => state !== "non-voter").sort(byPreference);
 
-/** Returns the number of voters that the cluster needs: a majority, or one with an external log. */
-export function quorumOf(
-  voterCount: number,
-  { hasExternalLog }: Pick<AutopilotSettings, "hasExternalLog"> = {},
-): number {
-  return hasExternalLog === true ? 1 : Math.floor(voterCount / 2) + 1;
-}
-
-function serverView(
-  previous: ClusterView | undefined,
-  inputs: ClusterInputs,
-  { id, address, voter }: ConsensusServer,
-): ServerView {
-  const before = previous?.servers.get(id);
-  const known = inputs.known.get(id) ?? forgotten(before, id);
-  const stats = inputs.stats.get(id) ?? before?.stats ?? noStats;
-  const { nodeStatus } = known;
-  const isCurrent = isHealthy({ nodeStatus, stats }, leaderLog(inputs), inputs.settings);
-  const hasOtherData = isCurrent && inputs.differingIds?.includes(id) === true;
-  const healthy = isCurrent && !hasOtherData;
-  const unchanged = before?.healthy === healthy ? before : undefined;
-  const followerState = voter ? "voter" : "non-voter";
   return {
-    ...known,
-    // The Raft address overrides the gossip address.
-    address,
-    state: id === inputs.leaderId ? "leader" : followerState,
-    stats,
-    hasResponded: inputs.stats.has(id),
-    healthy,
-    hasOtherData,
-    stableSinceWallMs: unchanged?.stableSinceWallMs ?? inputs.wallMs,
-    stableSinceMs: unchanged?.stableSinceMs ?? inputs.nowMs,
+    observedSinceMs: previous?.observedSinceMs ?? nowMs,
+    healthy: all.every(({ healthy }) => healthy),
+    failureTolerance: spareVoters(voters, inputs),
+    servers,
+    removed: [...known.values()].filter(({ id, nodeStatus }) => nodeStatus === "failed" && !servers.has(id)),
+    settings,
+    builtMs: nowMs,
+    leader: voters.find(({ state }) => state === "leader")?.id,
+    voters: voters.map(({ id }) => id),
   };
 }
 
-/** Treats a server unknown to gossip as left, keeping its previous details. */
-function forgotten(before: ServerView | undefined, id: string): KnownServer {
-  const nobody = { id, name: "", address: "", version: "", meta: null, raftVersion: 0 };
-  return { isReadReplica: false, keepsRoles: true, ...(before ?? nobody), nodeStatus: "left" };
+/** Stands in for the earlier view of a server that has none. */
+const unobserved = {
+  name: "",
+  version: "",
+  meta: null,
+  raftVersion: 0,
+  isReadReplica: false,
+  keepsRoles: true,
+  stats: { lastContactMs: 0, lastTerm: 0, lastIndex: 0 },
+} as const;
+
+/** Overlays the earlier view of a server with the current facts of gossip, Raft and its own report. */
+function observe(
+  { id, address, voter }: ConsensusServer,
+  earlier: ServerView | undefined,
+  inputs: ClusterInputs,
+): ServerView {
+  const reported = inputs.stats.get(id);
+  const facts = {
+    ...(earlier ?? unobserved),
+    ...(inputs.known.get(id) ?? { id, nodeStatus: "left" as const }),
+    ...(reported && { stats: reported }),
+  };
+  const configured = voter ? "voter" : "non-voter";
+
+  const isCurrent = facts.nodeStatus === "alive" && keepsUp(facts.stats, inputs);
+  const differs = inputs.differingIds?.includes(id) ?? false;
+  const healthy = isCurrent && !differs;
+  const isStable = earlier?.healthy === healthy;
+
+  return {
+    ...facts,
+    address,
+    state: id === inputs.leaderId ? "leader" : configured,
+    hasResponded: reported !== undefined,
+    healthy,
+    hasOtherData: isCurrent && differs,
+    stableSinceMs: isStable ? earlier.stableSinceMs : inputs.nowMs,
+    stableSinceWallMs: isStable ? earlier.stableSinceWallMs : inputs.wallMs,
+  };
 }
 
-interface LogEnd {
-  readonly lastIndex: number;
-  readonly lastTerm: number;
+/** Compares a server's log with the leader's. No server keeps up while that is unknown or empty. */
+function keepsUp(own: ServerLogStats, { ownLog, leaderId, stats, settings }: ClusterInputs): boolean {
+  const leaderLog = ownLog ?? (leaderId === undefined ? undefined : stats.get(leaderId));
+  if (!leaderLog?.lastIndex || !leaderLog.lastTerm) return false;
+
+  const isInContact = own.lastContactMs >= 0 && own.lastContactMs <= settings.lastContactThresholdMs;
+  const lag = leaderLog.lastIndex - own.lastIndex;
+  return isInContact && own.lastTerm === leaderLog.lastTerm && lag <= settings.maxTrailingLogs;
 }
 
-/** Returns the end of the leader's log; zeros if unknown. */
-function leaderLog({ ownLog, leaderId, stats }: ClusterInputs): LogEnd {
-  return ownLog ?? (leaderId === undefined ? undefined : stats.get(leaderId)) ?? noStats;
+/** Sorts the leader first, then healthy servers from the longest healthy, then the others from the latest to fail. */
+function byPreference(a: ServerView, b: ServerView): number {
+  const rank = ({ state, healthy }: ServerView): number => (state === "leader" ? 0 : 2 - Number(healthy));
+  const age = ({ healthy, stableSinceMs }: ServerView): number => (healthy ? 1 : -1) * stableSinceMs;
+  return rank(a) - rank(b) || age(a) - age(b) || (a.id < b.id ? -1 : 1);
 }
 
-/** Checks a server's status, last contact and log against the leader's. */
-function isHealthy(
-  { nodeStatus, stats }: { readonly nodeStatus: NodeStatus; readonly stats: ServerLogStats },
-  leader: LogEnd,
-  settings: Pick<AutopilotSettings, "lastContactThresholdMs" | "maxTrailingLogs">,
-): boolean {
-  const isReachable =
-    nodeStatus === "alive" &&
-    stats.lastContactMs >= 0 &&
-    stats.lastContactMs <= settings.lastContactThresholdMs;
-  const trailingLogs = leader.lastIndex - stats.lastIndex;
-  const isCaughtUp = stats.lastTerm === leader.lastTerm && trailingLogs <= settings.maxTrailingLogs;
-  const isLeaderLogKnown = leader.lastIndex !== 0 && leader.lastTerm !== 0;
-  return isReachable && isCaughtUp && isLeaderLogKnown;
-}
+/** Counts the dependable voters beyond a quorum. There is none to spare while one with other data could be elected. */
+function spareVoters(
+  voters: readonly ServerView[],
+  { settings, configurationIndex = 0 }: ClusterInputs,
+): number {
+  if (voters.some(({ hasOtherData }) => hasOtherData)) return 0;
 
-function compareVoters(a: ServerView, b: ServerView): number {
-  if (a.state !== b.state) return a.state === "leader" ? -1 : 1;
-  if (a.healthy !== b.healthy) return a.healthy ? -1 : 1;
-  // Among unhealthy servers, the most recent failure comes first.
-  const since = a.stableSinceMs - b.stableSinceMs;
-  if (since !== 0) return a.healthy ? since : -since;
-  return a.id < b.id ? -1 : 1;
+  const ids = voters.map(({ id }) => id);
+  // A voter that counts other voters could block an election. One that lacks the latest change is only lagging.
+  const disagrees = ({ voterIds, lastIndex }: ServerLogStats): boolean =>
+    voterIds !== undefined && lastIndex >= configurationIndex && !areSameServers(ids, voterIds);
+  const dependable = voters.filter(({ healthy, stats }) => healthy && !disagrees(stats));
+  return Math.max(0, dependable.length - quorumOf(voters.length, settings));
 }

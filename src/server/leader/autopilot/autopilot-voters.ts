@@ -75,7 +75,7 @@ function classify(view: ClusterView): Candidate[] {
   const { serverStabilizationTimeMs: stableMs, redundancyZoneTag, upgradeVersionTag } = settings;
   const servers = [...view.servers.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   const versions = servers.map((server) => metaValue(server, upgradeVersionTag));
-  const isYoung = nowMs - view.firstStateMs <= stableMs;
+  const isYoung = nowMs - view.observedSinceMs <= stableMs;
 
   return servers.map((server) => {
     const upgradeVersion = metaValue(server, upgradeVersionTag);

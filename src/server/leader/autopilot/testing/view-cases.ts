@@ -89,9 +89,11 @@ export function runViewCase(draw: Draw, record: Recorder): void {
     const inputs = randomInputs(draw, nowMs);
     record("inputs", sortedFields(inputs));
     view = nextView(view, inputs);
+    // The recording has this field under another name.
+    const { observedSinceMs: firstStateMs, ...rest } = view;
     record(
       `${view.healthy ? "healthy" : "unhealthy"}, tolerates ${view.failureTolerance}`,
-      sortedFields(view),
+      sortedFields({ ...rest, firstStateMs }),
     );
     nowMs += draw.oneOf([0, 2_000, 2_000]);
   }
