@@ -152,12 +152,12 @@ describe("a leader", () => {
     it.emit({ kind: "join", member: member("a") });
     it.emit({ kind: "join", member: member("b") });
     it.emit({ kind: "failed", member: member("c") });
-    it.emit({ kind: "reap", member: member("B") });
+    it.emit({ kind: "reap", member: member("b") });
     await turns();
     expect(it.done.slice(3)).toEqual(["a"]);
     gate.resolve();
     await turns();
-    expect(it.done.slice(3)).toEqual(["a", "B reaped", "c"]);
+    expect(it.done.slice(3)).toEqual(["a", "b reaped", "c"]);
   });
 
   test("starts over after a snapshot restore, even during a full reconciliation", async () => {

@@ -43,6 +43,7 @@ function facts(over: Partial<MemberFacts> = {}): MemberFacts {
     ownName: "leader",
     bootstrapServers: [],
     isIdAliveOnOtherNode: false,
+    isNameAliveInOtherCase: false,
     node: undefined,
     serverService: undefined,
     gossipCheck: undefined,

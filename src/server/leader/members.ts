@@ -28,6 +28,8 @@ export interface MemberFacts {
   readonly bootstrapServers: readonly string[];
   /** Another alive member has the same ID: the server was renamed. */
   readonly isIdAliveOnOtherNode: boolean;
+  /** A running member has this name in another case, so the catalog's node is that member's. */
+  readonly isNameAliveInOtherCase: boolean;
   /** The catalog's entries about the member; `undefined` where it has none. */
   readonly node: Node | undefined;
   readonly serverService: NodeService | undefined;
@@ -245,7 +247,14 @@ function gossipCheck(name: string, status: "passing" | "critical"): HealthCheck 
   });
 }
 
-function failedActions({ node, gossipCheck: known, datacenter }: MemberFacts): MemberAction[] {
+/** Returns the node of a member that is not running, unless another has taken over its name. */
+function formerNode({ node, isNameAliveInOtherCase }: MemberFacts): Node | undefined {
+  return isNameAliveInOtherCase ? undefined : node;
+}
+
+function failedActions(facts: MemberFacts): MemberAction[] {
+  const { gossipCheck: known, datacenter } = facts;
+  const node = formerNode(facts);
   if (node === undefined) {
     const text = "ignoring failed event for member because it does not exist in the catalog";
     // Debug level: this recurs every minute until the reap, for example for a renamed agent's old name.
@@ -272,14 +281,14 @@ function failure(
 }
 
 function goneActions(facts: MemberFacts, because: string): MemberAction[] {
-  const { member, node, ownName, datacenter, isIdAliveOnOtherNode } = facts;
+  const { member, ownName, datacenter, isIdAliveOnOtherNode, isNameAliveInOtherCase } = facts;
   // Only a leaving leader sees this; the next leader removes it.
-  if (sameName(member.name, ownName)) {
+  if (sameName(member.name, ownName) && !isNameAliveInOtherCase) {
     return [{ kind: "report", level: "warn", text: "deregistering self should be done by follower" }];
   }
   const id = parseServer(member)?.id ?? "";
   const removal: MemberAction[] = id === "" || isIdAliveOnOtherNode ? [] : [{ kind: "removeServer", id }];
-  if (node === undefined) return removal;
+  if (formerNode(facts) === undefined) return removal;
   const request = DeregisterRequest.make({ Datacenter: datacenter, Node: member.name });
   return [...removal, { kind: "deregister", request, because }];
 }

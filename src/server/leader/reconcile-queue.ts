@@ -16,7 +16,7 @@ export class ReconcileQueue {
   }
 
   add(target: ReconcileTarget): void {
-    const key = target.member.name.toLowerCase();
+    const key = target.member.name;
     if (this.#waiting.size >= waitingMax && !this.#waiting.has(key)) {
       this.#overflowed = true;
       return;

@@ -1,4 +1,4 @@
-import { expect, spyOn, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -7,6 +7,7 @@ import { getCheck, getNode } from "../../state/catalog/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { RacingConsensus, testContext, testPool, testServer } from "../testing/kit.ts";
+import { ReconcileQueue } from "./reconcile-queue.ts";
 import { Reconciler } from "./reconciler.ts";
 
 const server = testPool.localMember();
@@ -112,4 +113,119 @@ test("a node moves without a transaction beside a server of Consul 1.7", async (
   expect(new Set(proposals.mock.calls.map(([command]) => command[0]))).toEqual(
     new Set([registerCommand.type]),
   );
+});
+
+/** A leader whose pool the test changes. */
+function changingPool(...initial: readonly Member[]) {
+  const store = new StateStore();
+  const consensus = new RacingConsensus(stateMachine(store));
+  const members = new Map([server, ...initial].map((one) => [one.name, one]));
+  const listeners = new Set<(event: MemberEvent) => void>();
+  const pool: MemberPool = {
+    ...testPool,
+    members: () => [...members.values()],
+    onMember: (listener) => {
+      listeners.add(listener);
+      return { [Symbol.dispose]: () => listeners.delete(listener) };
+    },
+  };
+  const removedIds: string[] = [];
+  const reconciler = new Reconciler({
+    ...testContext(store, consensus),
+    pool,
+    autopilot: { addServer: async () => undefined, removeServer: async (id) => void removedIds.push(id) },
+    datacenter: "dc1",
+    nodeName: server.name,
+    rememberMs: 1_000,
+  });
+
+  const announce = (kind: MemberEvent["kind"], member: Member) => {
+    if (kind === "reap") members.delete(member.name);
+    else members.set(member.name, member);
+    for (const listener of listeners) listener({ kind, member });
+    return { member, reaped: kind === "reap" };
+  };
+  const health = (name: string) => getCheck(store, name, "serfHealth");
+  return { store, consensus, pool, listeners, reconciler, removedIds, announce, health };
+}
+
+const otherId = "22222222-0000-4000-8000-000000000002";
+const client = (name: string, status: Member["status"] = "alive"): Member => ({
+  ...server,
+  name,
+  status,
+  tags: { role: "node", dc: "dc1", id: otherId },
+});
+
+describe("a name in two cases", () => {
+  const ends = [
+    ["failed", "failed"],
+    ["leave", "left"],
+    ["reap", "left"],
+  ] as const;
+
+  test.each(ends)(
+    "the event %s of the old spelling does not touch the running node",
+    async (kind, status) => {
+      const { reconciler, announce, health, listeners } = changingPool(
+        client("WEB1"),
+        client("gone", "left"),
+      );
+      await reconciler.reconcileAll(0);
+      const before = health("web1");
+      await reconciler.reconcile(announce("join", client("web1")));
+
+      await reconciler.reconcile(announce(kind, client("WEB1", status)));
+      await reconciler.reconcileAll(0);
+      await reconciler.reconcileAll(0);
+      expect([before?.Status, listeners.size]).toEqual(["passing", 1]);
+      expect(health("web1")).toBe(before);
+    },
+  );
+
+  test.each(ends)("the event %s of the new spelling takes effect", async (kind, status) => {
+    const { reconciler, announce, health } = changingPool(client("WEB1", "failed"), client("web1"));
+    await reconciler.reconcileAll(0);
+    announce("update", client("WEB1", "failed"));
+
+    await reconciler.reconcile(announce(kind, client("web1", status)));
+    await reconciler.reconcileAll(0);
+    expect(health("web1")?.Status).toBe(status === "failed" ? "critical" : undefined);
+  });
+
+  test("an event of the old spelling does not replace one of the new", async () => {
+    const { reconciler, announce, health } = changingPool(client("WEB1"), client("web1"));
+    const round = reconciler.reconcileAll(0);
+    const left = announce("leave", client("WEB1", "left"));
+    await round;
+    expect(health("web1")?.Status).toBe("passing");
+
+    const queue = new ReconcileQueue();
+    const joined = announce("join", client("web1"));
+    for (const target of [joined, left]) queue.add(target);
+    expect([queue.next(), queue.next()]).toEqual([joined, left]);
+  });
+
+  test.each([
+    ["a follower", "s2", otherId],
+    ["the leader", server.name, testServer.id],
+  ])("the old spelling of %s leaves Raft only if it has another ID", async (_who, name, id) => {
+    const running = { ...server, name, tags: { ...server.tags, id } };
+    const { reconciler, announce, health, removedIds } = changingPool(running);
+    await reconciler.reconcileAll(0);
+
+    for (const oldId of [id, "old"]) {
+      const old = { ...running, name: name.toUpperCase(), tags: { ...server.tags, id: oldId } };
+      await reconciler.reconcile(announce("leave", { ...old, status: "left" }));
+    }
+    expect([removedIds, health(name)?.Status]).toEqual([["old"], "passing"]);
+  });
+
+  test("the failures of many members cause one scan of the pool", async () => {
+    const names = Array.from({ length: 50 }, (_, at) => `Web${at}`);
+    const { reconciler, announce, pool } = changingPool(...names.map((name) => client(name)));
+    const scans = spyOn(pool, "members");
+    for (const name of names) await reconciler.reconcile(announce("failed", client(name, "failed")));
+    expect(scans).toHaveBeenCalledTimes(1);
+  });
 });

@@ -11,6 +11,7 @@ import { catalogTxn, catalogTxnCommand } from "../../fsm/txn/commands.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { serversFormQuorum } from "../../ports/consensus.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Member, MemberPool } from "../../ports/members.ts";
@@ -36,6 +37,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import type { ExpiryClock } from "../expiry-clock.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
+import { LiveNames } from "../catalog/live-names.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 
@@ -71,8 +73,8 @@ export interface ReconcilerDeps {
   readonly ownNode?: NonNullable<MemberFacts["ownNode"]>;
 }
 
-/** The last event of each member since a reconciliation began, by lowercase name. */
-type MemberChanges = ReadonlyMap<string, ReconcileTarget>;
+/** The last event of each member since a reconciliation began, by lowercase name and then by exact name. */
+type MemberChanges = ReadonlyMap<string, ReadonlyMap<string, ReconcileTarget>>;
 
 export class Reconciler {
   readonly #deps: ReconcilerDeps;
@@ -80,6 +82,8 @@ export class Reconciler {
   readonly #admittedLevels = new Map<string, number>();
   /** Wall minus monotonic time when an unknown node's check was first seen, so that a clock step does not age it. */
   readonly #wallOffsets = new WeakMap<object, number>();
+  /** Built when a round first meets a member that is not alive. */
+  #liveNames: LiveNames | undefined;
 
   constructor(deps: ReconcilerDeps) {
     this.#deps = deps;
@@ -94,6 +98,9 @@ export class Reconciler {
     const startMs = clock.monotonicMs();
     const members = pool.members();
     using changes = watchMembers(pool);
+    this.#liveNames?.[Symbol.dispose]();
+    this.#liveNames = undefined;
+
     // This server may have seen these failures while it was itself cut off.
     const unrecorded = members.filter(
       ({ name, status }) => status === "failed" && getCheck(store, name, gossipCheckId)?.Status === "passing",
@@ -123,7 +130,7 @@ export class Reconciler {
     const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const done = await this.#executeAll(name, () =>
-      memberActions(this.#facts(changes.get(name.toLowerCase()) ?? target)),
+      memberActions(this.#facts(changes.get(name.toLowerCase())?.get(name) ?? target)),
     );
     metrics.timer("leader.reconcileMember", clock.monotonicMs() - startMs);
     return done;
@@ -168,19 +175,26 @@ export class Reconciler {
   #facts({ member, reaped }: ReconcileTarget): MemberFacts {
     const { store, pool, datacenter, nodeName, ownNode } = this.#deps;
     const isOwn = sameName(member.name, nodeName);
+    const status = reaped ? "reaped" : member.status;
     return {
       member,
-      status: reaped ? "reaped" : member.status,
+      status,
       datacenter,
       ownName: nodeName,
       // Scan the pool only when needed: it may have thousands of members.
       bootstrapServers: member.tags["bootstrap"] === undefined ? [] : bootstrapServers(pool),
       isIdAliveOnOtherNode: member.status !== "alive" && isIdAliveOnOtherNode(pool, member),
+      isNameAliveInOtherCase: status !== "alive" && this.#isNameAliveInOtherCase(member),
       node: getNode(store, member.name),
       serverService: getService(store, member.name, consulService),
       gossipCheck: getCheck(store, member.name, gossipCheckId),
       ...(isOwn && ownNode !== undefined ? { ownNode } : {}),
     };
+  }
+
+  #isNameAliveInOtherCase({ name }: Member): boolean {
+    this.#liveNames ??= new LiveNames(this.#deps.pool);
+    return this.#liveNames.hasOtherSpelling(name);
   }
 
   /** Executes each step at most once. Plans again after each, because the catalog and gossip change meanwhile. */
@@ -291,9 +305,10 @@ function stepOf(action: MemberAction): string {
 }
 
 function watchMembers(pool: MemberPool): MemberChanges & Disposable {
-  const changes = new Map<string, ReconcileTarget>();
+  const changes = new Map<string, Map<string, ReconcileTarget>>();
   const listening = pool.onMember(({ kind, member }) => {
-    changes.set(member.name.toLowerCase(), { member, reaped: kind === "reap" });
+    const spellings = getOrCreate(changes, member.name.toLowerCase(), () => new Map());
+    spellings.set(member.name, { member, reaped: kind === "reap" });
   });
   return Object.assign(changes, { [Symbol.dispose]: () => listening[Symbol.dispose]() });
 }
@@ -305,6 +320,6 @@ function bootstrapServers(pool: MemberPool): readonly string[] {
 function isIdAliveOnOtherNode(pool: MemberPool, { name, tags }: Member): boolean {
   if (tags["role"] !== "consul") return false;
   return serverMembers(pool).some(
-    ({ member, info }) => info.id === tags["id"] && member.status === "alive" && !sameName(member.name, name),
+    ({ member, info }) => info.id === tags["id"] && member.status === "alive" && member.name !== name,
   );
 }
