@@ -247,9 +247,15 @@ function gossipCheck(name: string, status: "passing" | "critical"): HealthCheck 
   });
 }
 
-/** Returns the node of a member that is not running, unless another has taken over its name. */
-function formerNode({ node, isNameAliveInOtherCase }: MemberFacts): Node | undefined {
-  return isNameAliveInOtherCase ? undefined : node;
+/**
+ * Returns the node of a member that is not running, unless another has taken over its name. A node with neither the
+ * member's ID nor a `serfHealth` check is an external one.
+ */
+function formerNode(facts: MemberFacts): Node | undefined {
+  const { member, node, gossipCheck: known, isNameAliveInOtherCase } = facts;
+  if (node === undefined || isNameAliveInOtherCase) return undefined;
+  const hasMemberId = node.ID !== "" && node.ID.toLowerCase() === member.tags["id"]?.toLowerCase();
+  return hasMemberId || known !== undefined ? node : undefined;
 }
 
 function failedActions(facts: MemberFacts): MemberAction[] {

@@ -149,7 +149,7 @@ function changingPool(...initial: readonly Member[]) {
   return { store, consensus, pool, listeners, reconciler, removedIds, announce, health };
 }
 
-const otherId = "22222222-0000-4000-8000-000000000002";
+const otherId = "2222aaaa-0000-4000-8000-000000000002";
 const client = (name: string, status: Member["status"] = "alive"): Member => ({
   ...server,
   name,
@@ -227,5 +227,33 @@ describe("a name in two cases", () => {
     const scans = spyOn(pool, "members");
     for (const name of names) await reconciler.reconcile(announce("failed", client(name, "failed")));
     expect(scans).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe.each([
+  ["failed", "failed"],
+  ["leave", "left"],
+  ["reap", "left"],
+] as const)("after the event %s, a node with the member's name", (kind, status) => {
+  const Check = HealthCheck.make({ Node: "db", CheckID: "serfHealth", Status: "passing" });
+
+  test.each([
+    ["stays without an ID", { ID: "" }, true],
+    ["stays with another ID", { ID: "33333333-0000-4000-8000-000000000003" }, true],
+    ["is the member's by its ID", { ID: otherId.toUpperCase() }, false],
+    ["is the member's by its serfHealth check", { Check }, false],
+  ])("%s", async (_title, fields, isExternal) => {
+    const { store, consensus, reconciler, announce, health } = changingPool();
+    await propose(
+      consensus,
+      registerCommand,
+      RegisterRequest.make({ Node: "db", Address: "::1", ...fields }),
+    );
+
+    await reconciler.reconcile(announce(kind, client("db", status)));
+    await reconciler.reconcileAll(60_000);
+    const isMarked = !isExternal && status === "failed";
+    expect(getNode(store, "db") !== undefined).toBe(isExternal || isMarked);
+    expect(health("db")?.Status).toBe(isMarked ? "critical" : undefined);
   });
 });
