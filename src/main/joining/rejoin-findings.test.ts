@@ -39,3 +39,12 @@ test.each([
   const { Findings } = withRejoinAdvice(diagnosis, { nodeName, isAlone: true });
   expect(Findings?.[0]?.Remedy.includes("last copy")).toBe(isCautioned);
 });
+
+test("advises a join first to a server that gossips with nobody", () => {
+  const Servers = [{ Name: "other", Report: {} }] as unknown as QuorumDiagnosis["Servers"];
+  const { Findings } = withRejoinAdvice(QuorumDiagnosis.make({ Servers }), {
+    nodeName: "own",
+    isAlone: true,
+  });
+  expect(Findings?.[0]?.Remedy).toStartWith('Run "proconsul join ADDRESS"');
+});

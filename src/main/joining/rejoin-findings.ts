@@ -36,7 +36,7 @@ export function withRejoinAdvice(
     { ...diagnosis, Findings },
     finding("warning", "no-gossip", {
       fact: "This agent reaches other servers over RPC, but gossips with no member.",
-      remedy: `Check the gossip port. After a missed key rotation, set encrypt to the current key, move serf/*.keyring out of the data directory, and restart. ${advice}`,
+      remedy: `Run "proconsul join ADDRESS" here with the address of each other server. If that fails, check the gossip port. After a missed key rotation, set encrypt to the current key, move serf/*.keyring out of the data directory, and restart. ${advice}`,
     }),
   );
 }
