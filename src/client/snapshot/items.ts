@@ -205,6 +205,6 @@ export function fieldsOf(record: RawRecord): JsonRecord {
   // The progress changes with each copied key.
   if (name === "Mirror") return without(data, ["Progress", "Feeds"]);
   if (name !== "Register") return data;
-  // The record of a service or check repeats its node.
+  // The record of a service or check may repeat its node.
   return (data["Service"] ?? data["Check"] ?? data) as JsonRecord;
 }

@@ -124,6 +124,26 @@ describe("commands", () => {
     expect(apply("upsert", "")).toEqual(new Refusal("missing key on system metadata"));
   });
 
+  const long = "a".repeat(50_000);
+  test.each<Partial<RegisterRequest>>([
+    { Address: long },
+    { NodeMeta: { a: long } },
+    { TaggedAddresses: { a: long }, PeerName: "east" },
+  ])("a snapshot has a large node only once: %#", (fields) => {
+    const { fsm } = machine();
+    fsm.apply(1, encodeCommand(registerCommand, { ...body, ...fields }));
+    const saved = Buffer.concat([...fsm.snapshot()]);
+    expect(Math.floor(saved.length / long.length)).toBe(1);
+    // Without this flag, Consul would replace the node by an empty one.
+    expect(saved.toString("latin1").split("SkipNodeUpdate\u00c3")).toHaveLength(3);
+
+    const other = machine();
+    other.fsm.restore(saved);
+    const restored = other.store.peer(fields.PeerName ?? "");
+    expect([nodes, services, checks].map((table) => table.scan(restored).size)).toEqual([1, 1, 1]);
+    expect(Buffer.concat([...other.fsm.snapshot()]).equals(saved)).toBe(true);
+  });
+
   test("a restored state produces the same snapshot", () => {
     const { fsm } = machine();
     fsm.apply(1, encodeCommand(registerCommand, body));

@@ -6,6 +6,7 @@ import { hasLegacyRules, setLegacyRules } from "../../state/cluster/legacy-rules
 import { misspelledChecks } from "../../state/catalog/misspelled-checks.ts";
 import type { EffectiveService, NodeService } from "../../wire/definitions/service.ts";
 import { withDefaultPort } from "../../wire/definitions/named-ports.ts";
+import { sizeOf } from "../../wire/namespaces/row-size.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { ptr } from "../../wire/schema/collections.ts";
 import { str, bool } from "../../wire/schema/scalars.ts";
@@ -117,11 +118,21 @@ export const catalogPart: SnapshotPart = {
   ],
 };
 
+/** As in Consul, each record of a service or check repeats its node. A larger node would multiply the snapshot. */
+const repeatedNodeBytesMax = 4 * 1024;
+
+/** Names the node, and makes every release and Consul keep the one that an earlier record has restored. */
+function withoutNodeFields({ Node, PeerName }: LoggedRegistration): LoggedRegistration {
+  return LoggedRegistration.make({ Node, PeerName, SkipNodeUpdate: true });
+}
+
 function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotRecord> {
   if (view.namespace !== "") return yield* namespaceRecords(view);
   for (const node of nodes.scan(view).values()) {
-    const base = { ...registrationOf(node), ...(isLegacy && { PeerName: null }) };
-    yield record(base);
+    const own = { ...registrationOf(node), ...(isLegacy && { PeerName: null }) };
+    yield record(own);
+
+    const base = sizeOf(node) <= repeatedNodeBytesMax ? own : withoutNodeFields(own);
     for (const row of servicesOfNode(view, node.Node)) yield record({ ...base, Service: snapshotRow(row) });
     for (const Check of nodeChecks(view, node.Node)) yield record({ ...base, Check });
   }
