@@ -61,6 +61,7 @@ export const sizeLimits = {
     max: 16 * kibibyte * kibibyte,
     unit: "characters",
   },
+  wildcardListeners: { subject: "an ingress-gateway", max: 128, unit: 'listeners for the service "*"' },
   httpRouteCopies: {
     subject: "an http-route",
     max: 40_000,

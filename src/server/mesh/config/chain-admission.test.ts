@@ -277,6 +277,19 @@ test.each<readonly [keyof typeof sizeLimits, number, (size: number) => JsonObjec
       Services: times(size, (at) => ({ Name: `s${at}` })),
     }),
   ],
+  [
+    "wildcardListeners",
+    128,
+    (size) => ({
+      Kind: "ingress-gateway",
+      Name: "in",
+      Listeners: times(size + 1, (at) => ({
+        Port: at + 1,
+        Protocol: "http",
+        Services: [{ Name: at === 0 ? "web" : "*" }],
+      })),
+    }),
+  ],
   ["httpRouteCopies", 100, (size) => httpRoute(size, [rule, rule, rule, rule])],
   [
     "httpRouteText",

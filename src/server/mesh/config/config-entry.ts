@@ -91,7 +91,7 @@ const apply = endpoint({
 
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry, caller);
-    refuseIf(entrySizeProblem(caller.scope, Entry));
+    refuseIf(entrySizeProblem(caller.scope, caller.authorizer, Entry));
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
     checkEntryLimits(caller.scope, Entry);
     refuseIf(costProblem(caller.scope, Entry));

@@ -1,5 +1,7 @@
 /** Applies the size limits that concern one config entry alone. `chain-admission.ts` has those of whole chains. */
+import type { Authorizer } from "../../../acl/authorizer.ts";
 import { lowerName } from "../../../domain/lower-name.ts";
+import { isWildcardName } from "../../../domain/qualified-name.ts";
 import { sizeLimits, sizeProblem } from "../../../domain/size-limits.ts";
 import { groupBy } from "../../../lib/collections/index-by.ts";
 import { routeSize } from "../../../mesh/api-gateway/size.ts";
@@ -11,6 +13,7 @@ import type { HTTPRoute } from "../../../wire/structs/config/gateway-routes.ts";
 import type { IngressGateway } from "../../../wire/structs/config/gateways.ts";
 import { ingressServices } from "../../../wire/structs/config/named-services.ts";
 import { qualifiedEntry, qualifiedNameOf, referencesOf } from "../../../wire/structs/config/references.ts";
+import { demandReplace } from "./entry-authorization.ts";
 
 /** Figures by the names of their limits. */
 type Sizes = Readonly<Partial<Record<keyof typeof sizeLimits, number>>>;
@@ -22,18 +25,33 @@ export function growthProblem(sizes: Sizes, stored: Sizes = {}): string | undefi
     .find((problem) => problem !== undefined);
 }
 
-/** Takes linear time, so it precedes the checks that repeat the entry's name for each reference. */
-export function entrySizeProblem(scope: Scope, entry: ConfigEntry): string | undefined {
+/**
+ * Takes linear time, so it precedes the checks that repeat the entry's name for each reference. Throws
+ * `PermissionDeniedError` rather than reveal the size of a stored entry.
+ */
+export function entrySizeProblem(
+  scope: Scope,
+  authorizer: Authorizer,
+  entry: ConfigEntry,
+): string | undefined {
   const sizes = sizesOf(entry);
   if (growthProblem(sizes) === undefined) return undefined;
+
   const stored = readWrittenEntry(scope, { kind: entry.Kind, name: qualifiedNameOf(entry) });
+  for (const one of [entry, stored]) demandReplace(authorizer, one);
   return growthProblem(sizes, stored && sizesOf(stored));
 }
 
 function sizesOf(entry: ConfigEntry): Sizes {
   // Indexes and replies repeat the name for each reference.
   const sizes = { repeatedEntryName: nameOfEntry(entry).length * referencesOf(entry).length };
-  if (entry.Kind === "ingress-gateway") return { ...sizes, serviceSpellings: mostSpellings(entry) };
+  if (entry.Kind === "ingress-gateway") {
+    return {
+      ...sizes,
+      serviceSpellings: mostSpellings(entry),
+      wildcardListeners: countWildcardListeners(entry),
+    };
+  }
   if (entry.Kind !== "http-route") return sizes;
   return { ...sizes, ...routeSize(entry), serviceSpellings: mostSpellings(entry) };
 }
@@ -43,4 +61,10 @@ function mostSpellings(written: IngressGateway | HTTPRoute): number {
   const entry = qualifiedEntry(written);
   const names = new Set(entry.Kind === "http-route" ? servicesOfRoute(entry) : ingressServices(entry));
   return [...groupBy(names, lowerName).values()].reduce((most, { length }) => Math.max(most, length), 0);
+}
+
+/** Reads repeat the whole catalog for each such listener. */
+function countWildcardListeners({ Listeners }: IngressGateway): number {
+  return (Listeners ?? []).filter(({ Services }) => Services?.some(({ Name }) => isWildcardName(Name)))
+    .length;
 }
