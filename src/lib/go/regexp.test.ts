@@ -157,6 +157,10 @@ describe("costs", () => {
     ["such ranges in short classes", `(?i)${"[A-\\xff]".repeat(300)}`],
     ["unfinished names of classes", `[${"[:".repeat(3_500)}x]`],
     ["one long class", `[${"\\W".repeat(30_000)}]`],
+    ["a repetition across flags", `(?:${"a?".repeat(20)})(?i){1000}`],
+    ["a repetition across an empty quotation", `(?:${"a?".repeat(20)})\\Q\\E{500}`],
+    ["repetitions of a repetition", "(?:abcdefgh)*(?){30}(?){30}"],
+    ["a repetition behind a range that ends in a bracket", "[+-[:alpha:](?:abcdefgh){1000}]"],
   ])("a request may not compile %s", (_, source) => {
     expect(costOf(source)).toBeGreaterThan(partsMax);
     expect(GoRegexp.compileBounded(source)).toEqual({ problem: expect.stringContaining("too large") });
@@ -166,6 +170,14 @@ describe("costs", () => {
 
   test("ordinary classes are cheap", () => {
     expect(costOf("(?i)^[a-z0-9_.-]+@[а-я]+$")).toBeLessThan(40);
+  });
+
+  test("a named class after a hyphen is cheap", () => {
+    expect(costOf(String.raw`(?i)[-[:alnum:]]{1,63}\.[-[:alnum:]\.]{1,63}`)).toBeLessThan(200);
+  });
+
+  test("a match counts a repetition across flags", () => {
+    expect(matchCostOf("(?:abcdefgh)(?){100}")).toBeGreaterThanOrEqual(800);
   });
 
   test("groups make each step of a match more costly", () => {

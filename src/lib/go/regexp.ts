@@ -17,6 +17,8 @@ const classCharsPerPart = 8;
 const searchedCharsPerPart = 4_096;
 /** Groups whose positions a match copies in the time of one step. */
 const groupsPerStep = 10;
+/** Go's limit on the product of nested repetitions. */
+const timesMax = 1_000;
 const unclosedBytesMax = 1_000_000;
 
 /** A compiled pattern. Immutable. */
@@ -86,7 +88,7 @@ const pieces =
 
 /** Estimates the cost of compiling a pattern more closely than `partsOf`, in the same unit. */
 export function costOf(source: string): number {
-  let cost = partsOf(source);
+  let cost = partsBoundOf(source);
   if (cost === Infinity) return cost;
 
   const count = (pattern: RegExp): number => source.match(pattern)?.length ?? 0;
@@ -106,13 +108,39 @@ export function costOf(source: string): number {
 
 /** Estimates the steps that `match` takes, at worst, for each character of a text. */
 export function matchCostOf(source: string): number {
-  const parts = partsOf(source);
+  const parts = partsBoundOf(source);
   if (parts === Infinity) return parts;
   const groups = Array.from(source.matchAll(pieces)).filter(([piece]) => piece === "(").length;
   return Math.ceil(parts * (1 + groups / groupsPerStep));
 }
 
-/** Estimates a pattern's size after expanding counted repetitions. Stops counting beyond `partsMax`. */
+/** Like `partsOf`, but applies all repetitions to the whole of a pattern that `partsOf` may misread. */
+function partsBoundOf(source: string): number {
+  const parts = partsOf(source);
+  if (parts === Infinity || !mayBeMisread(source)) return parts;
+
+  let times = 1;
+  for (const [, min = 1, max = 1] of source.matchAll(/\{(\d+)(?:,(\d*))?\}/gu)) {
+    times = Math.min(timesMax, times * Math.max(1, Number(min), Number(max)));
+  }
+  return Math.max(parts, source.length * times);
+}
+
+function mayBeMisread(source: string): boolean {
+  // Flags and an empty quotation are no operands: `(ab)(?i){9}` repeats `(ab)`.
+  if (/(?:\(\?[imsU-]*\)|\\Q\\E)\{/u.test(source)) return true;
+
+  // In `[+-[:alpha:]`, the bracket ends a range and starts no name. So the class ends before its piece does.
+  return Array.from(source.matchAll(pieces)).some(([piece]) => {
+    const at = piece.startsWith("[") ? piece.indexOf("-[:") : -1;
+    return at >= 0 && /[(){]|\\Q|\[\^?\]$/u.test(piece.slice(at));
+  });
+}
+
+/**
+ * Estimates a pattern's size after expanding counted repetitions. Stops counting beyond `partsMax`. Apply refuses by
+ * this count, so it must never change.
+ */
 function partsOf(source: string): number {
   const outer: number[] = [];
   let total = 0;
