@@ -5,6 +5,7 @@ import { proposeCa, proposeCaLeaf } from "../../fsm/mesh/ca-commands.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { NotLeaderError } from "../../ports/consensus.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { normalized } from "../../wire/schema/free-form.ts";
 import type { CaConfiguration, CaProviderState, CaRequest, CaRoot } from "../../wire/structs/connect-ca.ts";
@@ -28,6 +29,7 @@ export interface CaStoreDeps {
 export class CaStore {
   readonly #deps: CaStoreDeps;
   #fence: AbortSignal | undefined;
+  #hasUnsettledWrite = false;
 
   constructor(deps: CaStoreDeps) {
     this.#deps = deps;
@@ -40,6 +42,7 @@ export class CaStore {
   async fenced<T>(leadership: AbortSignal, change: () => T | Promise<T>): Promise<T> {
     assert(this.#fence === undefined, "changes of the CA are serialized");
     this.#fence = leadership;
+    this.#hasUnsettledWrite = false;
     try {
       return await change();
     } finally {
@@ -47,15 +50,20 @@ export class CaStore {
     }
   }
 
+  /** True if the running change may be committed although it fails: later, or by a successor that repeats it. */
+  get isInDoubt(): boolean {
+    return this.#hasUnsettledWrite || this.#isDeposed;
+  }
+
   /** True if the running change has outlasted its leadership. */
-  get isDeposed(): boolean {
+  get #isDeposed(): boolean {
     return this.#fence?.aborted === true;
   }
 
   /** Abandons a remote call of the running change with its leadership, so that it cannot delay the next one. */
   whileLeading<T>(call: Promise<T>): Promise<T> {
     return orAborted(call, this.#fence).catch((error: unknown) => {
-      throw this.isDeposed ? new NotLeaderError() : error;
+      throw this.#isDeposed ? new NotLeaderError() : error;
     });
   }
 
@@ -116,14 +124,26 @@ export class CaStore {
   }
 
   async #propose(request: Partial<CaRequest>): Promise<unknown> {
-    if (this.isDeposed) throw new NotLeaderError();
+    if (this.#isDeposed) throw new NotLeaderError();
     const { Config } = request;
     const origin =
       Config && !hasRefusedChange(this.config()?.Config ?? {}, Config.Config ?? {}) ? "copy" : "input";
-    const result = await proposeCa(this.#deps.consensus, request, origin);
+    let result: unknown;
+    try {
+      result = await proposeCa(this.#deps.consensus, request, origin);
+    } catch (error) {
+      if (!isRefusedBeforeLog(error)) this.#hasUnsettledWrite = true;
+      throw error;
+    }
     if (result instanceof Refusal) throw new CaError(result.text);
     return result;
   }
+}
+
+/** After any other error, such as a full disk's or etcd's alarm, a proposal may still be applied. */
+function isRefusedBeforeLog(error: unknown): boolean {
+  if (error instanceof RpcError) return true;
+  return error instanceof ProconsulError && ["raft-refused", "etcd-refused"].includes(error.code);
 }
 
 /** Leaders write the stored settings back with their own additions. The limits on new values apply only to those. */

@@ -9,14 +9,21 @@ import { VendorFixture } from "../../../test/support/vendor-fixture.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
+import {
+  AbortedByRestoreError,
+  DiskFullPendingError,
+  RaftRefusedError,
+  RaftShutdownError,
+} from "../../raft/node/refusal.ts";
 import { until } from "../../runtime/testing/until.ts";
 import { caProviderStates } from "../../state/mesh/ca.ts";
+import { EtcdError, EtcdRefusedError } from "../../wire/etcd/errors.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
-import { CaError } from "./ca-store.ts";
 
 const asVault = { Provider: "vault" };
 const asAws = { Provider: "aws-pca" };
-const refusal = new CaError("refused by the log");
+const refusal = new RaftRefusedError("overloaded", "refused by the log");
 
 /** Datacenters that share a Vault and an AWS account. */
 class World extends VendorFixture implements Disposable {
@@ -123,6 +130,10 @@ test("a change that the log refuses leaves the signer in a shared mount at work"
 test.each([
   { error: new LeadershipLostError(), isDeposed: false },
   { error: new NotLeaderError(), isDeposed: false },
+  { error: new DiskFullPendingError(), isDeposed: false },
+  { error: new EtcdError("alarm", "the write may still be applied"), isDeposed: false },
+  { error: new AbortedByRestoreError(), isDeposed: false },
+  { error: new RaftShutdownError(), isDeposed: false },
   { error: refusal, isDeposed: true },
 ])("nothing is undone after $error.message, deposed: $isDeposed", async ({ error, isDeposed }) => {
   using world = new World();
@@ -139,6 +150,9 @@ test.each([
 
 test.each([
   { error: refusal, count: 1 },
+  { error: new EtcdRefusedError("refused by etcd"), count: 1 },
+  { error: new RpcError("refused by the encoder"), count: 1 },
+  { error: new DiskFullPendingError(), count: 2 },
   { error: new LeadershipLostError(), count: 2 },
 ])("after $error.message, the built-in provider has $count keys", async ({ error, count }) => {
   using world = new World();
@@ -148,6 +162,41 @@ test.each([
   await rejection(ca.configure({ PrivateKeyBits: 384 }));
 
   expect([caProviderStates.all(ca.store).length, world.warnings]).toEqual([count, []]);
+});
+
+test("a refusal is undone after an earlier change whose outcome was unknown", async () => {
+  using world = new World();
+  const ca = await world.start("consul");
+  failNextWrite(ca, new DiskFullPendingError());
+  await rejection(ca.configure({ PrivateKeyBits: 384 }));
+  failNextWrite(ca, refusal);
+
+  await rejection(ca.configure({ PrivateKeyBits: 521 }));
+
+  expect(caProviderStates.all(ca.store)).toHaveLength(2);
+});
+
+test("a change that is committed during its repeat keeps its key", async () => {
+  using world = new World();
+  const ca = await world.start("consul");
+  const { consensus } = ca;
+  const propose = consensus.propose.bind(consensus);
+  let pending: Uint8Array | undefined;
+  consensus.propose = async (command) => {
+    if (!Buffer.from(command).includes("set-roots-config")) return propose(command);
+    if (pending === undefined) {
+      pending = command;
+      throw new DiskFullPendingError();
+    }
+    await propose(pending);
+    return propose(command);
+  };
+
+  await rejection(ca.configure({ PrivateKeyBits: 384 }));
+  expect(await rejection(ca.configure({ PrivateKeyBits: 384 }))).toThrow("ModifyIndex");
+
+  const roots = caProviderStates.all(ca.store).map((row) => row.get("RootCert"));
+  expect(roots).toContain(ca.caStore.activeRoot()?.RootCert ?? "");
 });
 
 test("an accepted change removes the former signer, but no other key and no mount in use", async () => {

@@ -1,7 +1,6 @@
 /** Cleans up after a change of the CA's configuration, according to its outcome. */
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import type { CaConfiguration } from "../../wire/structs/connect-ca.ts";
 import type { CaStore } from "./ca-store.ts";
 import type { ActiveConfig, CaProvider } from "./provider.ts";
@@ -28,11 +27,9 @@ export class ProviderChange {
     try {
       return await work;
     } catch (error) {
-      // A successor may have committed this change, or a repeat of it.
-      const isUnknown =
-        error instanceof LeadershipLostError ||
-        error instanceof NotLeaderError ||
-        this.#deps.caStore.isDeposed;
+      // An earlier attempt, whose outcome was unknown, may have been committed meanwhile.
+      const { caStore } = this.#deps;
+      const isUnknown = caStore.isInDoubt || caStore.config()?.ModifyIndex !== this.#current.ModifyIndex;
       await this.#orWarn(provider.abandon(isUnknown ? undefined : this.#describe(this.#current)));
       provider.stop();
       throw error;
