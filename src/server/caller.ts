@@ -6,6 +6,7 @@ import { NoLeaderError } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { namespaces } from "../state/namespaces/table.ts";
 import type { Caller } from "./context.ts";
+import type { Turn } from "./dispatch/object-order.ts";
 import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
@@ -103,8 +104,7 @@ export class TokenCaller implements Caller {
   isMetered = false;
   /** The namespaces whose rate has admitted the request. A retry is not counted again. */
   admittedIn: Set<string> | undefined;
-  /** The first check of this server's leadership that begins after the request has arrived. */
-  firstCheck = 0;
+  turn: Turn | undefined;
   readonly #access: Access | undefined;
   /** The last authorizer, used while an expired one is resolved again; `#refusal` is the resolution error. */
   #lastAuthorizer: Authorizer | undefined;

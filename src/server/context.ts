@@ -17,6 +17,7 @@ import type {
 } from "../wire/structs/prepared-query.ts";
 import type { AclReplicationTracker } from "./acl/replication/status.ts";
 import type { ClusterView } from "./leader/autopilot/autopilot-core.ts";
+import type { Turn, WrittenObject } from "./dispatch/object-order.ts";
 import type { PeeringDeps } from "./peering/deps.ts";
 import type { PeerStates } from "./peering/peer-states.ts";
 import type { WriteThrough } from "./federation/write-through.ts";
@@ -204,6 +205,8 @@ export interface Caller {
   readonly scope: Scope;
   /** Present if the request is an agent's own catalog update. */
   readonly sequence?: UpdateSequence | undefined;
+  /** Present if the endpoint has named its `writtenObject`. */
+  readonly turn?: Turn | undefined;
   /** See `RpcMethod.onChange`. Absent in a namespace, whose rate counts each query. */
   readonly onChange?: OnChange | undefined;
   /**
@@ -217,6 +220,11 @@ export interface Caller {
 export interface Tenant {
   readonly server: ServerContext;
   readonly caller: Caller;
+}
+
+/** The cluster's context and scope, and the namespace that a write addresses. */
+export interface WritePlace extends ScopedContext {
+  readonly namespace: string;
 }
 
 /** An RPC method and its handler. */
@@ -240,6 +248,11 @@ export interface Endpoint<Q, R> {
   nodeOf?(request: Q): string;
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */
   ignoresToken?(request: Q): boolean;
+  /**
+   * Names the stored object from which a write decides. It then waits for the earlier writes of that object. Runs at
+   * the arrival, before any check. Returns `undefined` for a write that calls another datacenter or system.
+   */
+  writtenObject?(request: NoInfer<Q>, place: WritePlace): WrittenObject | undefined;
   /** Returns the reply of another datacenter if that one serves the request, and thus checks its permissions. */
   forward?(server: ServerContext, request: NoInfer<Q>, caller: Caller): Promise<NoInfer<R>> | undefined;
   /** Throws the errors that precede a denial. */

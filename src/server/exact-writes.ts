@@ -11,7 +11,8 @@ import { propose } from "../fsm/propose.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import { getCheck, getNode } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
-import { uncompared } from "../state/catalog/same-rows.ts";
+import { nodeOf } from "../state/catalog/nodes.ts";
+import { isSameNode, uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
 import {
   TxnOp,
@@ -20,6 +21,7 @@ import {
   type TxnResult,
   type TxnOperations,
 } from "../wire/txn/structs.ts";
+import { hasRegisteredFields } from "../state/catalog/services.ts";
 import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
@@ -88,12 +90,16 @@ export async function proposeDeregistration(
   return propose(consensus, deregisterCommand, request);
 }
 
-/** Stores the fields of a registration that the FSM has just ignored. Rejects if the proposal fails. */
+/**
+ * Stores the fields of a registration that the FSM has just ignored. A node or service that a later write of the same
+ * commit has replaced keeps that one's fields. Rejects if the proposal fails.
+ */
 export async function storeUncompared(leader: Leader, request: RegisterRequest): Promise<void> {
   const { Node, Service: service } = request;
   const Ops = localityOps(leader.scope, request);
   const stored = service === null ? undefined : registeredService(leader.scope, Node, service.ID);
-  const Service = service && amended(stored, service, uncompared.service);
+  const amendment = service && amended(stored, service, uncompared.service);
+  const Service = amendment && hasRegisteredFields(leader.scope, amendment, service) && amendment;
   if (Service) Ops.push(TxnOp.make({ Service: { Verb: "cas", Node, Service } }));
   for (const check of request.Checks ?? []) {
     const Check = check && amended(getCheck(leader.scope, Node, check.CheckID), check, uncompared.check);
@@ -107,10 +113,12 @@ export async function storeUncompared(leader: Leader, request: RegisterRequest):
 }
 
 /** Changes only the locality of a node. The first write alters a compared field, and the second restores it. */
-function localityOps(scope: Scope, { Node: name, Locality, SkipNodeUpdate }: RegisterRequest): TxnOp[] {
+function localityOps(scope: Scope, request: RegisterRequest): TxnOp[] {
+  const { Node: name, Locality, SkipNodeUpdate } = request;
   if (Locality === null || SkipNodeUpdate) return [];
   const stored = getNode(scope, name);
   if (stored === undefined || isSameValue(stored.Locality, Locality)) return [];
+  if (!isSameNode(scope, stored, nodeOf(request))) return [];
   return [
     TxnOp.make({ Node: { Verb: "cas", Node: { ...stored, Datacenter: `${stored.Datacenter}.` } } }),
     TxnOp.make({ Node: { Verb: "set", Node: { ...stored, Locality } } }),

@@ -16,7 +16,6 @@ import { CheckedLists } from "./checked-lists.ts";
 import { SharedReads } from "./catalog/shared-reads.ts";
 import { FreshnessTracker } from "./freshness/tracker.ts";
 import { ChainAdmission } from "./mesh/config/chain-admission.ts";
-import { ProposedEntries } from "./mesh/config/proposed-entries.ts";
 
 export interface RequestState {
   readonly freshness: FreshnessTracker;
@@ -29,7 +28,6 @@ export interface RequestState {
   readonly expiryClock: ExpiryClock;
   readonly writeWaits: WriteWaits;
   readonly pendingWrites: PendingWrites;
-  readonly proposedEntries: ProposedEntries;
   readonly chainAdmission: ChainAdmission;
   readonly mirrorStatuses: MirrorStatuses;
   readonly rollbackRequests: RollbackRequests;
@@ -50,7 +48,6 @@ export function newRequestState(retention: Retention): RequestState {
     expiryClock: new ExpiryClock(),
     writeWaits,
     pendingWrites: new PendingWrites(writeWaits),
-    proposedEntries: new ProposedEntries(),
     chainAdmission: new ChainAdmission(),
     mirrorStatuses: new MirrorStatuses(),
     rollbackRequests: new RollbackRequests(),

@@ -17,6 +17,8 @@ import { QueryMovedError } from "./waiting-queries.ts";
 export interface RoutedCall extends ForwardedCall<unknown, unknown> {
   /** Set for an ordered write once its token is resolved. */
   position?: WritePosition | undefined;
+  /** Set from a write's first check of the leadership until a quorum has confirmed it. Its hold timeout starts here. */
+  unconfirmedSinceMs?: number | undefined;
   /** Start of a blocking query that has already waited at this server. */
   readonly sinceMs?: number | undefined;
   /** Set while a moved query waits: the epoch of this server's state at its arrival. */
@@ -88,6 +90,11 @@ export function failureFacts({ method }: Endpoint<unknown, unknown>, error: unkn
 /** Tests whether a write must not start once its RPC is reset, since it could undo its caller's later one. */
 export function isCancellable({ method, request }: RoutedCall): boolean {
   return (method.writtenRows?.(request as never, "").length ?? 0) > 0;
+}
+
+/** Returns the start of the hold timeout, for a write that has waited at this leader already. */
+export function heldSinceMs({ position, unconfirmedSinceMs }: RoutedCall): number | undefined {
+  return position?.heldSinceMs ?? unconfirmedSinceMs;
 }
 
 /** Tests whether a blocking query failed while it waited at a server. */

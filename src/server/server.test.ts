@@ -192,12 +192,15 @@ test("a leader that is cut off holds a write before its endpoint", async () => {
   const server = new Server({ ...testContext(store, consensus), clock }, catalogEndpoints);
   const cutOff = { ...consensus.status(), leaseMs: 0, isCutOff: true };
   const status = spyOn(consensus, "status").mockReturnValue(cutOff);
+  const quorum = Promise.withResolvers<void>();
+  spyOn(consensus, "verifyLeader").mockReturnValue(quorum.promise);
   const proposals = spyOn(consensus, "propose");
   const write = server.call(catalogRegister, RegisterRequest.make({ Node: "a", Address: "10.0.0.1" }));
   await clock.pass(100);
   await server.call(catalogNodes, { ...request, AllowStale: true });
   expect(proposals).not.toHaveBeenCalled();
   status.mockRestore();
+  quorum.resolve();
   await clock.pass(1_000);
   await write;
   expect(proposals).toHaveBeenCalledTimes(1);

@@ -1,10 +1,17 @@
 /**
- * Dispatches RPCs to endpoints, locally or at the leader.
+ * Dispatches RPCs to endpoints. In-process and network requests take the same path, whose stages run in this order:
  *
- * In-process and network requests take the same path. Any server handles local requests, and stale reads once it has
- * had leader contact and caught up, unless it is diverged. Except with a `ReadIndex`, everything else is forwarded to
- * the leader. While no leader is reachable, requests without side effects are retried until `rpcHoldTimeoutMs`, then
- * fail with `No cluster leader`. Source: protocol reference, RPC section 5.
+ * 1. `#selectDatacenter` passes on a request for another datacenter.
+ * 2. `#trace` and `#resolveToken` identify the caller.
+ * 3. `#route` serves the request here if this is the leader, or if it needs none: a local method, or a stale read once
+ *    this server has caught up. `#holdOrForward` takes all others, and those that the later stages refuse before any
+ *    effect. It retries until `rpcHoldTimeoutMs`, and then fails with `No cluster leader`.
+ * 4. `confirmLeadership` asks the quorum, unless the method trusts the read lease.
+ * 5. `inCallerOrder` holds a write of keys or the catalog behind its caller's waiting ones, and `#inObjectOrder` any
+ *    write of a declared object behind the earlier ones. See docs/internals/write-order.md.
+ * 6. `runEndpoint` enters the namespace, and runs the endpoint with its permission checks.
+ *
+ * `dispatch/local-stages.ts` has stages 4 to 6. Source: protocol reference, RPC section 5.
  */
 import { assert } from "../lib/assert.ts";
 import * as codes from "../domain/errors/codes.ts";
@@ -25,15 +32,13 @@ import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
 import { contactMeta } from "./blocking.ts";
 import type { TokenCaller } from "./caller.ts";
 import { trackCatchUp, trackUnconfirmedStart } from "./catching-up.ts";
-import { NamespaceDispatcher } from "./namespaces/dispatch.ts";
 import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type Forwarder, type LeaderAddress } from "./forward.ts";
 import { forOlderLeader } from "./older-consul.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
-import { endEndpoint, identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
+import { endEndpoint, identify, setForwarded, traceOwnCall } from "./load/tracing.ts";
 import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
-import { acquisitionsOf, hasLongReply } from "./kv/acquisitions.ts";
 import {
   callerOf,
   type CommonRequest,
@@ -42,9 +47,10 @@ import {
   withinMaxStale,
   failureFacts,
   hasLostItsWait,
-  isCancellable,
+  heldSinceMs,
 } from "./routing.ts";
 import { HeldRequests, holdTimeoutError } from "./leader/held-requests.ts";
+import { LocalStages } from "./dispatch/local-stages.ts";
 import { ReadLease } from "./leader/read-lease.ts";
 import { sendDiverged } from "./freshness/diverged-query.ts";
 import { restOfCall, untilRestore } from "./freshness/moved-query.ts";
@@ -53,7 +59,6 @@ import { ReadRelay } from "./freshness/relay.ts";
 import { callDatacenter } from "./federation/call-datacenter.ts";
 import { retryStep, type RetryFacts, type RetryStep } from "../wire/rpc/retries/retry-step.ts";
 import { heldCallRules, ownEndpointRules } from "../wire/rpc/retries/retry-rules.ts";
-import { AbandonedError } from "../lib/scheduling/callers.ts";
 
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
@@ -77,9 +82,9 @@ export class Server implements RpcService {
   readonly #leading: Disposable;
   readonly #held: HeldRequests;
   readonly #replies: RetainedReplies;
-  readonly #namespaces: NamespaceDispatcher;
   readonly #writes: WriteQueue;
   readonly #lease: ReadLease;
+  readonly #local: LocalStages;
   readonly #relay: ReadRelay | undefined;
   readonly #readIndex: ReadIndex | undefined;
   readonly #hasCaughtUp: () => boolean;
@@ -96,7 +101,6 @@ export class Server implements RpcService {
     this.#context = context;
     this.#forwarder = forwarder;
     this.#replies = new RetainedReplies(context);
-    this.#namespaces = new NamespaceDispatcher(context);
     this.#writes = new WriteQueue({
       place: "leader",
       clock: context.clock,
@@ -105,6 +109,13 @@ export class Server implements RpcService {
     });
     this.#held = new HeldRequests(context, forwarder);
     this.#lease = new ReadLease(context);
+    this.#local = new LocalStages({
+      context,
+      held: this.#held,
+      lease: this.#lease,
+      writes: this.#writes,
+      isReady: () => this.#isReady,
+    });
     this.#relay = forwarder && new ReadRelay(context, forwarder);
     this.#readIndex = forwarder && new ReadIndex(context, forwarder);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
@@ -178,7 +189,7 @@ export class Server implements RpcService {
   }
 
   get isHoldingWrites(): boolean {
-    return this.#writes.isHolding;
+    return this.#writes.isHolding || this.#local.objectWriters.size > 0;
   }
 
   methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {
@@ -196,13 +207,13 @@ export class Server implements RpcService {
   call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     // Not `async`, which would add a promise to each request.
     try {
-      return this.#call(method, request, signal);
+      return this.#selectDatacenter(method, request, signal);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  #call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal: AbortSignal | undefined): Promise<R> {
+  #selectDatacenter<Q, R>(method: RpcMethod<Q, R>, request: Q, signal: AbortSignal | undefined): Promise<R> {
     const endpoint = this.#endpoints.get(method.name);
     if (endpoint === undefined) throw new RpcError(`${codes.unknownMethod.text} ${method.name}`);
 
@@ -228,7 +239,7 @@ export class Server implements RpcService {
         (this.#isReady || this.#canServeLocally(endpoint, request)) && onChange(reply);
     }
 
-    return this.#serve(endpoint, call, caller) as Promise<R>;
+    return this.#trace(endpoint, call, caller) as Promise<R>;
   }
 
   /** Neither blocking nor consistent reads are retained, nor those of another datacenter. */
@@ -253,7 +264,7 @@ export class Server implements RpcService {
     const onDependency = (dependency: Dependency): void => {
       forwarded = dependency;
     };
-    const reply = (await this.#serve(endpoint, { method, request, onDependency } as RoutedCall, caller)) as R;
+    const reply = (await this.#trace(endpoint, { method, request, onDependency } as RoutedCall, caller)) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
     if (reading.isOvertaken()) return { reply, dependency: undefined };
 
@@ -289,27 +300,30 @@ export class Server implements RpcService {
     };
   }
 
-  #serve(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    if (caller.job.trace !== undefined) return this.#route(endpoint, call, caller);
-    return traceOwnCall(caller.job, call.method.name, () => this.#route(endpoint, call, caller));
+  #trace(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
+    if (caller.job.trace !== undefined) return this.#resolveToken(endpoint, call, caller);
+    return traceOwnCall(caller.job, call.method.name, () => this.#resolveToken(endpoint, call, caller));
   }
 
-  #route(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
+  #resolveToken(
+    endpoint: Endpoint<unknown, unknown>,
+    call: RoutedCall,
+    caller: TokenCaller,
+  ): Promise<unknown> {
     if (caller.resolve().kind !== "pending" || endpoint.ignoresToken?.(call.request) === true) {
-      return this.#routeResolved(endpoint, call, caller);
+      return this.#route(endpoint, call, caller);
     }
     return this.#context.pendingWrites.during(call, caller, () =>
-      caller.learn().then(() => this.#routeResolved(endpoint, call, caller)),
+      caller.learn().then(() => this.#route(endpoint, call, caller)),
     );
   }
 
-  async #routeResolved(
+  async #route(
     endpoint: Endpoint<unknown, unknown>,
     call: RoutedCall,
     caller: TokenCaller,
   ): Promise<unknown> {
     identify(caller, call);
-    caller.firstCheck = this.#held.nextCheck;
     const position = this.#writes.issuePosition(call, caller.job);
     call.position = position;
     if (position === undefined && isSlowToCompile((call.request as CommonRequest).Filter)) {
@@ -323,7 +337,7 @@ export class Server implements RpcService {
       if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
         if (isBlocking(call.request)) sinceMs = this.#context.clock.monotonicMs();
         try {
-          return await this.#handle(endpoint, call, caller);
+          return await this.#local.confirmLeadership(endpoint, call, caller);
         } catch (error) {
           if (retryStep(ownEndpointRules, failureFacts(endpoint, error)) === "fail") throw error;
           this.#isReady &&= this.#context.consensus.status().role === "leader";
@@ -335,81 +349,15 @@ export class Server implements RpcService {
 
       const method = addressedLike(endpoint.method, call.method);
       const held = { ...call, method, sinceMs, epoch };
-      if (position === undefined || !this.#isReady) return await this.#callLeader(endpoint, held, caller);
+      if (position === undefined || !this.#isReady) return await this.#holdOrForward(endpoint, held, caller);
       // This leader has refused the write for now, and must not expire its keys meanwhile.
       return await this.#context.pendingWrites.during(call, caller, () =>
-        this.#callLeader(endpoint, held, caller),
+        this.#holdOrForward(endpoint, held, caller),
       );
     } finally {
       position?.leave();
+      if (endpoint.writtenObject !== undefined) this.#local.objectWriters.delete(caller);
     }
-  }
-
-  /** A write waits before its endpoint, whose checks must see the current state. So does a read without a lease. */
-  #handle(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    // A session's renewal counts as a read: it answers from the state, without the log.
-    if (
-      call.position === undefined &&
-      isIdempotent(endpoint.method) &&
-      needsLeader(endpoint.method, call.request) &&
-      !this.#lease.holds()
-    ) {
-      return this.#context.consensus
-        .verifyLeader()
-        .then(() => caller.refresh())
-        .then(() => this.#dispatch(endpoint, call, caller));
-    }
-
-    if (call.position === undefined) return this.#dispatch(endpoint, call, caller);
-    return this.#inOrder(call, caller, () =>
-      this.#isReady ? this.#dispatch(endpoint, call, caller) : Promise.reject(new NoLeaderError()),
-    );
-  }
-
-  #inOrder(call: RoutedCall, caller: TokenCaller, send: () => Promise<unknown>): Promise<unknown> {
-    const { method, request, position } = call;
-    if (position === undefined || !this.#writes.mayHold(method, request)) return send();
-    return this.#writes.run({
-      method,
-      request,
-      position,
-      job: caller.job,
-      signal: caller.signal,
-      whileHeld: (run) => this.#context.pendingWrites.during(call, caller, run),
-      resume: () => caller.refresh(),
-      acquisitions: () => acquisitionsOf(position.targets, caller, method.namespace),
-      hasLongReply: () => hasLongReply(call, caller),
-      send,
-    });
-  }
-
-  #dispatch(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    const { method, request } = call;
-    assert(method.name === endpoint.method.name, "a call runs at the endpoint of its method");
-    assert(caller.scope.namespace === "", "only the dispatcher binds a caller to a namespace");
-    assert(
-      endpoint.readsPeers === true || caller.scope.peerName === "",
-      "only an endpoint that reads peers gets a peer's scope",
-    );
-    if (caller.signal?.aborted === true && isCancellable(call)) return Promise.reject(new AbandonedError());
-    if (needsLeader(endpoint.method, request) && this.#needsQuorum(endpoint, caller)) {
-      this.#held.wakeAtQuorum(caller);
-      return Promise.reject(new NoLeaderError());
-    }
-    return traceEndpoint(caller, call, () =>
-      this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
-    );
-  }
-
-  /**
-   * A write may answer from the state alone: with a denial, or because it changes nothing. Only the lease or a quorum
-   * shows that this state is current. Recent contact does not, since a response may have waited out a pause.
-   * An idempotent request has asked the quorum in `#handle`.
-   */
-  #needsQuorum({ method }: Endpoint<unknown, unknown>, caller: TokenCaller): boolean {
-    if (this.#lease.holds()) return false;
-    const isConfirmed = isIdempotent(method) || this.#held.hasPassed(caller.firstCheck);
-    return !isConfirmed || this.#context.consensus.status().isCutOff === true;
   }
 
   /** Holds requests past their hold timeout until this server is ready or leaving, or `limit` resolves. */
@@ -455,7 +403,7 @@ export class Server implements RpcService {
     return lastContactMs !== undefined && repairFromIndex === undefined && this.#hasCaughtUp();
   }
 
-  async #callLeader(
+  async #holdOrForward(
     endpoint: Endpoint<unknown, unknown>,
     call: RoutedCall & { readonly epoch: number },
     caller: TokenCaller,
@@ -464,7 +412,7 @@ export class Server implements RpcService {
     const isWait = isBlocking(call.request);
     let hasMoved = call.sinceMs !== undefined;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
-    hold.renew(call.position?.heldSinceMs);
+    hold.renew(heldSinceMs(call));
 
     for (let firstMs = call.sinceMs; ;) {
       if (this.#held.isClosed) throw new NoLeaderError();
@@ -553,7 +501,7 @@ export class Server implements RpcService {
   }
 
   #attempt(endpoint: Endpoint<unknown, unknown>, call: RoutedCall, caller: TokenCaller): Promise<unknown> {
-    const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
+    const handle = (): Promise<unknown> => this.#local.confirmLeadership(endpoint, call, caller);
     const serve = (): Promise<unknown> => caller.refresh()?.then(handle) ?? handle();
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) return serve();
 
@@ -566,12 +514,15 @@ export class Server implements RpcService {
         if (this.#held.isClosed) throw new NoLeaderError();
         if (admitted.request.hasReadIndex !== true) return this.#forward(admitted, caller);
         if (caller.resolve().kind === "pending") await caller.learn();
-        return this.#dispatch(endpoint, admitted, caller);
+        return this.#local.runEndpoint(endpoint, admitted, caller);
       });
     }
 
-    return this.#inOrder(call, caller, () =>
-      this.#isReady ? this.#dispatch(endpoint, call, caller) : this.#forward(call, caller),
+    // If this server is elected meanwhile and must ask its quorum, `#forward` refuses the write, which starts again.
+    return this.#local.inCallerOrder(call, caller, () =>
+      this.#isReady && !this.#local.needsQuorum(endpoint, call)
+        ? this.#local.runEndpoint(endpoint, call, caller)
+        : this.#forward(call, caller),
     );
   }
 

@@ -2,9 +2,7 @@
 import { sharedAddress } from "../../../src/lib/scheduling/callers.ts";
 import { ClientRpc } from "../../../src/rpc/client-rpc.ts";
 import { AntiEntropy } from "../../../src/agent/anti-entropy.ts";
-import { must } from "../../../src/lib/assert.ts";
 import { ReadLease } from "../../../src/server/leader/read-lease.ts";
-import { overrideEndpoints } from "../../../src/server/overrides/endpoints.ts";
 import { overrideApply } from "../../../src/wire/overrides/methods.ts";
 import type { Dependency } from "../../../src/wire/rpc/dependency.ts";
 import type { RpcMethod } from "../../../src/wire/rpc/method.ts";
@@ -40,16 +38,9 @@ export const applicationMutations: readonly Mutation[] = [
     harm: /overrides: the drain .* acknowledged as ended/u,
     seed: 7,
     patch: () => {
-      const endpoint = overrideEndpoints.find(({ method }) => method.name === overrideApply.name);
-      // Either guard alone prevents it.
       const patches = new DisposableStack();
       patches.use(patched(ReadLease.prototype, "holds", () => () => true));
-      patches.use(
-        patched(must(endpoint, "the endpoint exists"), "handle", (handle) => (server, request, caller) => {
-          const consensus = { ...server.consensus, verifyLeader: () => Promise.resolve() };
-          return handle({ ...server, consensus }, request, caller);
-        }),
-      );
+      patches.use(patched(overrideApply as { trustsLease?: unknown }, "trustsLease", () => true));
       return patches;
     },
   },

@@ -86,10 +86,15 @@ function isEdited(entry: ExportedServices, groups: Groups): boolean {
 async function readEntry(
   request: RoutedRequest,
   context: HttpContext,
-  signal: AbortSignal,
+  { signal, isConsistent = false }: { readonly signal: AbortSignal; readonly isConsistent?: boolean },
 ): Promise<ExportedServices> {
   const target = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
-  const args = ConfigEntryQuery.make({ ...target, Kind: "exported-services", Name: "default" });
+  const args = ConfigEntryQuery.make({
+    ...target,
+    Kind: "exported-services",
+    Name: "default",
+    RequireConsistent: isConsistent,
+  });
   const { Entry } = await context.rpc.call(methods.configEntryGet, args, signal);
   return Entry?.Kind === "exported-services" ? Entry : ExportedServices.zero;
 }
@@ -106,7 +111,8 @@ async function change<Data extends ExportData | undefined>(
   const signal = request.openWrite([{ owner: entryOwner("exported-services", "", "default"), part: name }]);
 
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const entry = await readEntry(request, context, signal);
+    // A refusal comes from this read alone, so a deposed leader must not answer it.
+    const entry = await readEntry(request, context, { signal, isConsistent: true });
     const groups = groupsOf(entry);
     if (data === undefined && !groups.has(name)) throw notFound(name);
     if (isEdited(entry, groups)) {
@@ -137,7 +143,7 @@ function resourceResponse(request: RoutedRequest, data: ExportData): HttpRespons
 }
 
 async function read(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const data = groupsOf(await readEntry(request, context, request.signal)).get(nameOf(request));
+  const data = groupsOf(await readEntry(request, context, { signal: request.signal })).get(nameOf(request));
   if (data === undefined) throw notFound(nameOf(request));
   return resourceResponse(request, data);
 }

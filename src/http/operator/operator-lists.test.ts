@@ -19,7 +19,7 @@ let app: App;
 beforeEach(async () => {
   cluster = await TestCluster.open();
   const access = testAccess(() => mayOnly(() => true));
-  const endpoints = [...sharedServiceEndpoints, ...featureGateEndpoints(), ...configEntryEndpoints];
+  const endpoints = [...sharedServiceEndpoints, ...featureGateEndpoints, ...configEntryEndpoints];
   const rpc = new Server({ ...testContext(cluster.store, cluster.consensus), access }, endpoints);
   const limits = { kvValueBytesMax: 1024, txnBytesMax: 1024 };
   app = testApp({

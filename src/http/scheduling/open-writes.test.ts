@@ -71,6 +71,7 @@ const competing: Record<string, readonly [Request, Request]> = {
   "a legacy intention by ID": [["PUT connect/intentions/1", legacy], ["DELETE connect/intentions/1"]],
   "a node": [register(), register({ Node: "N" })],
   "a node's address": [service("web"), service("db", { Address: "192.0.2.2" })],
+  "a node's metadata": [service("web", { NodeMeta: { a: "1" } }), service("db", { NodeMeta: { a: "2" } })],
   "a service": [service("web"), register({ Service: { ID: "web", Service: "other" } })],
   "a service and its deregistration": [service("web"), deregister({ ServiceID: "WEB" })],
   "a service and its node's deregistration": [service("web", { SkipNodeUpdate: true }), deregister()],
@@ -95,6 +96,10 @@ const independent: Record<string, readonly [Request, Request]> = {
   "two nodes": [deregister(), register({ Node: "m" })],
   "nodes of two datacenters": [register(), register({ Datacenter: "dc2" })],
   "two services of one node": [service("web"), service("db")],
+  "two services whose node has its fields in another order": [
+    service("web", { NodeMeta: { a: "1", b: "2" }, TaggedAddresses: { lan: "::1", wan: "::2" } }),
+    service("db", { NodeMeta: { b: "2", a: "1" }, TaggedAddresses: { wan: "::2", lan: "::1" } }),
+  ],
   "a service and its unchanged node": [service("web"), register()],
   "a node and a service that skips it": [register(), service("db", { Address: "::1", SkipNodeUpdate: true })],
   "services of two namespaces": [service("web"), service("web", {}, "?ns=team")],

@@ -7,6 +7,7 @@ import { serverRoutes } from "../server-routes.ts";
 import { createKvBatchRoutes } from "../kv/kv-batch-routes.ts";
 import { configEntryRoutes } from "../mesh/config-entry-routes.ts";
 import { federationStateRoutes } from "../federation/federation-state-routes.ts";
+import { createAclRoutes } from "../acl/acl-routes.ts";
 import { testApp } from "./app.ts";
 
 /** Token secrets are policy rules. The empty token is unlimited. */
@@ -28,7 +29,13 @@ export type Send = (line: string, body?: unknown, token?: string) => Promise<Ans
 /** Returns a function that sends requests from 10.1.2.3. `signal` disconnects them. */
 export function clientOf(rpc: Server, signal?: AbortSignal, blockedEndpoints: readonly string[] = []): Send {
   const app = testApp({
-    routes: [...serverRoutes, ...createKvBatchRoutes(), ...configEntryRoutes, ...federationStateRoutes],
+    routes: [
+      ...serverRoutes,
+      ...createKvBatchRoutes(),
+      ...configEntryRoutes,
+      ...federationStateRoutes,
+      ...createAclRoutes({ access: rpc.context.access }),
+    ],
     context: {
       rpc,
       dnsDomains: ["consul"],

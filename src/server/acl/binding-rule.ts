@@ -9,6 +9,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclBindingRule } from "../../wire/structs/acl.ts";
 import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
+import { objectById } from "../dispatch/object-order.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
@@ -67,6 +68,7 @@ const list = endpoint({
 
 const remove = endpoint({
   method: methods.aclBindingRuleDelete,
+  writtenObject: ({ BindingRuleID }) => objectById("binding rule", BindingRuleID),
   validate: requireLogins,
   handle: async (server, { BindingRuleID: id }, caller) => {
     if (ruleById(caller.scope, id) === undefined) throw aclNotFound("binding rule does not exist");
@@ -132,6 +134,7 @@ async function setRule(
 export function bindingRuleEndpoints(known: MethodValidators): readonly AnyEndpoint[] {
   const set = endpoint({
     method: methods.aclBindingRuleSet,
+    writtenObject: ({ BindingRule }) => objectById("binding rule", BindingRule.ID),
     validate: requireLogins,
     handle: (server, { BindingRule: given }, caller) => {
       return timed(server, "bindingrule.upsert", () =>

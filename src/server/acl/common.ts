@@ -6,6 +6,7 @@ import { aclTokens } from "../../state/acl/tables.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { type Caller, type ServerContext, type ScopedContext, unusedId } from "../context.ts";
 import { features } from "../../wire/gossip/features.ts";
+import { objectById, type WrittenObject } from "../dispatch/object-order.ts";
 import { withoutLocalToken } from "../federation/local-tokens.ts";
 
 /** Placeholder for redacted secrets. */
@@ -20,6 +21,11 @@ export function requireAcls({ access }: ServerContext): Access {
 export function isPrimary(server: ServerContext): boolean {
   const { datacenter, primaryDatacenter } = requireAcls(server).settings;
   return primaryDatacenter === datacenter;
+}
+
+/** Names a policy, role or global token in the primary datacenter. The others forward its writes. */
+export function globalObject({ server }: ScopedContext, kind: string, id: string): WrittenObject | undefined {
+  return server.access !== undefined && isPrimary(server) ? objectById(kind, id) : undefined;
 }
 
 /** Returns true if this datacenter supports local tokens. */

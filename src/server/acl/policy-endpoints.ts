@@ -17,6 +17,7 @@ import { unlessRefused } from "../refused.ts";
 import {
   aclNotFound,
   freshId,
+  globalObject,
   isPrimary,
   isUuid,
   requireAcls,
@@ -85,6 +86,7 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclPolicySet,
+  writtenObject: ({ Policy }, place) => globalObject(place, "policy", Policy.ID),
   forward: toPrimaryUnless(methods.aclPolicySet, isPrimary),
   handle: async (server, request, caller) => {
     const { scope } = caller;
@@ -158,6 +160,7 @@ function checkChange(scope: Scope, given: AclPolicy, sameName: AclPolicy | undef
 
 const remove = endpoint({
   method: methods.aclPolicyDelete,
+  writtenObject: ({ PolicyID }, place) => globalObject(place, "policy", PolicyID),
   forward: toPrimaryUnless(methods.aclPolicyDelete, isPrimary),
   handle: async (server, request, caller) => {
     const policy = byId(caller.scope, request.PolicyID);

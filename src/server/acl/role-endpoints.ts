@@ -13,7 +13,16 @@ import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
-import { requireAcls, aclNotFound, freshId, isPrimary, isUuid, timed, toPrimaryUnless } from "./common.ts";
+import {
+  requireAcls,
+  aclNotFound,
+  freshId,
+  globalObject,
+  isPrimary,
+  isUuid,
+  timed,
+  toPrimaryUnless,
+} from "./common.ts";
 import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
 import { indexWithLinks, resolveLinks, withRoleLinkNames, linkedRows } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
@@ -96,6 +105,7 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclRoleSet,
+  writtenObject: ({ Role }, place) => globalObject(place, "role", Role.ID),
   forward: toPrimaryUnless(methods.aclRoleSet, isPrimary),
   handle: async (server, request, caller) => {
     const role = checked({ server, scope: caller.scope }, request.Role);
@@ -156,6 +166,7 @@ function presentId(scope: Scope, { ID, Name }: AclRole): string {
 
 const remove = endpoint({
   method: methods.aclRoleDelete,
+  writtenObject: ({ RoleID }, place) => globalObject(place, "role", RoleID),
   forward: toPrimaryUnless(methods.aclRoleDelete, isPrimary),
   handle: async (server, request, caller) => {
     const role = byId(caller.scope, request.RoleID);

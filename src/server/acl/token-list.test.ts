@@ -13,6 +13,7 @@ import { stoppedClock } from "../testing/kit.ts";
 import { aclTokenList } from "../../wire/rpc/acl-methods.ts";
 import { AclWorld } from "./testing/kit.ts";
 import { listedTokens } from "./token-list.ts";
+import { updateToken } from "./token-writer.ts";
 import { Scheduler } from "../../lib/scheduling/scheduler.ts";
 
 const encoded = <T>(codec: StructCodec<T>, row: T): Encoded<T> =>
@@ -56,7 +57,11 @@ async function slowWorld() {
     Index,
     list: (MinQueryIndex: number) => world.server.call(aclTokenList, { ...request, MinQueryIndex }),
     narrow: (...names: string[]) =>
-      world.token({ AccessorID, Policies: names.map((Name) => ({ ID: "", Name })) }),
+      // An RPC would wait for a time slice.
+      updateToken(
+        { server: world.context, scope: world.store },
+        AclToken.make({ AccessorID, Policies: names.map((Name) => ({ ID: "", Name })) }),
+      ),
   };
 }
 

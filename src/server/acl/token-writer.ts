@@ -6,6 +6,7 @@
 import { tokenHash } from "../../acl/hashes.ts";
 import { checkHolderSize } from "../../acl/rules-limit.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { aclPolicies, aclRoles, aclTokens, findToken, findTokenBySecret } from "../../state/acl/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -26,28 +27,39 @@ export interface TokenOrigin {
   readonly original?: AclToken;
 }
 
+/** Updates of one token wait for each other, so only a writer outside the API makes one fail twice. */
+const attemptsMax = 10;
+
 type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous">;
 
 /** Creates a token, generating missing IDs. Rejects with Consul's error messages. */
-export function createToken(
+export async function createToken(
   context: ScopedContext,
   given: AclToken,
-  origin: TokenOrigin = {},
+  { isLogin = false, original }: TokenOrigin = {},
 ): Promise<AclToken> {
-  return execute(context, {
-    kind: origin.isLogin === true ? "login" : "create",
-    given,
-    previous: origin.original,
-  });
+  const token = await execute(context, { kind: isLogin ? "login" : "create", given, previous: original });
+  const stored = aclTokens.get(context.scope, token.AccessorID);
+  if (stored === undefined) throw new RpcError("Failed to retrieve token after insertion");
+  return withTokenLinkNames(context.scope, stored);
 }
 
-/** Replaces a token. Omitted fields are cleared, except the secret and other immutable ones. */
-export function updateToken(context: ScopedContext, given: AclToken): Promise<AclToken> {
-  return execute(context, {
-    kind: "update",
-    given,
-    previous: aclTokens.get(context.scope, given.AccessorID),
-  });
+/**
+ * Replaces a token. Omitted fields are cleared, except the secret and other immutable ones.
+ *
+ * Deletions wait for nothing, and some are part of other commands, so only the log's check-and-set keeps an update from
+ * undoing one. The log does not report a mismatch. The next attempt does, if the token is gone.
+ */
+export async function updateToken(context: ScopedContext, given: AclToken): Promise<AclToken> {
+  const read = (): AclToken | undefined => aclTokens.get(context.scope, given.AccessorID);
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const { Hash } = await execute(context, { kind: "update", given, previous: read() });
+    const stored = read();
+    if (stored !== undefined && isSameValue(stored.Hash, Hash)) {
+      return withTokenLinkNames(context.scope, stored);
+    }
+  }
+  throw new RpcError(`token ${given.AccessorID} is being modified concurrently: try again`);
 }
 
 /** Returns true if any token has this accessor or secret. */
@@ -55,6 +67,7 @@ export function isInUse(scope: Scope, id: string): boolean {
   return findToken(scope, id) !== undefined || findTokenBySecret(scope, id) !== undefined;
 }
 
+/** Returns the token as proposed. */
 async function execute(
   { server, scope }: ScopedContext,
   { kind, given, previous }: TokenRequest,
@@ -69,18 +82,18 @@ async function execute(
     isTaken,
     generateId: () => freshId(server, isTaken),
   });
-  const token = withResolvedGrants(scope, draft, previous);
+  const resolved = withResolvedGrants(scope, draft, previous);
+  const ModifyIndex = kind === "update" ? (previous?.ModifyIndex ?? 0) : 0;
+  const token = { ...resolved, Hash: tokenHash(resolved), ...(ModifyIndex > 0 && { ModifyIndex }) };
 
   const refusal = await proposeAcl(server.consensus, aclWrites.setTokens, {
-    Tokens: [{ ...token, Hash: tokenHash(token) }],
+    Tokens: [token],
+    CAS: ModifyIndex > 0,
     AllowMissingLinks: kind === "login",
     ProhibitUnprivileged: kind === "login",
   });
   unlessRefused(refusal, "Failed to apply token write request: ");
-
-  const stored = aclTokens.get(scope, token.AccessorID);
-  if (stored === undefined) throw new RpcError("Failed to retrieve token after insertion");
-  return withTokenLinkNames(scope, stored);
+  return token;
 }
 
 function writableTokens(server: ServerContext): TokenWrite["writable"] {

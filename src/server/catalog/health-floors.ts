@@ -28,6 +28,7 @@ import { mayReadInstance } from "./visible-rows.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { serviceRead, serviceWrite } from "../../wire/acl/row-checks.ts";
+import { getNamespace } from "../../state/namespaces/table.ts";
 import { forEachSliced, allSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { features } from "../../wire/gossip/features.ts";
 
@@ -141,21 +142,13 @@ async function admitFloor(scope: Scope, write: WriteEntry): Promise<void> {
   await Promise.all(keys.map((key) => write("delete", key)));
 }
 
-export function healthFloorEndpoints(): readonly AnyEndpoint[] {
-  // A namespace's writes take turns, so that each counts the earlier ones, and none drops a share that was set again.
-  const lastWrites = new Map<string, Promise<unknown>>();
-  const set = endpoint({
-    method: methods.healthSetFloor,
-    handle: (server, request, caller) => {
-      const { namespace } = caller.scope;
-      const run = (): Promise<boolean> => setFloor(server, request, caller);
-      if (quotaOf(caller.scope) === undefined) return run();
-      const write = (lastWrites.get(namespace) ?? Promise.resolve()).then(run, run);
-      lastWrites.set(namespace, write);
-      return write.finally(() => {
-        if (lastWrites.get(namespace) === write) lastWrites.delete(namespace);
-      });
-    },
-  });
-  return [list, set];
-}
+const set = endpoint({
+  method: methods.healthSetFloor,
+  // Under a quota, each write must count the earlier ones, and none may drop a share that was set again.
+  writtenObject: ({ Service }, { scope, namespace }) => ({
+    key: `floor ${namespace}/${getNamespace(scope, namespace)?.Quota ? "" : foldName(Service)}`,
+  }),
+  handle: setFloor,
+});
+
+export const healthFloorEndpoints: readonly AnyEndpoint[] = [list, set];

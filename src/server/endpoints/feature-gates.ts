@@ -85,38 +85,23 @@ const list = endpoint({
   },
 });
 
-/** Writes run one at a time, because the log command has no check-and-set. */
-function setEndpoint(): AnyEndpoint {
-  let lastWrite: Promise<unknown> = Promise.resolve();
-  return endpoint({
-    method: operatorSetFeatureGate,
-    handle: async ({ consensus }, { Name, Enabled, ExpectedPolicyIndex }, { scope }) => {
-      if (!gates.some(({ name }) => name === Name)) throw new RpcError(unknownGateText(Name));
+const set = endpoint({
+  method: operatorSetFeatureGate,
+  writtenObject: () => ({ key: "feature gates" }),
+  handle: async ({ consensus }, { Name, Enabled, ExpectedPolicyIndex }, { scope }) => {
+    if (!gates.some(({ name }) => name === Name)) throw new RpcError(unknownGateText(Name));
 
-      const write = async (): Promise<{ readonly Applied: boolean; readonly Feature: FeatureGate }> => {
-        const Applied = ExpectedPolicyIndex === 0 || ExpectedPolicyIndex === policyIndex(scope);
-        const settings = settingsOf(scope);
-        if (Applied && settings.get(Name) !== String(Enabled)) {
-          settings.set(Name, String(Enabled));
-          const Entry = SystemMetadataEntry.make({ Key: policyKey, Value: settings.toString() });
-          await propose(
-            consensus,
-            systemMetadataCommand,
-            SystemMetadataRequest.make({ Op: "upsert", Entry }),
-          );
-        }
+    const Applied = ExpectedPolicyIndex === 0 || ExpectedPolicyIndex === policyIndex(scope);
+    const settings = settingsOf(scope);
+    if (Applied && settings.get(Name) !== String(Enabled)) {
+      settings.set(Name, String(Enabled));
+      const Entry = SystemMetadataEntry.make({ Key: policyKey, Value: settings.toString() });
+      await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
+    }
 
-        const gate = listGates(scope).find((one) => one.Name === Name);
-        return { Applied, Feature: must(gate, "the gate is known") };
-      };
+    const gate = listGates(scope).find((one) => one.Name === Name);
+    return { Applied, Feature: must(gate, "the gate is known") };
+  },
+});
 
-      const written = lastWrite.then(write, write);
-      lastWrite = written;
-      return written;
-    },
-  });
-}
-
-export function featureGateEndpoints(): readonly AnyEndpoint[] {
-  return [list, setEndpoint()];
-}
+export const featureGateEndpoints: readonly AnyEndpoint[] = [list, set];

@@ -18,7 +18,6 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { hasLocalTokens } from "../acl/common.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
-import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { serverMembers } from "../known-servers.ts";
 import { nodeNameProblem, redeemEndpoint } from "./redeem.ts";
 import { hashSecret, randomHex } from "./secrets.ts";
@@ -111,7 +110,6 @@ const list = endpoint({
 const revoke = endpoint({
   method: invitationRevoke,
   handle: async ({ consensus }, { ID }, { scope }) => {
-    await verifyBeforeWrite(consensus);
     if (!invitations.has(scope, ID)) throw new RpcError(codes.noInvitation.text);
     await propose(consensus, invitationCommand, InvitationCommand.make({ Op: "delete", ID }));
     return true;

@@ -46,8 +46,6 @@ export const redeemEndpoint: AnyEndpoint = endpoint({
   ignoresToken: () => true,
   validate: (_server, request) => validateJoin(request),
   handle: async (server, request, { scope, job }) => {
-    // A deposed leader may have missed a revocation, and a repeat writes nothing that would reveal that.
-    await server.consensus.verifyLeader();
     // Not audited, or anyone who reaches the RPC port could rotate the audit log's history away.
     if (!invitations.has(scope, request.ID)) throw joinRefusal(unknownInvitationText);
     const trail = beginAudit(server, request, job.address);

@@ -13,7 +13,6 @@ import type { AclRole, AclToken } from "../../wire/structs/acl.ts";
 import { concatSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } from "../context.ts";
-import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { nodeStatusOf, serverById } from "../known-servers.ts";
 import { revokeTokens, tokensOfMachine } from "./tokens.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
@@ -66,7 +65,6 @@ export const removeEndpoint: AnyEndpoint = endpoint({
     const { consensus, pool, clock, settings } = server;
     const { scope } = caller;
     const name = foldName(Node);
-    await verifyBeforeWrite(consensus);
 
     const Stamp = changeStamp(server, { caller });
     const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name));

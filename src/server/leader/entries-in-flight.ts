@@ -1,8 +1,6 @@
 /** Lets a write that seems to change nothing wait for the earlier ones in the log, which may make it a change. */
 import { pause } from "../../lib/async/pause.ts";
-import { AbandonedError } from "../../lib/scheduling/callers.ts";
-import { NotLeaderError } from "../../ports/consensus.ts";
-import type { Caller, ServerContext } from "../context.ts";
+import type { ServerContext } from "../context.ts";
 
 const pollMs = 10;
 
@@ -17,24 +15,4 @@ export async function awaitEntriesInFlight(
     await pause(clock, pollMs);
   }
   return true;
-}
-
-/**
- * Waits as long as a proposal would. Rejects with `AbandonedError` if the RPC is reset, and with `NotLeaderError` if
- * the leadership ends, so that the dispatcher repeats the request at the next leader.
- */
-export async function awaitEarlierWrites(
-  server: ServerContext,
-  { signal }: Pick<Caller, "signal">,
-): Promise<void> {
-  const root = server.unbound ?? server;
-  const { term } = root.consensus.status();
-  const isDeposed = (): boolean => {
-    const status = root.consensus.status();
-    return status.role !== "leader" || status.term !== term;
-  };
-
-  await awaitEntriesInFlight(root, () => signal?.aborted === true || isDeposed());
-  if (signal?.aborted === true) throw new AbandonedError();
-  if (isDeposed()) throw new NotLeaderError();
 }

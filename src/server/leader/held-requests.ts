@@ -1,4 +1,3 @@
-import { assert } from "../../lib/assert.ts";
 import { pauseOrChange, whenResolved } from "../../lib/async/pause.ts";
 import { NoLeaderError, NotLeaderError } from "../../ports/consensus.ts";
 import { wasInFlight } from "../../wire/rpc/error-text.ts";
@@ -10,6 +9,7 @@ import { saveRules } from "../../wire/rpc/retries/retry-rules.ts";
 import { isIdempotent } from "../../wire/rpc/method.ts";
 import { holdForSilence, silenceHoldMs, waitsForSilentHop } from "../../wire/rpc/retries/silence-hold.ts";
 import { awaitLeaderContact } from "./silent-leader.ts";
+import { verifyBeforeWrite } from "./verify-before-write.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -21,18 +21,13 @@ interface Sleep {
   readonly end?: Promise<void>;
 }
 
-/** The requests that wait for a leader between two attempts. */
+/** The requests that wait for a leader between two attempts, or for this leader's quorum. */
 export class HeldRequests {
   readonly #context: ServerContext;
   readonly #forwarder: Forwarder | undefined;
-  readonly #waiting = new Map<() => void, Partial<Caller> | undefined>();
-  /** The callers that the leadership check in flight will wake. */
-  readonly #unconfirmed = new Set<Partial<Caller> | undefined>();
+  readonly #waiting = new Set<() => void>();
   #isSuspended = false;
   #isClosed = false;
-  #awaitsQuorum = false;
-  /** The numbers of the last leadership check that `wakeAtQuorum` has begun, and of the last that has passed. */
-  readonly #checks = { begun: 0, passed: 0 };
 
   constructor(context: ServerContext, forwarder?: Forwarder) {
     this.#forwarder = forwarder;
@@ -113,35 +108,32 @@ export class HeldRequests {
     return leftMs > timerSlackMs ? leftMs : 0;
   }
 
-  /** The number of the first leadership check that will begin after now. */
-  get nextCheck(): number {
-    return this.#checks.begun + 1;
-  }
-
-  /** Reports whether a quorum has confirmed this leader in that check, or in a later one. */
-  hasPassed(check: number): boolean {
-    assert(check > 0, "a request has noted its first check");
-    return this.#checks.passed >= check;
-  }
-
   /**
-   * Wakes the caller as soon as a quorum confirms this leader. The others sleep on: during a transfer, each new write
-   * asks for a check, and would repeat all that the transfer has refused.
+   * Resolves once a quorum has confirmed this leader after the call. Rejects with `NotLeaderError` if it steps down,
+   * and with `NoLeaderError` if a write's hold timeout passes first. A lease suspends that timeout, since the check
+   * also waits for a long command to be applied.
    */
-  wakeAtQuorum(caller: Partial<Caller>): void {
-    this.#unconfirmed.add(caller);
-    if (this.#awaitsQuorum) return;
-    this.#awaitsQuorum = true;
-    this.#checks.begun += 1;
+  async awaitQuorum(call: RoutedCall, { job }: Pick<Caller, "job">): Promise<void> {
+    const { consensus, clock, settings } = this.#context;
+    const check = verifyBeforeWrite(consensus);
+    if (isIdempotent(call.method)) return check;
 
-    void Promise.allSettled([this.#context.consensus.verifyLeader()]).then(([{ status }]) => {
-      this.#awaitsQuorum = false;
-      if (status === "fulfilled") {
-        this.#checks.passed = this.#checks.begun;
-        for (const [wake, waiter] of this.#waiting) if (this.#unconfirmed.has(waiter)) wake();
-      }
-      this.#unconfirmed.clear();
-    });
+    const timeoutMs = settings.rpcHoldTimeoutMs;
+    const hold = new HoldTime(clock, timeoutMs);
+    call.unconfirmedSinceMs ??= clock.monotonicMs();
+    hold.renew(call.unconfirmedSinceMs);
+    const settled = new AbortController();
+    void Promise.allSettled([check]).then(() => settled.abort());
+
+    while (!settled.signal.aborted) {
+      const isLate = this.#isClosed || this.isOver(hold);
+      if (isLate && consensus.status().leaseMs === 0) throw new NoLeaderError();
+      const delayMs = 1 + (hold.isOver ? timeoutMs / retryFraction : timeoutMs - hold.elapsedMs);
+      await this.#sleep({ job, signal: settled.signal }, { delayMs, isUrgent: false });
+    }
+
+    await check;
+    call.unconfirmedSinceMs = undefined;
   }
 
   #sleep(caller: Partial<Caller>, { delayMs, isUrgent, end }: Sleep): Promise<void> {
@@ -149,7 +141,7 @@ export class HeldRequests {
     const { clock } = this.#context;
     const subscribe = (wake: () => void): Disposable => {
       const all = new DisposableStack();
-      all.use(this.#onWake(wake, caller));
+      all.use(this.#onWake(wake));
       if (isUrgent) all.use(this.#context.consensus.onFollowing?.(wake));
       if (end !== undefined) all.use(whenResolved(end)(wake));
       return all;
@@ -159,13 +151,13 @@ export class HeldRequests {
     return paused;
   }
 
-  #onWake(wake: () => void, caller?: Partial<Caller>): Disposable {
-    this.#waiting.set(wake, caller);
+  #onWake(wake: () => void): Disposable {
+    this.#waiting.add(wake);
     return { [Symbol.dispose]: () => void this.#waiting.delete(wake) };
   }
 
   wakeAll(): void {
-    for (const wake of this.#waiting.keys()) wake();
+    for (const wake of this.#waiting) wake();
   }
 }
 

@@ -7,6 +7,8 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { refuseStrangerWithout, type Authorizer } from "../../acl/authorizer.ts";
 import { renderDuration } from "../../lib/duration.ts";
+import { LeadershipLostError } from "../../ports/consensus.ts";
+import { isRefusedEarly } from "../../wire/rpc/retries/retry-rules.ts";
 import { foldName, isSameName } from "../../state/store/fold-name.ts";
 import { expiredLeaseText, isExpiredLease } from "../../wire/external/marks.ts";
 import {
@@ -186,7 +188,13 @@ export class LeaseStore {
       authorizer,
     );
     this.renewals.forget(lease);
-    await this.#write(() => emptyNodeOps(store.partition, lease.Node));
+
+    try {
+      await this.#write(() => emptyNodeOps(store.partition, lease.Node));
+    } catch (error) {
+      // The lease is gone, which a second attempt would deny. A leader's next scan removes the empty node.
+      if (!isRefusedEarly(error) && !(error instanceof LeadershipLostError)) throw error;
+    }
   }
 
   #contextOf({ Namespace = "" }: Pick<LeaseName, "Namespace">): RootContext {

@@ -91,6 +91,10 @@ export class BoundCaller implements Caller {
     return this.#caller.sequence;
   }
 
+  get turn(): Caller["turn"] {
+    return this.#caller.turn;
+  }
+
   watchToken(scope: Scope): void {
     this.#caller.watchToken?.(scope);
   }

@@ -180,7 +180,11 @@ function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boo
   return false;
 }
 
-function resolveNamespace({ endpoint, caller }: TokenCall, given: string): string {
+/** Throws `RpcError` if the method has no namespaces. */
+export function resolveNamespace(
+  { endpoint, caller }: Pick<TokenCall, "endpoint" | "caller">,
+  given: string,
+): string {
   const { tenancy, ignoresNamespace } = endpoint.method;
   if (ignoresNamespace === true) return "";
   // As in Consul, a token's namespace says nothing about those of a peer.

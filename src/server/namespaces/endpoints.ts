@@ -38,7 +38,14 @@ import { AclFilter } from "../acl-filter.ts";
 import { indexWithLinks } from "../acl/links.ts";
 import { managementPolicy, resolveDefaults, withDefaultNames } from "../acl/namespace-acls.ts";
 import { blockingRead, type ReadResult, withIndex } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext, type Caller } from "../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type ServerContext,
+  type Caller,
+  type ScopedContext,
+} from "../context.ts";
+import type { WrittenObject } from "../dispatch/object-order.ts";
 import { unlessRefused } from "../refused.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { concatLists } from "./wildcard.ts";
@@ -69,6 +76,10 @@ async function write(
   }
 
   const stored = getNamespace(scope, row.Name);
+  // Its removal may be in the log, and the write would then create a namespace from the checks of this row.
+  const deletion = stored && namespaceProblem(scope, row.Name);
+  if (deletion !== undefined) throw new RpcError(deletion);
+
   const changesQuota = row.Quota !== null && !isSameValue(row.Quota, stored?.Quota ?? NamespaceQuota.zero);
   if (changesQuota) requirePermission(authorizer, "operator:write");
   const problem = definitionProblem(row) ?? (stored === undefined ? creationProblem(scope, row) : undefined);
@@ -90,6 +101,10 @@ async function write(
     Policy,
   });
   return withDefaultNames(scope, unlessRefused(written) as Namespace);
+}
+
+function namespaceObject({ server }: ScopedContext, name: string): WrittenObject | undefined {
+  return server.primary === undefined ? { key: `namespace ${name.toLowerCase()}` } : undefined;
 }
 
 function validName(given: string): string {
@@ -120,6 +135,7 @@ function creationProblem(scope: Scope, { Name }: Namespace): string | undefined 
 /** Only marks the namespace. `namespaceRemoval` does the rest. */
 const remove = endpoint({
   method: namespaceDelete,
+  writtenObject: ({ Name }, place) => namespaceObject(place, Name),
   handle: async (server, request, caller) => {
     const { consensus, clock, primary } = server;
     const { scope } = caller;
@@ -257,7 +273,11 @@ const admit = endpoint({
 });
 
 export const namespaceEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: namespaceWrite, handle: write }),
+  endpoint({
+    method: namespaceWrite,
+    writtenObject: ({ Namespace: { Name } }, place) => namespaceObject(place, Name),
+    handle: write,
+  }),
   remove,
   list,
   services,

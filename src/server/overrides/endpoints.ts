@@ -1,7 +1,6 @@
 /** The `Override.*` endpoints. Like maintenance mode, they work on a short disk: the catalog bounds their records. */
 import * as codes from "../../domain/errors/codes.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
-import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { type Authorizer, requirePermission } from "../../acl/authorizer.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceWrite } from "../../wire/acl/row-checks.ts";
@@ -52,7 +51,7 @@ const applyToInstances = endpoint({
       throw invalidOverride("select a service, or a node and a service ID");
     }
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
-    const view = await currentView(server, caller);
+    const view = currentView(caller);
     const targets = await caller.job.run(
       selectTargets(view, request, { authorizer: caller.authorizer, filter }),
     );
@@ -64,7 +63,7 @@ const applyToNode = endpoint({
   method: overrideApplyNode,
   handle: async (server, request, caller) => {
     validate(request);
-    const view = await currentView(server, caller, request.Node);
+    const view = currentView(caller, request.Node);
     const node = getNode(view, request.Node);
     const record = getOverride(view, nodeTarget(request.Node));
     const name = (node ?? record)?.Node ?? request.Node;
@@ -76,9 +75,7 @@ const applyToNode = endpoint({
 });
 
 /** Copies the caller's namespace, and those with instances on `node`. */
-async function currentView({ consensus }: ServerContext, { scope }: Caller, node?: string): Promise<Scope> {
-  // A deposed leader must not answer that there is nothing to end.
-  await verifyBeforeWrite(consensus);
+function currentView({ scope }: Caller, node?: string): Scope {
   const live = scope.unwatched("a write does not block");
   return live.frozen(
     node === undefined ? [] : tenantsOf(live.partition, node).map(({ namespace }) => namespace),

@@ -3,14 +3,13 @@ import type { Caller, ServerContext } from "../context.ts";
 import { verifyBeforeWrite } from "../leader/verify-before-write.ts";
 import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 import { serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
-import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthCheck, RegisterRequest, DeregisterRequest } from "../../wire/structs/catalog.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getNode, getOwnCheck, scopeOfCheck } from "../../state/catalog/tables.ts";
 import { nodeOf } from "../../state/catalog/nodes.ts";
-import { storedService } from "../../state/catalog/services.ts";
+import { hasRegisteredFields } from "../../state/catalog/services.ts";
 import { isEqualIgnoring, isSameNode } from "../../state/catalog/same-rows.ts";
 import { hasOverrides, registeredService, settingsOf } from "../../state/overrides/table.ts";
 import { drainedBy, drainCheckText } from "../../state/overrides/projection.ts";
@@ -46,18 +45,9 @@ export function repeatsRegistration(scope: Scope, request: RegisterRequest): boo
   return (
     (Drain ?? Weight) !== null &&
     (request.SkipNodeUpdate || isSameNode(scope, node, nodeOf(request))) &&
-    isEqualIgnoring(
-      {},
-      withoutVirtualIps(stored),
-      withoutVirtualIps(storedService(scope.own(request.Service), 0, 0)),
-    ) &&
+    hasRegisteredFields(scope, stored, request.Service) &&
     (request.Checks ?? []).every((check) => check !== null && repeatsCheck(scope, check, stored))
   );
-}
-
-function withoutVirtualIps(service: NodeService): NodeService {
-  const own = Object.entries(service.TaggedAddresses ?? {}).filter(([tag]) => !tag.startsWith(virtualIpTag));
-  return { ...service, TaggedAddresses: Object.fromEntries(own) };
 }
 
 function repeatsCheck(scope: Scope, check: HealthCheck, { ID, Service, Tags }: NodeService): boolean {

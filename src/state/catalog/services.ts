@@ -1,6 +1,7 @@
 /** Service instance mutations. Source: Consul's ensureServiceTxn and deleteServiceTxn. */
 import * as codes from "../../domain/errors/codes.ts";
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
+import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import type { NodeService, RegisteredService, Weights } from "../../wire/definitions/service.ts";
 import { deleteCheck } from "./checks.ts";
 import { checksOfService, getNode, getService, rowKey, services, checks } from "./tables.ts";
@@ -111,6 +112,20 @@ export function storedService(
     CreateIndex: createIndex,
     ModifyIndex: modifyIndex,
   };
+}
+
+/** Tests if a row is what the state machine stores for the registered service. */
+export function hasRegisteredFields(scope: Scope, row: NodeService, given: RegisteredService): boolean {
+  return isEqualIgnoring(
+    {},
+    withoutVirtualIps(row),
+    withoutVirtualIps(storedService(scope.own(given), 0, 0)),
+  );
+}
+
+function withoutVirtualIps(service: NodeService): NodeService {
+  const own = Object.entries(service.TaggedAddresses ?? {}).filter(([tag]) => !tag.startsWith(virtualIpTag));
+  return { ...service, TaggedAddresses: Object.fromEntries(own) };
 }
 
 function usableWeights(weights: Weights | null): Weights {

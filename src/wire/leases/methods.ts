@@ -22,6 +22,7 @@ export const leaseList = read("Lease.List", {
   tenancy: "namespace",
 });
 export const leaseRegister = write("Lease.Register", {
+  trustsLease: true,
   writtenRows: leaseRegistrationRows,
   addsData: "endpoint decides",
   request: LeaseRegisterRequest,
@@ -30,6 +31,7 @@ export const leaseRegister = write("Lease.Register", {
   tenancy: "namespace",
 });
 export const leaseRenew = write("Lease.Renew", {
+  trustsLease: true,
   isPrioritized: true,
   request: LeaseRequest,
   reply: Lease,

@@ -22,6 +22,7 @@ const contenderWrite: Checks<Pick<ProgressRequest, "Op" | "Key">> = [
 ];
 
 export const coordinationApply = write("Coordination.Apply", {
+  trustsLease: true,
   writeTargets: (request) => (request.Op === "claim" ? [] : keyTargets(request)),
   request: CoordinationRequest,
   reply: CoordinationReply,

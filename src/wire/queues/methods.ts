@@ -31,6 +31,7 @@ export const queueWrite: Checks<QueueRequest> = [
 ];
 
 export const queueApply = write("Queue.Apply", {
+  trustsLease: true,
   writeTargets: keyTargets,
   request: QueueRequest,
   reply: QueueReply,
@@ -40,6 +41,7 @@ export const queueApply = write("Queue.Apply", {
 });
 /** Acknowledges an item and claims the next. The reply has the acknowledgement's status, and the session's item. */
 export const queueAdvance = write("Queue.Advance", {
+  trustsLease: true,
   writeTargets: keyTargets,
   request: AdvanceRequest,
   reply: CoordinationReply,

@@ -10,6 +10,7 @@ import { DCSpecificRequest } from "../structs/common.ts";
 import { read, write } from "./method.ts";
 
 export const aclOidcAuthUrl = write("ACL.OIDCAuthURL", {
+  trustsLease: true,
   request: AclOidcAuthUrlRequest,
   reply: AclOidcAuthUrlResponse,
   access: { open: "The auth method authenticates the caller." },
@@ -17,6 +18,7 @@ export const aclOidcAuthUrl = write("ACL.OIDCAuthURL", {
   rateClass: "read",
 });
 export const aclOidcCallback = write("ACL.OIDCCallback", {
+  trustsLease: true,
   request: AclOidcCallbackRequest,
   reply: AclToken,
   access: { open: "The auth method authenticates the caller." },

@@ -28,6 +28,7 @@ export const aclTokenBatchRead = read("ACL.TokenBatchRead", {
   tenancy: "namespace",
 });
 export const aclTokenClone = write("ACL.TokenClone", {
+  trustsLease: true,
   addsData: "always",
   request: acl.AclTokenSetRequest,
   reply: AclToken,
@@ -36,6 +37,7 @@ export const aclTokenClone = write("ACL.TokenClone", {
   rateClass: "read",
 });
 export const aclTokenSet = write("ACL.TokenSet", {
+  trustsLease: ({ ACLToken, Create }) => Create || ACLToken.AccessorID === "",
   addsData: "always",
   request: acl.AclTokenSetRequest,
   reply: AclToken,
@@ -194,6 +196,7 @@ export const aclAuthMethodList = read("ACL.AuthMethodList", {
 });
 
 export const aclLogin = write("ACL.Login", {
+  trustsLease: true,
   request: acl.AclLoginRequest,
   reply: AclToken,
   access: { open: "The auth method authenticates the caller." },

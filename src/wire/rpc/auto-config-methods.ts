@@ -5,6 +5,7 @@ import { AutoConfigRequest, AutoConfigResponse } from "../structs/auto-config.ts
 import { write } from "./method.ts";
 
 export const autoConfigInitial = write("AutoConfig.InitialConfiguration", {
+  trustsLease: true,
   request: inBytes(AutoConfigRequest),
   reply: inBytes(AutoConfigResponse),
   access: { open: "A JWT authenticates the caller." },

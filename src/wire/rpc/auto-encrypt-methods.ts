@@ -20,6 +20,7 @@ export const SignedResponse = struct("SignedResponse", {
 export type SignedResponse = Infer<typeof SignedResponse>;
 
 export const autoEncryptSign = write("AutoEncrypt.Sign", {
+  trustsLease: true,
   request: CaSignRequest,
   reply: SignedResponse,
   access: {

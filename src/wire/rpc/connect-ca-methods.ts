@@ -31,6 +31,7 @@ export const connectCaConfigurationSet = write("ConnectCA.ConfigurationSet", {
   tenancy: "cluster",
 });
 export const connectCaSign = write("ConnectCA.Sign", {
+  trustsLease: true,
   request: CaSignRequest,
   reply: IssuedCert,
   access: {
@@ -42,6 +43,7 @@ export const connectCaSign = write("ConnectCA.Sign", {
   tenancy: "cluster",
 });
 export const connectCaSignIntermediate = write("ConnectCA.SignIntermediate", {
+  trustsLease: true,
   request: CaSignRequest,
   reply: str,
   access: { requires: "operator:write" },

@@ -29,6 +29,7 @@ export const kvsDeleted = read("KVS.Deleted", {
 });
 /** Returns false for a failed check-and-set. */
 export const kvsRevert = write("KVS.Revert", {
+  trustsLease: true,
   writeTargets: keyTargets,
   addsData: "endpoint decides",
   request: KeyRevertRequest,
@@ -37,6 +38,7 @@ export const kvsRevert = write("KVS.Revert", {
   tenancy: "namespace",
 });
 export const kvsPurge = write("KVS.Purge", {
+  trustsLease: true,
   writeTargets: keyTargets,
   request: KeyPurgeRequest,
   reply: bool,

@@ -73,6 +73,8 @@ interface Declaration<Q, R> extends Traits<Q, R> {
   readonly writeTargets?: (request: NoInfer<Q>) => readonly WriteTarget[];
   /** Lists the rows by which a later write cancels this one, once its sender has closed. */
   readonly writtenRows?: (request: NoInfer<Q>, namespace: string) => readonly WrittenRow[];
+  /** Lets a leader with a read lease run the write without asking a quorum. For frequent writes, and for repairs. */
+  readonly trustsLease?: true | ((request: NoInfer<Q>) => boolean);
   readonly access: DeclaredAccess<NoInfer<Q>>;
   /**
    * Overrides the kind's class where Consul's differs (agent/consul/rate). `exempt` lets operators reach an overloaded
@@ -93,6 +95,7 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly readTargets?: (request: never) => readonly WriteTarget[];
   readonly writeTargets?: (request: never) => readonly WriteTarget[];
   readonly writtenRows?: (request: never, namespace: string) => readonly WrittenRow[];
+  readonly trustsLease?: true | ((request: never) => boolean);
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;
   /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */
@@ -179,6 +182,12 @@ export function isRead({ kind }: Pick<RpcMethod<unknown, unknown>, "kind">): boo
 export function needsLeader({ kind }: Pick<RpcMethod<unknown, unknown>, "kind">, request: unknown): boolean {
   if (kind !== "read") return kind !== "local";
   return (request as { readonly AllowStale?: boolean } | null)?.AllowStale !== true;
+}
+
+/** Tests whether the read lease suffices for a call. It does for every read, unless the endpoint asks the quorum. */
+export function trustsLease(method: RpcMethod<unknown, unknown>, request: unknown): boolean {
+  const { kind, trustsLease: declared } = method;
+  return kind !== "write" || declared === true || declared?.(request as never) === true;
 }
 
 /** RPC client for local or remote servers. */

@@ -39,6 +39,7 @@ const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
 export const kvsApply = write("KVS.Apply", {
+  trustsLease: true,
   writeTargets: ({ Op, DirEnt, TTL }) => [verbTarget({ Verb: Op, DirEnt, TTL })],
   proposalBytes: ({ DirEnt }) => keyWriteBytes(DirEnt),
   addsData: "endpoint decides",
@@ -76,6 +77,7 @@ export const kvsListKeys = read("KVS.ListKeys", {
 export const txnApply = write("Txn.Apply", txnWriteTraits);
 export const txnRead = read("Txn.Read", txnReadTraits);
 export const sessionApply = write("Session.Apply", {
+  trustsLease: ({ Op }) => Op === "create",
   addsData: "endpoint decides",
   request: session.SessionRequest,
   reply: str,
@@ -102,6 +104,7 @@ export const sessionNode = read("Session.NodeSessions", {
   tenancy: "namespace",
 });
 export const sessionRenew = write("Session.Renew", {
+  trustsLease: true,
   isPrioritized: true,
   request: session.SessionSpecificRequest,
   reply: session.IndexedSessions,
@@ -118,6 +121,7 @@ const catalogWrite = {
 } as const;
 
 export const catalogRegister = write("Catalog.Register", {
+  trustsLease: true,
   writtenRows: registrationRows,
   writeTargets: nodeTargets,
   isPrioritized: true,
@@ -130,6 +134,7 @@ export const catalogRegister = write("Catalog.Register", {
   tenancy: "namespace",
 });
 export const catalogDeregister = write("Catalog.Deregister", {
+  trustsLease: true,
   writtenRows: deregistrationRows,
   writeTargets: nodeTargets,
   request: catalog.DeregisterRequest,
@@ -139,6 +144,7 @@ export const catalogDeregister = write("Catalog.Deregister", {
 });
 /** A Proconsul extension. */
 export const catalogFailCheck = write("Catalog.FailCheck", {
+  trustsLease: true,
   request: catalog.FailCheckRequest,
   reply: Empty,
   access: {
@@ -264,6 +270,7 @@ export const raftConfiguration = read("Operator.RaftGetConfiguration", {
   rateClass: "exempt",
 });
 export const raftRemovePeerByAddress = write("Operator.RaftRemovePeerByAddress", {
+  trustsLease: true,
   request: operator.RaftRemovePeerRequest,
   reply: Empty,
   access: { requires: "operator:write" },
@@ -271,6 +278,7 @@ export const raftRemovePeerByAddress = write("Operator.RaftRemovePeerByAddress",
   rateClass: "exempt",
 });
 export const raftRemovePeerById = write("Operator.RaftRemovePeerByID", {
+  trustsLease: true,
   request: operator.RaftRemovePeerRequest,
   reply: Empty,
   access: { requires: "operator:write" },

@@ -32,6 +32,7 @@ export const catalogGatewayServices = read("Catalog.GatewayServices", {
   carriesRestrictions: true,
 });
 export const coordinateUpdate = write("Coordinate.Update", {
+  trustsLease: true,
   request: CoordinateUpdateRequest,
   reply: Empty,
   access: { checks: nodeWrite },
@@ -65,6 +66,7 @@ export const operatorUsage = read("Operator.Usage", {
   tenancy: "cluster",
 });
 export const operatorTransferLeader = write("Operator.TransferLeader", {
+  trustsLease: true,
   request: TransferLeaderRequest,
   reply: TransferLeaderResponse,
   access: { requires: "operator:write" },

@@ -17,6 +17,7 @@ import { txnRows } from "../rpc/writes/written-rows.ts";
 
 /** Shared by the plain, extended and cross-namespace methods. */
 export const txnWriteTraits = {
+  trustsLease: true,
   writeTargets: txnTargets,
   writtenRows: txnRows,
   readTargets: txnReads,
@@ -54,6 +55,7 @@ export function encodedBatchBytesMax(ops: readonly KVBatchOp[]): number {
  * that before it reads a body.
  */
 export const kvsApplyBatch = write("KVS.ApplyBatch", {
+  trustsLease: true,
   writeTargets: ({ Ops }) => commonTree(Ops ?? []),
   addsData: "endpoint decides",
   request: KVBatchRequest,

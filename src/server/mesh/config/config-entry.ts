@@ -29,9 +29,22 @@ import type { ConfigEntryRequest } from "../../../wire/structs/config/requests.t
 import { blockingRead, type ReadResult, type SlicedRead } from "../../blocking.ts";
 import { costProblem } from "./entry-cost.ts";
 import { entrySizeProblem } from "./entry-sizes.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ServerContext,
+  type WritePlace,
+} from "../../context.ts";
+import type { WrittenObject } from "../../dispatch/object-order.ts";
+import { configKey } from "../../../wire/structs/config/stored-entry.ts";
 import { requireEntryRead, demandReplace, requireEntryWrite, mayRead } from "./entry-authorization.ts";
-import { entryProblem, nameProblem, normalizeEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
+import {
+  entryProblem,
+  isSameEntry,
+  nameProblem,
+  normalizeEntry,
+} from "../../../wire/structs/config/rules/entry-rules.ts";
 import { ineffectiveExportProblem } from "../../../wire/structs/config/rules/gateway-rules.ts";
 import { certificateProblems } from "./certificate-rules.ts";
 import { refuseIfConsulPanics, refuseUnenforceable } from "./mixed-cluster.ts";
@@ -79,8 +92,30 @@ function refuseExports({ Entry, Datacenter }: ConfigEntryRequest): void {
   throw new RpcError(`exported-services writes ${rule}`);
 }
 
+/** Writes share commits, since the stored entry matters only for its spelling, which the permissions cover. */
+function entryObject(
+  { Entry }: ConfigEntryRequest,
+  { server, namespace }: WritePlace,
+): WrittenObject | undefined {
+  if (server.primary !== undefined) return undefined;
+  const named = emptyEntry(Entry.Kind, nameOfEntry(Entry), namespaceOf(Entry) || namespace);
+  const spelling = qualifiedNameOf(normalizeEntry(named));
+  return { key: configKey(Entry.Kind, spelling), spelling };
+}
+
+/** Tests whether a write changes nothing, whichever of the proposals in flight succeed. `null` is a deletion. */
+function isNoOp({ turn }: Caller, entry: ConfigEntry | null, stored: ConfigEntry | undefined): boolean {
+  const isSame = (other: ConfigEntry | null): boolean =>
+    entry === null || other === null ? entry === other : isSameEntry(entry, other);
+  const running = [...(turn?.running ?? [])];
+  return (
+    isSame(stored ?? null) && running.every(({ proposed }) => proposed === undefined || isSame(proposed))
+  );
+}
+
 const apply = endpoint({
   method: methods.configEntryApply,
+  writtenObject: entryObject,
   handle: async (server, request, caller) => {
     // Config entries are global and written in the primary datacenter.
     const { primary } = server;
@@ -102,22 +137,19 @@ const apply = endpoint({
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
 
-    const { consensus, proposedEntries, chainAdmission } = server.unbound ?? server;
-    const write = { kind: Entry.Kind, name: qualifiedNameOf(Entry), entry: Entry };
-    const before = readWrittenEntry(caller.scope, write);
+    const { consensus, chainAdmission } = server.unbound ?? server;
+    const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
     demandReplace(caller.authorizer, before);
-    if (proposedEntries.isNoOp(write, before)) return true;
+    if (isNoOp(caller, Entry, before)) return true;
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
     requireDiskSpace(server.consensus, () => true);
 
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
     const Stamp = changeStamp(server, { caller });
-    const done = await proposedEntries.track(
-      write,
-      chainAdmission.admit(caller.scope, Entry, () =>
-        proposeConfigEntry(consensus, { ...request, Entry, Op, Token: "", Stamp }),
-      ),
+    if (caller.turn !== undefined) caller.turn.proposed = Entry;
+    const done = await chainAdmission.admit(caller.scope, Entry, () =>
+      proposeConfigEntry(consensus, { ...request, Entry, Op, Token: "", Stamp }),
     );
     server.metrics.timer("config_entry.apply", server.clock.monotonicMs() - startMs);
     return done;
@@ -126,6 +158,7 @@ const apply = endpoint({
 
 const remove = endpoint({
   method: methods.configEntryDelete,
+  writtenObject: entryObject,
   handle: async (server, request, caller) => {
     const { primary } = server;
     if (primary !== undefined) return callPrimary({ server, caller }, methods.configEntryDelete, request);
@@ -133,18 +166,15 @@ const remove = endpoint({
     const Entry = normal(server, request.Entry, caller);
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
 
-    const { consensus, proposedEntries } = server.unbound ?? server;
-    const write = { kind: Entry.Kind, name: qualifiedNameOf(Entry), entry: undefined };
-    const before = readWrittenEntry(caller.scope, write);
+    const { consensus } = server.unbound ?? server;
+    const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
     demandReplace(caller.authorizer, before);
-    if (proposedEntries.isNoOp(write, before)) return { Deleted: true };
+    if (isNoOp(caller, null, before)) return { Deleted: true };
     const isCas = request.Op === "delete-cas";
     const Op = isCas ? request.Op : "delete";
     const Stamp = changeStamp(server, { caller });
-    const done = await proposedEntries.track(
-      write,
-      proposeConfigEntry(consensus, { ...request, Entry, Op, Token: "", Stamp }),
-    );
+    if (caller.turn !== undefined) caller.turn.proposed = null;
+    const done = await proposeConfigEntry(consensus, { ...request, Entry, Op, Token: "", Stamp });
     server.metrics.timer("config_entry.delete", server.clock.monotonicMs() - startMs);
     return { Deleted: done || !isCas };
   },

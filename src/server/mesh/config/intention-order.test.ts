@@ -3,40 +3,31 @@ import { HttpWorld } from "../../../http/testing/world.ts";
 import { intentionApply, intentionList } from "../../../wire/rpc/intention-methods.ts";
 import { Intention, IntentionListRequest, IntentionRequest } from "../../../wire/structs/intention.ts";
 import type { RootContext } from "../../context.ts";
+import { HeldLog } from "../../testing/held-log.ts";
+import { LeadershipLostError } from "../../../ports/consensus.ts";
 import { configEntryApply, configEntryDelete } from "../../../wire/rpc/config-entry-methods.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
+import { normalizeEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
 import { emptyEntry } from "../../../wire/structs/config/entry.ts";
 import { ServiceIntentions, SourceIntention } from "../../../wire/structs/config/intentions.ts";
 
+type WriteOptions = Partial<Intention> & { readonly signal?: AbortSignal; readonly Token?: string };
+
 /** A leader whose entries stay in flight until `commit`. */
 async function setUp() {
-  const { clock, context, rpc } = new HttpWorld({ authority: {} as NonNullable<RootContext["authority"]> });
+  const world = new HttpWorld({ authority: {} as NonNullable<RootContext["authority"]> });
+  const { clock, context, rpc } = world;
   await clock.pass(0);
-  const { consensus } = context;
-  const [propose, status] = [consensus.propose.bind(consensus), consensus.status.bind(consensus)];
-  const log: (() => void)[] = [];
-  let lastIndex = 0;
-  consensus.propose = (command) => {
-    lastIndex += 1;
-    return new Promise((resolve) => void log.push(() => resolve(propose(command))));
-  };
-  consensus.status = () => ({ ...status(), lastIndex, appliedIndex: lastIndex - log.length });
+  const log = new HeldLog(world);
+  const observe = (reply: Promise<unknown>) => log.observe(reply);
 
-  const observe = async (reply: Promise<unknown>) => {
-    const call = { state: "waiting" };
-    reply.then(
-      () => (call.state = "done"),
-      (error: Error) => (call.state = error.message),
-    );
-    await clock.pass(50);
-    return call;
-  };
-  const write = (Op: string, SourceName: string, signal?: AbortSignal) => {
-    const given = Intention.make({ SourceName, DestinationName: "db", Action: "allow" });
-    return observe(rpc.call(intentionApply, IntentionRequest.make({ Op, Intention: given }), signal));
+  const write = (Op: string, SourceName: string, { signal, Token = "", ...more }: WriteOptions = {}) => {
+    const given = Intention.make({ SourceName, DestinationName: "db", Action: "allow", ...more });
+    return observe(rpc.call(intentionApply, IntentionRequest.make({ Op, Token, Intention: given }), signal));
   };
   /** Allows one source. Without one, it deletes the entry. */
-  const writeEntry = (Name: string, source?: string) => {
-    const request = { Datacenter: "", Token: "", Op: "", Entry: emptyEntry("service-intentions", Name) };
+  const writeEntry = (Name: string, source?: string, Token = "") => {
+    const request = { Datacenter: "", Token, Op: "", Entry: emptyEntry("service-intentions", Name) };
     if (source === undefined) return observe(rpc.call(configEntryDelete, request));
     const Sources = [SourceIntention.make({ Name: source, Action: "allow" })];
     return observe(
@@ -48,11 +39,11 @@ async function setUp() {
   };
   /** Returns the sources that remain. */
   const commit = async (): Promise<string[]> => {
-    for (; log.length > 0; await clock.pass(50)) for (const apply of log.splice(0)) apply();
+    await log.commit();
     const { Intentions } = await rpc.call(intentionList, IntentionListRequest.zero);
     return (Intentions ?? []).map(({ SourceName }) => SourceName);
   };
-  return { clock, consensus, log, write, writeEntry, commit };
+  return { clock, rpc, consensus: context.consensus, log, write, writeEntry, commit };
 }
 
 test("the deletion of an absent intention waits for its creation in the log", async () => {
@@ -65,29 +56,144 @@ test("the deletion of an absent intention waits for its creation in the log", as
   expect([await commit(), deletion.state]).toEqual([[], "done"]);
 });
 
-test.each([
-  ["its RPC is reset", "context canceled"],
-  ["the leadership ends", "No cluster leader"],
-])("the deletion of an absent intention is not acknowledged if %s while it waits", async (event, error) => {
-  const { clock, consensus, write } = await setUp();
-  await write("upsert", "web");
-  const sender = new AbortController();
-  const deletion = await write("delete", "web", sender.signal);
-
-  const status = consensus.status();
-  if (event === "its RPC is reset") sender.abort();
-  else consensus.status = () => ({ ...status, role: "follower", leaderId: undefined });
-  await clock.pass(10_000);
-  expect(deletion.state).toBe(error);
-});
-
-test("an intention that has lost its check-and-set is not repeated once its RPC is reset", async () => {
-  const { write, commit } = await setUp();
+test("a write that waits leaves at once if its RPC is reset", async () => {
+  const { clock, write, commit } = await setUp();
   const sender = new AbortController();
   await write("upsert", "api");
-  await write("upsert", "web", sender.signal);
+  const waiting = await write("upsert", "web", { signal: sender.signal });
   sender.abort();
+  const late = await write("upsert", "cron", { signal: sender.signal });
+  await clock.pass(0);
+  expect([waiting.state, late.state]).toEqual(["context canceled", "context canceled"]);
   expect(await commit()).toEqual(["api"]);
+});
+
+test.each([
+  ["in a later batch", 0],
+  ["in the same batch", 1],
+])(
+  "a deletion %s is not acknowledged while the intention's creation has an unknown outcome",
+  async (_, ahead) => {
+    const { clock, consensus, log, write } = await setUp();
+    if (ahead > 0) await write("upsert", "api");
+    const creation = await write("upsert", "web");
+    const deletion = await write("delete", "web");
+    if (ahead > 0) log.inFlight.shift()?.();
+    await clock.pass(0);
+
+    const status = consensus.status();
+    consensus.status = () => ({ ...status, role: "follower", leaderId: undefined });
+    log.inFlight.shift()?.(new LeadershipLostError());
+    await clock.pass(10_000);
+    expect([creation.state, deletion.state]).toEqual([
+      new LeadershipLostError().message,
+      "No cluster leader",
+    ]);
+  },
+);
+
+test("250 intentions that wait share commits, and a deletion by ID keeps its place among them", async () => {
+  const { rpc, log, write, commit } = await setUp();
+  await write("create", "old");
+  await commit();
+  const { Intentions } = await rpc.call(intentionList, IntentionListRequest.zero);
+
+  const calls = [];
+  for (let at = 0; at < 250; at += 1) {
+    if (at === 50) {
+      calls.push(await write("delete", "", { ID: Intentions?.[0]?.ID ?? "", DestinationName: "" }));
+    }
+    calls.push(await write("create", at === 50 ? "old" : `web-${at}`));
+  }
+  expect(log.inFlight).toHaveLength(1);
+  expect(await commit()).toHaveLength(250);
+  expect(new Set(calls.map(({ state }) => state))).toEqual(new Set(["done"]));
+  expect(log.proposalCount).toBe(6);
+});
+
+const writer = 'service "db" { policy = "write" intentions = "write" }';
+
+test("each intention of a batch has its own result", async () => {
+  const { write, commit } = await setUp();
+  const HTTP = { PathExact: "/", PathPrefix: "", PathRegex: "", Header: null, Methods: null };
+  const l7 = { Action: "", Permissions: [{ Action: "allow", HTTP, JWT: null }] };
+  const calls = [
+    await write("upsert", "a"),
+    await write("upsert", "b"),
+    await write("upsert", "invalid", { Action: "perhaps" }),
+    await write("upsert", "c"),
+    await write("upsert", "http", l7),
+    await write("upsert", "http"),
+    await write("upsert", "d"),
+  ];
+
+  expect(await commit()).toEqual(["a", "b", "c", "d", "http"]);
+  const refusals = [expect.stringContaining("Action"), "done", expect.stringContaining("protocol")];
+  expect(calls.map(({ state }) => state)).toEqual(["done", "done", ...refusals, "done", "done"]);
+});
+
+test("intentions share a commit only with those of their token, whose permissions are checked for each", async () => {
+  const { log, write, commit } = await setUp();
+  await write("upsert", "a");
+  await write("upsert", "b");
+  await write("upsert", "c", { Token: writer });
+  const denied = await write("upsert", "denied", { Token: writer, DestinationName: "DB" });
+  await write("upsert", "d");
+  expect([await commit(), denied.state, log.proposalCount]).toEqual([
+    ["a", "b", "c", "d"],
+    "Permission denied",
+    4,
+  ]);
+});
+
+test("a batch that removes the last intention deletes the entry, and then creates it again", async () => {
+  const { write, commit } = await setUp();
+  await write("upsert", "a");
+  const calls = [
+    await write("upsert", "b"),
+    await write("delete", "a"),
+    await write("delete", "b"),
+    await write("upsert", "c"),
+  ];
+  expect([await commit(), calls.map(({ state }) => state)]).toEqual([["c"], Array(4).fill("done")]);
+});
+
+test("an intention is repeated if a writer outside the API changes its entry, unless its RPC is reset", async () => {
+  for (const isReset of [false, true]) {
+    const { consensus, write, commit } = await setUp();
+    const Sources = [SourceIntention.make({ Name: "api", Action: "allow" })];
+    const Entry = normalizeEntry(ServiceIntentions.make({ Kind: "service-intentions", Name: "db", Sources }));
+    void proposeConfigEntry(consensus, { Datacenter: "", Token: "", Op: "upsert", Entry });
+    const sender = new AbortController();
+    await write("upsert", "web", { signal: sender.signal });
+    if (isReset) sender.abort();
+    expect(await commit()).toEqual(isReset ? ["api"] : ["api", "web"]);
+  }
+});
+
+test("writes of an entry share a commit, but wait for an intention, and behind a waiting write", async () => {
+  const { clock, log, write, writeEntry, commit } = await setUp();
+  for (const source of ["a", "b"]) await writeEntry("db", source);
+  await write("upsert", "c");
+  for (const source of ["d", "e"]) await writeEntry("db", source);
+
+  for (const count of [2, 1, 2]) {
+    expect(log.inFlight).toHaveLength(count);
+    for (const apply of log.inFlight.splice(0)) apply();
+    await clock.pass(0);
+  }
+  expect(await commit()).toEqual(["e"]);
+});
+
+test("a write in flight to another spelling neither undoes a later one, nor evades its permission", async () => {
+  const { writeEntry, commit } = await setUp();
+  await writeEntry("db", "a");
+  await commit();
+
+  await writeEntry("DB", "b");
+  const denied = await writeEntry("db", "c", writer);
+  await writeEntry("db", "a");
+  expect([await commit(), denied.state]).toEqual([["a"], expect.stringContaining("Permission denied")]);
 });
 
 test("a write that changes nothing is acknowledged at once while other entries are in flight", async () => {
@@ -125,7 +231,7 @@ test("repeating the stored entry stops costing log entries once only such writes
 
   for (const source of ["a", "b", "a"]) await writeEntry("db", source);
   await writeEntry("db", "a");
-  for (const apply of log.splice(0, 2)) apply();
+  for (const apply of log.inFlight.splice(0, 2)) apply();
   await clock.pass(50);
-  expect([await writeEntry("db", "a"), log.length]).toEqual([{ state: "done" }, 1]);
+  expect([await writeEntry("db", "a"), log.inFlight.length]).toEqual([{ state: "done" }, 1]);
 });

@@ -107,7 +107,7 @@ export function ownIntentions(scope: Scope): MaybeSliced<readonly Intention[]> {
 /** Fills the scope's namespace in where a request names none. A peer's service is in its default namespace then. */
 export function withNamespaces<
   T extends Pick<Intention, "SourceNS" | "DestinationNS"> & { readonly SourcePeer?: string },
->(given: T, { namespace }: Scope): T {
+>(given: T, { namespace }: Pick<Scope, "namespace">): T {
   return {
     ...given,
     SourceNS: given.SourceNS.toLowerCase() || (given.SourcePeer ? "" : namespace) || "default",

@@ -64,8 +64,12 @@ export function registrationRows(request: RegisterRequest, namespace: string): W
   if (rows.length === 0) rows.push({ owner, part: "node alone" });
   if (request.SkipNodeUpdate) return rows;
 
-  const value = JSON.stringify([ID, Address, TaggedAddresses, NodeMeta, Locality]);
+  const value = JSON.stringify([ID, Address, sortedPairs(TaggedAddresses), sortedPairs(NodeMeta), Locality]);
   return [...rows, { owner, part: "node", value }];
+}
+
+function sortedPairs(map: Readonly<Record<string, string>> | null): [string, string][] {
+  return Object.entries(map ?? {}).sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
 export function deregistrationRows(request: DeregisterRequest, namespace: string): WrittenRow[] {
