@@ -8,7 +8,7 @@
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
  * - `bun sim/main.ts recoveries …` interrupts and chains restores and other recoveries (cluster/recoveries/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
- * - `bun sim/main.ts agents …`, `registry …`, `load …` and `patches …` run whole agents (agents/main.ts).
+ * - `bun sim/main.ts agents …`, `registry …`, `load …`, `objects …` and `patches …` run whole agents (agents/main.ts).
  * - `bun sim/main.ts containment …` checks that one sick machine harms no other (agents/containment/main.ts).
  * - `bun sim/main.ts rollouts …` runs roll-outs to many sites (rollouts/main.ts).
  *
@@ -40,8 +40,9 @@ function main(): number | Promise<number> {
   if (area === "recoveries") return runRecoveries(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "rollouts") return runRollouts(rest);
-  if (area === "agents" || area === "registry" || area === "load" || area === "patches")
+  if (area !== undefined && ["agents", "registry", "load", "objects", "patches"].includes(area)) {
     return runAgents(area, rest);
+  }
   const { values } = parseArgs({
     options: { seed: { type: "string", default: "1" }, count: { type: "string", default: "1000" } },
   });

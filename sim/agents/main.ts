@@ -1,12 +1,13 @@
 /**
  * `npm run sim -- agents [--seed N] [--count K] [--keep-going] [--log]`: runs K seeds of whole agents from N on.
- * `load`, `patches`, `registry`, `registry --damping` and `registry --overrides` run the other scenarios.
+ * `load`, `objects`, `patches`, `registry`, `registry --damping` and `registry --overrides` run the other scenarios.
  *
  * A failing seed is run again with its log printed; the exit code is then 1.
  */
 import { parseArgs } from "node:util";
 import { runApplicationSeed } from "./applications/run.ts";
 import { runLoadSeed } from "./load/run.ts";
+import { runObjectSeed } from "./objects/run.ts";
 import { runOverrideSeed } from "./overrides/run.ts";
 import { runPatchSeed } from "./patches/run.ts";
 import { runDampingSeed } from "./registry/damping.ts";
@@ -17,6 +18,7 @@ const logLinesMax = 600;
 const scenarios: Readonly<Record<string, RunSeed>> = {
   agents: runApplicationSeed,
   load: runLoadSeed,
+  objects: runObjectSeed,
   patches: runPatchSeed,
   registry: runRegistrySeed,
   "registry --damping": runDampingSeed,

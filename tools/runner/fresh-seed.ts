@@ -22,6 +22,7 @@ const outputLinesMax = 40;
 const simulations = [
   "--count 20",
   "agents --count 3",
+  "objects --count 2",
   "registry --count 10",
   "quorum --count 1",
   "identity --count 1",

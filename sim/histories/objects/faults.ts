@@ -1,0 +1,143 @@
+/** The faults of the object workload, for simulated and real clusters of three servers. */
+import type { ObjectClients, ObjectWorld } from "./clients.ts";
+
+export interface FaultWorld extends ObjectWorld {
+  /** Resolves with the one of these servers that calls itself the leader, once there is one. */
+  leaderAmong(servers: readonly number[]): Promise<number>;
+  idOf(server: number): string;
+  pause(server: number): void;
+  resume(server: number): void;
+  /** Drops the packets in one direction. */
+  cut(from: number, to: number): void;
+  /** Cuts a server off from an external log. */
+  cutFromLog?(server: number): void;
+  heal(): void;
+  /** Saves a snapshot, and returns a function that restores it. */
+  save(server: number): Promise<() => Promise<void>>;
+  stop(server: number, how: "kill" | "gracefully"): Promise<void>;
+  start(server: number): Promise<void>;
+}
+
+interface Scene {
+  readonly world: FaultWorld;
+  readonly clients: ObjectClients;
+  readonly leader: number;
+  readonly others: readonly [number, number];
+}
+
+const servers = [0, 1, 2];
+
+function isolate({ world, leader, others }: Scene): void {
+  for (const one of others) {
+    world.cut(leader, one);
+    world.cut(one, leader);
+  }
+  world.cutFromLog?.(leader);
+}
+
+function transfer({ world, leader, others: [target] }: Scene): Promise<unknown> {
+  return world.send(leader, `POST /v1/operator/raft/transfer-leader?id=${world.idOf(target)}`);
+}
+
+/** Changes all objects at the successor, and then sends more writes to the former leader. */
+async function overtake({ world, clients, leader, others }: Scene, between?: () => void): Promise<void> {
+  await clients.writeAll(await world.leaderAmong(others));
+  between?.();
+  await Promise.race([clients.writeAll(leader), world.sleep(300)]);
+}
+
+async function restart(scene: Scene, how: "kill" | "gracefully"): Promise<void> {
+  const { world, clients, leader, others } = scene;
+  // The successor must apply these before it answers.
+  await clients.writeAll(leader);
+  await Promise.all([world.stop(leader, how), clients.writeAll(others[0]), clients.writeAll(others[1])]);
+  await world.start(leader);
+}
+
+export const faults = {
+  none: ({ world }) => world.sleep(500),
+  kill: (scene) => restart(scene, "kill"),
+  restart: (scene) => restart(scene, "gracefully"),
+  partition: async (scene) => {
+    isolate(scene);
+    await overtake(scene);
+  },
+  /** Responses are on their way when the leader pauses. */
+  pause: async (scene) => {
+    const { world, clients, leader } = scene;
+    await Promise.race([clients.writeAll(leader), world.sleep(1 + world.rng.below(10))]);
+    world.pause(leader);
+    await world.sleep(100);
+    isolate(scene);
+    await overtake(scene, () => world.resume(leader));
+  },
+  transfer: async (scene) => {
+    await Promise.all([transfer(scene), overtake(scene)]);
+  },
+  restore: async ({ world, clients, leader, others }) => {
+    const restore = await world.save(leader);
+    const savedUs = world.nowUs();
+    await clients.writeAll(leader);
+    await clients.settle();
+    const startUs = world.nowUs();
+    const restoring = restore().then(() => world.nowUs());
+    if (world.rng.chance(1, 2)) await clients.writeAll(others[0]);
+    const endUs = await restoring;
+    await clients.writeAll(others[1]);
+    await clients.settle();
+    clients.rewind(savedUs, { startUs, endUs });
+  },
+  /** The former leader hears nothing of the election. */
+  "unheard-transfer": async (scene) => {
+    const { world, leader, others } = scene;
+    for (const one of others) world.cut(one, leader);
+    await Promise.race([transfer(scene), world.sleep(1)]);
+    await overtake(scene);
+  },
+  /** The target sleeps until the leader has given the transfer up, and is cut off. */
+  "late-transfer": async (scene) => {
+    const { world, others } = scene;
+    world.pause(others[0]);
+    await transfer(scene);
+    isolate(scene);
+    world.resume(others[0]);
+    await overtake(scene);
+  },
+  /** One follower has lost the leader and campaigns. The other restarts, and so forgets the lease. */
+  "restarted-voter": async (scene) => {
+    const { world, leader, others } = scene;
+    world.cut(leader, others[0]);
+    await world.sleep(2_000 + world.rng.below(2_000));
+    isolate(scene);
+    await world.stop(others[1], "kill");
+    await world.start(others[1]);
+    await overtake(scene);
+  },
+} satisfies Record<string, (scene: Scene) => Promise<void>>;
+
+export type FaultName = keyof typeof faults;
+
+/** Runs racing writes, and then one fault. A transfer proceeds only while the log is idle, so some faults are quiet. */
+export async function runRound(world: FaultWorld, clients: ObjectClients, fault: FaultName): Promise<void> {
+  const { rng } = world;
+  await clients.renew(await world.leaderAmong(servers));
+  for (let left = 100; left > 0; left -= 1) {
+    clients.race();
+    do await world.sleep(1 + rng.below(8));
+    while (clients.runningCount > 12);
+  }
+  await clients.settle();
+  await world.sleep(100);
+
+  const leader = await world.leaderAmong(servers);
+  const rest = servers.filter((one) => one !== leader);
+  const others = (rng.chance(1, 2) ? rest : rest.toReversed()) as [number, number];
+  let isNoisy = !fault.endsWith("-transfer") && fault !== "restore" && rng.chance(1, 2);
+  const noise = async (): Promise<void> => {
+    for (; isNoisy; await world.sleep(40)) if (clients.runningCount < 200) clients.race();
+  };
+  const faulting = faults[fault]({ world, clients, leader, others }).finally(() => (isNoisy = false));
+  await Promise.all([faulting, noise()]);
+  world.heal();
+  await clients.settle();
+}
