@@ -1,5 +1,6 @@
 /** Atomic file writes: write a temporary file, fsync, then rename. */
 import { parse } from "node:path";
+import { ignoreFileError } from "../lib/errors/file-error.ts";
 import type { CliHost, WriteOptions } from "./host.ts";
 
 const suffixBytes = 8;
@@ -20,7 +21,7 @@ export async function writeAtomic(
     await host.files.write(aside, once(text), { mode });
     await host.files.rename(aside, path);
   } catch (error) {
-    await host.files.remove(aside);
+    await host.files.remove(aside).catch(ignoreFileError);
     throw error;
   }
 }

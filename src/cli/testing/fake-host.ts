@@ -89,6 +89,8 @@ export interface FakeWorld {
   readonly isTerminal?: boolean;
   /** Existing directories, besides those implied by `files`. */
   readonly folders?: readonly string[];
+  /** Writing or removing a file fails. */
+  readonly isReadOnly?: boolean;
 }
 
 /** Lets a fake child act on its parent command. */
@@ -208,6 +210,11 @@ function fakeFiles({ files, modes, folders }: FakeDisk): CliHost["files"] {
     size: async (path) => files.get(path)?.length,
   };
 }
+
+const readOnlyFiles: Pick<CliHost["files"], "write" | "remove"> = {
+  write: () => Promise.reject(new FileError("open: read-only file system")),
+  remove: () => Promise.reject(new FileError("remove: read-only file system")),
+};
 
 function fakeTransports(
   world: FakeWorld,
@@ -354,7 +361,10 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     stderr,
     flush: world.flush ?? (async () => undefined),
     readStdin: async () => toBytes(world.stdin ?? ""),
-    files: fakeFiles({ files, modes, folders: new Set(world.folders) }),
+    files: {
+      ...fakeFiles({ files, modes, folders: new Set(world.folders) }),
+      ...(world.isReadOnly === true ? readOnlyFiles : {}),
+    },
     certificates: world.certificates ?? noCertificates,
     transports: fakeTransports(world, log),
     callVendor: async (call) => ({ ...(await httpRequest(host, call)), headers: {} }),

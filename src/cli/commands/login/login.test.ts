@@ -32,6 +32,14 @@ test("login sends no token and writes the new one with owner-only permissions", 
   expect(outcome.modes.get("run/t")).toBe(0o600);
 });
 
+test("login reports a failed write, and not the failed cleanup after it", async () => {
+  const argv = ["login", "-method=m", "-bearer-token-file=jwt", "-token-sink-file=t"];
+  expect(await runFake(argv, { ...world, isReadOnly: true })).toMatchObject({
+    exit: 1,
+    stderr: "Error writing token to file sink: open: read-only file system\n",
+  });
+});
+
 test.each([
   { argv: ["x"], stderr: "Should have no non-flag arguments." },
   { argv: [], stderr: "Missing required '-method' flag" },

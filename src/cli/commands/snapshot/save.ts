@@ -7,6 +7,7 @@ import { readSnapshotArchive } from "../../../client/operator/snapshot-archive.t
 import { snapshotSave } from "../../../client/operator/snapshot.ts";
 import { clientFlags, connect, serverFlags, staleOption } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
+import { ignoreFileError } from "../../../lib/errors/file-error.ts";
 import { optionalStringFlag } from "../../../lib/go/flag-table.ts";
 import { longWork, type LongWork } from "../../output/long-work.ts";
 import { removeAbandoned, unverifiedPath, type UnverifiedHost } from "./unverified.ts";
@@ -78,7 +79,7 @@ export async function saveSnapshot(
     const names = `${JSON.stringify(unverified)} to ${JSON.stringify(file)}`;
     await orFail(files.rename(unverified, file), (reason) => `Error renaming ${names}: ${reason}`);
   } catch (error) {
-    await files.remove(unverified);
+    await files.remove(unverified).catch(ignoreFileError);
     throw error;
   }
 

@@ -65,6 +65,13 @@ describe("snapshot save", () => {
     expect([...outcome.files.keys()]).toEqual(["b/notes.unverified", "b/a.snap"]);
   });
 
+  test("reports a failed write, and not the failed cleanup after it", async () => {
+    expect(await runFake(["snapshot", "save", "a.snap"], { ...serving, isReadOnly: true })).toMatchObject({
+      exit: 1,
+      stderr: "Error writing unverified snapshot file: open: read-only file system\n",
+    });
+  });
+
   test("leaves nothing behind if the archive is broken", async () => {
     const world: FakeWorld = { respond: () => ({ body: archive.subarray(0, 100) }) };
     const outcome = await runFake(["snapshot", "save", "a.snap"], world);

@@ -5,7 +5,7 @@
 import { basename } from "node:path";
 import { crc32 } from "../../../lib/bytes/crc32.ts";
 import { toHex } from "../../../lib/bytes/hex-text.ts";
-import { FileError } from "../../../lib/errors/file-error.ts";
+import { ignoreFileError } from "../../../lib/errors/file-error.ts";
 import type { CliHost } from "../../host.ts";
 
 export type UnverifiedHost = Pick<CliHost, "files" | "clock" | "processes" | "randomBytes">;
@@ -36,7 +36,10 @@ export function unverifiedPath(host: UnverifiedHost, file: string): string {
   return `${folder}${stem}.${hostTag(host)}-${host.processes.ownPid}-${toHex(host.randomBytes(4))}.unverified`;
 }
 
-/** Removes the files of killed saves from the directory of `file`. Call it before this process creates its own. */
+/**
+ * Removes the files of killed saves from the directory of `file`. Call it before this process creates its own. An
+ * unreadable directory, another user's file or a concurrent cleanup does not fail it.
+ */
 export async function removeAbandoned(host: UnverifiedHost, file: string): Promise<void> {
   const { files, clock, processes } = host;
   const { folder, stem } = splitPath(file);
@@ -61,10 +64,4 @@ export async function removeAbandoned(host: UnverifiedHost, file: string): Promi
 
   const newestFirst = foreign.toSorted((a, b) => b.modifiedMs - a.modifiedMs);
   for (const { path } of newestFirst.slice(foreignFilesMax)) await remove(path);
-}
-
-/** An unreadable directory, another user's file or a concurrent cleanup must not fail a backup. */
-function ignoreFileError(error: unknown): undefined {
-  if (!(error instanceof FileError)) throw error;
-  return undefined;
 }
