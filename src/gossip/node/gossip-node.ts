@@ -23,7 +23,7 @@ import { GossipError } from "./gossip-error.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import type { IncomingQuery, QueryResult } from "./serf-effect-runner.ts";
 import { joinRemedy } from "../../domain/joining/remedies.ts";
-import type { NameClaim } from "../core/serf/name-conflict.ts";
+import type { NameClaim } from "../core/serf/name-vote.ts";
 
 const stopped = "the node was shut down";
 

@@ -1,8 +1,10 @@
 /** State shared by the components of the serf core: node identity, current time and pending effects. */
 import type { MonotonicMs } from "../../../lib/clock.ts";
+import { DecodeError } from "../../../lib/errors.ts";
 import type { LogLevel } from "../../../lib/log.ts";
 import type { Rng } from "../../../lib/rng.ts";
 import type { EncodableSerfMessage, SerfCodec } from "../../../wire/gossip/serf-codec.ts";
+import type { SerfMessage } from "../../../wire/gossip/serf-messages.ts";
 import type { SerfEffect } from "./effects.ts";
 import type { SerfOptions } from "./options.ts";
 
@@ -52,6 +54,16 @@ export class SerfContext {
     return this.codec.encode(message);
   }
 
+  /** Decodes a peer's bytes, which may be anything. The result aliases them. */
+  decode(bytes: Uint8Array): SerfMessage | { readonly kind: "malformed"; readonly problem: string } {
+    try {
+      return this.codec.decode(bytes);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      return { kind: "malformed", problem: error.message };
+    }
+  }
+
   /** Effects not yet drained. */
   get pending(): readonly SerfEffect[] {
     return this.#effects;
@@ -63,4 +75,9 @@ export class SerfContext {
     this.#effects = [];
     return effects;
   }
+}
+
+/** Copies a decoded field, so that it outlives its packet. `null` becomes empty. */
+export function copyBytes(field: Uint8Array | null): Uint8Array {
+  return new Uint8Array(field ?? []);
 }

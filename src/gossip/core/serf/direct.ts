@@ -1,8 +1,9 @@
 /** Unicast messages: query responses, and copies of them relayed through other members. */
 import type { Member } from "../../../ports/members.ts";
-import { packIp } from "../../../lib/ip.ts";
+import { packIp, unpackIp } from "../../../lib/ip.ts";
 import type { NetAddress } from "../../../lib/net.ts";
-import type { SerfContext } from "./context.ts";
+import type { RelayHeader } from "../../../wire/gossip/serf-messages.ts";
+import { copyBytes, type SerfContext } from "./context.ts";
 
 /** Lowest protocol version that supports relaying. Compared against the memberlist version, as serf does. */
 const relayProtocolMin = 5;
@@ -50,4 +51,14 @@ export function relay(
     sendDirect(context, { to: { host: member.address, port: member.port }, node: member.name }, bytes);
   }
   return undefined;
+}
+
+/** Forwards a message that another node asked this one to relay. */
+export function forwardRelayed(context: SerfContext, header: RelayHeader, inner: Uint8Array): void {
+  const { IP, Port } = header.DestAddr;
+  const host = IP === null ? undefined : unpackIp(IP);
+  if (host === undefined || Port < 1 || Port > 0xffff || inner.length === 0) {
+    return context.log("error", "Error decoding relay header: no address");
+  }
+  sendDirect(context, { to: { host, port: Port }, node: header.DestName }, copyBytes(inner));
 }

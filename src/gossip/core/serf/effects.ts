@@ -15,7 +15,7 @@ import type { LogLevel } from "../../../lib/log.ts";
 import type { KeyOperationKind, KeyringResult, KeyringCall } from "../../../ports/keyring-pool.ts";
 import type { MemberEvent } from "../../../ports/members.ts";
 import type { NetAddress } from "../../../lib/net.ts";
-import type { LamportTime } from "./lamport.ts";
+import type { LamportTime } from "./lamport-time.ts";
 
 /** A user event, delivered on first receipt. */
 export interface ReceivedUserEvent {

@@ -1,267 +1,166 @@
-// SPDX-License-Identifier: MPL-2.0
-// Derived from Serf, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
-
 /**
- * Serf snapshot: persists the alive members and the Lamport clocks across restarts.
+ * State that survives a restart: the peers to rejoin, and the Lamport times, so that nothing is delivered twice.
  *
- * The members let a restarted node rejoin without a join address. The clocks keep it from delivering old events and
- * queries again (S6). The file is an append-only text log, one record per line, and is compacted when it grows:
+ * The file is a journal of records. This class decides what to write and when to compact; the driver does the I/O.
  *
- *     alive: <name> <ip>:<port>      not-alive: <name>
- *     clock: N     event-clock: N    query-clock: N     leave     # comment
- *
- * Names may contain spaces, so the address follows the last space. A last line without a newline is a torn write and is
- * ignored. Source: protocol reference, gossip-serf section 11.
+ * Source: Serf 0.10.1, for the compaction threshold and the interval between clock records.
  */
-import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { MemberEvent } from "../../../ports/members.ts";
+import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
 import { hostPort } from "../../../lib/net.ts";
 import type { Rng } from "../../../lib/rng.ts";
-import { lamportTimeMax, type LamportTime } from "./lamport.ts";
+import type { MemberEvent } from "../../../ports/members.ts";
+import type { SerfContext } from "./context.ts";
+import {
+  applyRecord,
+  completeLines,
+  parseRecord,
+  printRecord,
+  recordsOf,
+  zeroTimes,
+  type ClockKey,
+  type SnapshotRecord,
+  type SnapshotState,
+} from "./snapshot-records.ts";
 
-/** Maximum delay before a change of the member clock is written. */
-const clockIntervalMs = 500;
-const compactBytesMin = 128 * 1024;
-const bytesPerNode = 128;
-/** The file is compacted when it exceeds its estimated compact size by this factor. */
-const compactFactor = 2;
+const compactionBytesMin = 128 * 1024;
+const compactionBytesPerPeer = 256;
+/** Longest wait before the member clock's time is written. */
+const clockDelayMs = 500;
 
-export interface SerfSnapshotStart {
-  /** File contents; "" if the file does not exist. */
-  readonly text: string;
-  /** Keeps the member list across a graceful leave. */
-  readonly rejoinAfterLeave: boolean;
-}
-
-/** A file write: an append, or a replacement after compaction. */
-export type SnapshotWrite =
-  | { readonly kind: "append"; readonly text: string }
-  | { readonly kind: "replace"; readonly text: string };
-
-interface Times {
-  clock: number;
-  event: number;
-  query: number;
-}
-
-const utf8 = new TextEncoder();
-
-/** Records of the ignored peers. They are comments to Consul and to earlier releases. */
-const ignorePrefix = "# ignore: ";
-const acceptLine = "# accept-all";
-
-/** Returns the last `host:port` that a snapshot's text has for a node, even if it has left since. */
+/** Returns the last address that a file records for a node, even if the node has gone since. */
 export function lastAddressOf(text: string, name: string): string | undefined {
-  const prefix = `alive: ${name} `;
-  const lines = text.split("\n").slice(0, -1);
-  return lines
+  const prefix = printRecord({ kind: "alive", name, address: "" });
+  return completeLines(text)
     .findLast((line) => line.startsWith(prefix) && !line.includes(" ", prefix.length))
     ?.slice(prefix.length);
 }
 
 export class SerfSnapshot {
-  readonly #alive = new Map<string, string>();
-  /** Nodes that the replayed file records after its last leave. */
-  readonly #sinceLeave = new Set<string>();
-  readonly #ignored = new Map<string, string>();
-  readonly #rejoinAfterLeave: boolean;
-  readonly #times: Times = { clock: 0, event: 0, query: 0 };
-  /** Warnings about unparsable lines. */
-  readonly warnings: readonly string[];
-  #lines = "";
-  #bytes: number;
-  #clockDueMs: MonotonicMs | undefined;
+  /** One for each invalid line of the file. */
+  readonly warnings: string[] = [];
+  /** Ignored peers by address. The map is live. */
+  readonly ignored: ReadonlyMap<string, string>;
+  readonly #state: SnapshotState;
+  /** Nodes that the file lists after its last leave. Two suffice to tell whether there is one besides this node. */
+  readonly #seenSinceLeave = new Set<string>();
+  #unwritten = "";
+  #fileBytes: number;
+  #clockDueMs = Infinity;
+  /** After this node's leave, gossip is no longer recorded, and no compaction may drop the `leave` record. */
   #hasLeft = false;
 
-  constructor({ text, rejoinAfterLeave }: SerfSnapshotStart) {
-    this.#rejoinAfterLeave = rejoinAfterLeave;
-    this.#bytes = utf8.encode(text).length;
-    const warnings: string[] = [];
-    // Anything after the last newline is a torn write.
-    for (const line of text.split("\n").slice(0, -1)) {
-      const warning = this.#replay(line);
-      if (warning !== undefined) warnings.push(warning);
+  constructor({ text, rejoinAfterLeave }: { readonly text: string; readonly rejoinAfterLeave: boolean }) {
+    this.#state = { rejoinAfterLeave, peers: new Map(), ignored: new Map(), times: zeroTimes() };
+    this.ignored = this.#state.ignored;
+    this.#fileBytes = utf8ByteString(text).length;
+    if (text !== "" && !text.endsWith("\n")) this.#unwritten = "\n";
+
+    for (const line of completeLines(text)) {
+      const record = parseRecord(line);
+      if (typeof record === "string") this.warnings.push(record);
+      if (typeof record !== "object") continue;
+
+      applyRecord(this.#state, record);
+      if (record.kind === "leave") this.#seenSinceLeave.clear();
+      if (record.kind === "alive" && this.#seenSinceLeave.size < 2) this.#seenSinceLeave.add(record.name);
     }
-    this.warnings = warnings;
-    // Terminate a torn line, or it would corrupt the next record.
-    if (text !== "" && !text.endsWith("\n")) this.#append("");
   }
 
-  /** Highest recorded Lamport times of the member, event and query clocks. */
-  get times(): Readonly<Times> {
-    return this.#times;
+  get times(): Readonly<Record<ClockKey, number>> {
+    return this.#state.times;
   }
 
-  /** Returns the previously alive nodes as `name/host:port`, shuffled to spread the load of rejoins. */
-  previousNodes(rng: Rng, self: string): readonly string[] {
-    const nodes = [...this.#alive].filter(([name]) => name !== self);
-    for (let at = nodes.length - 1; at > 0; at -= 1) {
-      const other = rng.below(at + 1);
-      const [one, two] = [nodes[at], nodes[other]];
-      if (one !== undefined && two !== undefined) [nodes[at], nodes[other]] = [two, one];
-    }
-    return nodes.map(([name, address]) => (name === "" ? address : `${name}/${address}`));
-  }
-
-  /** Reports whether the node had peers before this start, and has not left them. */
+  /** Reports whether this node had a peer in an earlier run, and has not left since. */
   hasStayed(self: string): boolean {
-    return this.#sinceLeave.size > Number(this.#sinceLeave.has(self));
+    return [...this.#seenSinceLeave].some((name) => name !== self);
   }
 
-  /** Removes the nodes of earlier runs that are not among `members`. */
+  /** Returns the join addresses of the peers in random order, so that restarting nodes spread their load. */
+  previousNodes(rng: Rng, self: string): readonly string[] {
+    const peers = [...this.#state.peers]
+      .filter(([name]) => name !== self)
+      .map(([name, address]) => (name === "" ? address : `${name}/${address}`));
+    for (let index = peers.length - 1; index > 0; index -= 1) {
+      const other = rng.below(index + 1);
+      [peers[index], peers[other]] = [peers[other] as string, peers[index] as string];
+    }
+    return peers;
+  }
+
+  /** Forgets all peers but these. */
   retain(members: ReadonlySet<string>): void {
-    const absent = [...this.#alive].filter(([name]) => !members.has(name));
-    for (const [name] of absent) {
-      this.#alive.delete(name);
-      this.#append(`not-alive: ${name}`);
+    for (const name of this.#state.peers.keys()) {
+      if (!members.has(name)) this.#write({ kind: "not-alive", name });
     }
   }
 
-  /** Maps the gossip address of each peer in a former pool to its `name/host:port`, until a member has that address. */
-  get ignored(): ReadonlyMap<string, string> {
-    return this.#ignored;
-  }
-
+  /** Adds `NAME/ADDRESS` to `ignored`, until a member joins at that address. */
   ignore(peer: string): void {
-    this.#replayWord(ignorePrefix + peer);
-    this.#append(ignorePrefix + peer);
+    this.#write({ kind: "ignore", peer });
   }
 
   acceptAll(): void {
-    if (this.#ignored.size > 0) this.#append(acceptLine);
-    this.#ignored.clear();
+    if (this.ignored.size > 0) this.#write({ kind: "accept-all" });
   }
 
-  member({ kind, member }: MemberEvent): void {
-    if (this.#hasLeft || member.name.includes("\n")) return;
-    switch (kind) {
-      case "join":
-      case "update": {
-        const address = hostPort({ host: member.address, port: member.port });
-        // A member that moves before it is declared dead causes only an update.
-        if (kind === "update" && (this.#alive.get(member.name) ?? address) === address) return;
-        this.#alive.set(member.name, address);
-        this.#ignored.delete(address);
-        return this.#append(`alive: ${member.name} ${address}`);
-      }
-      case "leave":
-      case "failed":
-        this.#alive.delete(member.name);
-        return this.#append(`not-alive: ${member.name}`);
-      case "reap":
-        return;
+  recordLeave(): void {
+    this.#write({ kind: "leave" });
+    this.#hasLeft = true;
+    this.#clockDueMs = Infinity;
+  }
+
+  recordTime(clock: ClockKey, time: number): void {
+    if (!this.#hasLeft && time > this.times[clock]) this.#write({ kind: "time", clock, time });
+  }
+
+  /**
+   * Records the pending effects and the latest Lamport time of an intent, then emits at most one write.
+   * Returns the deadline for the next call, or `Infinity`.
+   */
+  flush(context: SerfContext, intentTime: number): number {
+    if (!this.#hasLeft) this.#recordGossip(context, intentTime);
+    if (this.#unwritten === "") return this.#clockDueMs;
+
+    this.#fileBytes += utf8ByteString(this.#unwritten).length;
+    const bytesMax = Math.max(compactionBytesMin, compactionBytesPerPeer * this.#state.peers.size);
+    if (this.#fileBytes <= bytesMax || this.#hasLeft) {
+      context.push({ kind: "snapshotAppend", text: this.#unwritten });
+    } else {
+      const text = `${recordsOf(this.#state).map(printRecord).join("\n")}\n`;
+      this.#fileBytes = utf8ByteString(text).length;
+      context.push({ kind: "snapshotReplace", text });
     }
-  }
-
-  /** Records the member clock: immediately if `urgent` (with a member event), otherwise after `clockIntervalMs`. */
-  clock(time: LamportTime, nowMs: MonotonicMs, urgent: boolean): void {
-    const seen = time - 1;
-    if (this.#hasLeft || seen <= this.#times.clock) return;
-    this.#clockDueMs ??= (nowMs + clockIntervalMs) as MonotonicMs;
-    if (!urgent && nowMs < this.#clockDueMs) return;
-    this.#clockDueMs = undefined;
-    this.#times.clock = seen;
-    this.#append(`clock: ${seen}`);
-  }
-
-  /** Deadline for the next `clock` call; `undefined` if no write is pending. */
-  get clockDueMs(): MonotonicMs | undefined {
+    this.#unwritten = "";
     return this.#clockDueMs;
   }
 
-  /** Records the Lamport time of a delivered user event. */
-  event(time: LamportTime): void {
-    if (this.#hasLeft || time <= this.#times.event) return;
-    this.#times.event = time;
-    this.#append(`event-clock: ${time}`);
-  }
-
-  /** Records the Lamport time of a delivered query. */
-  query(time: LamportTime): void {
-    if (this.#hasLeft || time <= this.#times.query) return;
-    this.#times.query = time;
-    this.#append(`query-clock: ${time}`);
-  }
-
-  /** Records a graceful leave, so that a restart does not rejoin unless `rejoinAfterLeave` is set. Ends recording. */
-  leave(): void {
-    this.#clockDueMs = undefined;
-    if (!this.#rejoinAfterLeave) this.#alive.clear();
-    this.#append("leave");
-    this.#hasLeft = true;
-  }
-
-  /** Returns the pending write, compacting the file if it has grown too large. */
-  take(): SnapshotWrite | undefined {
-    if (this.#lines === "") return undefined;
-    const text = this.#lines;
-    this.#lines = "";
-    this.#bytes += utf8.encode(text).length;
-    const bytesMax = Math.max(compactBytesMin, compactFactor * bytesPerNode * this.#alive.size);
-    if (this.#hasLeft || this.#bytes <= bytesMax) return { kind: "append", text };
-    const compacted = this.#compacted();
-    this.#bytes = utf8.encode(compacted).length;
-    return { kind: "replace", text: compacted };
-  }
-
-  #compacted(): string {
-    const nodes = Array.from(this.#alive, ([name, address]) => `alive: ${name} ${address}\n`).join("");
-    const { clock, event, query } = this.#times;
-    const ignored = Array.from(this.#ignored.values(), (peer) => `${ignorePrefix}${peer}\n`).join("");
-    return `${nodes}${ignored}clock: ${clock}\nevent-clock: ${event}\nquery-clock: ${query}\n`;
-  }
-
-  #append(line: string): void {
-    this.#lines += `${line}\n`;
-  }
-
-  /** Replays one line. Returns a warning if it is invalid. */
-  #replay(line: string): string | undefined {
-    const [, kind = "", rest = ""] = /^([a-z-]+): ?(.*)$/s.exec(line) ?? [];
-    switch (kind) {
-      case "alive": {
-        const space = rest.lastIndexOf(" ");
-        if (space < 0) return `Failed to parse address: ${line}`;
-        this.#alive.set(rest.slice(0, space), rest.slice(space + 1));
-        this.#ignored.delete(rest.slice(space + 1));
-        this.#sinceLeave.add(rest.slice(0, space));
-        return undefined;
-      }
-      case "not-alive":
-        this.#alive.delete(rest);
-        return undefined;
-      case "clock":
-        return this.#replayTime("clock", rest);
-      case "event-clock":
-        return this.#replayTime("event", rest);
-      case "query-clock":
-        return this.#replayTime("query", rest);
-      case "coordinate":
-        // Found in old files. Ignored, because coordinates converge again.
-        return undefined;
-      default:
-        return this.#replayWord(line);
+  #recordGossip({ pending, nowMs }: SerfContext, intentTime: number): void {
+    for (const effect of pending) {
+      if (effect.kind === "member") this.#recordMember(effect.event);
+      if (effect.kind === "userEvent") this.recordTime("event-clock", effect.event.lamportTime);
     }
+    if (intentTime <= this.times.clock) return;
+
+    // Intents come in bursts, so their time waits unless a member has changed too.
+    this.#clockDueMs = Math.min(this.#clockDueMs, nowMs + clockDelayMs);
+    if (this.#clockDueMs > nowMs && !pending.some(({ kind }) => kind === "member")) return;
+    this.recordTime("clock", intentTime);
+    this.#clockDueMs = Infinity;
   }
 
-  #replayTime(which: keyof Times, text: string): string | undefined {
-    const value = /^\d{1,16}$/.test(text) ? Number(text) : Infinity;
-    if (value > lamportTimeMax) return `Failed to convert ${which} time: ${text}`;
-    this.#times[which] = value;
-    return undefined;
+  #recordMember({ kind, member }: MemberEvent): void {
+    const { name } = member;
+    // A newline in a name would let a peer forge records.
+    if (kind === "reap" || name.includes("\n")) return;
+    if (kind === "leave" || kind === "failed") return this.#write({ kind: "not-alive", name });
+
+    const address = hostPort({ host: member.address, port: member.port });
+    const hasMoved = (this.#state.peers.get(name) ?? address) !== address;
+    if (kind === "join" || hasMoved) this.#write({ kind: "alive", name, address });
   }
 
-  #replayWord(line: string): string | undefined {
-    if (line.startsWith(ignorePrefix)) {
-      this.#ignored.set(line.slice(line.lastIndexOf("/") + 1), line.slice(ignorePrefix.length));
-    }
-    if (line === acceptLine) this.#ignored.clear();
-    if (line === "" || line.startsWith("#")) return undefined;
-    if (line !== "leave") return `Unrecognized snapshot line: ${line}`;
-    this.#sinceLeave.clear();
-    if (this.#rejoinAfterLeave) return undefined;
-    this.#alive.clear();
-    Object.assign(this.#times, { clock: 0, event: 0, query: 0 } satisfies Times);
-    return undefined;
+  #write(record: SnapshotRecord): void {
+    applyRecord(this.#state, record);
+    this.#unwritten += `${printRecord(record)}\n`;
   }
 }
