@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { deleteNode, ensureNode, deleteCheck, ensureCheck, deleteService } from "../testing/at-once.ts";
-import { checksOfService, checks } from "./tables.ts";
+import { checksOfService, checks, indexOfService } from "./tables.ts";
 import { serviceChecks } from "./health.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
@@ -68,4 +68,28 @@ test("the index of a service kind has the lower-case name that a restore gives i
   ensureNode(store, 1, Node.make({ Node: "n" }));
   ensureService(store, 2, "n", NodeService.make({ ID: "s", Service: "s", Kind: "Odd" }));
   expect(store.maxIndex(new LastIndex("service_kind.odd", "scope"))).toBe(2);
+});
+
+test("a command marks a node's instances once, however many of the node's checks it writes", () => {
+  const store = new StateStore();
+  const places = [store, store.in("team")].flatMap((scope) => ["m", "n"].map((node) => ({ scope, node })));
+  for (const { scope, node } of places) {
+    ensureNode(store, 1, Node.make({ Node: node }));
+    ensureService(scope, 1, node, NodeService.make({ ID: node, Service: node }));
+  }
+  store.commit();
+
+  const stepsAfter = (index: number, checkCount: number): number => {
+    for (const node of ["m", "n"]) {
+      for (let at = 0; at < checkCount; at += 1) {
+        ensureCheck(store, index, HealthCheck.make({ Node: node, CheckID: `${index}-${at}` }));
+      }
+    }
+    const steps = [...(store.settle() ?? [])].length;
+    store.commit();
+    return steps;
+  };
+
+  expect(stepsAfter(2, 1)).toBe(stepsAfter(3, 10));
+  expect(places.map(({ scope, node }) => scope.maxIndex(indexOfService(node)))).toEqual([3, 3, 3, 3]);
 });

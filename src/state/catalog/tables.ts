@@ -349,7 +349,9 @@ function touchOwners(scope: Scope, index: number, check: HealthCheck): void {
   // A node-level check can have a service name too, and is listed under it.
   scope.fire(catalogTopics.checksOf(check.ServiceName));
   if (check.ServiceID === "") {
-    return scope.defer(
+    // One command may write thousands of a node's checks.
+    return scope.deferOnce(
+      `health at ${index} of ${check.Node}`,
       touchNodeServices(scope, { index, node: check.Node, topicOf: catalogTopics.healthOf }),
     );
   }

@@ -92,6 +92,7 @@ export class PendingChanges {
   removedScope: string | undefined;
   /** See `Scope.defer` and `Scope.onCommit`. */
   deferred: SlicedWork<void>[] | undefined;
+  deferredKeys: Set<string> | undefined;
   effects: (() => void)[] | undefined;
   /** The retained commits without the values that the command has erased. */
   erasure: { readonly commits: (RetainedCommit | undefined)[]; count: number; through: number } | undefined;

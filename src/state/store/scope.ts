@@ -319,6 +319,17 @@ export class Scope implements ScopeName {
     else (pending.deferred ??= []).push(work);
   }
 
+  /** Like `defer`, but a command runs only the first work that has this key in this scope. */
+  deferOnce(key: string, work: SlicedWork<void>): void {
+    const { pending } = this.#storage;
+    if (pending !== undefined) {
+      const keys = (pending.deferredKeys ??= new Set());
+      if (keys.has(this.#prefix + key)) return;
+      keys.add(this.#prefix + key);
+    }
+    this.defer(work);
+  }
+
   /** Removes the values of the matching KV entries from the change log. Readers see that at the commit. */
   *eraseChanges(matches: (entry: DirEntry) => boolean): SlicedWork<void> {
     const { pending, changes } = this.#storage;

@@ -168,6 +168,7 @@ function* settleChanges(pending: PendingChanges): SlicedWork<void> {
     yield;
   }
   pending.deferred = undefined;
+  pending.deferredKeys = undefined;
   if (!isLarge(pending)) return;
   const indexes = new Set<string>();
   for (const name of pending.indexes) {
