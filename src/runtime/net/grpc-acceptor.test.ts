@@ -82,6 +82,12 @@ test("reads the body, sends the response in order, and ends with a status traile
   expect(acceptor.session.remoteSettings.initialWindowSize).toBe(windowBytes);
 });
 
+test("cuts a status message that would not fit the trailers, also within a character", async () => {
+  await using acceptor = await open(async (one) => one.end(3, `${"€".repeat(4_095)}${"😀".repeat(100_000)}`));
+  const { status, message } = await call(acceptor.session, Uint8Array.of(1));
+  expect([status, decodeURIComponent(String(message))]).toEqual(["3", `${"€".repeat(4_095)}\uFFFD`]);
+});
+
 test("accepts a call while a large response is unread", async () => {
   await using acceptor = await open(async (one) => {
     const [megabytes = 0] = await one.body(1000);

@@ -11,6 +11,9 @@ import { costOf, messagesOf, writerOf } from "./grpc-messages.ts";
 import { peerHost } from "../../lib/net.ts";
 import { startTimer } from "../timer.ts";
 
+/** An error may quote a request's field of any length, and trailers above 64 KiB would reset the stream. */
+const messageLengthMax = 4_096;
+
 /** The call ends automatically at the deadline in `grpc-timeout`, or if its messages exceed the connection's budget. */
 export function toGrpcCall(
   stream: ServerHttp2Stream,
@@ -99,7 +102,7 @@ class ResponseWriter {
     stream.once("wantTrailers", () => {
       stream.sendTrailers({
         "grpc-status": String(status),
-        "grpc-message": encodeURIComponent(message),
+        "grpc-message": encodeURIComponent(message.slice(0, messageLengthMax).toWellFormed()),
         ...(details === undefined
           ? {}
           : { "grpc-status-details-bin": toBase64(details).replace(/=+$/u, "") }),
