@@ -62,6 +62,11 @@ export const sizeLimits = {
     unit: "characters",
   },
   wildcardListeners: { subject: "an ingress-gateway", max: 128, unit: 'listeners for the service "*"' },
+  upstreamSettings: {
+    subject: "the central settings of a proxy's upstreams",
+    max: 16 * kibibyte * kibibyte,
+    unit: "characters",
+  },
   httpRouteCopies: {
     subject: "an http-route",
     max: 40_000,
@@ -78,6 +83,8 @@ export const sizeLimits = {
     max: 4,
     unit: "spellings that differ in case",
   },
+  // Agents have always closed the stream of a larger one.
+  rpcReply: { subject: "a server's reply", max: kibibyte * kibibyte * kibibyte, unit: "bytes" },
 } as const satisfies Record<string, SizeLimit>;
 
 /** Returns the refusal of a size above its limit, unless the stored object is already as large. */

@@ -4,6 +4,7 @@
  * Each RPC borrows an idle stream or opens a new one. A failed connection is dropped, and the next RPC redials. The
  * pool never retries: only the caller knows whether that is safe. Source: protocol reference, RPC section 1.
  */
+import { sizeLimits } from "../domain/size-limits.ts";
 import type { Clock } from "../lib/clock.ts";
 import { hostPort, type Connection, type Net, type NetAddress } from "../lib/net.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -46,7 +47,7 @@ export interface RpcPoolOptions {
 const commonOptions = {
   dialTimeoutMs: 10_000,
   callTimeoutMs: 60_000,
-  responseBytesMax: 1024 * 1024 * 1024,
+  responseBytesMax: sizeLimits.rpcReply.max,
   yamux: defaultYamuxOptions,
 } as const;
 /** Source: protocol reference, RPC section 1; the response size limit is ours. */

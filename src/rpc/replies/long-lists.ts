@@ -1,4 +1,5 @@
 /** Encodes the omitted lists and maps of RPC replies in time slices: once for all callers, or as the peer reads. */
+import { sizeLimits, sizeProblem, type SizeLimit } from "../../domain/size-limits.ts";
 import {
   asSliced,
   isSliced,
@@ -12,6 +13,7 @@ import { MsgpackWriter, type OmittedList } from "../../wire/msgpack/writer.ts";
 import { estimateBytes } from "../../lib/retention/reply-size.ts";
 import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { frameHeaderBytes } from "../../wire/yamux/frame.ts";
 
 const chunkBytes = 48 * 1024;
@@ -20,6 +22,12 @@ const chunkBytes = 48 * 1024;
 interface Outline {
   readonly message: Uint8Array;
   readonly lists: readonly OmittedList[];
+}
+
+interface Progress {
+  bytes: number;
+  /** Rows may repeat what the store holds once, such as a node for each instance, so a reply can outgrow any memory. */
+  readonly limit: SizeLimit;
 }
 
 /** A message, without headroom, that is sent in frames. */
@@ -85,7 +93,7 @@ async function encodeShared(retention: Retention, job: Job, outline: Outline): P
     await job.reserve();
   }
 
-  const progress = { bytes: 0 };
+  const progress = { bytes: 0, limit: sizeLimits.rpcReply };
   const work = insertLists(retention, outline, progress);
   let parts = await job.run(whileSmall(work, progress), "renderings");
   if (parts === undefined) {
@@ -116,10 +124,16 @@ function* whileSmall<T>(
   return undefined;
 }
 
-function* insertLists(
+function checkSize(limit: SizeLimit, bytes: number): void {
+  const problem = sizeProblem(limit, bytes);
+  if (problem !== undefined) throw new RpcError(problem);
+}
+
+/** Returns the parts of the whole message. Throws `RpcError` as soon as it exceeds the limit. */
+export function* insertLists(
   retention: Retention,
   { message, lists }: Outline,
-  progress: { bytes: number },
+  progress: Progress,
 ): SlicedWork<readonly Uint8Array[]> {
   const parts: Uint8Array[] = [];
   let from = 0;
@@ -129,16 +143,20 @@ function* insertLists(
     const form = retention.derive(list.codec, list.isSparse, () => Symbol("form"));
     const encoding = isSliced(list.elements) ? encode() : retention.deriveWork(list.elements, form, encode);
     parts.push(message.subarray(from, list.at), yield* asSliced(encoding));
+    checkSize(progress.limit, progress.bytes);
     from = list.at;
   }
   return [...parts, message.subarray(from)];
 }
 
-function* joinParts(parts: SlicedItems<Uint8Array>, progress: { bytes: number }): SlicedWork<Uint8Array> {
+function* joinParts(parts: SlicedItems<Uint8Array>, progress: Progress): SlicedWork<Uint8Array> {
   const chunks: Uint8Array[] = [];
+  const startBytes = progress.bytes;
   yield* forEachSliced(parts, (part) => {
     chunks.push(part);
     progress.bytes += part.length;
+    // Other replies share this list's failure, so only its own size counts here.
+    checkSize(progress.limit, progress.bytes - startBytes);
   });
   return yield* joinBytesSliced(chunks);
 }

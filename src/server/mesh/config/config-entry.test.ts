@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { allowAll } from "../../../acl/authorizer.ts";
 import { mayOnly, testAccess } from "../../../acl/testing/kit.ts";
+import { splitQualified } from "../../../domain/qualified-name.ts";
 import { proposeCa } from "../../../fsm/mesh/ca-commands.ts";
 import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { secondNs } from "../../../lib/duration.ts";
@@ -316,6 +317,26 @@ describe("a read under a name in another letter case", () => {
     expect(await rejection(read("WEB"))).toThrow(denied);
     expect((await read("WEB,web")).Meta).toEqual({ owner: "a" });
   });
+});
+
+test("a service config is refused if its upstreams repeat too much of their defaults", async () => {
+  const server = open();
+  await write(server, { ...web, UpstreamConfig: { Defaults: { EnvoyClusterJSON: "x".repeat(160_000) } } });
+  const resolve = (length: number) => {
+    const UpstreamServiceNames = Array.from({ length }, (_, at) => ({
+      ServiceName: splitQualified(`s${at}`),
+      Peer: "",
+    }));
+    return server.call(
+      methods.resolveServiceConfig,
+      ServiceConfigRequest.make({ Name: "web", UpstreamServiceNames }),
+    );
+  };
+
+  expect((await resolve(100)).UpstreamConfigs?.length).toBeGreaterThanOrEqual(100);
+  expect(await rejection(resolve(110))).toThrow(
+    "the central settings of a proxy's upstreams may have at most",
+  );
 });
 
 const withConsul: RootContext["pool"] = {
