@@ -1,4 +1,7 @@
-/** Derives the largest requests of each route from the API table: long paths and parameters, filters and bodies. */
+/**
+ * Derives the largest requests of each route from the API table: long paths and parameters, filters and bodies. Most of
+ * these are invalid, so `stretchesOf` also enlarges valid ones, which `test/stretch/writes` declares.
+ */
 import {
   isOpaqueContent,
   isUnionContent,
@@ -17,7 +20,7 @@ export interface LargeRequest {
 
 /** A little below the limits on a request's head and body. */
 const headBytes = 1_000_000;
-const bodyBytes = 500_000;
+export const bodyBytes = 500_000;
 
 /** Repeats `part` until the text has about `bytes` characters. */
 function repeated(bytes: number, part: (at: number) => string, separator: string): string {
@@ -171,4 +174,74 @@ export function* largestRequests(
   if (entry.method !== "GET") yield { title: "huge body", target, body: hugeBody };
   if (operation.body === undefined) return;
   for (const [title, body] of Object.entries(bodiesOf(operation.body))) yield { title, target, body };
+}
+
+/** Enlarges one field of a valid value. */
+export interface Stretch {
+  /** The field's path, and the way in which it grows. */
+  readonly title: string;
+  /** Returns the whole value, with about so many bytes more. */
+  readonly make: (bytes: number) => unknown;
+}
+
+/** Marks the place in a list's first item where its copies differ. */
+export const copyMark = "#";
+/** A body may have one object or list for so many of its bytes. */
+const bytesPerObject = 33;
+const mapFields = /(?:Meta|TaggedAddresses|Config|Add|Set|Subsets|Mappings)$/u;
+const depths = [100, 9_000];
+
+function unitOf(text: string, path: string): string {
+  if (/^\d+[smh]$/u.test(text)) return "0s";
+  return /(?:key|prefix)$/iu.test(path) ? "a/" : "a";
+}
+
+function* textStretches(text: string, path: string): Generator<Stretch> {
+  const unit = unitOf(text, path);
+  yield { title: `${path} long`, make: (bytes) => text + unit.repeat(bytes / unit.length) };
+  if (!path.endsWith(".free")) return;
+
+  for (const depth of depths) {
+    const nested = (levels: number): unknown => JSON.parse(`${"[".repeat(levels)}1${"]".repeat(levels)}`);
+    yield { title: `${path} ${depth} deep`, make: (bytes) => nested(Math.min(depth, bytes >> 1)) };
+  }
+}
+
+function copiesOf(item: unknown, bytes: number): unknown[] {
+  const text = JSON.stringify(item);
+  const count = (pattern: RegExp | string): number => text.split(pattern).length - 1;
+  const itemBytes = Math.max(text.length + 1 + 3 * count(copyMark), bytesPerObject * count(/[[{]/u));
+  return Array.from({ length: bytes / itemBytes }, (_, at): unknown =>
+    JSON.parse(text.replaceAll(copyMark, at.toString(36))),
+  );
+}
+
+function* listStretches(list: readonly unknown[], path: string): Generator<Stretch> {
+  if (list.length > 0)
+    yield { title: `${path} many`, make: (bytes) => [...copiesOf(list[0], bytes), ...list.slice(1)] };
+  for (const [at, item] of list.entries())
+    for (const { title, make } of stretchesOf(item, `${path}[${at}]`))
+      yield { title, make: (bytes) => list.with(at, make(bytes)) };
+}
+
+function* objectStretches(object: object, path: string): Generator<Stretch> {
+  const fields: [string, unknown][] = Object.entries(object);
+  if (mapFields.test(path)) {
+    const first = fields[0]?.[1];
+    const pair = [`k${copyMark}`, typeof first === "string" ? `v${copyMark}` : first];
+    const pairs = (bytes: number): object => Object.fromEntries(copiesOf(pair, bytes) as [string, unknown][]);
+    yield { title: `${path} many keys`, make: (bytes) => ({ ...object, ...pairs(bytes) }) };
+    yield { title: `${path} long key`, make: (bytes) => ({ ...object, ["k".repeat(bytes)]: first }) };
+  }
+
+  for (const [name, field] of fields)
+    for (const { title, make } of stretchesOf(field, path === "" ? name : `${path}.${name}`))
+      yield { title, make: (bytes) => ({ ...object, [name]: make(bytes) }) };
+}
+
+/** Lengthens each text, list and map of a JSON value in turn. A field named `free` is also nested. */
+export function stretchesOf(value: unknown, path = ""): Iterable<Stretch> {
+  if (typeof value === "string") return textStretches(value, path);
+  if (Array.isArray(value)) return listStretches(value, path);
+  return typeof value === "object" && value !== null ? objectStretches(value, path) : [];
 }

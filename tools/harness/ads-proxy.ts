@@ -17,9 +17,10 @@ export interface AdsProxyOptions {
   /** Service ID of the proxy's registration. */
   readonly id: string;
   readonly token?: string;
+  /** Defaults to 16 MiB. */
+  readonly responseBytesMax?: number;
 }
 
-const responseBytesMax = 16 * 1024 * 1024;
 const kinds = new Map(
   (Object.keys(resourceTypes) as ResourceKind[]).map((kind) => [typePrefix + resourceTypes[kind], kind]),
 );
@@ -40,7 +41,7 @@ export class AdsProxy implements Disposable {
   readonly #watchers = new Set<() => void>();
   #end: string | undefined;
 
-  constructor({ host = "127.0.0.1", grpcPort, id, token }: AdsProxyOptions) {
+  constructor({ host = "127.0.0.1", grpcPort, id, token, responseBytesMax = 16 << 20 }: AdsProxyOptions) {
     this.#session = connect(`http://${host}:${grpcPort}`);
     // Errors surface when the stream ends.
     this.#session.on("error", () => undefined);
@@ -109,22 +110,24 @@ export class AdsProxy implements Disposable {
     const kind = kinds.get(message.text(4));
     if (kind === undefined) throw new Error(`nobody asked for ${message.text(4)}`);
     this.#sendRequest(kind, { nonce: message.text(5) });
+    const references: Names[] = [];
     for (const resource of message.messages(2)) {
       const name = resource.text(3);
       const bytes = resource.message(2)?.bytes(2) ?? new Uint8Array(0);
       this.#resources.set(`${kind} ${name}`, bytes);
-      if (kind === "cluster" || kind === "listener")
-        this.#subscribeToReferences(kind, name, new ProtoMessage(bytes));
+      if (kind === "cluster") references.push(namedByCluster(name, new ProtoMessage(bytes)));
+      if (kind === "listener") references.push(namedByListener(new ProtoMessage(bytes)));
     }
+    this.#subscribe(references);
     for (const name of message.texts(6)) this.#resources.delete(`${kind} ${name}`);
     this.#wake();
   }
 
-  /** Subscribes to the resources that `resource` references. */
-  #subscribeToReferences(kind: "cluster" | "listener", name: string, resource: ProtoMessage): void {
-    const named = kind === "cluster" ? namedByCluster(name, resource) : namedByListener(resource);
+  /** Sends one request for each kind, however many resources a response refers to. */
+  #subscribe(references: readonly Names[]): void {
     for (const other of ["endpoint", "route", "secret"] as const) {
-      const subscribe = [...new Set(named[other])].filter((one) => !this.#subscribed[other].has(one));
+      const named = new Set(references.flatMap((names) => names[other] ?? []));
+      const subscribe = [...named].filter((one) => !this.#subscribed[other].has(one));
       for (const one of subscribe) this.#subscribed[other].add(one);
       if (subscribe.length > 0) this.#sendRequest(other, { subscribe });
     }
