@@ -4,6 +4,7 @@ import { apiRoute } from "../client/http/route.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { connect, type ConnectContext } from "./client-flags.ts";
 import { runFake } from "./testing/fake-host.ts";
+import { ManualClock } from "../lib/testing/manual-clock.ts";
 
 /** Command names and their trailing arguments. */
 const commands: readonly (readonly [command: string, ...args: string[]])[] = [
@@ -60,6 +61,7 @@ test("a denied request is repeated once if the token file has changed", async ()
     env: { CONSUL_HTTP_TOKEN_FILE: "f" },
     files: { read: async () => new TextEncoder().encode(stored), size: async () => stored.length },
     transports: { open: () => ({ send }) },
+    clock: new ManualClock(),
   };
   const client = await connect({ host, flags: {}, defer: () => {} } as unknown as ConnectContext);
   const read = () => client.send(apiRoute("GET /v1/status/leader"));

@@ -62,7 +62,7 @@ export interface ClientFlagValues {
 
 /** The part of a context that `connect` needs. */
 export type ConnectContext = Pick<CommandContext, "err" | "defer"> & {
-  readonly host: Pick<CliHost, "env" | "files" | "transports">;
+  readonly host: Pick<CliHost, "env" | "files" | "transports" | "clock">;
   readonly flags: ClientFlagValues;
 };
 
@@ -113,7 +113,7 @@ export function clientOf(
   const transport = host.transports.open(settings.endpoint, settings.tls);
   defer(() => transport.close());
   const { tokenFile } = settings;
-  const sender = tokenFile === undefined ? transport : followingTokenFile(transport, tokenFile, host.files);
+  const sender = tokenFile === undefined ? transport : followingTokenFile(transport, tokenFile, host);
   const send = async (request: HttpRequest): Promise<HttpReply> => {
     const reply = await sender.send(request);
     onReply?.(reply);
@@ -126,7 +126,7 @@ export function clientOf(
 function followingTokenFile(
   transport: HttpTransport,
   path: string,
-  files: CliHost["files"],
+  { files, clock }: Pick<CliHost, "files" | "clock">,
 ): Pick<HttpTransport, "send"> {
   let rotated = "";
   const reloadToken = async (): Promise<string> => {
@@ -139,7 +139,7 @@ function followingTokenFile(
     }
     return rotated;
   };
-  const deps = { send: (request: HttpRequest) => transport.send(request), reloadToken };
+  const deps = { clock, send: (request: HttpRequest) => transport.send(request), reloadToken };
   return {
     send: (request) => sendWithRotation(rotated === "" ? request : withToken(request, rotated), deps),
   };
@@ -147,10 +147,10 @@ function followingTokenFile(
 
 /** Like `connect`, but ignores tokens in flags and environment. Used for login. */
 export function connectAnonymously({ host, flags, err, defer }: ConnectContext): Promise<HttpClient> {
-  const { files, transports } = host;
+  const { files, transports, clock } = host;
   const env = { ...host.env, CONSUL_HTTP_TOKEN: undefined, CONSUL_HTTP_TOKEN_FILE: undefined };
   return connect({
-    host: { env, files, transports },
+    host: { env, files, transports, clock },
     flags: { ...flags, token: undefined, "token-file": undefined },
     err,
     defer,

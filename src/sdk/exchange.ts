@@ -24,7 +24,7 @@ import { withIdempotencyKey } from "./connection/idempotency.ts";
 import { retryAfterMs } from "./connection/retry-after.ts";
 import { DetachableClock } from "./detachable-clock.ts";
 import { Scheduler } from "./connection/scheduler.ts";
-import { agentWaitMs } from "./connection/waits.ts";
+import { agentWaitMs } from "../client/http/waits.ts";
 import { ConsulError } from "./errors.ts";
 import { toConsulError, type Call } from "./failures.ts";
 import { closedError, Lifetime, type Scope } from "./lifetime.ts";
@@ -335,7 +335,8 @@ export class Exchange {
         // Added per attempt, since a lock keeps its client while the token file changes.
         { ...request, headers: { ...request.headers, ...this.#credentials.headers(options.token) } },
         {
-          send: ({ headers }) => this.#scheduler.send({ ...request, headers, delivery }, options.isStreamed),
+          clock,
+          send: (sent) => this.#scheduler.send({ ...sent, delivery }, options.isStreamed),
           reloadToken: () => this.#credentials.reload(options.token),
         },
       );

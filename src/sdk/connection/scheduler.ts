@@ -18,7 +18,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { endingWith } from "./bodies.ts";
 import type { ConnectionBudget } from "./budget.ts";
 import type { TrackedRequest } from "../../client/http/delivery.ts";
-import { parseWait, type Wait } from "./waits.ts";
+import { parseWait, type Wait } from "../../client/http/waits.ts";
 import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 import { bufferReply, type BufferedReply } from "../../client/http/buffered-reply.ts";
 

@@ -1,9 +1,9 @@
 /** Recognizes the requests that wait at the agent, and divides each into shorter ones with the same outcome. */
-import type { HttpReply, RequestRoute } from "../../client/http/transport.ts";
+import type { HttpReply, HttpRequest, RequestRoute } from "./transport.ts";
 import { coordinationWaitMsMax } from "../../domain/kv-limits.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
-import { parameterOf, type ClassifiedRequest } from "../../client/http/request-traits.ts";
-import { withParameter } from "../../client/http/url.ts";
+import { classify, parameterOf, type ClassifiedRequest } from "./request-traits.ts";
+import { withParameter } from "./url.ts";
 
 export interface Wait {
   readonly totalMs: number;
@@ -22,6 +22,26 @@ const betweenRequestsMs = 10_000;
 export function parseWait(request: ClassifiedRequest): Wait | undefined {
   const wait = request.method === "GET" ? parseRead(request) : parseWrite(request);
   return wait !== undefined && wait.totalMs > 0 ? wait : undefined;
+}
+
+/** Shortens the wait of a request that is sent again, so that it ends when the first would have. */
+export function withRemainingWait<Request extends HttpRequest>(request: Request, waitedMs: number): Request {
+  const { route } = request;
+  const wait = route && parseWait(classify(request));
+  if (route === undefined || wait === undefined) return request;
+
+  let { target } = request;
+  const query = { ...route.query };
+  for (const [name, givenMs] of [
+    ["wait", wait.totalMs],
+    ["queue", durationMs(route, "queue")],
+  ] as const) {
+    if (givenMs === undefined) continue;
+    const leftMs = Math.max(1, Math.floor(givenMs - waitedMs));
+    target = withDuration(target, name, leftMs);
+    query[name] = `${leftMs}ms`;
+  }
+  return { ...request, target, route: { ...route, query } };
 }
 
 function parseRead({ target, route }: ClassifiedRequest): Wait | undefined {
