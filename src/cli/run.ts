@@ -9,7 +9,8 @@ import { ProconsulError } from "../lib/errors.ts";
 import { withoutUrlSecrets } from "../lib/text/secret-text.ts";
 import { countChildArguments, splitCommandLine, type CommandLine } from "./command-line.ts";
 import { installFlag, uninstallFlag } from "./completion/flags.ts";
-import type { CliHost } from "./host.ts";
+import type { Command } from "./command.ts";
+import type { CliHost, OutputSink } from "./host.ts";
 import { loadCommand } from "./load-command.ts";
 import { childrenOf, findEntry, isGroupName, lastWord } from "./registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
@@ -144,12 +145,32 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
     return 1;
   }
 
+  return runCommand(command, line, host);
+}
+
+/** Watches stderr, since commands report their errors in several ways. */
+async function runCommand(command: Command, { name, argv }: CommandLine, host: CliHost): Promise<number> {
+  let lastError = "";
+  const stderr: OutputSink = {
+    ...(host.stderr.isTerminal === true && { isTerminal: true }),
+    ...(host.stderr.relay && { relay: host.stderr.relay.bind(host.stderr) }),
+    write: (data) => {
+      lastError = typeof data === "string" ? data : "";
+      host.stderr.write(data);
+    },
+  };
+
+  let exitCode = 1;
   try {
-    return await command.run(line.argv, host);
+    exitCode = await command.run(argv, { ...host, stderr });
   } catch (error) {
     // An unhandled `ProconsulError` still has a user-facing message; anything else is a bug.
     if (!(error instanceof ProconsulError)) throw error;
-    host.stderr.write(`Error: ${withoutUrlSecrets(error.message)}\n`);
-    return 1;
+    stderr.write(`Error: ${withoutUrlSecrets(error.message)}\n`);
   }
+  if (exitCode === 0) return 0;
+
+  const hint = (await import("./help/no-leader.ts")).noLeaderHint(host.programName, name, lastError);
+  if (hint !== undefined) host.stderr.write(`${hint}\n`);
+  return exitCode;
 }
