@@ -20,10 +20,21 @@ export interface MonitoredCertificate {
 export const expiryLogIntervalMs = 3_600_000;
 export const dayMs = 86_400_000;
 
+/** Last share of a lifetime. Every automatic renewal is due before it. */
+const overdueShare = 0.1;
+
+/** Returns the time from which the automatic renewal of a certificate is overdue. */
+export function renewalDeadlineMs({
+  beginsMs,
+  endsMs,
+}: Pick<MonitoredCertificate, "beginsMs" | "endsMs">): number {
+  return endsMs - overdueShare * (endsMs - beginsMs);
+}
+
 /**
  * Returns the log level for a certificate, or `undefined` if its expiry is far. A default threshold, and any threshold
  * of an automatically renewed certificate, is capped by a share of the lifetime: a short-lived one would always
- * be within it.
+ * be within it. An automatically renewed certificate has no level until its renewal is overdue.
  */
 export function expiryLevel(
   { beginsMs, endsMs, isAutomatic }: MonitoredCertificate,
@@ -34,8 +45,8 @@ export function expiryLevel(
     const capMs = days === undefined || isAutomatic ? preset.share * (endsMs - beginsMs) : Infinity;
     return endsMs - nowMs < Math.min((days ?? preset.days) * dayMs, capMs);
   };
-  if (isWithin(criticalDays, { days: 7, share: 0.1 })) return "error";
-  return isWithin(warningDays, { days: 28, share: 0.4 }) ? "warn" : undefined;
+  if (isWithin(criticalDays, { days: 7, share: overdueShare })) return "error";
+  return isWithin(warningDays, { days: 28, share: isAutomatic ? overdueShare : 0.4 }) ? "warn" : undefined;
 }
 
 /** Logs "SUBJECT will expire soon" or "SUBJECT has expired" if the certificate is within a threshold. */

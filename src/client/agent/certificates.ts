@@ -22,6 +22,8 @@ export interface Certificate {
   /** Service of a leaf certificate; "" for other kinds. */
   readonly name: string;
   readonly endMs: number;
+  /** True if it renews itself, and that is not overdue. */
+  readonly isRenewing: boolean;
   readonly health: "passing" | "warning" | "critical";
 }
 
@@ -30,23 +32,28 @@ const dayMs = 24 * hourMs;
 
 /** Returns the certificates by expiry. Leaf certificates renew themselves, so only one that failed to is listed. */
 export function certificatesOf(gauges: Gauges, rootEndMs: number | undefined): readonly Certificate[] {
-  const certificate = (kind: Certificate["kind"], endMs: number, name = ""): Certificate => {
-    const leftMs = endMs - gauges.atMs;
-    return {
-      kind,
-      name,
-      endMs,
-      health: leftMs < 7 * dayMs ? "critical" : leftMs < 30 * dayMs ? "warning" : "passing",
-    };
-  };
-  const from = (kind: Certificate["kind"], gauge: string): readonly Certificate[] =>
-    named(gauges, gauge).map(({ Value, Labels }) =>
-      certificate(kind, gauges.atMs + Value * 1_000, Labels["service"]),
+  const certificate = (given: Omit<Certificate, "health">): Certificate => ({
+    ...given,
+    health: given.isRenewing ? "passing" : healthOf(given.endMs - gauges.atMs),
+  });
+  const from = (kind: Certificate["kind"], expiry: string, deadline?: string): readonly Certificate[] => {
+    const isRenewing = deadline !== undefined && named(gauges, deadline).some(({ Value }) => Value > 0);
+    return named(gauges, expiry).map(({ Value, Labels }) =>
+      certificate({ kind, name: Labels["service"] ?? "", endMs: gauges.atMs + Value * 1_000, isRenewing }),
     );
+  };
+
   return [
-    ...(rootEndMs === undefined ? [] : [certificate("root", rootEndMs)]),
-    ...from("signer", "mesh.active-signing-ca.expiry"),
-    ...from("agent", "agent.tls.cert.expiry"),
+    ...(rootEndMs === undefined
+      ? []
+      : [certificate({ kind: "root", name: "", endMs: rootEndMs, isRenewing: false })]),
+    ...from("signer", "mesh.active-signing-ca.expiry", "mesh.active-signing-ca.renewal_deadline"),
+    ...from("agent", "agent.tls.cert.expiry", "agent.tls.cert.renewal_deadline"),
     ...from("leaf", "leaf-certs.cert_expiry").filter(({ endMs }) => endMs - gauges.atMs < hourMs / 12),
   ].toSorted((one, other) => one.endMs - other.endMs);
+}
+
+function healthOf(leftMs: number): Certificate["health"] {
+  if (leftMs < 7 * dayMs) return "critical";
+  return leftMs < 30 * dayMs ? "warning" : "passing";
 }

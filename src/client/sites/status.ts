@@ -201,7 +201,9 @@ const secondsMax = 1e12;
 async function readNextExpiry({ client, signal, atMs }: Source): Promise<Facts["certificate"]> {
   const { Gauges } = await call(client, "GET /v1/agent/metrics", { signal, to: toGauges });
   const all = Gauges.filter(({ Value }) => Math.abs(Value) < secondsMax);
-  return certificatesOf({ atMs, all }, await readRootExpiry(client, signal))[0];
+  const certificates = certificatesOf({ atMs, all }, await readRootExpiry(client, signal));
+  // One that renews itself must not hide a later one that needs an operator.
+  return certificates.find(({ health }) => health !== "passing") ?? certificates[0];
 }
 
 /** Returns `undefined` if the service mesh is off. */

@@ -22,6 +22,9 @@ test.each([
   { lifeDays: 365, leftDays: 200, warningDays: 201, level: "warn" },
   { lifeDays: 365, leftDays: 20, criticalDays: 21, level: "error" },
   { lifeDays: 3, leftDays: 2, criticalDays: 7, isAutomatic: true, level: undefined },
+  { lifeDays: 3, leftDays: 0.4, isAutomatic: true, level: undefined },
+  { lifeDays: 3, leftDays: 0.2, isAutomatic: true, level: "error" },
+  { lifeDays: 365, leftDays: 27, isAutomatic: true, level: "warn" },
   { lifeDays: 10, leftDays: 5, level: undefined },
   { lifeDays: 10, leftDays: 3, level: "warn" },
   { lifeDays: 10, leftDays: -1, level: "error" },
@@ -61,3 +64,38 @@ test("the metric counts down, and the log warns once an hour", async () => {
   expiry.prepareReload(config)();
   expect(warnings).toHaveLength(2);
 });
+
+test.each([
+  { isAutomatic: true, caDays: 300, deadlineDays: [9] },
+  { isAutomatic: true, caDays: 20, deadlineDays: [] },
+  { isAutomatic: false, caDays: 300, deadlineDays: [] },
+])(
+  "the renewal deadline is reported only if no operator must act: %j",
+  ({ isAutomatic, caDays, deadlineDays }) => {
+    const lifetimes = [
+      { label: "own", beginsMs: 0, endsMs: 10 * dayMs, isAuthority: false, isAutomatic },
+      { label: "CA", beginsMs: -365 * dayMs, endsMs: caDays * dayMs, isAuthority: true, isAutomatic: false },
+    ];
+    const verdicts = (["tls.internal_rpc", "tls.https"] as const).map((stanza) => ({
+      stanza,
+      problems: [],
+      lifetimes,
+    }));
+    const days: number[] = [];
+    using _ = new CertificateExpiry(
+      {
+        ownCertificates: { verdicts: () => verdicts, report: () => [], prepareReload: () => () => undefined },
+        leaves: { reportMetrics: () => undefined },
+        clock: new ManualClock(0),
+        metrics: {
+          ...noMetrics,
+          gauge: (name, value) =>
+            name === "agent.tls.cert.renewal_deadline" && days.push(Math.round(value / 86_400)),
+        },
+        log: silentLog,
+      },
+      tlsConfig({}),
+    );
+    expect(days).toEqual([...deadlineDays]);
+  },
+);

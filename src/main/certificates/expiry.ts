@@ -4,7 +4,9 @@ import type { Config } from "../../config/config.ts";
 import type { Clock } from "../../lib/clock.ts";
 import {
   expiryLogIntervalMs,
+  expiryLevel,
   logExpiry,
+  renewalDeadlineMs,
   type CertificateMonitoring,
 } from "../../domain/certificate-expiry.ts";
 import type { Log } from "../../lib/log.ts";
@@ -21,7 +23,7 @@ const gauges: Readonly<Record<Stanza, string>> = {
 };
 
 export interface ExpiryDeps {
-  readonly ownCertificates: OwnCertificates;
+  readonly ownCertificates: Pick<OwnCertificates, "verdicts" | "report" | "prepareReload">;
   readonly leaves: { reportMetrics(): void };
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -62,6 +64,7 @@ export class CertificateExpiry implements Disposable {
     for (const { stanza, lifetimes } of verdicts) {
       const endsMs = Math.min(...lifetimes.map((one) => one.endsMs));
       if (Number.isFinite(endsMs)) metrics.gauge(gauges[stanza], Math.trunc((endsMs - nowMs) / 1_000));
+      if (stanza === "tls.internal_rpc") this.#reportRenewal(lifetimes, nowMs);
     }
     if (clock.monotonicMs() - this.#warnedMs >= expiryLogIntervalMs) {
       this.#warnedMs = clock.monotonicMs();
@@ -70,6 +73,17 @@ export class CertificateExpiry implements Disposable {
     }
     this.#timer?.[Symbol.dispose]();
     this.#timer = clock.after(reportMs, () => this.#report());
+  }
+
+  /** Reports nothing while a CA is about to expire, because no renewal helps then. */
+  #reportRenewal(lifetimes: StanzaVerdict["lifetimes"], nowMs: number): void {
+    const renewed = lifetimes.find(({ isAutomatic }) => isAutomatic);
+    const needsOperator = lifetimes.some(
+      (one) => !one.isAutomatic && expiryLevel(one, this.#monitoring, nowMs) !== undefined,
+    );
+    if (renewed === undefined || needsOperator) return;
+    const seconds = Math.trunc((renewalDeadlineMs(renewed) - nowMs) / 1_000);
+    this.#deps.metrics.gauge("agent.tls.cert.renewal_deadline", seconds);
   }
 
   #logRefusals(nowMs: number): void {
@@ -90,7 +104,10 @@ export class CertificateExpiry implements Disposable {
         if (logged.has(key)) continue;
         logged.add(key);
         const subject = one.isAuthority ? "agent TLS CA certificate" : "agent TLS certificate";
-        const action = one.isAuthority ? `replace ${one.label}` : "manually rotate this agent's certificate";
+        const own = one.isAutomatic
+          ? "check the log for failed renewals"
+          : "manually rotate this agent's certificate";
+        const action = one.isAuthority ? `replace ${one.label}` : own;
         const fields = { certificate: stanza, suggested_action: action };
         logExpiry({ log: this.#deps.log, monitoring: this.#monitoring }, { ...one, subject, fields }, nowMs);
       }

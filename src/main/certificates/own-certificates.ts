@@ -98,9 +98,7 @@ export class OwnCertificates {
   #expiring({ lifetimes }: StanzaVerdict, nowMs: number): readonly CertificateProblem[] {
     return lifetimes.flatMap((one) => {
       const level = this.#monitoring.isEnabled ? expiryLevel(one, this.#monitoring, nowMs) : undefined;
-      // An automatic renewal is not overdue at the first threshold.
-      const isNear = level === "error" || (level === "warn" && !one.isAutomatic);
-      return isNear && nowMs <= one.endsMs
+      return level !== undefined && nowMs <= one.endsMs
         ? [problem("expiring", `${one.label} expires at ${renderSecond(one.endsMs)}`)]
         : [];
     });

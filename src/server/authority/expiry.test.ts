@@ -20,7 +20,11 @@ function reported(monitoring: CertificateMonitoring): { gauges: Set<string>; lin
 
 test("logs each expiring CA certificate once an hour, at the level of its threshold", () => {
   expect(reported({ isEnabled: true })).toEqual({
-    gauges: new Set(["mesh.active-root-ca.expiry", "mesh.active-signing-ca.expiry"]),
+    gauges: new Set([
+      "mesh.active-root-ca.expiry",
+      "mesh.active-signing-ca.expiry",
+      "mesh.active-signing-ca.renewal_deadline",
+    ]),
     lines: ["warn: root CA certificate will expire soon", "error: signing CA certificate will expire soon"],
   });
   expect(reported({ isEnabled: true, warningDays: 10, criticalDays: 1 }).lines).toEqual([

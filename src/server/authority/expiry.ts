@@ -2,6 +2,7 @@
 import {
   expiryLogIntervalMs,
   logExpiry,
+  renewalDeadlineMs,
   type CertificateMonitoring,
 } from "../../domain/certificate-expiry.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -34,9 +35,15 @@ export function reportExpiry(
     const secondsTo = (atMs: number): number => Math.trunc((atMs - nowMs) / 1_000);
     metrics.gauge("mesh.active-root-ca.expiry", secondsTo(now.rootEndsMs));
     metrics.gauge("mesh.active-signing-ca.expiry", secondsTo(now.signerEndsMs));
+    const certificates = monitored(now);
+    const renewed = certificates.find(({ isAutomatic }) => isAutomatic);
+    if (renewed !== undefined) {
+      metrics.gauge("mesh.active-signing-ca.renewal_deadline", secondsTo(renewalDeadlineMs(renewed)));
+    }
+
     if (clock.monotonicMs() - loggedMs < expiryLogIntervalMs) return;
     loggedMs = clock.monotonicMs();
-    for (const certificate of monitored(now)) logExpiry({ log, monitoring }, certificate, nowMs);
+    for (const certificate of certificates) logExpiry({ log, monitoring }, certificate, nowMs);
   };
   if (monitoring.isEnabled) report();
   return { [Symbol.dispose]: () => timer?.[Symbol.dispose]() };

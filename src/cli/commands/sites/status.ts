@@ -32,7 +32,7 @@ export const sitesStatusCommand = defineCommand({
 
 Tolerance is the number of servers that may still fail. Among sites of one status, those with unhealthy servers come
 first. Failing counts checks, except those of instances and nodes in maintenance. Lag is that of the slowest mirror.
-Certificate is the time until the next one expires, of the mesh's CA and the agent's own.
+Certificate is the time until the next one expires, of the mesh's CA and the agent's own. One that needs an operator comes first.
 "?" marks what could not be read, and "-" what a site does not have.
 
 The token needs operator:read, agent:read, and read on all nodes and services. Roll-outs need read on the keys

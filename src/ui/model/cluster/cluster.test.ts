@@ -93,3 +93,16 @@ test("certificates are rated by the time left, and a renewed leaf is not listed"
     ["root", "passing"],
   ]);
 });
+
+test.each([
+  [3_600, "passing"],
+  [-1, "critical"],
+])("certificates whose renewal is overdue in %d s are %s", (seconds, health) => {
+  const found = gauges({
+    "agent.tls.cert.expiry": 20_000,
+    "agent.tls.cert.renewal_deadline": seconds,
+    "mesh.active-signing-ca.expiry": 400_000,
+    "mesh.active-signing-ca.renewal_deadline": seconds,
+  });
+  expect(certificatesOf(found, undefined)).toMatchObject([{ health }, { health }]);
+});

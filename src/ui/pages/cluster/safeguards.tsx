@@ -61,7 +61,14 @@ export function Certificates(): JSX.Element {
   );
 }
 
-function Expiry({ kind, name, endMs, health, nowMs }: Certificate & { readonly nowMs: number }): JSX.Element {
+function Expiry({
+  kind,
+  name,
+  endMs,
+  isRenewing,
+  health,
+  nowMs,
+}: Certificate & { readonly nowMs: number }): JSX.Element {
   const words = useText(text);
   const language = useUi().language.value;
   return (
@@ -72,6 +79,7 @@ function Expiry({ kind, name, endMs, health, nowMs }: Certificate & { readonly n
         </p>
         <p class="quiet">
           {new Date(endMs).toLocaleDateString(languageTags[language], { dateStyle: "medium" })}
+          {isRenewing ? ` · ${words.renewing}` : ""}
         </p>
       </div>
       <StatusBadge
