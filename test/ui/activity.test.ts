@@ -201,8 +201,10 @@ describeInBrowser("an agent with a past", () => {
     expect(await root.json<unknown>("GET queue/status/images/")).toMatchObject([{ Ready: 1, Dead: 0 }]);
   });
 
-  test("older events are a page away, and a kind's chip filters", async () => {
+  test("queue items are a click away, older events a page, and a kind's chip filters", async () => {
     const page = await open("activity");
+    await page.getByText(/Hiding [\d,]+ events of sequence keys/u).waitFor();
+    await page.getByRole("link", { name: "Show them" }).click();
     await page.getByRole("link", { name: "Older events" }).click();
     await page.getByRole("link", { name: "Back to the newest" }).waitFor();
     await page.getByRole("button", { name: "Leaders 1" }).click();

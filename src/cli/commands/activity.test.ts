@@ -54,3 +54,16 @@ test("activity follows the pages up to its limit, and prints no control characte
 test("activity rejects a time without a unit", async () => {
   expect((await runFake(["activity", "-since=15"])).stderr).toContain('Invalid time "15"');
 });
+
+test("only the table hides sequence keys, and it says so", async () => {
+  const respond = ({ target }: { readonly target: string }) => ({
+    headers: {
+      "x-proconsul-history": "on",
+      "x-proconsul-total-count": "0",
+      "x-proconsul-hidden-count": target.includes("hide-sequence-keys") ? "400" : "0",
+    },
+    body: "[]",
+  });
+  expect((await runFake(["activity"], { respond })).stderr).toStartWith("Hiding 400 events of sequence keys");
+  expect((await runFake(["activity", "-format=json"], { respond })).stderr).toBe("");
+});

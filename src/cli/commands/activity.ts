@@ -35,7 +35,9 @@ nodes and leaders.
     $ {program} activity -since=15m
     $ {program} activity -kind=key -kind=config payments
 
-Words select the events that contain all of them. The index of a key's event is a version for "kv diff" and "kv get". Requires Proconsul servers.`,
+Words select the events that contain all of them. The index of a key's event is a version for "kv diff" and "kv get". Requires Proconsul servers.
+
+The table hides sequence keys, such as queue items, unless a word names their prefix. JSON output includes them.`,
   flags,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
@@ -44,6 +46,7 @@ Words select the events that contain all of them. The index of a key's event is 
     const selector = {
       kinds: kind.flatMap((one) => one.split(",")),
       search: context.args.join(" "),
+      hidesSequenceKeys: !isJson,
       sinceMs: parseTime(since, nowMs),
       untilMs: parseTime(until, nowMs),
     };
@@ -52,7 +55,7 @@ Words select the events that contain all of them. The index of a key's event is 
       ...staleOption(context.flags),
       limit: Number(limit),
     });
-    const { events, total, isComplete } = await orFail(
+    const { events, total, hiddenCount, isComplete } = await orFail(
       reading,
       (reason) => `Error reading the activity: ${reason}`,
     );
@@ -63,13 +66,17 @@ Words select the events that contain all of them. The index of a key's event is 
         context,
         events.map((one) => ({ ...one, Time: jsonTime(one.Time) })),
       );
-    } else if (total === 0) context.err("No activity found.");
-    else {
+    } else if (total > 0) {
       context.table([["Time", "Index", "Kind", "Subject", "Change", "By", "Details"], ...events.map(cells)]);
-    }
+    } else if (hiddenCount === 0) context.err("No activity found.");
 
     if (total > events.length) {
       context.err(`Showing ${events.length} of ${total} events. Use -limit for more.`);
+    }
+    if (hiddenCount > 0) {
+      context.err(
+        `Hiding ${hiddenCount} ${hiddenCount === 1 ? "event" : "events"} of sequence keys, such as queue items. To see them, give their prefix as a word, or use -format=json.`,
+      );
     }
     return 0;
   },

@@ -34,6 +34,8 @@ export type ActivityCount = Read<typeof toCount>;
 export interface ActivitySelector {
   readonly kinds?: readonly string[];
   readonly search?: string;
+  /** Leaves out the sequence keys that `search` does not name. An older agent or server returns them. */
+  readonly hidesSequenceKeys?: boolean;
   readonly sinceMs?: number | undefined;
   /** Exclusive. */
   readonly untilMs?: number | undefined;
@@ -44,21 +46,29 @@ export interface ActivityPage {
   readonly events: readonly ActivityEvent[];
   /** Count regardless of cursor and limit. */
   readonly total: number;
+  /** Count of the events that `hidesSequenceKeys` left out. */
+  readonly hiddenCount: number;
   /** Cursor to pass as `after`; `undefined` on the last page. */
   readonly next: string | undefined;
   /** False while an older server may leave changes unrecorded. */
   readonly isComplete: boolean;
 }
 
-function queryOf({
-  kinds = [],
-  search,
-  sinceMs,
-  untilMs,
-}: ActivitySelector): Record<"search" | "since" | "until", string | undefined> & { kind: readonly string[] } {
+function queryOf({ kinds = [], search, hidesSequenceKeys, sinceMs, untilMs }: ActivitySelector): Record<
+  "search" | "hide-sequence-keys" | "since" | "until",
+  string | undefined
+> & {
+  kind: readonly string[];
+} {
   const time = (ms: number | undefined): string | undefined =>
     ms === undefined ? undefined : new Date(ms).toISOString();
-  return { kind: kinds, search: search || undefined, since: time(sinceMs), until: time(untilMs) };
+  return {
+    kind: kinds,
+    search: search || undefined,
+    "hide-sequence-keys": hidesSequenceKeys === true ? "" : undefined,
+    since: time(sinceMs),
+    until: time(untilMs),
+  };
 }
 
 export function readActivity(
@@ -75,6 +85,7 @@ export function readActivity(
     to: (json, reply) => ({
       events: listOf(toEvent)(json),
       total: Number(reply.header("x-proconsul-total-count")),
+      hiddenCount: Number(reply.header("x-proconsul-hidden-count") ?? 0),
       next: decodeURIComponent(reply.header("x-proconsul-next") ?? "") || undefined,
       isComplete: reply.header("x-proconsul-history") === "on",
     }),

@@ -370,3 +370,21 @@ test("a timeline is blank before the first registration, but not before a replac
   ]);
   expect((await world.send(`GET ${path}`, "", webReader)).text).not.toContain("bad");
 });
+
+test("?hide-sequence-keys applies before the limit and the counts, unless a word names the keys", async () => {
+  const world = await World.recording();
+  await world.send("PUT kv/pool", "1");
+  for (const value of ["a", "b"]) await world.send("PUT kv/Mail/?sequence", value);
+  const hiding = "kind=key&hide-sequence-keys";
+  const item = expect.stringMatching(/^key create Mail\/\d{20}$/u) as string;
+
+  expect(await world.lines("kind=key&limit=1")).toEqual([item]);
+  expect(await world.lines(`${hiding}&limit=1`)).toEqual(["key create pool"]);
+  expect(await world.lines(`${hiding}&search=create`)).toEqual(["key create pool"]);
+  expect(await world.lines(`${hiding}&search=mail/`)).toEqual([item, item]);
+  expect(await world.read(`activity/counts?${hiding}`)).toMatchObject([{ Count: 1 }]);
+  expect((await world.send(`GET activity?${hiding}`)).headers).toMatchObject({
+    "X-Proconsul-Total-Count": "1",
+    "X-Proconsul-Hidden-Count": "2",
+  });
+});

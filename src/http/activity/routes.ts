@@ -13,6 +13,7 @@ function parseSelector(request: RoutedRequest): Partial<ActivityRequest> {
   return {
     Kinds: query.all("kind"),
     Search: query.get("search"),
+    HidesSequenceKeys: query.has("hide-sequence-keys"),
     Since: parseTime(query, "since"),
     Until: parseTime(query, "until"),
   };

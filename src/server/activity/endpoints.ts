@@ -26,7 +26,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
   const page = new Page(Math.min(request.Limit, activityPageMax));
   let Total = 0;
   let restCount = 0;
-  const meta = await selectActivity({ server, caller }, request, (event) => {
+  const { meta, hiddenCount } = await selectActivity({ server, caller }, request, (event) => {
     Total += 1;
     if (event.Index > afterIndex || (event.Index === afterIndex && cursorOf(event) <= after)) return;
     restCount += 1;
@@ -37,6 +37,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
   return {
     Events,
     Total,
+    Hidden: hiddenCount,
     Next: last !== undefined && restCount > Events.length ? cursorOf(last).toWellFormed() : "",
     IsComplete: server.consensus.gate.has(features.activity),
     ...meta,
@@ -81,7 +82,7 @@ async function count(
   if (stepMs < stepMinMs) throw invalidQuery("step must be at least 1s");
   const counts = new Map<string, Tally>();
   let last: Tally | undefined;
-  const meta = await selectActivity({ server, caller }, request, ({ Time: timeMs, Kind, Operation }) => {
+  const { meta } = await selectActivity({ server, caller }, request, ({ Time: timeMs, Kind, Operation }) => {
     if (timeMs === 0) return;
     const Time = timeMs - (timeMs % stepMs);
     // Neighboring events mostly share their count, which saves building the key.

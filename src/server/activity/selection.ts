@@ -9,6 +9,7 @@ import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta } from "../blocking.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { mayReadKind, mayReadWholeKind, visibilityOf } from "./visibility.ts";
+import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 
 const searchLimits = { words: 8, length: 256 } as const;
 
@@ -16,15 +17,15 @@ export function invalidQuery(problem: string): RpcError {
   return new RpcError(`${codes.invalidActivity.text}: ${problem}`);
 }
 
-/** Visits the readable events that match, newest first, in time slices. */
+/** Visits the readable events that match, newest first, in time slices. Hidden sequence keys are only counted. */
 export async function selectActivity(
   { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
   request: ActivityRequest,
   visit: (event: Activity) => void,
-): Promise<ReadMeta> {
+): Promise<{ readonly meta: ReadMeta; readonly hiddenCount: number }> {
   const { Since: sinceMs, Until: untilMs } = request;
   const wanted = parseKinds(request.Kinds ?? []);
-  const matches = parseSearch(request.Search);
+  const search = parseSearch(request.Search);
   const aclFilter = new AclFilter(caller);
   const kinds = wanted.filter((kind) => aclFilter.keeps(kind, mayReadKind));
   const { meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -34,11 +35,15 @@ export async function selectActivity(
   // Built once, however often a blocking query wakes.
   const visible = visibilityOf(caller.authorizer);
   if (!kinds.every((kind) => mayReadWholeKind(caller.authorizer, kind))) aclFilter.recordHidden();
+
+  let hiddenCount = 0;
   const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (event) => {
-    if (event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event)) visit(event);
+    if (event.Time < sinceMs || (untilMs !== 0 && event.Time >= untilMs) || !matches(search, event)) return;
+    if (request.HidesSequenceKeys && isUnnamedSequenceKey(search, event)) hiddenCount += 1;
+    else visit(event);
   });
   await caller.job.run(work);
-  return aclFilter.markFiltered(meta);
+  return { meta: aclFilter.markFiltered(meta), hiddenCount };
 }
 
 function parseKinds(given: readonly string[]): readonly string[] {
@@ -49,19 +54,35 @@ function parseKinds(given: readonly string[]): readonly string[] {
   return given.length === 0 ? known : [...new Set(given)];
 }
 
-function parseSearch(search: string): (event: Activity) => boolean {
+/** Lower-case words. */
+interface Search {
+  readonly wanted: readonly string[];
+  readonly excluded: readonly string[];
+}
+
+function parseSearch(search: string): Search {
   const words = search.length > searchLimits.length ? undefined : (search.toLowerCase().match(/\S+/gu) ?? []);
   if (words === undefined || words.length > searchLimits.words) {
     throw invalidQuery(
       `a search has at most ${searchLimits.words} words and ${searchLimits.length} characters`,
     );
   }
-  if (words.length === 0) return () => true;
-  return ({ Name, Operation, Node, ServiceName, ServiceID, CheckID, ConfigKind, Author, Output }) => {
-    const text =
-      `${Name} ${Operation} ${Node} ${ServiceName} ${ServiceID} ${CheckID} ${ConfigKind} ${Author} ${Output}`.toLowerCase();
-    return words.every((word) =>
-      word.length > 1 && word.startsWith("-") ? !text.includes(word.slice(1)) : text.includes(word),
-    );
+  const isExclusion = (word: string): boolean => word.length > 1 && word.startsWith("-");
+  return {
+    wanted: words.filter((word) => !isExclusion(word)),
+    excluded: words.filter(isExclusion).map((word) => word.slice(1)),
   };
+}
+
+function matches({ wanted, excluded }: Search, event: Activity): boolean {
+  if (wanted.length + excluded.length === 0) return true;
+  const { Name, Operation, Node, ServiceName, ServiceID, CheckID, ConfigKind, Author, Output } = event;
+  const text =
+    `${Name} ${Operation} ${Node} ${ServiceName} ${ServiceID} ${CheckID} ${ConfigKind} ${Author} ${Output}`.toLowerCase();
+  return wanted.every((word) => text.includes(word)) && !excluded.some((word) => text.includes(word));
+}
+
+function isUnnamedSequenceKey({ wanted }: Search, { Kind, Name }: Activity): boolean {
+  if (Kind !== "key" || parentOfSequenceKey(Name) === undefined) return false;
+  return !wanted.some((word) => Name.toLowerCase().includes(word));
 }

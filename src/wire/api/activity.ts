@@ -13,6 +13,9 @@ const selectors = {
   ...reads,
   kind: texts(`Selects events of this kind: ${activityKinds.map((kind) => `\`${kind}\``).join(", ")}.`),
   search: text("Selects events that contain all of these words, in any case. `-word` excludes."),
+  "hide-sequence-keys": flag(
+    "Leaves out sequence keys, such as queue items, unless a word of `search` occurs in the key.",
+  ),
   since: time("Selects events at or after this RFC 3339 time."),
   until: time("Selects events before this RFC 3339 time."),
 } as const;
@@ -42,6 +45,7 @@ export const activityApi = area("Activity", introduction, {
       headers: {
         "X-Proconsul-History": ({ IsComplete }) => (IsComplete ? "on" : "mixed-cluster"),
         "X-Proconsul-Total-Count": "Total",
+        "X-Proconsul-Hidden-Count": ({ Hidden }) => (Hidden === 0 ? undefined : String(Hidden)),
         "X-Proconsul-Next": ({ Next }) => encodeURIComponent(Next) || undefined,
       },
     }),

@@ -9,7 +9,7 @@ import {
   type ActivityPage,
   type ActivitySelector,
 } from "../../../client/watch/activity.ts";
-import { spanOf, type ActivityView, type Range } from "../../model/activity/view.ts";
+import { spanOf, type ActivityView } from "../../model/activity/view.ts";
 import type { Source } from "../live.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { webClock } from "../web-clock.ts";
@@ -24,10 +24,12 @@ export function selectorOf({
   search,
   kinds,
   selection,
+  hidesSequenceKeys,
 }: ActivityView): ActivitySelector & { readonly sinceMs: number } {
   return {
     search,
     kinds,
+    hidesSequenceKeys,
     sinceMs: (selection ?? spanOf(range, Date.now())).fromMs,
     untilMs: selection?.toMs,
   };
@@ -40,11 +42,15 @@ export function activityPage(view: ActivityView): Source<ActivityPage> {
 }
 
 /** Counts all kinds over the whole range. */
-export function activityCounts(range: Range, search: string): Source<readonly ActivityCount[]> {
-  return polled(`activity counts ${range.name} ${search}`, (agent, options) =>
+export function activityCounts({
+  range,
+  search,
+  hidesSequenceKeys,
+}: ActivityView): Source<readonly ActivityCount[]> {
+  return polled(`activity counts ${range.name} ${hidesSequenceKeys} ${search}`, (agent, options) =>
     countActivity(
       agent,
-      { search, stepMs: range.stepMs, sinceMs: spanOf(range, Date.now()).fromMs },
+      { search, hidesSequenceKeys, stepMs: range.stepMs, sinceMs: spanOf(range, Date.now()).fromMs },
       options,
     ),
   );

@@ -27,6 +27,8 @@ export interface ActivityView {
   /** Empty for all. */
   readonly kinds: readonly ActivityKind[];
   readonly selection: TimeSpan | undefined;
+  /** True unless the URL has `sequences=shown`. */
+  readonly hidesSequenceKeys: boolean;
   /** Cursor of the page. */
   readonly after: string | undefined;
 }
@@ -49,6 +51,7 @@ export function parseView(query: URLSearchParams, nowMs: number): ActivityView {
     search: query.get("q") ?? "",
     kinds: activityKinds.filter((kind) => query.get("kind")?.split(",").includes(kind)),
     selection,
+    hidesSequenceKeys: query.get("sequences") !== "shown",
     after: query.get("after") ?? undefined,
   };
 }

@@ -2,17 +2,14 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ActivityCount } from "../../../client/watch/activity.ts";
-import { apiHref } from "../../../client/http/route.ts";
 import { activityKinds, type ActivityKind } from "../../../domain/activity-kinds.ts";
 import { activityCounts, activityPage, selectorOf } from "../../data/sources/activity.ts";
 import { barsOf, sumOf } from "../../model/activity/events.ts";
 import { parseView, ranges, type ActivityView } from "../../model/activity/view.ts";
 import type { TimeSpan } from "../../model/charts/axes.ts";
-import { cliCommand, curlCommand } from "../../model/commands.ts";
 import { RangePicker } from "../../parts/charts/range-picker.tsx";
-import { CopyCommands, type Commands } from "../../parts/copy.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
-import { useTarget } from "../../parts/hooks/use-target.ts";
+import { lazy } from "../../parts/lazy.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
@@ -23,6 +20,8 @@ import { EventList } from "./event-list.tsx";
 import { Histogram } from "./histogram.tsx";
 import { looks } from "./looks.ts";
 import { text } from "./text.ts";
+
+const ActivityCommands = lazy(async () => (await import("./commands.tsx")).ActivityCommands);
 
 const typingPauseMs = 200;
 
@@ -41,7 +40,7 @@ export function Page(): JSX.Element {
       <PageTitle title={words.activity}>
         {total === undefined ? null : <span class="quiet">{words.events(total)}</span>}
         <span class="gap" />
-        <CopyCommands commands={useCommands(view)} />
+        <ActivityCommands selector={selectorOf(view)} />
       </PageTitle>
       <div class="toolbar">
         <div class="search">
@@ -69,8 +68,8 @@ export function Page(): JSX.Element {
 
 function Chart({ view }: { readonly view: ActivityView }): JSX.Element {
   const { router } = useUi();
-  const { range, kinds, search, selection } = view;
-  const live = useLive(activityCounts(range, search));
+  const { range, kinds, selection } = view;
+  const live = useLive(activityCounts(view));
   const counts = live.value.value;
   const { problem, asOfMs } = live.freshness.value;
 
@@ -140,17 +139,4 @@ function useDebounced(value: string): string {
     return () => clearTimeout(timer);
   }, [value]);
   return settled;
-}
-
-function useCommands(view: ActivityView): Commands {
-  const target = useTarget();
-  const { sinceMs, untilMs } = selectorOf(view);
-  const selectors = [...view.kinds.map((kind) => ["kind", kind]), ["since", new Date(sinceMs).toISOString()]];
-  if (untilMs !== undefined) selectors.push(["until", new Date(untilMs).toISOString()]);
-  const flags = selectors.map((pair) => `-${pair.join("=")}` as const);
-  const query = new URLSearchParams(view.search === "" ? selectors : [...selectors, ["search", view.search]]);
-  return {
-    curl: curlCommand(target, `${apiHref("GET /v1/activity")}?${query.toString()}`),
-    CLI: cliCommand(target, "activity", view.search === "" ? flags : { flags, names: [view.search] }),
-  };
 }

@@ -4,10 +4,14 @@ import { useMemo, useRef, useState } from "preact/hooks";
 import type { ActivityEvent, ActivityPage } from "../../../client/watch/activity.ts";
 import { idOf, runsOf, type Run } from "../../model/activity/events.ts";
 import type { ActivityView } from "../../model/activity/view.ts";
+import { lazy } from "../../parts/lazy.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { clockFormat } from "../../text/clock-time.ts";
 import { EventRow } from "./event-row.tsx";
 import { text } from "./text.ts";
+
+const Empty = lazy(async () => (await import("./notes.tsx")).Empty);
+const SequenceKeysNote = lazy(async () => (await import("./notes.tsx")).SequenceKeysNote);
 
 export function EventList({
   page,
@@ -33,6 +37,9 @@ export function EventList({
   return (
     <>
       {page.isComplete ? null : <p class="page-alert">{words.incomplete}</p>}
+      {page.hiddenCount > 0 || !view.hidesSequenceKeys ? (
+        <SequenceKeysNote hiddenCount={page.hiddenCount} />
+      ) : null}
       <div class="activity-fresh">
         {shown === page ? null : (
           <button type="button" class="main" onClick={release}>
@@ -40,9 +47,8 @@ export function EventList({
           </button>
         )}
       </div>
-      {runs.length === 0 ? (
-        <Empty view={view} />
-      ) : (
+      {runs.length === 0 && page.hiddenCount === 0 ? <Empty view={view} /> : null}
+      {runs.length === 0 ? null : (
         <ol ref={list} class="card events" aria-label={words.activity}>
           {runs.map((run, at) => (
             <Fragment key={idOf(run.at(-1) as ActivityEvent)}>
@@ -88,22 +94,6 @@ function Rows({
       </EventRow>
       {isOpen ? rest.map((event) => <EventRow key={idOf(event)} event={event} clock={clock} />) : null}
     </>
-  );
-}
-
-function Empty({ view: { search, kinds } }: { readonly view: ActivityView }): JSX.Element {
-  const words = useText(text);
-  const { router } = useUi();
-  if (search === "" && kinds.length === 0) return <p class="panel">{words.none}</p>;
-  return (
-    <div class="panel">
-      <p>{words.noMatch}</p>
-      <p>
-        <button type="button" onClick={() => router.setQuery({ q: "", kind: "", after: "" })}>
-          {words.reset}
-        </button>
-      </p>
-    </div>
   );
 }
 

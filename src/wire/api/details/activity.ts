@@ -14,4 +14,5 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 * An override of an instance or node is a \`drain\`, \`undrain\`, \`weight\` or \`unweight\`, with its reason in \`Output\`.
 * Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
+* \`X-Proconsul-Hidden-Count\` counts the matches that \`?hide-sequence-keys\` left out, if there are any.
 * \`X-Proconsul-History\` is \`mixed-cluster\` while an older server may leave changes unrecorded, and otherwise \`on\`.`;

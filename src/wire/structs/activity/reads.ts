@@ -39,6 +39,8 @@ export const ActivityRequest = struct("ActivityRequest", {
   Limit: uint,
   /** Length of a counted interval in nanoseconds. */
   Step: uint,
+  /** Leaves out the sequence keys that no word of `Search` occurs in. An older server ignores it. */
+  ...sparse({ HidesSequenceKeys: bool }),
   ...queryOptions,
 });
 export type ActivityRequest = Infer<typeof ActivityRequest>;
@@ -52,6 +54,8 @@ export const ActivityPage = struct("ActivityPage", {
   Next: str,
   /** False while an older server may leave changes unrecorded. */
   IsComplete: bool,
+  /** Matches that `HidesSequenceKeys` left out. */
+  ...sparse({ Hidden: uint }),
   ...queryMeta,
 });
 export type ActivityPage = Infer<typeof ActivityPage>;
