@@ -3,7 +3,7 @@ import { quoteGo } from "../lib/go/quote.ts";
 import { resources, type Permission } from "../wire/acl/permission.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { AclAuthorizationRequest, AclAuthorizationResponse } from "../wire/structs/acl-requests.ts";
-import type { Authorizer } from "./authorizer.ts";
+import { probing, type Authorizer } from "./authorizer.ts";
 
 /** Returns each request with its decision. Throws `RpcError` for an unknown resource or access level. */
 export function authorizeAll(
@@ -12,7 +12,10 @@ export function authorizeAll(
 ): readonly AclAuthorizationResponse[] {
   return requests.map((request) => ({
     ...request,
-    Allow: decide(request.Namespace ? authorizer.in(request.Namespace.toLowerCase()) : authorizer, request),
+    Allow: decide(
+      probing(request.Namespace ? authorizer.in(request.Namespace.toLowerCase()) : authorizer),
+      request,
+    ),
   }));
 }
 

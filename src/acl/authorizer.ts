@@ -47,6 +47,16 @@ export interface Authorizer {
    * and `node:read`; the other permissions are cluster-wide.
    */
   in(namespace: string): Authorizer;
+  /** See `probing`. Present only while the token is being recorded. */
+  readonly probe?: Authorizer;
+}
+
+/**
+ * Returns the authorizer for a check that a request can fail and still succeed: a shortcut, one of several
+ * alternatives, or the choice of an error's text. A recording does not list such a failure as a denial.
+ */
+export function probing(authorizer: Authorizer): Authorizer {
+  return authorizer.probe ?? authorizer;
 }
 
 const yes = (): boolean => true;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
-import { allowAll, type Authorizer } from "./authorizer.ts";
+import { probing, allowAll, type Authorizer } from "./authorizer.ts";
 import { AclRecorder, recorderLimits } from "./recorder.ts";
 import { mayOnly } from "./testing/kit.ts";
 
@@ -89,4 +89,18 @@ test("a refused read of imported data records the read permission", () => {
   recorder.start("a1", 1_000);
   recorder.watched(authorizer).mayReadImported("node");
   expect(recorder.of("a1")?.permissions).toMatchObject([{ permission: "node:read", isAllowed: false }]);
+});
+
+test("a probe is recorded only if it is allowed, in any namespace", () => {
+  const recorder = new AclRecorder(new ManualClock());
+  recorder.start("a", 1000);
+  const token: Authorizer = { ...mayOnly((_, name) => name === "mine"), accessor: "a", in: () => token };
+  const probe = probing(recorder.watched(token));
+
+  expect([probe.may("node:write", "other"), probe.in("team").may("key:read", "other")]).toEqual([
+    false,
+    false,
+  ]);
+  expect(probe.may("node:write", "mine")).toBe(true);
+  expect(recorder.of("a")?.permissions).toMatchObject([{ name: "mine", isAllowed: true }]);
 });

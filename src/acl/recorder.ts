@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { isNamespaced, type Permission } from "../wire/acl/permission.ts";
-import type { Authorizer } from "./authorizer.ts";
+import { probing, type Authorizer } from "./authorizer.ts";
 
 /** One recorded check. `any` means that one matching name was enough. */
 export interface RecordedPermission {
@@ -99,7 +99,13 @@ export class AclRecorder {
     if (recording === undefined || !recording.isRunning) return authorizer;
     const known = this.#watched.get(authorizer);
     if (known !== undefined) return known;
-    const watched = recorded(authorizer, recording, (namespace) => this.watched(authorizer.in(namespace)));
+    const bind = (namespace: string): Authorizer => this.watched(authorizer.in(namespace));
+    const probe = recorded(
+      authorizer,
+      (entry) => entry.isAllowed && recording.add(entry),
+      (namespace) => probing(bind(namespace)),
+    );
+    const watched = { ...recorded(authorizer, (entry) => recording.add(entry), bind), probe };
     this.#watched.set(authorizer, watched);
     this.#unwatched.set(watched, authorizer);
     return watched;
@@ -150,10 +156,15 @@ class RecordingBuffer {
   }
 }
 
-function recorded(authorizer: Authorizer, recording: RecordingBuffer, bind: Authorizer["in"]): Authorizer {
+/** `record` returns the result of its check. */
+function recorded(
+  authorizer: Authorizer,
+  record: (entry: RecordedPermission) => boolean,
+  bind: Authorizer["in"],
+): Authorizer {
   const { namespace, tokenNamespace } = authorizer;
   const add = (entry: RecordedPermission): boolean =>
-    recording.add(namespace !== "" && isNamespaced(entry.permission) ? { ...entry, namespace } : entry);
+    record(namespace !== "" && isNamespaced(entry.permission) ? { ...entry, namespace } : entry);
 
   return {
     namespace,

@@ -6,6 +6,7 @@
  */
 import * as codes from "../domain/errors/codes.ts";
 import {
+  probing,
   isStrangerWithout,
   requirePermission,
   permissionDenied,
@@ -106,7 +107,7 @@ export class CatalogAuthorizer {
   #requireStoredWrite({ kind, name }: Owner): void {
     const authorizer = this.#authorizer;
     if (authorizer.may(`${kind}:write`, name)) return;
-    throw authorizer.may(`${kind}:read`, name)
+    throw probing(authorizer).may(`${kind}:read`, name)
       ? permissionDenied(authorizer, `${kind}:write`, name)
       : new PermissionDeniedError();
   }
@@ -178,14 +179,17 @@ export function authorizeDeregistration(
   request: Pick<DeregisterRequest, "Node" | "ServiceID" | "CheckID">,
 ): void {
   const node = storedNodeName(scope, request.Node);
-  if (authorizer.may("node:write", node)) return;
-  if (isStrangerWithout(authorizer, "service:write")) throw permissionDenied(authorizer, "node:write", node);
+  const needsNode = request.ServiceID === "" && request.CheckID === "";
+  if (needsNode || isStrangerWithout(probing(authorizer), "service:write")) {
+    return requirePermission(authorizer, "node:write", node);
+  }
+  if (probing(authorizer).may("node:write", node)) return;
+
   if (request.ServiceID !== "") {
     const service = getService(scope, node, request.ServiceID);
     if (service === undefined) throw new RpcError(`${codes.unknownService.text} ID '${request.ServiceID}'`);
     return requirePermission(authorizer, "service:write", service.Service);
   }
-  if (request.CheckID === "") throw permissionDenied(authorizer, "node:write", node);
   const check = getCheck(scope, node, request.CheckID);
   if (check === undefined) throw new RpcError(`${codes.unknownCheck.text} ID '${request.CheckID}'`);
   const { kind, name } = ownerOfCheck(scope, check);

@@ -134,6 +134,7 @@ function alternativesOf(
     nodeName: agent.settings.nodeName,
     keyListPolicy: agent.access?.settings.keyListPolicy ?? false,
     serviceName: (id) => agent.state.services.get(id)?.value?.Service,
+    checkService: (id) => agent.state.checks.get(id)?.value?.ServiceName,
   });
   if (ways === undefined) throw new HttpError(400, `No such request: ${Method} ${Path}`);
   return ways;

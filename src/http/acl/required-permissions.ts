@@ -24,6 +24,8 @@ export interface ExplainedRequest {
   readonly nodeName: string;
   /** Looks up a local service's name by its ID. */
   readonly serviceName: (id: string) => string | undefined;
+  /** Looks up the service of a local check; "" for a check of the node. */
+  readonly checkService: (id: string) => string | undefined;
   readonly keyListPolicy: boolean;
 }
 
@@ -48,7 +50,25 @@ export function requiredPermissions(request: ExplainedRequest): AclAlternatives 
   );
   const key = requests.find(({ permission }) => permission === "key:read");
   const isListed = isTree && request.keyListPolicy && key !== undefined;
-  return [isListed ? [{ ...key, permission: "key:list", names: "one" }, ...requests] : requests];
+  if (isListed) return [[{ ...key, permission: "key:list", names: "one" }, ...requests]];
+  return [requests, ...ownerPermissions(request, operation, requests).map((one) => [one])];
+}
+
+/** Returns the permissions that each suffice, for a route that lists those of both a node and a service. */
+function ownerPermissions(
+  { checkService, name }: ExplainedRequest,
+  { path, names }: FoundOperation,
+  listed: readonly PermissionQuery[],
+): readonly PermissionQuery[] {
+  if (path === "/v1/catalog/deregister") return listed;
+  if (!path.startsWith("/v1/agent/check/")) return [];
+
+  const id = names["id"];
+  const service = id === undefined ? name || undefined : checkService(displayText(decodePath(id)));
+  if (service === undefined) return id === undefined ? listed : [];
+  return service === ""
+    ? listed.filter(({ permission }) => permission === "node:write")
+    : [{ permission: "service:write", name: service, names: "one" }];
 }
 
 /** See `mayReadImported` of an `Authorizer`. */

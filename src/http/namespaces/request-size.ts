@@ -8,7 +8,7 @@ import { namespaceOf } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import { resources } from "../../wire/acl/permission.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
@@ -65,7 +65,7 @@ async function refuseTenant(agent: Agent, request: RoutedRequest, limit: string)
 async function requireWriter(agent: Agent, request: RoutedRequest, context: Servers): Promise<void> {
   let authorizer: Authorizer;
   try {
-    authorizer = await requestAuthorizer(agent, request);
+    authorizer = probing(await requestAuthorizer(agent, request));
   } catch (error) {
     if (error instanceof PermissionDeniedError && (await isRemoteToken(request, context))) return;
     throw error;

@@ -1,5 +1,5 @@
 /** The findings about this agent's proxies whose configuration cannot be refreshed. */
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import { mayOn } from "../../acl/qualified-permissions.ts";
 import type { StaleProxy } from "../../agent/mesh/stale-proxies.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -12,7 +12,9 @@ export function findStaleProxies(
 ): readonly QuorumFinding[] {
   const byReason = new Map<string, StaleProxy[]>();
   for (const proxy of proxies) {
-    const reason = mayOn(caller, "service:write", proxy.service) ? proxy.reason : "see the agent's log";
+    const reason = mayOn(probing(caller), "service:write", proxy.service)
+      ? proxy.reason
+      : "see the agent's log";
     getOrCreate(byReason, reason, () => []).push(proxy);
   }
   return [...byReason].map(([reason, same]) => {

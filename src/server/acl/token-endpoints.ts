@@ -1,6 +1,6 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
 import { mapSliced } from "../../lib/async/sliced-work.ts";
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
@@ -43,7 +43,7 @@ import { anonymousId } from "../../domain/well-known-names.ts";
 
 /** Redacts the secret unless the caller has `acl:write`. */
 export function redacted<T extends { readonly SecretID: string }>(token: T, authorizer: Authorizer): T {
-  return authorizer.may("acl:write") ? token : { ...token, SecretID: hiddenSecret };
+  return probing(authorizer).may("acl:write") ? token : { ...token, SecretID: hiddenSecret };
 }
 
 /** Throws `RpcError` for a malformed accessor ID. */

@@ -1,5 +1,5 @@
 /** Gossip endpoints: user events and keyring operations. Source: Consul's Internal service. */
-import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
+import { probing, requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { ProconsulError, DecodeError, unlessThrown } from "../../lib/errors.ts";
 import type { KeyOperationKind, KeyringCall, KeyringPool } from "../../ports/keyring-pool.ts";
@@ -160,7 +160,7 @@ function authorizeEvent(
   if (event !== undefined) enforce(authorizer, eventWrite, event.Name);
   if (name !== deregisterEvent) return;
   requirePermission(authorizer, "operator:write");
-  if (authorizer.mayAll("node:write", "")) return;
+  if (probing(authorizer).mayAll("node:write", "")) return;
   const Node = event && nodeOfFilter(event.NodeFilter);
   const removal = event && unlessThrown(DecodeError, () => decodeRemoval(event.Payload));
   if (Node === undefined || removal === undefined) {

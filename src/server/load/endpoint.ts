@@ -7,6 +7,7 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import type { CallOneServer } from "../quorum/survey.ts";
 import { gatherLoad } from "./gather.ts";
 import { labelOfToken } from "../../state/acl/author.ts";
+import { probing } from "../../acl/authorizer.ts";
 
 const descriptionLengthMax = 256;
 
@@ -16,7 +17,8 @@ export function loadEndpoint(call: CallOneServer): AnyEndpoint {
     handle: async ({ access, clock, pool, settings }, request, { authorizer, scope }) => {
       const describe = (accessor: string): string => {
         const token = accessor === "" ? undefined : findToken(scope, accessor);
-        if (token === undefined || !authorizer.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
+        const reader = probing(authorizer);
+        if (token === undefined || !reader.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
         return (token.Description || labelOfToken(token)).slice(0, descriptionLengthMax);
       };
 

@@ -21,6 +21,7 @@ import { AclFilter } from "../acl-filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
 import { withStableIndex } from "../steady-read.ts";
+import { probing } from "../../acl/authorizer.ts";
 
 /** Lists the services of all namespaces, for mesh gateways. */
 const allServices = endpoint({
@@ -97,7 +98,7 @@ const exportedToOne = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, stable);
     const aclFilter = new AclFilter(caller);
     // Mesh operators must see all exports.
-    const applied = caller.authorizer.may("mesh:write") ? undefined : aclFilter;
+    const applied = probing(caller.authorizer).may("mesh:write") ? undefined : aclFilter;
     return {
       Services: value && (await caller.job.run(visibleNames(value, applied))),
       ...aclFilter.markFiltered(meta),

@@ -2,7 +2,7 @@
 import { assert } from "../../lib/assert.ts";
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
-import { isStranger, strangerDenied } from "../../acl/authorizer.ts";
+import { probing, isStranger, strangerDenied } from "../../acl/authorizer.ts";
 import { anyNamespace, foldNamespace, namespaceNameProblem, namespaceText } from "../../domain/namespaces.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -174,7 +174,7 @@ function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boo
   const isConfined =
     authorizer.tokenNamespace !== "" &&
     isStranger(authorizer, namespace) &&
-    !authorizer.maySome("node:write") &&
+    !probing(authorizer).maySome("node:write") &&
     !authorizer.may("mesh:write");
   if (isConfined) throw strangerDenied(authorizer, namespaceText(namespace));
   return false;

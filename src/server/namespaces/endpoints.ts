@@ -1,7 +1,7 @@
 /** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
 import { mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
-import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
+import { probing, requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { metaProblem } from "../../domain/metadata-rules.ts";
 import {
   foldNamespace,
@@ -189,7 +189,7 @@ function readNamespaces(
 
     if (!WithUsage || !mayCount(bound)) return row;
     const tenant = scope.in(namespace);
-    const withObjects = bound.may("operator:read") || bound.may("acl:read");
+    const withObjects = probing(bound).may("operator:read") || probing(bound).may("acl:read");
     index = Math.max(index, usageIndex(tenant), withObjects ? objectsIndex(tenant) : 0);
     return { ...row, Usage: { ...usageOf(tenant), Objects: withObjects ? countObjects(tenant) : null } };
   });
@@ -199,7 +199,7 @@ function readNamespaces(
 /** Usage counts rows, so it requires access to all of them. */
 function mayCount(authorizer: Authorizer): boolean {
   return (
-    authorizer.may("operator:read") ||
+    probing(authorizer).may("operator:read") ||
     (["key:read", "service:read", "session:read"] as const).every((permission) =>
       authorizer.mayAll(permission, ""),
     )

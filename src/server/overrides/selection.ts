@@ -2,7 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import { permits, enforce } from "../../acl/declared-checks.ts";
 import type { RowFilter } from "../../acl/visible.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -134,7 +134,7 @@ export function invalidOverride(problem: string): RpcError {
 /** Names a stored service only to callers that may read it. */
 function requireWrite(authorizer: Authorizer, service: string): void {
   if (permits(authorizer, serviceWrite, service)) return;
-  if (permits(authorizer, serviceRead, service)) enforce(authorizer, serviceWrite, service);
+  if (permits(probing(authorizer), serviceRead, service)) enforce(authorizer, serviceWrite, service);
   throw new PermissionDeniedError();
 }
 

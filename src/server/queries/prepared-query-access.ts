@@ -1,5 +1,5 @@
 /** ACL checks for prepared queries. Source: Consul's ACL rules for prepared queries. */
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import type { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { queryRead, queryWrite } from "../../wire/acl/row-checks.ts";
@@ -26,6 +26,6 @@ export function queryAccess(authorizer: Authorizer): QueryAccess {
       if (hasName(query)) enforce(authorizer, queryWrite, query.Name);
     },
     redacted: (query) =>
-      query.Token === "" || authorizer.may("acl:write") ? query : { ...query, Token: redactedToken },
+      query.Token === "" || probing(authorizer).may("acl:write") ? query : { ...query, Token: redactedToken },
   };
 }

@@ -1,6 +1,6 @@
 /** Computes the changes of stream topics. Identical requests at the same index share the work. */
 import { getNamespace } from "../../state/namespaces/table.ts";
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 import {
@@ -154,7 +154,7 @@ export function changeEvents(
   const commits = scope.commitsSince(from);
   if (commits === undefined || hasWithheldValue(scope, commits, resumption)) return undefined;
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
-  if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node))) {
+  if (isByNode && respelledNodes(scope, commits).some((node) => probing(authorizer).may("node:read", node))) {
     return undefined;
   }
   const touched = withoutUnchangedKeys(topics, commits);

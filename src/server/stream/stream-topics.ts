@@ -1,6 +1,6 @@
 /** Parses, bounds and authorizes stream topics. */
 import * as codes from "../../domain/errors/codes.ts";
-import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import { probing, requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Topic } from "../../state/events/change-events.ts";
 import { foldName } from "../../state/store/fold-name.ts";
@@ -84,7 +84,7 @@ export function authorizeTopics(
   if (authorizer.isUnlimited) return topics;
   return topics.filter(({ topic }) => {
     if ("prefix" in topic) requirePermission(authorizer, "key:list", topic.prefix);
-    if (topic.kind === "activity") return activityPermissions.some((one) => authorizer.maySome(one));
+    if (topic.kind === "activity") return activityPermissions.some((one) => probing(authorizer).maySome(one));
     const permission = neededPermissions[topic.kind];
     return permission === undefined || authorizer.maySome(permission);
   });

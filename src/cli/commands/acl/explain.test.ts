@@ -81,3 +81,17 @@ test("prints JSON with -format=json", async () => {
   const { stdout } = await runFake(["acl", "explain", "-format=json", "key:write", "app/x"], world);
   expect(JSON.parse(stdout)).toMatchObject({ Allowed: "no", Rights: [{ Right: "key:write" }, {}] });
 });
+
+test.each([
+  ["one", "pretty", true],
+  ["all", "pretty", false],
+  ["one", "json", false],
+])("a missing rule for a node, in a verdict on %s as %s, warns: %p", async (Names, format, warns) => {
+  const MissingRules = 'session "n1" { policy = "write" }';
+  const Rights = [{ Right: "session:write", Name: "n1", Names, Allowed: "no", MissingRules }];
+  const { stdout, stderr } = await runFake(["acl", "explain", `-format=${format}`, "/v1/session/create"], {
+    respond: () => ({ body: JSON.stringify({ ...denied, Rights }) }),
+  });
+  const advice = `  add: ${MissingRules}\n  # On any node: session_prefix "" { policy = "write" }\n`;
+  expect([stdout.endsWith(advice), stderr.includes("some rules name nodes")]).toEqual([warns, warns]);
+});

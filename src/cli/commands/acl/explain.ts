@@ -11,6 +11,7 @@ import { defineCommand, orFail, CommandFailure } from "../../command.ts";
 import { checkFormat } from "./print.ts";
 import { resolveAccessor } from "./token.ts";
 import { formatFlag } from "../../output/format.ts";
+import { nodeRulesWarning, widerRuleComment } from "./node-rules.ts";
 
 /** Distinguishes a denial from a failure, which exits with 1. */
 const deniedExitCode = 2;
@@ -58,6 +59,7 @@ Without -accessor-id, the command explains your own token and requires no permis
     context.out(
       format === "json" ? JSON.stringify(found, undefined, 4) : render(found).map(context.inline).join("\n"),
     );
+    if (format !== "json" && found.Rights.flatMap(widerRules).length > 0) context.err(nodeRulesWarning);
     return found.Allowed === "no" ? deniedExitCode : 0;
   },
 });
@@ -79,12 +81,18 @@ function renderVerdict(verdict: AclVerdict, defaultPolicy: string): readonly str
     `  ${reason}`,
     ...InTheWay.map(({ PolicyName, Rule }) => `  remove from ${PolicyName}: ${Rule}`),
     ...MissingRules.split("\n").flatMap((rule) => (rule === "" ? [] : [`  add: ${rule}`])),
+    ...widerRules(verdict).map((comment) => `  ${comment.trimStart()}`),
     ...(verdict.BeyondNamespace
       ? [
           "  only a policy of the default namespace may have this: use a token from there, or a default policy",
         ]
       : []),
   ];
+}
+
+/** In a verdict on all names, a rule for one node overrides another rule for it, which no prefix can. */
+function widerRules({ Names, MissingRules }: AclVerdict): readonly string[] {
+  return Names === "all" ? [] : MissingRules.split("\n").flatMap((rule) => widerRuleComment(rule) ?? []);
 }
 
 /** Explains a result that no rule decided. */

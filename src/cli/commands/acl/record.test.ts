@@ -36,3 +36,29 @@ test("starts a recording with a duration and stops it", async () => {
   ]);
   expect((await runFake(["acl", "record", "start"], world)).stderr).toContain("Missing ACCESSOR-ID argument");
 });
+
+test("rules that name nodes come with a warning, and with the wider rule as a comment", async () => {
+  const Rules = `key "node" { policy = "read" }
+node "a" { policy = "read" }
+node "b" { policy = "read" }
+session_prefix "" { policy = "read" }
+namespace "team" {
+  session "a" { policy = "write" }
+}`;
+  const respond = () => ({ body: JSON.stringify({ ...recording, Rules }) });
+  const { stdout, stderr } = await runFake(["acl", "record", "show", token], { respond });
+  expect(stdout).toBe(`key "node" { policy = "read" }
+node "a" { policy = "read" }
+node "b" { policy = "read" }
+# On any node: node_prefix "" { policy = "read" }
+session_prefix "" { policy = "read" }
+namespace "team" {
+  session "a" { policy = "write" }
+  # On any node: session_prefix "" { policy = "write" }
+}
+`);
+  expect(stderr).toContain("Warning: some rules name nodes");
+
+  const json = await runFake(["acl", "record", "show", "-format=json", token], { respond });
+  expect([JSON.parse(json.stdout), json.stderr]).toMatchObject([{ Rules }, ""]);
+});

@@ -11,6 +11,7 @@ import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { resolveAccessor } from "./token.ts";
 import { inlineFor } from "../../output/terminal.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
+import { nodeRulesWarning, withWiderRules } from "./node-rules.ts";
 
 const tokenName = "ACCESSOR-ID";
 const problem = "Error with the recording";
@@ -76,8 +77,11 @@ Recording continues.`,
       printJson(context, found);
       return 0;
     }
-    if (found.Rules !== "") context.out(found.Rules);
+
+    const rules = withWiderRules(found.Rules);
+    if (rules !== "") context.out(rules);
     for (const line of remarks(found)) context.err(inlineFor(context.host.stderr, line));
+    if (rules !== found.Rules) context.err(nodeRulesWarning);
     return 0;
   },
 });

@@ -1,5 +1,5 @@
 /** Enforces the ACL permissions that each config entry kind requires. Entries are in their qualified form. */
-import type { Authorizer } from "../../../acl/authorizer.ts";
+import { probing, type Authorizer } from "../../../acl/authorizer.ts";
 import { requireOn } from "../../../acl/qualified-permissions.ts";
 import type { FindEntry } from "../../../mesh/chain/entries.ts";
 import { PermissionDeniedError } from "../../../wire/rpc/method.ts";
@@ -11,7 +11,8 @@ import { enforce, permits } from "../../../acl/declared-checks.ts";
 
 function isReadAsServiceWriter(authorizer: Authorizer, { Kind }: ConfigEntry): boolean {
   return (
-    rowOfKind(Kind).permissions.isReadByServiceWriters === true && authorizer.mayAnywhere("service:write")
+    rowOfKind(Kind).permissions.isReadByServiceWriters === true &&
+    probing(authorizer).mayAnywhere("service:write")
   );
 }
 

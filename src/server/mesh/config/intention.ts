@@ -12,7 +12,7 @@ import {
 import { sizeLimits, sizeProblem } from "../../../domain/size-limits.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../../acl/access.ts";
-import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
+import { probing, type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
 import { joinName, patternsOf, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
 import {
@@ -71,7 +71,7 @@ function requireMesh({ authority }: ServerContext): void {
 function mayRead(authorizer: Authorizer, intention: Intention): boolean {
   const isLocal = intention.SourcePeer === "" && intention.SourceNS === intention.DestinationNS;
   return (
-    (isLocal && permits(authorizer, intentionRead, sourceName(intention))) ||
+    (isLocal && permits(probing(authorizer), intentionRead, sourceName(intention))) ||
     permits(authorizer, intentionRead, destinationOf(intention))
   );
 }
