@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
-import { readdir, readFile, rm } from "node:fs/promises";
+import { readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DurableDirectory } from "./durable-folder.ts";
@@ -41,4 +41,20 @@ test("two writers of one directory never share a temporary file", async () => {
     await Promise.all(names.map((name) => new DurableDirectory(path).replace(join(path, name), name)));
     for (const name of names) expect((await readFile(join(path, name), "utf8")).trimEnd()).toBe(name);
   }
+});
+
+test("reuses a removed file only once its removal is durable", async () => {
+  const path = join(root, "retired");
+  const folder = new DurableDirectory(path);
+  const inodeOfNew = async (name: string): Promise<number> => {
+    await folder.replace(join(path, name), name);
+    return (await stat(join(path, name))).ino;
+  };
+
+  const removed = await inodeOfNew("a");
+  await folder.remove(join(path, "a"));
+  expect(await inodeOfNew("b")).not.toBe(removed);
+
+  await folder.flush();
+  expect(await inodeOfNew("c")).toBe(removed);
 });

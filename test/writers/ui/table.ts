@@ -6,7 +6,7 @@ import type { UiRow } from "./row.ts";
 async function importFolder(folder: string): Promise<Record<string, unknown>[]> {
   const path = join(import.meta.dirname, folder);
   const files = readdirSync(path)
-    .filter((file) => !file.endsWith(".test.ts"))
+    .filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts"))
     .toSorted();
   return Promise.all(files.map((file) => import(join(path, file))));
 }
