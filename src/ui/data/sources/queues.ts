@@ -31,6 +31,8 @@ const lettersPerPage = 50;
 /** Lists the queues whose prefixes contain all words of the search. */
 export function queuesOf(search: string): Source<Listing<Queue>> {
   const words = search.match(/\S+/gu) ?? [];
+  const fits = ({ Prefix }: QueueStatus): boolean =>
+    words.every((word) => Prefix.toLowerCase().includes(word.toLowerCase()));
   let isOlderAgent = false;
   return {
     key: `queues ${search}`,
@@ -38,7 +40,7 @@ export function queuesOf(search: string): Source<Listing<Queue>> {
     pollIntervalMs: 2_000,
     read: async (agent, options) => {
       try {
-        if (!isOlderAgent) return await listQueues(agent, words, options);
+        if (!isOlderAgent) return await listQueues(agent, fits, options);
       } catch (error) {
         const kind = problemOf(error)?.kind;
         if (kind !== "absent" && kind !== "missing") throw error;
@@ -49,13 +51,19 @@ export function queuesOf(search: string): Source<Listing<Queue>> {
   };
 }
 
+/** Lists the queues that have dead letters. */
+export const queuesWithDeadLetters: Source<Listing<Queue>> = {
+  key: "queues with dead letters",
+  topics: [],
+  pollIntervalMs: 10_000,
+  read: (agent, options) => listQueues(agent, ({ Dead }) => Dead > 0, options),
+};
+
 async function listQueues(
   agent: AgentApi,
-  words: readonly string[],
+  fits: (status: QueueStatus) => boolean,
   options: ReadOptions,
 ): Promise<Reading<Listing<Queue>>> {
-  const fits = ({ Prefix }: QueueStatus): boolean =>
-    words.every((word) => Prefix.toLowerCase().includes(word.toLowerCase()));
   const rows: Queue[] = [];
   let after: string | undefined;
   let isFiltered = false;

@@ -1,4 +1,5 @@
-/** Recent status changes of services and nodes. */
+/** Recent status changes of services and nodes, and changes of keys. */
+import type { ActivityEvent } from "../../../client/watch/activity.ts";
 import { worstOf, type HealthStatus } from "./health.ts";
 import { compareNames } from "../names.ts";
 import type { HealthIssue, Facts } from "./health-issues.ts";
@@ -44,5 +45,31 @@ export function latestChanges(
     ...nodes.flatMap((row) => changeOf("node", row.Node, row)),
   ]
     .toSorted((one, other) => other.atMs - one.atMs || compareNames(one.name, other.name))
+    .slice(0, countMax);
+}
+
+/** The last write to a key. */
+export interface KeyChange {
+  readonly kind: "key";
+  readonly name: string;
+  readonly operation: string;
+  readonly atMs: number;
+}
+
+/**
+ * Merges status changes with each key's newest event. Keys get at most half of the rows while status changes need the
+ * others, so that an import hides no failure.
+ */
+export function withKeyChanges(
+  states: readonly StateChange[],
+  events: readonly Pick<ActivityEvent, "Name" | "Operation" | "Time">[],
+  countMax: number,
+): readonly (StateChange | KeyChange)[] {
+  const keys = new Map<string, KeyChange>();
+  for (const { Name: name, Operation: operation, Time: atMs } of events) {
+    if (atMs !== undefined && !keys.has(name)) keys.set(name, { kind: "key", name, operation, atMs });
+  }
+  return [...states, ...[...keys.values()].slice(0, Math.max(countMax / 2, countMax - states.length))]
+    .toSorted((one, other) => other.atMs - one.atMs)
     .slice(0, countMax);
 }

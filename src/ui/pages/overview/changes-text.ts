@@ -16,3 +16,23 @@ export const text = messages({
     all: "全部动态",
   },
 });
+
+/** Names of key events, by operation. */
+export const keyText = messages({
+  en: {
+    create: "key created",
+    update: "key changed",
+    delete: "key deleted",
+    revert: "key restored",
+    expire: "key expired",
+    session: "key deleted",
+  },
+  zh: {
+    create: "键已创建",
+    update: "键已修改",
+    delete: "键已删除",
+    revert: "键已恢复",
+    expire: "键已过期",
+    session: "键已删除",
+  },
+});

@@ -1,12 +1,20 @@
-/** Recent status changes of services and nodes. */
+/** Recent status changes of services and nodes, and changes of keys. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { latestChanges } from "../../model/health/changes.ts";
+import { keyChanges } from "../../data/sources/key-changes.ts";
+import type { Route } from "../../model/address.ts";
+import { useLive } from "../../parts/hooks/use-live.ts";
+import {
+  latestChanges,
+  withKeyChanges,
+  type KeyChange,
+  type StateChange,
+} from "../../model/health/changes.ts";
 import type { HealthIssue, Facts } from "../../model/health/health-issues.ts";
 import { Age } from "../../parts/age.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
-import { text } from "./changes-text.ts";
+import { keyText, text } from "./changes-text.ts";
 
 const shownMax = 8;
 
@@ -18,10 +26,12 @@ export function Changes({
   readonly issues: readonly HealthIssue[];
 }): JSX.Element | null {
   const words = useText(text);
+  const keyWords: Readonly<Record<string, string>> = useText(keyText);
   const { router } = useUi();
-  const changes = latestChanges(facts, issues, shownMax);
+  const events = useLive(keyChanges).value.value ?? [];
+  const changes = withKeyChanges(latestChanges(facts, issues, shownMax), events, shownMax);
   const lastVisitMs = useLastVisit();
-  if (facts.services.length === 0) return null;
+  if (facts.services.length === 0 && changes.length === 0) return null;
 
   return (
     <section class="changes">
@@ -33,25 +43,31 @@ export function Changes({
         </p>
       )}
       <ol class="card" hidden={changes.length === 0}>
-        {changes.map(({ kind, name, health, atMs }) => (
-          <li key={`${kind} ${name}`} class={lastVisitMs !== undefined && atMs > lastVisitMs ? "is-new" : ""}>
+        {changes.map((change) => (
+          <li
+            key={`${change.kind} ${change.name}`}
+            class={change.atMs > (lastVisitMs ?? Infinity) ? "is-new" : ""}
+          >
             <span class="quiet">
-              <Age at={atMs} />
+              <Age at={change.atMs} />
             </span>
-            <StatusBadge state={health} />
-            <a
-              href={router.href(
-                kind === "node" ? { page: "node", node: name } : { page: "service", service: name },
-              )}
-            >
-              {name}
-            </a>
+            {change.kind === "key" ? (
+              <span>{keyWords[change.operation] ?? keyWords["update"]}</span>
+            ) : (
+              <StatusBadge state={change.health} />
+            )}
+            <a href={router.href(routeOf(change))}>{change.name}</a>
           </li>
         ))}
       </ol>
       <a href={router.href({ page: "activity" })}>{words.all}</a>
     </section>
   );
+}
+
+function routeOf({ kind, name }: StateChange | KeyChange): Route {
+  if (kind === "key") return { page: "key", key: name };
+  return kind === "node" ? { page: "node", node: name } : { page: "service", service: name };
 }
 
 const lastVisitKey = "proconsul-looked";

@@ -20,6 +20,7 @@ import type { Language } from "../../text/language.ts";
 /** Loaded lazily, because these sections are rare or less urgent. */
 const Leaderless = lazy(async () => (await import("../cluster/leaderless.tsx")).Leaderless);
 const FailingPeerings = lazy(async () => (await import("../peering/failing-peerings.tsx")).FailingPeerings);
+const FailingQueues = lazy(async () => (await import("../queues/failing-queues.tsx")).FailingQueues);
 const ServerTile = lazy(async () => (await import("./server-summary.tsx")).ServerTile);
 const ServerList = lazy(async () => (await import("./server-summary.tsx")).ServerList);
 const Changes = lazy(async () => (await import("./changes.tsx")).Changes);
@@ -75,6 +76,7 @@ export function Page(): JSX.Element {
               </Tiles>
               <IssueList issues={issues} />
               <FailingPeerings />
+              <FailingQueues />
               {isNew && !isLeaderless ? <FirstSteps /> : null}
               <div class="overview-rest">
                 {isLeaderless ? null : <ServerList />}

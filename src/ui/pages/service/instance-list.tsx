@@ -65,7 +65,7 @@ export function InstanceList({
   );
 
   return (
-    <>
+    <div class="instance-list">
       <div class="toolbar">
         <SearchField search={search} hint={words.hint} />
         {chosen.map(({ trait, value }) => (
@@ -99,7 +99,7 @@ export function InstanceList({
       ) : (
         <GroupList service={service} groups={groupInstances(shown, grouping)} by={grouping} />
       )}
-    </>
+    </div>
   );
 }
 
@@ -123,7 +123,7 @@ function GroupingMenu({ chosen }: { readonly chosen: string }): JSX.Element {
 
 const isDead = ({ health }: InstanceRow): boolean => health === "critical" || health === "unreachable";
 
-/** Offers to deregister failing instances, and to drain the others. An instance's own page offers both. */
+/** Offers to drain every instance, and to deregister a failing one. */
 function actionColumn(
   words: (typeof text)[Language],
   onRemove: (row: InstanceRow) => void,
@@ -132,19 +132,21 @@ function actionColumn(
     name: "action",
     title: words.action,
     width: "104px",
-    cell: (row) =>
-      isDead(row) ? (
-        <button
-          type="button"
-          class="quiet-button"
-          aria-label={words.deregisterOne(row.id)}
-          onClick={() => onRemove(row)}
-        >
-          {words.deregister}
-        </button>
-      ) : (
+    cell: (row) => (
+      <>
         <RowButton row={row} />
-      ),
+        {isDead(row) ? (
+          <button
+            type="button"
+            class="quiet-button"
+            aria-label={words.deregisterOne(row.id)}
+            onClick={() => onRemove(row)}
+          >
+            {words.deregister}
+          </button>
+        ) : null}
+      </>
+    ),
   };
 }
 

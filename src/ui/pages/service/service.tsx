@@ -19,6 +19,7 @@ import { DeletedBanner } from "../../parts/deleted-banner.tsx";
 import { Fact, HeadFacts } from "../../parts/head-facts.tsx";
 import { lazy } from "../../parts/lazy.ts";
 import { Loaded } from "../../parts/loaded.tsx";
+import { usePageStyle } from "../../parts/page-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
@@ -26,6 +27,7 @@ import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { useLastKnown } from "../../parts/hooks/use-last-known.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDns, useTarget } from "../../parts/hooks/use-target.ts";
+import style from "../../style/service.css" with { type: "text" };
 import { renderShare } from "../../text/counts.ts";
 import { renderCount } from "../../text/language.ts";
 import { InstanceList } from "./instance-list.tsx";
@@ -48,6 +50,7 @@ const LinkedServices = lazy(async () => (await import("./mesh/linked-services.ts
 
 /** Handles the service route and its tab routes. */
 export function Page({ route }: { readonly route: Route }): JSX.Element {
+  usePageStyle(style);
   const { router, config } = useUi();
   const words = useText(text);
   const service = "service" in route ? route.service : "";
@@ -71,7 +74,9 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
         {peer === "" && "service" in config.dashboardUrlTemplates ? (
           <DashboardLink service={service} rows={rows ?? []} />
         ) : null}
-        <CopyCommands commands={useCommands(service)} />
+        <div class="service-commands">
+          <CopyCommands commands={useCommands(service)} />
+        </div>
       </PageTitle>
       {peer === "" ? <ServiceOverrides service={service} instances={value} /> : null}
       <Loaded live={live}>
