@@ -150,6 +150,8 @@ export interface RecordKind<T> {
 export interface SnapshotRecord {
   readonly kind: RecordKind<never>;
   readonly value: unknown;
+  /** Replaces `value` in checksums, if earlier releases write the same row in this form. */
+  readonly comparedValue?: unknown;
 }
 /** Declares a record to be written; erases its type. */
 export function snapshotRecord<T>(kind: RecordKind<T>, value: T): SnapshotRecord {

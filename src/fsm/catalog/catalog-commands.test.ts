@@ -9,6 +9,7 @@ import { IndexEntry, SystemMetadataEntry, SystemMetadataRequest } from "../../wi
 import { NodeService } from "../../wire/definitions/service.ts";
 import { autopilotConfigs } from "../../state/cluster/autopilot.ts";
 import { catalogPart, registerCommand, deregisterCommand } from "./catalog-commands.ts";
+import { tableChecksums } from "../checksums/table-checksums.ts";
 import { commandType, type SnapshotPart, tablePart } from "../command.ts";
 import { coordinatePart } from "./coordinate-commands.ts";
 import { encodeCommand } from "../propose.ts";
@@ -142,6 +143,13 @@ describe("commands", () => {
     const restored = other.store.peer(fields.PeerName ?? "");
     expect([nodes, services, checks].map((table) => table.scan(restored).size)).toEqual([1, 1, 1]);
     expect(Buffer.concat([...other.fsm.snapshot()]).equals(saved)).toBe(true);
+  });
+
+  test("the checksums of a large node's rows are those of 1.0.0-rc.3", () => {
+    const { fsm, store } = machine();
+    fsm.apply(1, encodeCommand(registerCommand, { ...body, Address: long }));
+    const sums = completeWork(tableChecksums(catalogPart.records(store))).map(({ Sum }) => Sum);
+    expect(sums).toEqual([4277488600, 2844010787, 958516235]);
   });
 
   test("a restored state produces the same snapshot", () => {

@@ -132,9 +132,13 @@ function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotReco
     const own = { ...registrationOf(node), ...(isLegacy && { PeerName: null }) };
     yield record(own);
 
-    const base = sizeOf(node) <= repeatedNodeBytesMax ? own : withoutNodeFields(own);
-    for (const row of servicesOfNode(view, node.Node)) yield record({ ...base, Service: snapshotRow(row) });
-    for (const Check of nodeChecks(view, node.Node)) yield record({ ...base, Check });
+    const isRepeated = sizeOf(node) <= repeatedNodeBytesMax;
+    const rowRecord = (row: Partial<LoggedRegistration>): SnapshotRecord =>
+      isRepeated
+        ? record({ ...own, ...row })
+        : { ...record({ ...withoutNodeFields(own), ...row }), comparedValue: { ...own, ...row } };
+    for (const row of servicesOfNode(view, node.Node)) yield rowRecord({ Service: snapshotRow(row) });
+    for (const Check of nodeChecks(view, node.Node)) yield rowRecord({ Check });
   }
 }
 

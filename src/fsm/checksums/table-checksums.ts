@@ -39,13 +39,13 @@ const wrappedTable = "config-entries";
 export function* tableChecksums(records: Iterable<SnapshotRecord>): SlicedWork<TableChecksum[]> {
   const tables = new Map<string, { -readonly [K in keyof TableChecksum]: TableChecksum[K] }>();
   const writer = new MsgpackWriter();
-  for (const { kind, value } of records) {
+  for (const { kind, value, comparedValue = value } of records) {
     const { table: Table, codec, isOptional } = kind;
     let total = tables.get(Table);
     if (total === undefined) {
       tables.set(Table, (total = { Table, IsOptional: isOptional === true, Records: 0, Sum: 0 }));
     }
-    codec.encode(writer, value as never);
+    codec.encode(writer, comparedValue as never);
     const outer = new MsgpackReader(writer.take());
     const reader = Table === wrappedTable ? outer.embedded() : outer;
     let hash = 0;
