@@ -43,7 +43,7 @@ const oversized: [field: string, grown: (extra: number) => PreparedQuery][] = [
   ],
   ["Failover may have at most 256", (extra) => template({ targets: 257 + extra })],
   ["Failover may have at most 256", (extra) => template({ datacenters: 257 + extra })],
-  ["Regexp, times", (extra) => template({ Regexp: "(a*)".repeat(120 + extra) })],
+  ["Regexp, times", (extra) => template({ Regexp: "(a*)".repeat(240 + extra) })],
   ["Regexp, times", (extra) => template({ Name: "a".repeat(512), Regexp: "(a*)".repeat(80 + extra) })],
   ["expression too large", (extra) => template({ Regexp: `(?i)[${"!-\u07ff".repeat(300 + extra)}]` })],
 ];
@@ -68,6 +68,16 @@ test("a stored pattern that was never compiled excuses none", async () => {
   preparedQuerySet(store, 1, { ...query, Template: { ...query.Template, Type: "" } });
   store.commit();
   expect(await rejection(apply("update", query))).toThrow("expression too large");
+});
+
+test("a pattern may list hundreds of services", async () => {
+  const { apply, execute } = await leader();
+  const names = Array.from({ length: 280 }, (_, at) => `service-name-${at}`);
+  await apply(
+    "create",
+    template({ Name: "", Regexp: `^(${names.join("|")})-(.*)$`, Service: "${match(1)}" }),
+  );
+  expect((await execute("service-name-279-primary")).Service).toBe("service-name-279");
 });
 
 test("the name of a plain query has no limit", async () => {

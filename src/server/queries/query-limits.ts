@@ -4,8 +4,8 @@ import { costOf, matchCostOf } from "../../lib/go/regexp.ts";
 import { expressionLength, isTemplate } from "../../state/queries/query-template.ts";
 import type { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 
-/** A new pattern must be cheap enough for any name that DNS can ask for. */
-const dnsNameLengthMax = 253;
+/** A new pattern must be cheap enough for a name as long as a DNS label. */
+const labelLengthMax = 63;
 
 const measures: readonly (readonly [SizeLimit, (query: PreparedQuery) => number])[] = [
   [sizeLimits.failoverTargets, countTargets],
@@ -46,5 +46,5 @@ function countTargets({ Service: { Failover } }: PreparedQuery): number {
 function countPatternSteps({ Name, Template }: PreparedQuery): number {
   const cost = matchCostOf(Template.Regexp);
   // Apply refuses a pattern of infinite cost itself.
-  return cost < Infinity ? cost * Math.max(Name.length, dnsNameLengthMax) : 0;
+  return cost < Infinity ? cost * Math.max(Name.length, labelLengthMax) : 0;
 }
