@@ -9,6 +9,7 @@ import { WriteWaits } from "./kv/write-waits.ts";
 import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
+import type { GrowthInFlight } from "./catalog/catalog-growth.ts";
 import { UpdateOrder } from "./catalog/update-order.ts";
 import { PendingWrites } from "./kv/pending-writes.ts";
 import type { Retention } from "../lib/retention/retention.ts";
@@ -29,6 +30,7 @@ export interface RequestState {
   readonly writeWaits: WriteWaits;
   readonly pendingWrites: PendingWrites;
   readonly chainAdmission: ChainAdmission;
+  readonly catalogGrowth: GrowthInFlight;
   readonly mirrorStatuses: MirrorStatuses;
   readonly rollbackRequests: RollbackRequests;
   readonly restores: RestoreTracker;
@@ -49,6 +51,7 @@ export function newRequestState(retention: Retention): RequestState {
     writeWaits,
     pendingWrites: new PendingWrites(writeWaits),
     chainAdmission: new ChainAdmission(),
+    catalogGrowth: new Map(),
     mirrorStatuses: new MirrorStatuses(),
     rollbackRequests: new RollbackRequests(),
     restores: new RestoreTracker(),

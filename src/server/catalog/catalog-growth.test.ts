@@ -1,14 +1,16 @@
 import { describe, expect, test } from "bun:test";
-import { settled } from "../../lib/testing/manual-clock.ts";
+import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { restoreRegistration } from "../../state/catalog/nodes.ts";
 import { checksOfService, getService } from "../../state/catalog/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { register } from "../../state/testing/at-once.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { catalogDeregister, txnApply } from "../../wire/rpc/methods.ts";
 import { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import { HeldLog } from "../testing/held-log.ts";
 import { RulesWorld } from "../testing/rules.ts";
 
 const long = (length: number): string => "a".repeat(length);
@@ -121,6 +123,26 @@ describe.each([
       "Size limit",
     );
     expect(await rejection(write(world, instance({ Tags: [tag, ""], checkIds: [] })))).toThrow("Size limit");
+  });
+
+  test.each([
+    ["tags, then checks", { Tags: [tag], checkIds: [] }, { checkIds: ids(65) }],
+    ["checks, then tags", { checkIds: ids(65) }, { Tags: [tag], checkIds: [] }],
+    ["checks, then others", { Tags: [tag], checkIds: ids(64) }, { Tags: [tag], checkIds: ["other"] }],
+  ])("counts a write in flight until it ends: %s", async (_, first, second) => {
+    const world = await leader(instance({ checkIds: [] }));
+    const log = new HeldLog({ clock: new ManualClock(), context: world });
+    const held = await log.observe(write(world, instance(first)));
+    expect((await log.observe(write(world, instance(second)))).state).toContain("Size limit exceeded");
+    const repeated = await log.observe(write(world, instance(first)));
+    expect([held.state, repeated.state]).toEqual(["waiting", "waiting"]);
+
+    for (const end of log.inFlight.splice(0)) end(new RpcError("failed"));
+    await settled();
+    const next = await log.observe(write(world, instance(second)));
+    await log.commit();
+    expect(next.state).toBe("done");
+    expect(world.server.context.catalogGrowth.size).toBe(0);
   });
 
   test("counts a check that moves from another service", async () => {

@@ -1,5 +1,6 @@
 /** Applies the size limits to the catalog rows that one request writes in one namespace. */
 import { sizeLimits, sizeProblem } from "../../domain/size-limits.ts";
+import { must } from "../../lib/assert.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import {
   checks,
@@ -11,7 +12,7 @@ import {
 } from "../../state/catalog/tables.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { InstanceGrowth } from "../../wire/definitions/instance-growth.ts";
+import { InstanceGrowth, type Growth } from "../../wire/definitions/instance-growth.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -22,31 +23,32 @@ export function checkNodeName(scope: Scope, name: string): void {
   if (problem !== undefined && getNode(scope, name) === undefined) throw new RpcError(problem);
 }
 
-/** Throws `RpcError` if a service and checks of one node exceed a limit. */
-export function checkInstanceGrowth(
-  scope: Scope,
-  {
-    Node,
-    Service,
-    Checks,
-  }: {
-    readonly Node: string;
-    readonly Service: NodeService | null;
-    readonly Checks: readonly (HealthCheck | null)[] | null;
-  },
-): void {
-  const growth = startGrowth(scope, Node);
-  if (Service !== null) refuse(growth.addService(Service));
-  for (const check of Checks ?? []) if (check !== null) refuse(growth.addCheck(check));
+/** The admitted growth that the log has yet to apply, by namespace, node and service. */
+export type GrowthInFlight = Map<string, Set<Growth>>;
+
+interface Registration {
+  readonly Node: string;
+  readonly Service: NodeService | null;
+  readonly Checks: readonly (HealthCheck | null)[] | null;
 }
 
-/** Follows the operations of a transaction, each of which sees the earlier ones. Its methods throw `RpcError`. */
+/** Follows the rows of one request, each of which sees the earlier ones. Methods that add rows throw `RpcError`. */
 export class CatalogGrowth {
   readonly #scope: Scope;
+  readonly #inFlight: GrowthInFlight | undefined;
+  /** By folded name. */
   readonly #byNode = new Map<string, InstanceGrowth>();
 
-  constructor(scope: Scope) {
+  constructor(scope: Scope, inFlight?: GrowthInFlight) {
     this.#scope = scope;
+    this.#inFlight = inFlight;
+  }
+
+  addRegistration({ Node, Service, Checks }: Registration): this {
+    const growth = this.#growthOf(Node);
+    if (Service !== null) refuse(growth.addService(Service));
+    for (const check of Checks ?? []) if (check !== null) refuse(growth.addCheck(check));
+    return this;
   }
 
   addService(node: string, service: NodeService): void {
@@ -57,18 +59,41 @@ export class CatalogGrowth {
     refuse(this.#growthOf(check.Node).addCheck(check));
   }
 
-  #growthOf(node: string): InstanceGrowth {
-    return getOrCreate(this.#byNode, foldName(node), () => startGrowth(this.#scope, node));
-  }
-}
+  /** Lets other requests count this one's growth, until the result is disposed. */
+  hold(): Disposable {
+    const inFlight = must(this.#inFlight, "a held request knows those in flight");
+    const held: (readonly [string, Growth])[] = [];
+    for (const [node, instances] of this.#byNode) {
+      for (const growth of instances.grown()) held.push([this.#keyOf(node, growth.id), growth]);
+    }
+    for (const [key, growth] of held) getOrCreate(inFlight, key, () => new Set<Growth>()).add(growth);
 
-function startGrowth(scope: Scope, node: string): InstanceGrowth {
-  return new InstanceGrowth(node, {
-    service: (id) => getService(scope, node, id),
-    check: (id, ServiceID) => getOwnCheck(scopeOfCheck(scope, { ServiceID }), node, id),
-    countChecks: (ServiceID) =>
-      checks.groupSize(scopeOfCheck(scope, { ServiceID }), "byService", ownerKey(node, ServiceID)),
-  });
+    return {
+      [Symbol.dispose]: () => {
+        for (const [key, growth] of held) {
+          inFlight.get(key)?.delete(growth);
+          if (inFlight.get(key)?.size === 0) inFlight.delete(key);
+        }
+      },
+    };
+  }
+
+  #keyOf(node: string, ServiceID: string): string {
+    return `${scopeOfCheck(this.#scope, { ServiceID }).namespace}/${ownerKey(node, ServiceID)}`;
+  }
+
+  #growthOf(node: string): InstanceGrowth {
+    const scope = this.#scope;
+    const start = (): InstanceGrowth =>
+      new InstanceGrowth(node, {
+        service: (id) => getService(scope, node, id),
+        check: (id, ServiceID) => getOwnCheck(scopeOfCheck(scope, { ServiceID }), node, id),
+        countChecks: (ServiceID) =>
+          checks.groupSize(scopeOfCheck(scope, { ServiceID }), "byService", ownerKey(node, ServiceID)),
+        inFlight: (id) => this.#inFlight?.get(this.#keyOf(node, id)) ?? [],
+      });
+    return getOrCreate(this.#byNode, foldName(node), start);
+  }
 }
 
 function refuse(problem: string | undefined): void {

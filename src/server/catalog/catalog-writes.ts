@@ -13,7 +13,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
-import { checkInstanceGrowth, checkNodeName } from "./catalog-growth.ts";
+import { CatalogGrowth, checkNodeName } from "./catalog-growth.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
@@ -43,7 +43,9 @@ const register = endpoint({
     checkServicesOfChecks(scope, given);
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
-    checkInstanceGrowth(scope, body);
+    using _growth = new CatalogGrowth(scope, (server.unbound ?? server).catalogGrowth)
+      .addRegistration(body)
+      .hold();
     for (const check of body.Checks ?? []) {
       if (check === null) continue;
       refusePlainLease(scope, check);

@@ -29,7 +29,7 @@ import type { NodeService, RegisteredService } from "../../wire/definitions/serv
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
-import { checkInstanceGrowth, checkNodeName } from "../catalog/catalog-growth.ts";
+import { CatalogGrowth, checkNodeName } from "../catalog/catalog-growth.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
 import type { LeaseRows } from "./definition.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -64,7 +64,7 @@ export function registrationOps(scope: Scope, authorizer: Authorizer, rows: Leas
   const conflict = findConflict(scope, rows);
   if (conflict !== undefined) throw leaseConflict(conflict);
   checkNodeName(scope, node.Node);
-  checkInstanceGrowth(scope, { Node: node.Node, Service: service, Checks: [lease, ...probes] });
+  new CatalogGrowth(scope).addRegistration({ Node: node.Node, Service: service, Checks: [lease, ...probes] });
 
   const ModifyIndex = getService(scope, node.Node, service.ID)?.ModifyIndex ?? 0;
   const checks = [lease, ...probes].map((check) =>
@@ -89,7 +89,7 @@ export function leasedService(scope: Scope, { Node: node, ServiceID }: HealthChe
 
 /** Stores a changed service, and the checks that repeat its former tags. The state machine updates a drain's check. */
 export function updateOps(scope: Scope, node: string, Service: RegisteredService): readonly TxnOp[] {
-  checkInstanceGrowth(scope, { Node: node, Service, Checks: null });
+  new CatalogGrowth(scope).addRegistration({ Node: node, Service, Checks: null });
   const outdated = checksOfService(scope, node, Service.ID).filter(
     (check) => !isDrainCheck(check) && !isSameValue(check.ServiceTags ?? [], Service.Tags ?? []),
   );

@@ -33,6 +33,8 @@ const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
 export interface CheckedOps {
   readonly ops: readonly TxnOp[];
   readonly errors: readonly TxnError[];
+  /** One for each branch and namespace with operations on the catalog. */
+  readonly growths: ReadonlySet<CatalogGrowth>;
 }
 
 /** Checks every operation, so that all errors are reported together. */
@@ -42,6 +44,7 @@ export function txnPreApply(txn: BoundTxn): CheckedOps {
   const byTenant = new Map<Tenant, Checking>();
   const writesAcross = txn.tenants.length > 1 && ops.some(isTxnWrite);
   const checked: TxnOp[] = [];
+  const growths = new Set<CatalogGrowth>();
   const errors = conditionErrors(ops, Branches);
   for (const [OpIndex, op] of ops.entries()) {
     if (OpIndex === Branches?.Else) byTenant.clear();
@@ -49,15 +52,16 @@ export function txnPreApply(txn: BoundTxn): CheckedOps {
     const checking = getOrCreate(byTenant, tenant, () => startChecking(tenant));
     try {
       checked.push(checkedOp(checking, op));
+      if (op.KV === null) growths.add(checking.growth);
       if (writesAcross) refuseStranger(tenant);
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       errors.push({ OpIndex, What: error.message });
     }
   }
-  if (errors.length > 0) return { ops: checked, errors: withMirroredKeys(txn, errors) };
+  if (errors.length > 0) return { ops: checked, errors: withMirroredKeys(txn, errors), growths };
   const excess = treesError(txn, ops);
-  return { ops: checked, errors: excess === undefined ? [] : [excess] };
+  return { ops: checked, errors: excess === undefined ? [] : [excess], growths };
 }
 
 /** Adds the errors that `proposeKeyWrite` would report. Skips failed operations, which may lack the permission. */
@@ -76,7 +80,8 @@ function refuseStranger({ caller: { authorizer, scope } }: Tenant): void {
 
 function startChecking({ server, caller }: Tenant): Checking {
   const catalogAuthorizer = new CatalogAuthorizer(caller.scope, caller.authorizer);
-  return { server, caller, catalogAuthorizer, growth: new CatalogGrowth(caller.scope) };
+  const growth = new CatalogGrowth(caller.scope, (server.unbound ?? server).catalogGrowth);
+  return { server, caller, catalogAuthorizer, growth };
 }
 
 interface Checking extends Tenant {

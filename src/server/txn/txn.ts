@@ -33,9 +33,12 @@ function apply(server: ServerContext, request: TxnRequest, caller: Caller): Prom
 async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
   const { server, request, caller } = txn;
   const startMs = server.clock.monotonicMs();
-  const { ops, errors } = txnPreApply(txn);
+  const { ops, errors, growths } = txnPreApply(txn);
   const Errors = errors.length > 0 ? errors : unreadableGetErrors(txn, ops);
   if (Errors.length > 0) return TxnResponse.make({ Errors });
+
+  using held = new DisposableStack();
+  for (const growth of growths) held.use(growth.hold());
   const result = await proposeTxn(
     { server, scope: caller.scope },
     {

@@ -23,6 +23,16 @@ export interface StoredRows {
   service(id: string): Labels | undefined;
   check(id: string, serviceId: string): CheckIds | undefined;
   countChecks(serviceId: string): number;
+  /** Lists the growth of other requests that may still be stored. */
+  inFlight?(serviceId: string): Iterable<Growth>;
+}
+
+/** The growth of a service, or of the node as the owner of checks. */
+export interface Growth {
+  readonly id: string;
+  /** Characters that each check repeats. */
+  readonly size: number;
+  readonly addedChecks: ReadonlySet<string>;
 }
 
 export const noStoredRows: StoredRows = {
@@ -31,12 +41,14 @@ export const noStoredRows: StoredRows = {
   countChecks: () => 0,
 };
 
-/** A service or the node, as the owner of checks. Sizes are those that each check repeats. */
-interface Owner {
-  readonly id: string;
-  readonly storedSize: number;
+interface Owner extends Growth {
   size: number;
   readonly addedChecks: Set<string>;
+  readonly storedSize: number;
+  /** The largest size in flight. */
+  readonly pendingSize: number;
+  /** The new checks of this request and of those in flight. */
+  readonly newChecks: Set<string>;
 }
 
 /** Returns the characters that each check of a service repeats, or without one, each check of the node. */
@@ -65,7 +77,7 @@ export class InstanceGrowth {
     const problem =
       sizeProblem(sizeLimits.serviceId, ownLength(service.ID), ownLength(stored?.ID ?? "")) ??
       sizeProblem(sizeLimits.serviceName, ownLength(service.Service), ownLength(stored?.Service ?? "")) ??
-      this.#productProblem(owner, size, owner.addedChecks.size);
+      this.#productProblem(owner, size, owner.newChecks.size);
     if (problem === undefined) owner.size = size;
     return problem;
   }
@@ -75,23 +87,45 @@ export class InstanceGrowth {
     if (isCheckOf(stored, ServiceID) || CheckID === maintenanceId(ServiceID)) return undefined;
 
     const owner = this.#ownerOf(ServiceID);
-    if (owner.addedChecks.has(CheckID)) return undefined;
+    const newCount = owner.newChecks.size + Number(!owner.newChecks.has(CheckID));
     const problem =
       sizeProblem(sizeLimits.checkId, CheckID.length, stored?.CheckID.length) ??
-      this.#productProblem(owner, owner.size, owner.addedChecks.size + 1);
-    if (problem === undefined) owner.addedChecks.add(CheckID);
-    return problem;
+      this.#productProblem(owner, owner.size, newCount);
+    if (problem !== undefined) return problem;
+
+    owner.addedChecks.add(CheckID);
+    owner.newChecks.add(CheckID);
+    return undefined;
+  }
+
+  /** Lists the owners that the request has grown so far. */
+  grown(): readonly Growth[] {
+    return [...this.#owners.values()].filter((one) => one.size > one.storedSize || one.addedChecks.size > 0);
   }
 
   #ownerOf(id: string): Owner {
     return getOrCreate(this.#owners, lowerName(id), () => {
       const size = repeatedSize(this.#node, id === "" ? undefined : this.#stored.service(id));
-      return { id, storedSize: size, size, addedChecks: new Set() };
+      const newChecks = new Set<string>();
+      let pendingSize = 0;
+      for (const other of this.#stored.inFlight?.(id) ?? []) {
+        pendingSize = Math.max(pendingSize, other.size);
+        for (const checkId of other.addedChecks) {
+          if (!isCheckOf(this.#stored.check(checkId, id), id)) newChecks.add(checkId);
+        }
+      }
+      return { id, size, addedChecks: new Set(), storedSize: size, pendingSize, newChecks };
     });
   }
 
-  #productProblem({ id, storedSize }: Owner, size: number, addedCount: number): string | undefined {
-    if (size <= storedSize && addedCount === 0) return undefined;
+  #productProblem(
+    { id, storedSize, pendingSize }: Owner,
+    ownSize: number,
+    addedCount: number,
+  ): string | undefined {
+    if (ownSize <= storedSize && addedCount === 0) return undefined;
+
+    const size = Math.max(ownSize, pendingSize);
     // An operator may always add these two checks, so they must not use up the room of others.
     const exempt = [maintenanceId(id), drainCheckId(id)].filter((checkId) =>
       isCheckOf(this.#stored.check(checkId, id), id),
