@@ -148,7 +148,7 @@ describe("commands", () => {
   test("the checksums of a large node's rows are those of 1.0.0-rc.3", () => {
     const { fsm, store } = machine();
     fsm.apply(1, encodeCommand(registerCommand, { ...body, Address: long }));
-    const sums = completeWork(tableChecksums(catalogPart.records(store))).map(({ Sum }) => Sum);
+    const sums = completeWork(tableChecksums(catalogPart.records(store, 1))).map(({ Sum }) => Sum);
     expect(sums).toEqual([4277488600, 2844010787, 958516235]);
   });
 
