@@ -6,6 +6,7 @@ import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { VaultClient } from "./client.ts";
+import { mayBeSameMount } from "./paths.ts";
 import { vaultSettings } from "./settings.ts";
 
 const minuteMs = 60_000;
@@ -327,4 +328,12 @@ test("an aws login prefers a web identity to keys in the environment", async () 
   const Params = { role_arn: "arn:aws:iam::1:role/r", web_identity_token_file: "/jwt" };
   await world.open({ AuthMethod: { Type: "aws", Params } });
   expect(atob(String(world.vault.logins[0]?.["iam_request_headers"]))).toContain("Credential=ROLE/");
+});
+
+test.each([
+  [{ namespace: "a", path: "int/" }, { namespace: "", path: "a/int/" }, true],
+  [{ namespace: "a/", path: "int/" }, { namespace: "", path: "int/" }, true],
+  [{ namespace: "", path: "int/" }, { namespace: "", path: "a/int/" }, false],
+])("%j and %j may be one mount: %p", (one, other, expected) => {
+  expect(mayBeSameMount(one, other)).toBe(expected);
 });

@@ -8,3 +8,11 @@ export function canonicalPath(path: string): string {
     .filter((segment) => segment !== "" && segment !== ".")
     .join("/");
 }
+
+type Mount = Readonly<Record<"namespace" | "path", string>>;
+
+/** Tests if two settings may name one mount. A namespace is a prefix of the path, and a token can imply one. */
+export function mayBeSameMount(one: Mount, other: Mount): boolean {
+  const fullPath = ({ namespace, path }: Mount): string => canonicalPath(`${namespace}/${path}`);
+  return one.path === other.path || fullPath(one) === fullPath(other);
+}

@@ -18,6 +18,7 @@ import type { ExternalProviderDeps } from "../external.ts";
 import type { ActiveConfig, CaProvider, ProviderConfig } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { VaultClient } from "./client.ts";
+import { mayBeSameMount } from "./paths.ts";
 import { vaultSettings, type VaultMount, type VaultSettings } from "./settings.ts";
 import { VaultError } from "./transport.ts";
 
@@ -266,7 +267,7 @@ export class VaultProvider implements CaProvider {
     this.stop();
     const { intermediate } = this.#settings;
     const active = isOther ? undefined : vaultSettings(settings);
-    if ([active?.intermediate.path, active?.root.path].includes(intermediate.path)) return;
+    if (active && [active.intermediate, active.root].some((one) => mayBeSameMount(one, intermediate))) return;
 
     // A secondary's settings are often a copy of the primary's, so the mount may be the primary's.
     if (this.#config.isPrimary) await this.#client.remove(mountsOf(intermediate), "");
