@@ -30,7 +30,14 @@ if [ "$1" = purge ]; then
   # The files of `cluster init` and `cluster join`. The names in tls may be the operator's on other machines.
   if [ -e /etc/proconsul.d/cluster-security.hcl ]; then
     cd /etc/proconsul.d
-    rm -rf cluster-node.hcl cluster-security.hcl management.token tls/ca.pem tls/ca-key.pem setup/node-id setup/management.token.aside-* package-defaults
+    generated=$(cat cluster-security.hcl)
+    rm -rf cluster-node.hcl cluster-security.hcl management.token setup/node-id setup/management.token.aside-* package-defaults
+    settings=$(cat ./*.hcl ./*.json 2>/dev/null || true)
+    # A client's setup writes no key.
+    for name in tls/ca.pem tls/ca-key.pem; do
+      case $settings in *"$name"*) continue ;; esac
+      case $generated in *"$name"*) rm -f "$name" ;; esac
+    done
     rm -d tls setup 2>/dev/null || true
   fi
 fi

@@ -102,3 +102,23 @@ test.skipIf(missing !== undefined)(
     expect(system.read(`${config}/${ca}`)).toBe("the operator's");
   },
 );
+
+test.skipIf(missing !== undefined).each([
+  { generated: "tls/ca.pem tls/ca-key.pem", own: "", kept: [] },
+  { generated: "tls/ca.pem", own: "", kept: ["ca-key.pem"] },
+  { generated: "tls/ca.pem tls/ca-key.pem", own: "tls/ca.pem", kept: ["ca.pem"] },
+])("after a setup that names $generated, a purge keeps $kept", ({ generated, own, kept }) => {
+  using system = openSystem();
+  mkdirSync(system.path(`${config}/tls`));
+  const files = {
+    "tls/ca.pem": "",
+    "tls/ca-key.pem": "",
+    "tls/other": "",
+    "cluster-security.hcl": generated,
+    "own.hcl": own,
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(system.path(`${config}/${name}`), text);
+
+  runScript(system, "after-remove.sh", ["purge"]);
+  expect(readdirSync(system.path(`${config}/tls`)).toSorted()).toEqual([...kept, "other"]);
+});
