@@ -11,6 +11,7 @@ import { markerPath } from "../../runtime/etcd/marker.ts";
 import { readRestoreMarker, removeRestoreMarker } from "../../runtime/joining/restore-marker.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
+import { isUuid } from "../../server/acl/common.ts";
 import { refuseClone } from "../clones/setup.ts";
 import { loadBackup, type Backup } from "./backup.ts";
 import { bootstrap } from "./bootstrap.ts";
@@ -35,7 +36,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
-import { moveReplacedAside, requireFreeKeyPath } from "./files/operator-files.ts";
+import { moveReplacedAside, requireAuthorityKey, requireFreeKeyPath } from "./files/operator-files.ts";
 import { requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
 import {
   authoritiesByHash,
@@ -91,6 +92,7 @@ async function createSecrets(
   });
   requireNoConflicts(machine, settings);
   await requireFreeKeyPath(machine);
+  await requireAuthorityKey(machine);
 
   // An existing CA is never overwritten. The key is written first, so a certificate implies its key.
   const hasAuthority = await host.files.exists(join(configDir, fileNames.ca));
@@ -109,7 +111,11 @@ async function createSecrets(
 async function chooseManagementToken(machine: Machine, backup: Backup | undefined): Promise<string> {
   const { host, out, configDir } = machine;
   const stored = await readManagementToken(machine);
-  if (stored === undefined || backup?.hasManagementToken !== false) return stored ?? randomUUID();
+  if (stored === undefined) return randomUUID();
+  // The bootstrap takes only a UUID. `moveReplacedAside` keeps the operator's file.
+  if (machine.securityText === undefined && backup === undefined && !isUuid(stored)) return randomUUID();
+  if (backup?.hasManagementToken !== false) return stored;
+
   const target = join(configDir, "setup", `${fileNames.managementToken}.${asideName(machine)}`);
   await host.files.rename(join(configDir, fileNames.managementToken), target);
   out(`The snapshot lacks this machine's management token. Moved it to ${target}, and made a new one.`);

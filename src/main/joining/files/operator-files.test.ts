@@ -57,6 +57,33 @@ test.each(
   expect(await requireFreeKeyPath(await machine.inspect())).toBeUndefined();
 });
 
+test.each(["missing", "foreign"])("init writes nothing beside a CA whose key is %s", async (kind) => {
+  using machine = new TestMachine();
+  const { certificates } = machine.context.host;
+  const request = { commonName: "", days: 1, nowMs: Date.now(), permittedDnsNames: [], uris: [] };
+  const own = await certificates.createAuthority(request);
+  const other = await certificates.createAuthority(request);
+  machine.write("config/tls/ca.pem", own.cert);
+  if (kind === "foreign") machine.write("config/tls/ca-key.pem", other.key);
+
+  expect(await init(machine)).toContain("ca-key.pem is missing or matches no CA");
+  expect([readdirSync(machine.path("config")), machine.has("data")]).toEqual([["tls"], false]);
+
+  machine.write("config/tls/ca-key.pem", own.key);
+  await init(machine);
+  expect([machine.has("config/cluster-security.hcl"), machine.read("config/tls/ca.pem")]).toEqual([
+    true,
+    own.cert,
+  ]);
+});
+
+test("init replaces a management token that the bootstrap would refuse", async () => {
+  using machine = new TestMachine();
+  machine.write("config/management.token", "the operator's token");
+  await init(machine);
+  expect(asideTexts(machine)).toEqual(["the operator's token"]);
+});
+
 test("neither equal files nor those of a completed setup are moved", async () => {
   using machine = new TestMachine();
   machine.write("config/management.token", "a");

@@ -1,5 +1,6 @@
 /** Protects the operator's files in the configuration directory from a machine's first setup. */
 import { join } from "node:path";
+import { isTrustedSigner } from "../../../runtime/tls/signing-authority.ts";
 import { asideName } from "../local-log.ts";
 import { fileNames, namingFile, readOptional, SetupError, type Machine } from "../machine.ts";
 
@@ -12,6 +13,19 @@ export async function requireFreeKeyPath(machine: Machine): Promise<void> {
   if (!(await has(fileNames.caKey)) || (await has(fileNames.ca))) return;
   throw new SetupError(
     `${userFile} names ${join(configDir, fileNames.caKey)}, where the cluster's CA key belongs. Rename that key in both places, or put its certificate in ${fileNames.ca} if it is the cluster's CA`,
+  );
+}
+
+/** Rejects an existing CA certificate without its key, with which the first server could not start. */
+export async function requireAuthorityKey(machine: Machine): Promise<void> {
+  const certPath = join(machine.configDir, fileNames.ca);
+  const cert = await readOptional(machine, certPath);
+  if (cert === undefined) return;
+
+  const keyPath = join(machine.configDir, fileNames.caKey);
+  if (isTrustedSigner((await readOptional(machine, keyPath)) ?? "", cert, [cert])) return;
+  throw new SetupError(
+    `${certPath} would become the cluster's CA, but ${keyPath} is missing or matches no CA in it. Put its key there, or rename the certificate to get a new CA`,
   );
 }
 
