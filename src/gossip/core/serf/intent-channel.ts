@@ -9,6 +9,7 @@ import type { BroadcastQueues } from "./broadcast-queues.ts";
 import { Channel } from "./channel.ts";
 import type { SerfContext } from "./context.ts";
 import type { Departure } from "./departure.ts";
+import { sendDirect } from "./direct.ts";
 import { timeAfter } from "./lamport-time.ts";
 import type { MemberList } from "./member-list.ts";
 
@@ -68,6 +69,25 @@ export class IntentChannel {
 
       this.channel.advancePast(LTime + 1);
       this.announceJoin();
+    }
+
+    this.#breakTies(state.StatusLTimes ?? {});
+  }
+
+  /**
+   * Resolves a leave and a join of the same Lamport time, of which neither can replace the other.
+   *
+   * A member that stays `leaving` while a peer has the same time for it is sent a later leave. If it runs, it refutes
+   * that with a still later join. If it has left, nothing answers, so its status never changes without its own word.
+   */
+  #breakTies(peerTimes: Readonly<Record<string, number>>): void {
+    for (const { member, intentTime } of this.#members.overdueLeaves()) {
+      const { name, address, port } = member;
+      if (name === this.#context.nodeName || ownValue(peerTimes, name) !== intentTime) continue;
+
+      const body = { LTime: timeAfter(intentTime), Node: name, Prune: false };
+      const bytes = this.#context.encode({ kind: "leave", body });
+      sendDirect(this.#context, { to: { host: address, port }, node: name }, bytes);
     }
   }
 

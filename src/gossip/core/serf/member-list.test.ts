@@ -170,3 +170,46 @@ describe("a peer's state", () => {
     expect(Object.entries(a.serf.intentTimes())).toContainEqual([name, 1]);
   });
 });
+
+describe("a leave with the Lamport time of a join", () => {
+  /** Node `a` infers a leave of `b` from a stale peer, at the time at which `b` then joins. */
+  function tie() {
+    const { pool, a, merge } = observer();
+    const b = pool.start("b");
+    pool.meet(a, b);
+    pool.meet(b, a);
+    merge({ StatusLTimes: { b: 0 }, LeftMembers: ["b"] });
+    b.serf.endJoin(false, 1);
+    pool.settle();
+    return { pool, a, b, merge };
+  }
+
+  test("is refuted by a running node, once a real leave would be over", () => {
+    const { pool, a, b } = tie();
+    pool.pass(8_000);
+    pool.exchange(a, b);
+    expect(statuses(a)["b"]).toBe("leaving");
+    pool.pass(1);
+    pool.exchange(a, b);
+    expect(statuses(a)["b"]).toBe("alive");
+  });
+
+  test("stands if the node no longer runs", () => {
+    const { pool, a, b, merge } = tie();
+    b.serf.shutdown();
+    pool.pass(9_000);
+    merge({ StatusLTimes: { b: 1 } });
+    pool.settle();
+    expect(statuses(a)["b"]).toBe("leaving");
+    pool.kill(b);
+    expect(statuses(a)["b"]).toBe("left");
+  });
+
+  test("is not assumed without a peer that has that time", () => {
+    const { pool, a, merge } = tie();
+    pool.pass(9_000);
+    merge({ StatusLTimes: { b: 0 } });
+    pool.settle();
+    expect(statuses(a)["b"]).toBe("leaving");
+  });
+});

@@ -16,8 +16,8 @@ interface Row {
   member: Member;
   /** Lamport time of the latest intent. */
   intentTime: number;
-  /** Time at which SWIM last reported the node as down. */
-  downAtMs: number;
+  /** Time at which the member went down, or began to leave. A force-leave of a failed member keeps it. */
+  sinceMs: number;
   /** Set if the first join event showed the member as leaving. Listeners then need an event when it turns alive. */
   needsUpdate: boolean;
 }
@@ -34,7 +34,11 @@ export class MemberList {
   readonly #onRemoved: (name: string) => void;
   readonly #rows = new Map<string, Row>();
   /** Indexes of the rarer statuses, in order of entry. */
-  readonly #byStatus: Partial<Record<MemberStatus, Set<Row>>> = { failed: new Set(), left: new Set() };
+  readonly #byStatus: Partial<Record<MemberStatus, Set<Row>>> = {
+    leaving: new Set(),
+    failed: new Set(),
+    left: new Set(),
+  };
   /** Oldest first. */
   readonly #earlyIntents = new Map<string, EarlyIntent>();
   readonly #pruneAtMs = new Map<Row, number>();
@@ -117,11 +121,14 @@ export class MemberList {
   /** Removes a member that has left. A leaving one first gets the time to refute its leave, or to finish it. */
   prune(name: string): void {
     const row = this.#rows.get(name);
-    const { nowMs, options } = this.#context;
     if (row?.member.status === "left") this.#remove(row, pruned);
-    else if (row !== undefined) {
-      this.#pruneAtMs.set(row, nowMs + options.broadcastTimeoutMs + options.leavePropagateDelayMs);
-    }
+    else if (row !== undefined) this.#pruneAtMs.set(row, this.#context.nowMs + this.#leaveDurationMs);
+  }
+
+  /** Lists the members that have been leaving for longer than a leave takes. */
+  overdueLeaves(): readonly Readonly<Row>[] {
+    const beforeMs = this.#context.nowMs - this.#leaveDurationMs;
+    return [...(this.#byStatus.leaving ?? [])].filter(({ sinceMs }) => sinceMs < beforeMs);
   }
 
   /** Runs the prunes that are due. Returns the next deadline, or `Infinity`. */
@@ -139,7 +146,7 @@ export class MemberList {
   expire(): void {
     const { nowMs, options } = this.#context;
     for (const row of [...(this.#byStatus.failed ?? []), ...(this.#byStatus.left ?? [])]) {
-      if (nowMs - row.downAtMs > this.#retentionMs(row.member)) this.#remove(row, expired);
+      if (nowMs - row.sinceMs > this.#retentionMs(row.member)) this.#remove(row, expired);
     }
 
     for (const [name, { receivedAtMs }] of this.#earlyIntents) {
@@ -147,12 +154,16 @@ export class MemberList {
     }
   }
 
+  get #leaveDurationMs(): number {
+    return this.#context.options.broadcastTimeoutMs + this.#context.options.leavePropagateDelayMs;
+  }
+
   #add(node: SwimNode): void {
     const early = this.#earlyIntents.get(node.name);
     const row: Row = {
       member: toMember(this.#context.codec, node, "none"),
       intentTime: early?.time ?? 0,
-      downAtMs: 0,
+      sinceMs: 0,
       needsUpdate: early?.kind === "leave",
     };
     this.#rows.set(node.name, row);
@@ -180,8 +191,8 @@ export class MemberList {
     }
 
     const { nowMs, options } = this.#context;
-    if (input === "down") row.downAtMs = nowMs;
-    if (before === "failed" && status === "alive" && nowMs - row.downAtMs < options.flapTimeoutMs) {
+    if (input === "down" || (input === "leave" && status === "leaving")) row.sinceMs = nowMs;
+    if (before === "failed" && status === "alive" && nowMs - row.sinceMs < options.flapTimeoutMs) {
       this.#context.count("member.flap");
     }
     if (notification !== undefined) this.#notify(row.member, notification);
