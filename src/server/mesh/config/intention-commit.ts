@@ -121,6 +121,9 @@ function* buildDraft(first: IntentionWrite, later: readonly IntentionWrite[]): S
     yield;
     try {
       const next = yield* plan(write);
+      // A destination can depend on the token's namespace, which may have been unknown at the arrival.
+      if (!isSameValue(next.mutation.Destination, change.mutation.Destination)) break;
+
       const result: typeof stored = changed(write, next, entry);
       const isRepeated = changes.some(({ mutation }) => isSameValue(mutation.Source, next.mutation.Source));
       if (result === undefined || isRepeated) break;

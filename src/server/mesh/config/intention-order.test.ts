@@ -10,12 +10,14 @@ import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { normalizeEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
 import { emptyEntry } from "../../../wire/structs/config/entry.ts";
 import { ServiceIntentions, SourceIntention } from "../../../wire/structs/config/intentions.ts";
+import { mayOnly, testAccess } from "../../../acl/testing/kit.ts";
+import { inNamespace, tokenNamespace } from "../../../wire/rpc/namespaces.ts";
 
 type WriteOptions = Partial<Intention> & { readonly signal?: AbortSignal; readonly Token?: string };
 
 /** A leader whose entries stay in flight until `commit`. */
-async function setUp() {
-  const world = new HttpWorld({ authority: {} as NonNullable<RootContext["authority"]> });
+async function setUp(more: Partial<RootContext> = {}) {
+  const world = new HttpWorld({ authority: {} as NonNullable<RootContext["authority"]>, ...more });
   const { clock, context, rpc } = world;
   await clock.pass(0);
   const log = new HeldLog(world);
@@ -43,7 +45,7 @@ async function setUp() {
     const { Intentions } = await rpc.call(intentionList, IntentionListRequest.zero);
     return (Intentions ?? []).map(({ SourceName }) => SourceName);
   };
-  return { clock, rpc, consensus: context.consensus, log, write, writeEntry, commit };
+  return { clock, rpc, send: world.send, consensus: context.consensus, log, write, writeEntry, commit };
 }
 
 test("the deletion of an absent intention waits for its creation in the log", async () => {
@@ -144,6 +146,39 @@ test("intentions share a commit only with those of their token, whose permission
     "Permission denied",
     4,
   ]);
+});
+
+test("a waiting intention whose token loses its permission is denied", async () => {
+  let isRevoked = false;
+  const access = testAccess((secret) => mayOnly(() => secret === "" || !isRevoked));
+  const { write, commit } = await setUp({ access });
+  const calls = [];
+  for (const source of ["a", "b", "c"]) calls.push(await write("upsert", source, { Token: "t" }));
+
+  isRevoked = true;
+  expect(await commit()).toEqual(["a"]);
+  expect(calls.map(({ state }) => state)).toEqual(["done", "Permission denied", "Permission denied"]);
+});
+
+test("an intention keeps its destination if its token's namespace becomes known while it waits", async () => {
+  let home = "";
+  const access = testAccess((secret) => ({ ...mayOnly(() => true), tokenNamespace: secret && home }));
+  const { rpc, send, log, write, commit } = await setUp({ access });
+  void send("PUT namespace", { Name: "team" });
+  await write("upsert", "a");
+  await commit();
+
+  await write("upsert", "b");
+  for (const [SourceName, DestinationNS] of Object.entries({ c: "default", d: "" })) {
+    const given = Intention.make({ SourceName, DestinationNS, DestinationName: "db", Action: "allow" });
+    const request = IntentionRequest.make({ Op: "upsert", Token: "t", Intention: given });
+    await log.observe(rpc.call(inNamespace(intentionApply, tokenNamespace), request));
+  }
+  home = "team";
+
+  expect(await commit()).toEqual(["a", "b", "c"]);
+  const { Intentions } = await rpc.call(inNamespace(intentionList, "team"), IntentionListRequest.zero);
+  expect(Intentions).toMatchObject([{ SourceName: "d", DestinationNS: "team" }]);
 });
 
 test("a batch that removes the last intention deletes the entry, and then creates it again", async () => {
