@@ -185,6 +185,17 @@ describeInBrowser("an agent with a past", () => {
       await root.json(`PUT queue/claim/images/?session=${session}`);
       await root.json(`PUT queue/release/${key}?session=${session}&reason=${encodeURIComponent(reason)}`);
     }
+    await root.json("PUT kv/resizer/size");
+    const overview = await open("overview");
+    await overview.getByRole("region", { name: "Work queues" }).getByText("3 dead letters").waitFor();
+    await overview.locator(".changes").getByRole("link", { name: "resizer/size" }).waitFor();
+    expect(
+      await overview
+        .locator(".changes")
+        .getByRole("link", { name: /\d{20}/u })
+        .count(),
+    ).toBe(0);
+
     const page = await open("sessions/queues?q=images");
     await page.getByText("1 attempt, backoff 1s–5m").waitFor();
     await page.getByRole("link", { name: "3 dead letters of images/" }).click();
