@@ -2,6 +2,7 @@ import { expect, spyOn, test } from "bun:test";
 import { HttpWorld } from "../../http/testing/world.ts";
 import { LeadershipLostError } from "../../ports/consensus.ts";
 import { refusalError } from "../../raft/node/refusal.ts";
+import { replaceState } from "../../state/testing/replace-state.ts";
 import { trustsLease } from "../../wire/rpc/method.ts";
 import { autoConfigInitial } from "../../wire/rpc/auto-config-methods.ts";
 import { autoEncryptSign } from "../../wire/rpc/auto-encrypt-methods.ts";
@@ -28,7 +29,16 @@ async function setUp() {
     return call;
   };
   const { clock, context, rpc, send } = world;
-  return { clock, context, rpc, send, checks: spyOn(consensus, "verifyLeader"), loseLease, observe };
+  return {
+    clock,
+    context,
+    rpc,
+    send,
+    store: world.store,
+    checks: spyOn(consensus, "verifyLeader"),
+    loseLease,
+    observe,
+  };
 }
 
 test("only frequent writes and repairs trust the lease", () => {
@@ -140,3 +150,24 @@ test("a check that waits for a long command under the lease has no timeout, and 
   await clock.pass(1_000);
   expect(call.text).toBe("true");
 });
+
+test.each(writes)(
+  "%s waits until a leader that has restored a snapshot during its check is ready",
+  async (line, body) => {
+    const { clock, context, store, checks, loseLease, observe } = await setUp();
+    await loseLease();
+    const [check, barrier] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    checks.mockReturnValue(check.promise);
+    spyOn(context.consensus, "barrier").mockReturnValue(barrier.promise);
+    const call = observe(line, body);
+    await clock.pass(10);
+
+    replaceState(store, () => undefined);
+    check.resolve();
+    await clock.pass(1_000);
+    expect(call.text).toBe("waiting");
+    barrier.resolve();
+    await clock.pass(1_000);
+    expect(call.text).toBe("true");
+  },
+);

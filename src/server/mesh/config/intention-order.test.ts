@@ -45,7 +45,8 @@ async function setUp(more: Partial<RootContext> = {}) {
     const { Intentions } = await rpc.call(intentionList, IntentionListRequest.zero);
     return (Intentions ?? []).map(({ SourceName }) => SourceName);
   };
-  return { clock, rpc, send: world.send, consensus: context.consensus, log, write, writeEntry, commit };
+  const { send, members } = world;
+  return { clock, rpc, send, members, consensus: context.consensus, log, write, writeEntry, commit };
 }
 
 test("the deletion of an absent intention waits for its creation in the log", async () => {
@@ -269,4 +270,18 @@ test("repeating the stored entry stops costing log entries once only such writes
   for (const apply of log.inFlight.splice(0, 2)) apply();
   await clock.pass(50);
   expect([await writeEntry("db", "a"), log.inFlight.length]).toEqual([{ state: "done" }, 1]);
+});
+
+test("beside a Consul without check-and-set deletions, the log's refusal of the last deletion is reported", async () => {
+  const { rpc, members, consensus, write, commit } = await setUp();
+  await write("create", "web");
+  await commit();
+  const { Intentions } = await rpc.call(intentionList, IntentionListRequest.zero);
+  const tags = { role: "consul", dc: "dc1", port: "8300", vsn: "2", build: "1.10.12:" };
+  members.push({ ...members[0]!, name: "old", tags });
+
+  const Entry = emptyEntry("service-intentions", "db");
+  void proposeConfigEntry(consensus, { Datacenter: "", Token: "", Op: "delete", Entry });
+  const deletion = await write("delete", "", { ID: Intentions?.[0]?.ID ?? "" });
+  expect([await commit(), deletion.state]).toEqual([[], expect.stringContaining("non-existent intention")]);
 });
