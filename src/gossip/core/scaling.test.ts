@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { pushPullScaledMs, retransmitLimit, suspicionMinMs } from "./scaling.ts";
-import { suspicionMs } from "./swim/suspicion.ts";
+import { suspicionTimeoutMs } from "./swim/lifeguard.ts";
 import { vectorsOf } from "../../../tools/recordings.ts";
 
 test.each([
@@ -76,12 +76,12 @@ describe("memberlist test vectors", () => {
 
   test("remaining suspicion time", () => {
     for (const row of rows("remainingSuspicionTime")) {
-      const params = {
-        wanted: of(row, "k"),
+      const bounds = {
+        confirmationsMax: of(row, "k"),
         minMs: of(row, "min_s") * 1_000,
         maxMs: of(row, "max_s") * 1_000,
       };
-      expect(suspicionMs(params, of(row, "confirmations")) - of(row, "elapsed_s") * 1_000).toBe(
+      expect(suspicionTimeoutMs(bounds, of(row, "confirmations")) - of(row, "elapsed_s") * 1_000).toBe(
         of(row, "remaining_ms"),
       );
     }

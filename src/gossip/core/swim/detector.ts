@@ -9,7 +9,7 @@
  *                                                      └── nothing ─────────▶ suspect
  *
  * Indirect pings keep one lossy path from causing a false positive. The TCP fallback covers networks that drop UDP. A
- * failed probe only raises a suspicion; `Membership` declares the node dead later.
+ * failed probe only raises a suspicion; `MembershipUpdater` declares the node dead later.
  *
  * The deadline is one probe interval, scaled by the local health score. A probe that overruns the next tick delays that
  * tick. The probe timeout is capped at the deadline; indirect pings are then still sent, but cannot be acked in time.
@@ -21,7 +21,8 @@ import type { NetAddress } from "../../../lib/net.ts";
 import type { PingMessage, StreamMessage } from "../../../wire/gossip/messages.ts";
 import { lastAliveMessage, isDeadOrLeft, toSwimNode, type NodeRecord } from "./node-state.ts";
 import type { Dissemination } from "./dissemination.ts";
-import type { Membership } from "./membership.ts";
+import type { MembershipUpdater } from "./updater.ts";
+import { scaleByHealth } from "./lifeguard.ts";
 import { senderOf } from "./relays.ts";
 import { formatAddress, type SwimState } from "./state.ts";
 
@@ -47,13 +48,13 @@ interface Probe {
 export interface DetectorDeps {
   readonly state: SwimState;
   readonly dissemination: Dissemination;
-  readonly membership: Membership;
+  readonly membership: MembershipUpdater;
 }
 
 export class Detector {
   readonly #state: SwimState;
   readonly #dissemination: Dissemination;
-  readonly #membership: Membership;
+  readonly #membership: MembershipUpdater;
   #probe: Probe | undefined;
   #tickMs: MonotonicMs;
   #isTickDue = false;
@@ -159,7 +160,7 @@ export class Detector {
    */
   #startProbe(): void {
     this.#isTickDue = false;
-    const { table, name, address, options, outbox, awareness, nowMs } = this.#state;
+    const { table, name, address, options, outbox, healthScore, nowMs } = this.#state;
     const target =
       this.#nextContested() ??
       table.nextProbe(
@@ -169,7 +170,7 @@ export class Detector {
       );
     if (target === undefined) return;
 
-    const intervalMs = awareness.scaledMs(options.probeIntervalMs);
+    const intervalMs = scaleByHealth(options.probeIntervalMs, healthScore);
     if (intervalMs > options.probeIntervalMs) outbox.count("degraded.probe");
     const seqNo = this.#state.nextSequence();
     const ping: PingMessage = { kind: "ping", seqNo, node: target.node, source: address, sourceNode: name };
@@ -263,7 +264,7 @@ export class Detector {
     // Missed nacks point to a local problem. If every relay sent a nack, the health score is unchanged.
     this.#state.adjustHealthScore(nacksExpected > 0 ? nacksExpected - nackCount : 1);
     outbox.log("info", `Suspect ${node} has failed, no acks received`);
-    this.#membership.suspect({ kind: "suspect", node, from: name, incarnation });
+    this.#membership.receive({ kind: "suspect", node, from: name, incarnation });
   }
 
   #end(probe: Probe): void {

@@ -23,7 +23,7 @@ import type {
 import { lastAliveMessage, type NodeRecord } from "./node-state.ts";
 import { protocolProblem } from "./protocol-check.ts";
 import { pushPullScaledMs, settlingMs } from "../scaling.ts";
-import type { Membership } from "./membership.ts";
+import type { MembershipUpdater } from "./updater.ts";
 import { formatAddress, type SwimState } from "./state.ts";
 
 const reportedStates: readonly NodeState[] = ["alive", "suspect", "dead", "left"];
@@ -39,7 +39,7 @@ interface Open {
 
 export class Exchanges {
   readonly #state: SwimState;
-  readonly #membership: Membership;
+  readonly #membership: MembershipUpdater;
   readonly #open = new Map<number, Open>();
   #exchangeId = 0;
   #nextMs: MonotonicMs;
@@ -47,7 +47,7 @@ export class Exchanges {
   #sinceJoinCount = Infinity;
 
   /** Staggers the first periodic push/pull by up to one extra interval. */
-  constructor(state: SwimState, membership: Membership) {
+  constructor(state: SwimState, membership: MembershipUpdater) {
     this.#state = state;
     this.#membership = membership;
     const { pushPullIntervalMs } = state.options;
@@ -198,14 +198,14 @@ export class Exchanges {
   #mergeNode({ name, address, meta, vsn, incarnation, state }: PushNodeState): void {
     switch (state) {
       case "alive":
-        return this.#membership.alive({ kind: "alive", node: name, address, meta, vsn, incarnation });
+        return this.#membership.receive({ kind: "alive", node: name, address, meta, vsn, incarnation });
       case "left":
-        return this.#membership.dead({ kind: "dead", node: name, from: name, incarnation });
+        return this.#membership.receive({ kind: "dead", node: name, from: name, incarnation });
       case "dead":
       // Treat a remote dead state as a suspicion, so that the node can refute (G11). Otherwise healing a partition
       // would declare healthy nodes dead.
       case "suspect":
-        return this.#membership.suspect({ kind: "suspect", node: name, from: this.#state.name, incarnation });
+        return this.#membership.receive({ kind: "suspect", node: name, from: this.#state.name, incarnation });
       default:
         return unreachable(state);
     }

@@ -7,7 +7,7 @@
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import type { AliveMessage } from "../../../wire/gossip/messages.ts";
 import type { SwimNode } from "./delegate.ts";
-import type { Suspicion } from "./suspicion.ts";
+import type { Suspicion } from "./lifeguard.ts";
 
 /** A suspect node, which can refute until its suspicion times out. */
 export interface Suspected {

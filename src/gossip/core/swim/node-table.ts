@@ -45,7 +45,7 @@ export class NodeTable {
     return this.#ring.items.map((slot) => this.#at(slot));
   }
 
-  /** Replaces a node's record and cancels its running suspicion (G4). Adds an unknown node to the ring. */
+  /** Replaces a node's record, or adds an unknown node to the ring. */
   set(record: NodeRecord): void {
     const { node, kind } = record;
     const known = this.get(node);
@@ -63,7 +63,6 @@ export class NodeTable {
       "an accusation must not be older than the known incarnation",
     );
     this.#counts[known.kind] -= 1;
-    if (known.kind === "suspect") known.suspicion.end();
     this.#records[must(this.#slots.get(node), "a known node has a slot")] = record;
   }
 

@@ -4,7 +4,7 @@ import { monotonicMs, type MonotonicMs } from "../../../lib/clock.ts";
 import type { NetAddress } from "../../../lib/net.ts";
 import type { Rng } from "../../../lib/rng.ts";
 import type { AliveMessage, GossipMessage } from "../../../wire/gossip/messages.ts";
-import { Awareness } from "./awareness.ts";
+import { clampHealthScore } from "./lifeguard.ts";
 import type { NodeRecord } from "./node-state.ts";
 import type { SwimDelegate } from "./delegate.ts";
 import { OwnNameSlots, type NameSlots } from "../name-slots.ts";
@@ -49,10 +49,10 @@ export class SwimState {
   readonly broadcastSlots: NameSlots;
   readonly intern: (claim: AliveMessage) => AliveMessage;
   readonly outbox = new SwimOutbox();
-  readonly awareness: Awareness;
   readonly table: NodeTable;
   #nowMs: MonotonicMs = monotonicMs(0);
   #sequence = 0;
+  #healthScore = 0;
 
   constructor(setup: SwimSetup) {
     const problems = checkSwimOptions(setup.options);
@@ -67,7 +67,6 @@ export class SwimState {
     this.encode = setup.encode;
     this.allowsHost = setup.allowsHost ?? (() => true);
     this.incarnationBefore = setup.incarnationBefore ?? 0;
-    this.awareness = new Awareness(setup.options.awarenessMultiplierMax);
     this.broadcastSlots = setup.broadcastSlots ?? new OwnNameSlots();
     this.intern = setup.intern ?? ((claim) => claim);
     this.table = new NodeTable(setup.rng, setup.slots);
@@ -93,9 +92,16 @@ export class SwimState {
     return alive + suspect > (this.self.kind === "alive" ? 1 : 0);
   }
 
+  /** Local health score, 0 is best. */
+  get healthScore(): number {
+    return this.#healthScore;
+  }
+
   /** Applies a delta to the health score and updates the gauge if it changed. */
   adjustHealthScore(delta: number): void {
-    if (this.awareness.apply(delta)) this.outbox.gauge("health.score", this.awareness.score);
+    const score = clampHealthScore(this.#healthScore + delta, this.options);
+    if (score !== this.#healthScore) this.outbox.gauge("health.score", score);
+    this.#healthScore = score;
   }
 
   /** Returns the next ping sequence number, which wraps at 32 bits. */

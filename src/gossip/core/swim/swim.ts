@@ -2,7 +2,7 @@
  * The SWIM core with Lifeguard extensions: a deterministic state machine from inputs to effects. It does no I/O, and
  * its time and randomness are injected, so a seed reproduces any run (G15).
  *
- *     inputs ──▶ Detector ──── suspects ──▶ Membership ── updates ─▶ Dissemination ──▶ datagrams
+ *     inputs ──▶ Detector ──── suspects ──▶ MembershipUpdater ─────▶ Dissemination ──▶ datagrams
  *                Relays, Pings                 ▲    │
  *                Exchanges ─── merged states ──┘    └──▶ SwimDelegate (serf)
  *
@@ -19,7 +19,7 @@ import { Detector } from "./detector.ts";
 import { Dissemination } from "./dissemination.ts";
 import type { SwimEffects, SwimInput } from "./effects.ts";
 import { Exchanges } from "./exchanges.ts";
-import { Membership } from "./membership.ts";
+import { MembershipUpdater } from "./updater.ts";
 import { Pings } from "./pings.ts";
 import { Relays } from "./relays.ts";
 import { formatAddress, SwimState, type SwimSetup } from "./state.ts";
@@ -40,7 +40,7 @@ export interface SwimStatus {
 export interface SwimInternals {
   readonly state: SwimState;
   readonly dissemination: Dissemination;
-  readonly membership: Membership;
+  readonly membership: MembershipUpdater;
   readonly wakeAtMs: MonotonicMs;
 }
 
@@ -60,7 +60,7 @@ const measureIntervalMs = 30_000;
 export class Swim {
   readonly #state: SwimState;
   readonly #dissemination: Dissemination;
-  readonly #membership: Membership;
+  readonly #membership: MembershipUpdater;
   readonly #relays: Relays;
   readonly #pings: Pings;
   #running: Running | undefined;
@@ -69,7 +69,7 @@ export class Swim {
   constructor(setup: SwimSetup) {
     this.#state = new SwimState(setup);
     this.#dissemination = new Dissemination(this.#state);
-    this.#membership = new Membership(this.#state, this.#dissemination);
+    this.#membership = new MembershipUpdater(this.#state, this.#dissemination);
     this.#pings = new Pings(this.#state, this.#dissemination);
     this.#relays = new Relays(this.#state, this.#dissemination);
   }
@@ -106,7 +106,7 @@ export class Swim {
       name: this.#state.name,
       incarnation: this.#membership.incarnation,
       isLeaving: this.#membership.isLeaving,
-      healthScore: this.#state.awareness.score,
+      healthScore: this.#state.healthScore,
       counts: { ...this.#state.table.counts },
       queuedCount: this.#dissemination.queue.size,
       relayCount: this.#relays.size,
@@ -120,7 +120,7 @@ export class Swim {
   wakeAtMs(): MonotonicMs {
     const { detector, exchanges, gossipAtMs } = this.#started();
     const roundMs = this.#dissemination.hasBroadcasts ? gossipAtMs : Infinity;
-    const suspicionMs = this.#membership.nextSuspicionTimeoutMs() ?? Infinity;
+    const suspicionMs = this.#membership.nextMs() ?? Infinity;
     const pingMs = Math.min(this.#relays.nextMs() ?? Infinity, this.#pings.nextMs);
     return Math.min(detector.nextMs, exchanges.nextMs, roundMs, suspicionMs, pingMs) as MonotonicMs;
   }
@@ -188,18 +188,17 @@ export class Swim {
       case "nack":
         return this.#started().detector.nack(message.seqNo);
 
-      case "suspect":
-        return this.#membership.suspect(message);
       case "alive":
         if (this.#state.allowsHost(from.host) && this.#state.allowsHost(message.address.host)) {
-          return this.#membership.alive(message);
+          return this.#membership.receive(message);
         }
         return this.#state.outbox.log(
           "debug",
           `Blocked alive message: address is not allowed from=${formatAddress(from)}`,
         );
+      case "suspect":
       case "dead":
-        return this.#membership.dead(message);
+        return this.#membership.receive(message);
 
       case "user":
         return this.#state.delegate.userMessage(message.bytes, this.#state.nowMs);

@@ -33,12 +33,12 @@ export function checkInvariants(swim: Swim): readonly string[] {
     if (kind === "alive") continue;
     claim(incarnation >= record.claim.incarnation, () => `G3: ${name} is known at least as new as it claims`);
     if (kind !== "suspect") continue;
-    const { params, startedMs, deadlineMs } = record.suspicion;
+    const { bounds, startedMs, deadlineMs } = record.suspicion;
     claim(deadlineMs < Infinity, () => `G4: ${name} is suspect while a suspicion runs`);
     const lastedMs = deadlineMs - startedMs;
-    claim(lastedMs >= params.minMs - 1e-6, () => `G5: ${name} has the shortest suspicion at least`);
+    claim(lastedMs >= bounds.minMs - 1e-6, () => `G5: ${name} has the shortest suspicion at least`);
     claim(
-      lastedMs <= Math.max(params.minMs, params.maxMs) + 1e-6,
+      lastedMs <= Math.max(bounds.minMs, bounds.maxMs) + 1e-6,
       () => `G5: ${name} has the longest suspicion at most`,
     );
     claim(
@@ -65,7 +65,7 @@ export function checkInvariants(swim: Swim): readonly string[] {
       () => `G6: a broadcast about ${name ?? "a node"} is retransmitted a limited number of times`,
     );
   }
-  const { score } = state.awareness;
+  const score = state.healthScore;
   claim(score >= 0 && score < options.awarenessMultiplierMax, "G8: the health score is within its bounds");
   claim(wakeAtMs > state.nowMs, "G9: no timer is overdue");
   claim(isDeadOrLeft(self) === membership.isLeaving, "G1: a node that left is marked as gone");
