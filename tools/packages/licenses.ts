@@ -57,6 +57,7 @@ export function thirdPartyLicenses(root: string): string {
       ...(files.length > 0 ? files.map(read) : noticesWithoutFile(join(root, path), name)),
     ].join("\n\n");
   });
+  sections.push(`==== kr/text (MIT)\n\n${read("deploy/licenses/kr-text.txt")}`);
   sections.push(`${derivedFiles}\n\n${read("deploy/licenses/MPL-2.0.txt")}`);
   return `Proconsul's builds bundle the following software.\n\n${sections.join("\n\n")}\n`;
 }

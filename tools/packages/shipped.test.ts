@@ -28,6 +28,7 @@ test("the licenses cover the dependencies, the web UI's packages and the native 
     "UNICODE LICENSE",
     "Neither the name Facebook, nor Meta",
     "libuv project",
+    "Keith Rarick",
   ])
     expect(text).toContain(words);
 }, 120_000);

@@ -1,3 +1,6 @@
+// SPDX-License-Identifier: MPL-2.0
+// Derived from raft-autopilot, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
+
 /**
  * Autopilot's view of the servers: their health, and the failures that the cluster tolerates.
  *
