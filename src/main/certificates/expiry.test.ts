@@ -7,6 +7,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { OwnCertificates } from "./own-certificates.ts";
 import { expiryLevel } from "../../domain/certificate-expiry.ts";
+import { problem } from "../../runtime/tls/certificate-set/problem.ts";
 import { testAuthority, tlsConfig } from "../../runtime/tls/testing/authority.ts";
 import { CertificateExpiry } from "./expiry.ts";
 
@@ -69,16 +70,18 @@ test.each([
   { isAutomatic: true, caDays: 300, deadlineDays: [9] },
   { isAutomatic: true, caDays: 20, deadlineDays: [] },
   { isAutomatic: false, caDays: 300, deadlineDays: [] },
-])(
+  { isAutomatic: true, caDays: 300, kind: "not-yet-valid", deadlineDays: [] },
+  { isAutomatic: true, caDays: 300, kind: "expired", deadlineDays: [9] },
+] as const)(
   "the renewal deadline is reported only if no operator must act: %j",
-  ({ isAutomatic, caDays, deadlineDays }) => {
+  ({ isAutomatic, caDays, deadlineDays, ...rest }) => {
     const lifetimes = [
       { label: "own", beginsMs: 0, endsMs: 10 * dayMs, isAuthority: false, isAutomatic },
       { label: "CA", beginsMs: -365 * dayMs, endsMs: caDays * dayMs, isAuthority: true, isAutomatic: false },
     ];
     const verdicts = (["tls.internal_rpc", "tls.https"] as const).map((stanza) => ({
       stanza,
-      problems: [],
+      problems: "kind" in rest ? [problem(rest.kind, "")] : [],
       lifetimes,
     }));
     const days: number[] = [];

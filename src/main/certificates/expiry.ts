@@ -61,10 +61,11 @@ export class CertificateExpiry implements Disposable {
     leaves.reportMetrics();
     const nowMs = clock.wallMs();
     const verdicts = this.#monitoring.isEnabled ? ownCertificates.verdicts(nowMs) : [];
-    for (const { stanza, lifetimes } of verdicts) {
+    for (const verdict of verdicts) {
+      const { stanza, lifetimes } = verdict;
       const endsMs = Math.min(...lifetimes.map((one) => one.endsMs));
       if (Number.isFinite(endsMs)) metrics.gauge(gauges[stanza], Math.trunc((endsMs - nowMs) / 1_000));
-      if (stanza === "tls.internal_rpc") this.#reportRenewal(lifetimes, nowMs);
+      if (stanza === "tls.internal_rpc") this.#reportRenewal(verdict, nowMs);
     }
     if (clock.monotonicMs() - this.#warnedMs >= expiryLogIntervalMs) {
       this.#warnedMs = clock.monotonicMs();
@@ -75,12 +76,12 @@ export class CertificateExpiry implements Disposable {
     this.#timer = clock.after(reportMs, () => this.#report());
   }
 
-  /** Reports nothing while a CA is about to expire, because no renewal helps then. */
-  #reportRenewal(lifetimes: StanzaVerdict["lifetimes"], nowMs: number): void {
+  /** Reports nothing if no renewal helps: a CA is about to expire, or there is a problem such as a wrong clock. */
+  #reportRenewal({ lifetimes, problems }: StanzaVerdict, nowMs: number): void {
     const renewed = lifetimes.find(({ isAutomatic }) => isAutomatic);
-    const needsOperator = lifetimes.some(
-      (one) => !one.isAutomatic && expiryLevel(one, this.#monitoring, nowMs) !== undefined,
-    );
+    const needsOperator =
+      problems.some(({ kind }) => kind !== "expired") ||
+      lifetimes.some((one) => !one.isAutomatic && expiryLevel(one, this.#monitoring, nowMs) !== undefined);
     if (renewed === undefined || needsOperator) return;
     const seconds = Math.trunc((renewalDeadlineMs(renewed) - nowMs) / 1_000);
     this.#deps.metrics.gauge("agent.tls.cert.renewal_deadline", seconds);
