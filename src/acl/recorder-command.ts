@@ -17,12 +17,13 @@ export function runRecorderCommand(
   const recording = recorder.of(AccessorID);
   if (order === "stop") recorder.stop(AccessorID);
   if (recording === undefined) return [];
-  const Notes = recording.permissions.map(({ permission, name, names, isAllowed, namespace }) => ({
+  const Notes = recording.permissions.map(({ permission, name, names, isAllowed, isProbe, namespace }) => ({
     ...(namespace !== undefined && { Namespace: namespace }),
     Right: permission,
     Name: permission.startsWith("key:") ? displayText(name as ByteString) : name,
     Names: names,
     Allowed: isAllowed,
+    IsProbe: isProbe,
   }));
   return [{ Node: node, Running: recording.isRunning, Notes, Dropped: recording.dropped }];
 }

@@ -91,7 +91,7 @@ test("a refused read of imported data records the read permission", () => {
   expect(recorder.of("a1")?.permissions).toMatchObject([{ permission: "node:read", isAllowed: false }]);
 });
 
-test("a probe is recorded only if it is allowed, in any namespace", () => {
+test("a failed probe is marked, in any namespace", () => {
   const recorder = new AclRecorder(new ManualClock());
   recorder.start("a", 1000);
   const token: Authorizer = { ...mayOnly((_, name) => name === "mine"), accessor: "a", in: () => token };
@@ -102,5 +102,9 @@ test("a probe is recorded only if it is allowed, in any namespace", () => {
     false,
   ]);
   expect(probe.may("node:write", "mine")).toBe(true);
-  expect(recorder.of("a")?.permissions).toMatchObject([{ name: "mine", isAllowed: true }]);
+  expect(recorder.of("a")?.permissions).toMatchObject([
+    { isProbe: true },
+    { isProbe: true },
+    { name: "mine", isAllowed: true },
+  ]);
 });

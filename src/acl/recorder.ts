@@ -14,6 +14,8 @@ export interface RecordedPermission {
   readonly name: string;
   readonly names: "one" | "all" | "any";
   readonly isAllowed: boolean;
+  /** Set if only `probing` checks have failed. That is no denial, but no generated prefix may cover the name. */
+  readonly isProbe?: true;
   /** Absent for the default namespace, and for cluster-wide permissions. */
   readonly namespace?: string;
 }
@@ -102,7 +104,7 @@ export class AclRecorder {
     const bind = (namespace: string): Authorizer => this.watched(authorizer.in(namespace));
     const probe = recorded(
       authorizer,
-      (entry) => entry.isAllowed && recording.add(entry),
+      (entry) => recording.add(entry.isAllowed ? entry : { ...entry, isProbe: true }),
       (namespace) => probing(bind(namespace)),
     );
     const watched = { ...recorded(authorizer, (entry) => recording.add(entry), bind), probe };
@@ -143,6 +145,8 @@ class RecordingBuffer {
     if (!this.isRunning) return entry.isAllowed;
     const key = `${entry.permission} ${entry.names} ${entry.namespace ?? ""} ${entry.name}`;
     const isKnown = this.#permissions.has(key);
+    if (isKnown && entry.isProbe) return false;
+
     const isFull =
       this.#permissions.size >= this.#limits.permissionsMax ||
       this.#namesLength + entry.name.length > this.#limits.namesLengthMax;

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Access } from "../../acl/access.ts";
+import { probing } from "../../acl/authorizer.ts";
 import { AclRecorder } from "../../acl/recorder.ts";
 import { mayOnly } from "../../acl/testing/kit.ts";
 import { testAgent } from "../../agent/testing/kit.ts";
@@ -24,7 +25,13 @@ interface Fixture {
 /** Creates a client agent and a fake server that has recorded two key reads by token a1. */
 function setup(): Fixture {
   const orders: string[] = [];
-  const seen = ["app/a", "app/b"].map((Name) => ({ Right: "key:read", Name, Names: "one", Allowed: true }));
+  const seen = ["app/a", "app/b"].map((Name) => ({
+    Right: "key:read",
+    Name,
+    Names: "one",
+    Allowed: true,
+    IsProbe: undefined,
+  }));
   const respond = (method: string, args: object): unknown => {
     if (method === "ACL.TokenRead") {
       const isKnown = AclTokenGetRequest.make(args).TokenID === "a1";
@@ -113,5 +120,21 @@ describe("invalid requests", () => {
     ["GET", "/v1/acl/record/a1?join=x", 400, "Invalid value for ?join: use an integer"],
   ] as const)("%s %s", async (...[method, url, status, body]) => {
     expect(await setup().send(method, url)).toMatchObject({ status, body });
+  });
+});
+
+test("a failed probe is no denial, but keeps names from being merged across it", async () => {
+  const { recorder, send } = setup();
+  await send("PUT", "/v1/acl/record/a1");
+  const watched = recorder.watched({ ...mayOnly(() => false), accessor: "a1" });
+  probing(watched).may("key:read", "app/secret");
+  watched.may("agent:write", "n1");
+  probing(watched).may("agent:write", "n1");
+
+  const { body } = await send("GET", "/v1/acl/record/a1?join=2");
+
+  expect(JSON.parse(body as string)).toMatchObject({
+    Rules: 'key "app/a" { policy = "read" }\nkey "app/b" { policy = "read" }',
+    Notes: [{ Name: "n1", Allowed: false }, { Name: "app/a" }, { Name: "app/b" }],
   });
 });

@@ -62,7 +62,7 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
           Missing: reply.Missing,
           Dropped: recordings.reduce((sum, { Dropped }) => sum + Dropped, 0),
           Rules: rulesOf(permissions, join),
-          Notes: permissions,
+          Notes: permissions.filter(({ IsProbe }) => IsProbe !== true),
         };
         return jsonResponse(request, renderJson(AclRecording, merged));
       },
@@ -145,7 +145,8 @@ function mergeRecorded(permissions: readonly RecordedPermissionRow[]): readonly 
   const byPermission = new Map<string, RecordedPermissionRow>();
   for (const recorded of permissions) {
     const key = `${recorded.Namespace ?? ""} ${recorded.Right} ${recorded.Name} ${recorded.Names}`;
-    if (recorded.Allowed || !byPermission.has(key)) byPermission.set(key, recorded);
+    const known = byPermission.get(key);
+    if (recorded.Allowed || known === undefined || known.IsProbe === true) byPermission.set(key, recorded);
   }
   return [...byPermission].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, recorded]) => recorded);
 }

@@ -61,7 +61,7 @@ test("every alive server records, and those that cannot are reported", async () 
   const token = { ...mayOnly(() => true), accessor: "a1" };
   recorders.s1.watched(token).may("key:read", "\u00c3\u00a9");
   recorders.s2.watched(token).may("operator:read");
-  const record = { Names: "one", Allowed: true };
+  const record = { Names: "one", Allowed: true, IsProbe: undefined };
   expect(await handle(server, order("read"), caller)).toEqual({
     Tapes: [
       { Node: "s1", Running: true, Dropped: 0, Notes: [{ ...record, Right: "key:read", Name: "é" }] },

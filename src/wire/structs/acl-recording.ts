@@ -3,7 +3,7 @@ import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
-import { struct } from "../schema/struct.ts";
+import { rare, struct } from "../schema/struct.ts";
 
 /** One recorded ACL check. */
 export const RecordedPermissionRow = namespacedStruct("ACLNote", {
@@ -13,6 +13,8 @@ export const RecordedPermissionRow = namespacedStruct("ACLNote", {
   /** `one`: exactly this name; `all`: every name with this prefix; `any`: at least one such name. */
   Names: str,
   Allowed: bool,
+  /** Marks a failed check that has denied no request. An older agent lists it as a denial. */
+  IsProbe: rare(bool),
 });
 export type RecordedPermissionRow = Infer<typeof RecordedPermissionRow>;
 
