@@ -1,6 +1,7 @@
 /** The stages of a request that this server handles itself, in their order. `server.ts` lists the whole path. */
 import { assert } from "../../lib/assert.ts";
 import { AbandonedError } from "../../lib/scheduling/callers.ts";
+import type { Slicer } from "../../lib/scheduling/slicer.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
 import { isIdempotent, needsLeader, trustsLease } from "../../wire/rpc/method.ts";
 import type { WriteQueue } from "../../wire/rpc/writes/write-queue.ts";
@@ -78,7 +79,8 @@ export class LocalStages {
     return this.#objects.run({
       ...write,
       signal: caller.signal,
-      resume: () => resume(caller),
+      // In its own share, a caller with a backlog would hold up the writes behind it, even without any permission.
+      resume: () => resume(caller, this.#deps.context.clock.slicer.startJob("", "ordered-writes")),
       start: async (turn) => {
         // The write before this one may have lost its leader, and still commit at the next.
         if (this.#deps.context.consensus.status().role !== "leader") throw new NoLeaderError();
@@ -123,6 +125,6 @@ export class LocalStages {
 }
 
 /** Spreads the endpoints of writes that wake together over time slices, and resolves an expired token again. */
-function resume(caller: TokenCaller): Promise<void> {
-  return caller.job.checkpoint("requests").then(() => caller.refresh());
+function resume(caller: TokenCaller, share: Slicer = caller.job): Promise<void> {
+  return share.checkpoint("requests").then(() => caller.refresh());
 }

@@ -10,7 +10,8 @@ import { authorizerOf, clientOf } from "../../http/testing/in-process.ts";
 import { LeadershipLostError } from "../../ports/consensus.ts";
 import { intentionApply } from "../../wire/rpc/intention-methods.ts";
 import { Intention, IntentionRequest } from "../../wire/structs/intention.ts";
-import { AclToken } from "../../wire/structs/acl.ts";
+import { aclPolicySet } from "../../wire/rpc/acl-methods.ts";
+import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
 import { updateToken } from "../acl/token-writer.ts";
 import type { CaService } from "../context.ts";
 import type { LoginHttp } from "../acl/login-http.ts";
@@ -231,4 +232,16 @@ test("a secondary datacenter does not order the writes that it passes to the pri
     await clock.pass(0);
   }
   expect(callCount).toBe(2 * requests.length + 2);
+});
+
+test("a caller's backlog does not hold up the writes behind its own", async () => {
+  const { rpc, clock, id, log, start } = await setUp(["PUT acl/policy", { Name: "p" }]);
+  const job = Object.assign(clock.slicer.startJob("10.0.0.9"), {
+    checkpoint: () => new Promise<void>(() => {}),
+  });
+  const invalid = { ...aclPolicySet.request.zero, Policy: AclPolicy.make({ ID: id }) };
+  const first = await log.observe(rpc.call({ ...aclPolicySet, job }, invalid));
+  const second = await start(`PUT acl/policy/${id}`, { Name: "renamed" });
+  await log.commit();
+  expect([first.state, second.state]).toEqual([expect.stringContaining("no Name is set"), "done"]);
 });
