@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FileError } from "../../lib/errors/file-error.ts";
@@ -46,6 +46,27 @@ describe("a snapshot", () => {
     await file.close();
     expect(failures.length).toBe(2);
     expect(failures[0]?.message).toContain("ENOTDIR");
+  });
+
+  test.each([
+    ["append", "append", "torn\na\nb\nc\n"],
+    ["replace", "append", "a\nb\nc\n"],
+    ["append", "replace", "b\nc\n"],
+  ] as const)("loses no record if %s fails and %s follows", async (failing, next, expected) => {
+    using tempDir = folder();
+    const path = join(tempDir.path, "local.snapshot");
+    mkdirSync(path);
+    const failed = Promise.withResolvers<FileError>();
+    const file = openSnapshotFile(path, failed.resolve);
+    file[failing]("a\n");
+    await failed.promise;
+
+    rmSync(path, { recursive: true });
+    writeFileSync(path, "torn");
+    file[next]("b\n");
+    file.append("c\n");
+    await file.close();
+    expect(readFileSync(path, "utf8")).toBe(expected);
   });
 
   test("writes the lines that arrive during and after a shared write", async () => {

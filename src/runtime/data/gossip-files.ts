@@ -15,12 +15,36 @@ import { syncAll, syncDirectory } from "./sync.ts";
 const folderMode = 0o700;
 const fileMode = 0o600;
 
-/** Creates the directory on first write. `report` receives write failures. */
+interface SnapshotWrite {
+  readonly text: string;
+  /** Whether the text replaces the file. */
+  readonly isWhole: boolean;
+}
+
+/**
+ * Creates the directory on first write. `report` receives write failures.
+ *
+ * The next append repeats a failed write, because nobody sends its records again. Each replacement ends that backlog.
+ */
 export function openSnapshotFile(path: string, report: (failure: FileError) => void): SnapshotFile {
   let queue: Promise<void> = Promise.resolve();
   let queuedCount = 0;
   /** The last operation, if it is an append that waits for another write. Later lines join it. */
   let waiting: string[] | undefined;
+  let unsaved: SnapshotWrite | undefined;
+
+  const save = async (write: SnapshotWrite): Promise<void> => {
+    const earlier = write.isWhole ? undefined : unsaved;
+    const { isWhole } = earlier ?? write;
+    const text = (earlier?.text ?? "") + write.text;
+    unsaved = { text, isWhole };
+
+    if (isWhole) await replaceFile(path, { aside: `${path}.compact`, text, mode: fileMode });
+    // A failed append can leave half a line.
+    else await appendText(path, earlier === undefined ? text : `\n${text}`);
+    unsaved = undefined;
+  };
+
   const enqueue = (work: () => Promise<void>, lines?: string[]): void => {
     waiting = queuedCount++ > 0 ? lines : undefined;
     queue = queue.then(async () => {
@@ -34,9 +58,9 @@ export function openSnapshotFile(path: string, report: (failure: FileError) => v
     append: (text) => {
       const lines = waiting ?? [];
       lines.push(text);
-      if (lines !== waiting) enqueue(() => appendText(path, lines.join("")), lines);
+      if (lines !== waiting) enqueue(() => save({ text: lines.join(""), isWhole: false }), lines);
     },
-    replace: (text) => enqueue(() => replaceFile(path, { aside: `${path}.compact`, text, mode: fileMode })),
+    replace: (text) => enqueue(() => save({ text, isWhole: true })),
     close: () => queue,
   };
 }
