@@ -30,7 +30,11 @@ export const unprobed: Readonly<Record<string, string>> = {
 const neutral = new Set(Object.keys({ ...blocking, ...consistency, ...datacenter }));
 
 const distantEnd = "until=2100-01-01T00:00:00Z";
-const activityQueries = ["kind=config", `search=a&since=2020-01-01T00:00:00Z&${distantEnd}`];
+const activityQueries = [
+  "kind=config",
+  "hide-sequence-keys",
+  `search=a&since=2020-01-01T00:00:00Z&${distantEnd}`,
+];
 
 /** Queries for a parameter, on any route. */
 const sharedQueries: Readonly<Record<string, readonly string[]>> = {

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { sizeLimits } from "../../domain/size-limits.ts";
 import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { overrides } from "../../state/overrides/table.ts";
 import { HttpWorld } from "../testing/world.ts";
@@ -75,8 +76,8 @@ test("a hidden name in another case neither shows nor blocks a write", async () 
 
 test("long IDs do not make an unbounded log entry", async () => {
   const world = new World();
-  const count = 16;
-  const ID = "x".repeat(overrideLimits.selectionBytes / count);
+  const ID = "x".repeat(sizeLimits.serviceId.max);
+  const count = overrideLimits.selectionBytes / ID.length;
   for (let at = 0; at < count; at += 1) {
     await world.add(`n${at}`, { ID });
     expect(await world.status(`PUT override/weight?service=web&weight=2&node=n${at}`)).toBe(200);
@@ -85,7 +86,7 @@ test("long IDs do not make an unbounded log entry", async () => {
     expect(await world.status(line)).toBe(400);
   }
   expect(await world.status("DELETE override/weight?service=web&node=n1")).toBe(200);
-});
+}, 60_000);
 
 test("a drain that may select nothing counts toward the rate", async () => {
   const world = new World();
