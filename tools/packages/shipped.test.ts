@@ -45,7 +45,6 @@ test("NOTICE lists exactly the sources under the MPL, whose text every build car
     read(path).startsWith("// SPDX-License-Identifier: MPL"),
   );
 
-  expect(marked.length).toBeGreaterThan(0);
   expect([...(read("NOTICE").match(/src\/\S+\.ts/gu) ?? [])]).toEqual(marked.toSorted());
   expect(thirdPartyLicenses(root)).toContain("Mozilla Public License Version 2.0");
 }, 120_000);

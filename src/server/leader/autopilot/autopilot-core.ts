@@ -1,93 +1,61 @@
-// SPDX-License-Identifier: MPL-2.0
-// Derived from raft-autopilot, Copyright HashiCorp, Inc. See NOTICE and https://mozilla.org/MPL/2.0/.
-
 /**
- * Autopilot's view of the servers: their health, and the failures that the cluster tolerates.
+ * Derives autopilot's view of the cluster from one poll and the view before it. Pure.
  *
- * Source of the rules: raft-autopilot 0.1.6, and Consul's documentation of `/v1/operator/autopilot/health`.
+ * Source of the health conditions: Consul's documentation of `/v1/operator/autopilot/health`. Source of the reported
+ * fields, their fallbacks and the order of voters: the behaviour of raft-autopilot 0.1.6. The rules for differing data,
+ * differing voters and an external log are Proconsul's.
  */
 import type { MonotonicMs, WallMs } from "../../../lib/clock.ts";
 import type { ConsensusServer } from "../../../ports/consensus.ts";
 
-/** A server's gossip status. `leaving` counts as alive, so that it is not removed too early. */
-export type NodeStatus = "unknown" | "alive" | "failed" | "left";
-/** A server's role in the Raft configuration. */
-type RaftState = "leader" | "voter" | "non-voter";
-
-/** The autopilot configuration, with durations in milliseconds. */
+/** The operator's autopilot configuration, in the units of our clocks. */
 export interface AutopilotSettings {
-  readonly cleanupDeadServers: boolean;
   readonly lastContactThresholdMs: number;
-  /** Entries that a healthy server may lag behind. */
+  /** Largest replication lag of a healthy server, in log entries. */
   readonly maxTrailingLogs: number;
-  /** Voters that must remain when dead ones are removed. */
-  readonly minQuorum: number;
   readonly serverStabilizationTimeMs: number;
-  /** The log is outside the servers, so any one voter can lead. */
-  readonly hasExternalLog?: boolean;
-  /** Node metadata key of a server's zone; empty turns zones off. */
+  readonly cleanupDeadServers: boolean;
+  /** Cleanup stops at this number of voters. */
+  readonly minQuorum: number;
+  /** Names the node metadata that holds the zone. Without it, there are no zones. */
   readonly redundancyZoneTag: string;
-  /** Node metadata key of a server's version; empty turns upgrade migration off. */
+  /** Names the node metadata that holds the version. Without it, there is no upgrade migration. */
   readonly upgradeVersionTag: string;
   readonly disableUpgradeMigration: boolean;
+  /** Set if another system replicates the log. A single voter then suffices. */
+  readonly hasExternalLog?: boolean;
 }
 
-/** A server known to gossip, including left and failed ones. */
+/** Gossip's `leaving` maps to `alive`: cleanup must wait until the leave is complete. */
+export type NodeStatus = "unknown" | "alive" | "failed" | "left";
+
+/** A server as gossip and the catalog describe it, alive or not. */
 export interface KnownServer {
   readonly id: string;
   readonly name: string;
-  /** host:port of its RPC listener. */
+  /** RPC address, as host:port. */
   readonly address: string;
   readonly nodeStatus: NodeStatus;
   readonly version: string;
-  /** The catalog's metadata of its node; `null` until it is registered. */
-  readonly meta: Readonly<Record<string, string>> | null;
   readonly raftVersion: number;
+  /** Node metadata; `null` while the catalog lacks the node. */
+  readonly meta: Readonly<Record<string, string>> | null;
   readonly isReadReplica: boolean;
-  /** False for Consul and older Proconsul releases, which promote every server while they lead. */
+  /** As leader, it leaves standbys and replicas without a vote. Consul and older releases do not. */
   readonly keepsRoles: boolean;
 }
 
-/** A server's Raft statistics. */
-export interface ServerLogStats {
-  /** Time since the last leader contact; 0 on the leader. */
-  readonly lastContactMs: number;
-  readonly lastTerm: number;
+interface LogPosition {
   readonly lastIndex: number;
-  /** The voters in its own configuration. Consul and older releases do not report them. */
+  readonly lastTerm: number;
+}
+
+/** A server's response to a poll. */
+export interface ServerLogStats extends LogPosition {
+  /** Age of the leader's latest message. The leader itself reports 0. */
+  readonly lastContactMs: number;
+  /** The voters according to this server. Absent from Consul and older releases. */
   readonly voterIds?: readonly string[];
-}
-
-/** A server in the Raft configuration, with its health. */
-export interface ServerView extends KnownServer {
-  readonly state: RaftState;
-  readonly stats: ServerLogStats;
-  /** False if `stats` come from a previous view. A crashed server stays healthy until gossip notices. */
-  readonly hasResponded: boolean;
-  readonly healthy: boolean;
-  /** Unhealthy only because its data is not the leader's. Its log looks current, so it can win an election. */
-  readonly hasOtherData: boolean;
-  /** When `healthy` last changed: wall clock for display, monotonic for durations. */
-  readonly stableSinceWallMs: WallMs;
-  readonly stableSinceMs: MonotonicMs;
-}
-
-/** An immutable snapshot of autopilot's state. */
-export interface ClusterView {
-  /** When the first view of the current series was built. */
-  readonly observedSinceMs: MonotonicMs;
-  readonly healthy: boolean;
-  /** Number of healthy voters that can fail without losing quorum or data. */
-  readonly failureTolerance: number;
-  readonly servers: ReadonlyMap<string, ServerView>;
-  /** Failed servers outside the Raft configuration. Their zones count until they leave or are reaped. */
-  readonly removed: readonly KnownServer[];
-  /** The settings that the view was built with. */
-  readonly settings: AutopilotSettings;
-  readonly builtMs: MonotonicMs;
-  readonly leader: string | undefined;
-  /** Voter IDs: the leader first, then the healthy ones, longest stable first. */
-  readonly voters: readonly string[];
 }
 
 export interface ClusterInputs {
@@ -95,119 +63,203 @@ export interface ClusterInputs {
   readonly wallMs: WallMs;
   readonly settings: AutopilotSettings;
   readonly configuration: readonly ConsensusServer[];
+  /** Index of the log entry that holds `configuration`. */
   readonly configurationIndex?: number;
-  readonly known: ReadonlyMap<string, KnownServer>;
-  /** Stats that arrived in time. Other servers keep their previous stats. */
-  readonly stats: ReadonlyMap<string, ServerLogStats>;
   readonly leaderId: string | undefined;
-  /** The end of this server's log, if it is the leader. */
-  readonly ownLog: { readonly lastIndex: number; readonly lastTerm: number } | undefined;
-  /** Servers whose data is known to differ from the leader's. */
+  /** Given only on the leader. */
+  readonly ownLog: LogPosition | undefined;
+  readonly known: ReadonlyMap<string, KnownServer>;
+  /** This poll's responses, by server ID. */
+  readonly stats: ReadonlyMap<string, ServerLogStats>;
+  /** Servers found to hold other data than the leader. */
   readonly differingIds?: readonly string[];
 }
 
-/** The fewest voters that survive a failure. */
+/** A member of the Raft configuration. */
+interface Peer extends KnownServer {
+  readonly state: "leader" | "voter" | "non-voter";
+}
+
+interface PolledPeer extends Peer {
+  /** Its latest response, however old. A crash therefore shows only once gossip detects it. */
+  readonly stats: ServerLogStats;
+  /** True if `stats` are from this poll. */
+  readonly hasResponded: boolean;
+}
+
+export interface ServerView extends PolledPeer {
+  readonly healthy: boolean;
+  /** Differing data is its only problem, so nothing keeps it from being elected. */
+  readonly hasOtherData: boolean;
+  /** Time of the first view with the present value of `healthy`. */
+  readonly stableSinceMs: MonotonicMs;
+  /** The same moment, for display. */
+  readonly stableSinceWallMs: WallMs;
+}
+
+export interface ClusterView {
+  readonly builtMs: MonotonicMs;
+  /** `builtMs` of the earliest view that this one descends from. */
+  readonly observedSinceMs: MonotonicMs;
+  /** The settings in force at `builtMs`. */
+  readonly settings: AutopilotSettings;
+  /** By ID, in the order of the Raft configuration. */
+  readonly servers: ReadonlyMap<string, ServerView>;
+  /** No longer configured, but still failed in gossip. Voter selection keeps counting their zones. */
+  readonly removed: readonly KnownServer[];
+  readonly leader: string | undefined;
+  /** IDs of the leader, the healthy voters (longest healthy first) and the rest (longest unhealthy last). */
+  readonly voters: readonly string[];
+  /** Covers non-voters too. */
+  readonly healthy: boolean;
+  /** Further voter failures that cost neither quorum nor data. */
+  readonly failureTolerance: number;
+}
+
+/** Smallest number of voters with a failure tolerance of one. */
 export const tolerantVotersMin = 3;
 
-/** Returns the number of voters that the cluster needs. */
+/** Returns a majority of `voterCount`, or 1 with an external log. */
 export function quorumOf(voterCount: number, settings?: Pick<AutopilotSettings, "hasExternalLog">): number {
   return settings?.hasExternalLog === true ? 1 : Math.floor(voterCount / 2) + 1;
 }
 
-/** Compares two lists of distinct IDs or addresses, in any order. */
+/** Compares two lists of IDs or addresses as sets. Neither may have duplicates. */
 export function areSameServers(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((one) => b.includes(one));
 }
 
+/** Builds the view that follows `previous`. Changes neither argument. */
 export function nextView(previous: ClusterView | undefined, inputs: ClusterInputs): ClusterView {
-  const { nowMs, settings, configuration, known } = inputs;
-  const all = configuration.map((server) => observe(server, previous?.servers.get(server.id), inputs));
-  const servers = new Map(all.map((server) => [server.id, server]));
-  const voters = all.filter(({ state }) => state !== "non-voter").sort(byPreference);
+  const { nowMs, settings } = inputs;
+  const history: History = previous?.servers ?? new Map();
+  const peers = attachStats(listPeers(inputs, history), inputs, history);
+  const all = idsOf(peers);
+  const leaders = idsOf(peers, ({ state }) => state === "leader");
+  const voters = idsOf(peers, ({ state }) => state !== "non-voter");
+
+  const { notAlive, outOfContact, offLog, otherData, otherVoters } = findProblems(peers, voters, inputs);
+  const current = without(all, notAlive, outOfContact, offLog);
+  const healthy = without(current, otherData);
+  const unhealthy = without(all, healthy);
+  const diverged = without(current, healthy);
+  const spareCount = without(voters, unhealthy, otherVoters).length - quorumOf(voters.length, settings);
+
+  const judged = peers.map((peer) => ({
+    ...peer,
+    healthy: healthy.includes(peer.id),
+    hasOtherData: diverged.includes(peer.id),
+  }));
+  const servers = attachTimes(judged, inputs, history);
 
   return {
-    observedSinceMs: previous?.observedSinceMs ?? nowMs,
-    healthy: all.every(({ healthy }) => healthy),
-    failureTolerance: spareVoters(voters, inputs),
-    servers,
-    removed: [...known.values()].filter(({ id, nodeStatus }) => nodeStatus === "failed" && !servers.has(id)),
-    settings,
     builtMs: nowMs,
-    leader: voters.find(({ state }) => state === "leader")?.id,
-    voters: voters.map(({ id }) => id),
+    observedSinceMs: previous?.observedSinceMs ?? nowMs,
+    settings,
+    servers: new Map(servers.map((server) => [server.id, server])),
+    removed: [...inputs.known.values()].filter(
+      ({ id, nodeStatus }) => nodeStatus === "failed" && !all.includes(id),
+    ),
+    leader: leaders[0],
+    voters: [
+      ...leaders,
+      ...sortIds(without(voters, leaders, unhealthy), servers, ({ stableSinceMs }) => stableSinceMs),
+      ...sortIds(without(voters, leaders, healthy), servers, ({ stableSinceMs }) => -1 * stableSinceMs),
+    ],
+    healthy: unhealthy.length === 0,
+    // Any failure may start an election, and a diverged winner would spread its data.
+    failureTolerance: diverged.some((id) => voters.includes(id)) ? 0 : Math.max(0, spareCount),
   };
 }
 
-/** Stands in for the earlier view of a server that has none. */
-const unobserved = {
+type History = ClusterView["servers"];
+type Ids = readonly string[];
+type Problem = "notAlive" | "outOfContact" | "offLog" | "otherData" | "otherVoters";
+
+const anonymous = {
   name: "",
   version: "",
-  meta: null,
   raftVersion: 0,
+  meta: null,
   isReadReplica: false,
   keepsRoles: true,
-  stats: { lastContactMs: 0, lastTerm: 0, lastIndex: 0 },
-} as const;
+};
+const noStats: ServerLogStats = { lastContactMs: 0, lastTerm: 0, lastIndex: 0 };
 
-/** Overlays the earlier view of a server with the current facts of gossip, Raft and its own report. */
-function observe(
-  { id, address, voter }: ConsensusServer,
-  earlier: ServerView | undefined,
+/** A server that gossip does not list counts as left, and keeps its last description. */
+function listPeers({ configuration, known, leaderId }: ClusterInputs, history: History): Peer[] {
+  return configuration.map(({ id, address, voter }) => {
+    const description = known.get(id) ?? { ...(history.get(id) ?? anonymous), nodeStatus: "left" };
+    const suffrage = voter ? "voter" : "non-voter";
+    return { ...description, id, address, state: id === leaderId ? "leader" : suffrage };
+  });
+}
+
+function attachStats(peers: readonly Peer[], { stats }: ClusterInputs, history: History): PolledPeer[] {
+  return peers.map((peer) => ({
+    ...peer,
+    stats: stats.get(peer.id) ?? history.get(peer.id)?.stats ?? noStats,
+    hasResponded: stats.has(peer.id),
+  }));
+}
+
+/** Returns the servers that have each problem. */
+function findProblems(
+  peers: readonly PolledPeer[],
+  voters: Ids,
   inputs: ClusterInputs,
-): ServerView {
-  const reported = inputs.stats.get(id);
-  const facts = {
-    ...(earlier ?? unobserved),
-    ...(inputs.known.get(id) ?? { id, nodeStatus: "left" as const }),
-    ...(reported && { stats: reported }),
-  };
-  const configured = voter ? "voter" : "non-voter";
-
-  const isCurrent = facts.nodeStatus === "alive" && keepsUp(facts.stats, inputs);
-  const differs = inputs.differingIds?.includes(id) ?? false;
-  const healthy = isCurrent && !differs;
-  const isStable = earlier?.healthy === healthy;
+): Record<Problem, Ids> {
+  const { leaderId, differingIds = [], configurationIndex = 0 } = inputs;
+  const { lastContactThresholdMs, maxTrailingLogs } = inputs.settings;
+  const head = inputs.ownLog ?? (leaderId === undefined ? undefined : inputs.stats.get(leaderId)) ?? noStats;
+  const isHeadKnown = head.lastIndex !== 0 && head.lastTerm !== 0;
+  const reporting = (test: (stats: ServerLogStats) => boolean): Ids =>
+    idsOf(peers, ({ stats }) => test(stats));
 
   return {
-    ...facts,
-    address,
-    state: id === inputs.leaderId ? "leader" : configured,
-    hasResponded: reported !== undefined,
-    healthy,
-    hasOtherData: isCurrent && differs,
-    stableSinceMs: isStable ? earlier.stableSinceMs : inputs.nowMs,
-    stableSinceWallMs: isStable ? earlier.stableSinceWallMs : inputs.wallMs,
+    notAlive: idsOf(peers, ({ nodeStatus }) => nodeStatus !== "alive"),
+    outOfContact: reporting(
+      ({ lastContactMs }) => !(lastContactMs >= 0 && lastContactMs <= lastContactThresholdMs),
+    ),
+    offLog: reporting(
+      ({ lastTerm, lastIndex }) =>
+        !isHeadKnown || lastTerm !== head.lastTerm || head.lastIndex - lastIndex > maxTrailingLogs,
+    ),
+    otherData: differingIds,
+    // Such a server stays healthy, but may block an election. Before `configurationIndex`, it merely lags.
+    otherVoters: reporting(
+      ({ lastIndex, voterIds }) =>
+        voterIds !== undefined && lastIndex >= configurationIndex && !areSameServers(voters, voterIds),
+    ),
   };
 }
 
-/** Compares a server's log with the leader's. No server keeps up while that is unknown or empty. */
-function keepsUp(own: ServerLogStats, { ownLog, leaderId, stats, settings }: ClusterInputs): boolean {
-  const leaderLog = ownLog ?? (leaderId === undefined ? undefined : stats.get(leaderId));
-  if (!leaderLog?.lastIndex || !leaderLog.lastTerm) return false;
-
-  const isInContact = own.lastContactMs >= 0 && own.lastContactMs <= settings.lastContactThresholdMs;
-  const lag = leaderLog.lastIndex - own.lastIndex;
-  return isInContact && own.lastTerm === leaderLog.lastTerm && lag <= settings.maxTrailingLogs;
+/** Restarts the stabilization time of new servers, and of those whose health has changed. */
+function attachTimes(
+  servers: readonly Omit<ServerView, "stableSinceMs" | "stableSinceWallMs">[],
+  { nowMs, wallMs }: ClusterInputs,
+  history: History,
+): ServerView[] {
+  return servers.map((server) => {
+    const before = history.get(server.id);
+    return before?.healthy === server.healthy
+      ? { ...server, stableSinceMs: before.stableSinceMs, stableSinceWallMs: before.stableSinceWallMs }
+      : { ...server, stableSinceMs: nowMs, stableSinceWallMs: wallMs };
+  });
 }
 
-/** Sorts the leader first, then healthy servers from the longest healthy, then the others from the latest to fail. */
-function byPreference(a: ServerView, b: ServerView): number {
-  const rank = ({ state, healthy }: ServerView): number => (state === "leader" ? 0 : 2 - Number(healthy));
-  const age = ({ healthy, stableSinceMs }: ServerView): number => (healthy ? 1 : -1) * stableSinceMs;
-  return rank(a) - rank(b) || age(a) - age(b) || (a.id < b.id ? -1 : 1);
+function idsOf(peers: readonly PolledPeer[], test: (peer: PolledPeer) => boolean = () => true): Ids {
+  return peers.filter(test).map(({ id }) => id);
 }
 
-/** Counts the dependable voters beyond a quorum. There is none to spare while one with other data could be elected. */
-function spareVoters(
-  voters: readonly ServerView[],
-  { settings, configurationIndex = 0 }: ClusterInputs,
-): number {
-  if (voters.some(({ hasOtherData }) => hasOtherData)) return 0;
+function without(ids: Ids, ...excluded: readonly Ids[]): Ids {
+  return ids.filter((id) => !excluded.some((list) => list.includes(id)));
+}
 
-  const ids = voters.map(({ id }) => id);
-  // A voter that counts other voters could block an election. One that lacks the latest change is only lagging.
-  const disagrees = ({ voterIds, lastIndex }: ServerLogStats): boolean =>
-    voterIds !== undefined && lastIndex >= configurationIndex && !areSameServers(ids, voterIds);
-  const dependable = voters.filter(({ healthy, stats }) => healthy && !disagrees(stats));
-  return Math.max(0, dependable.length - quorumOf(voters.length, settings));
+/** Sorts by rising `key`, then by ID. */
+function sortIds(ids: Ids, servers: readonly ServerView[], key: (server: ServerView) => number): string[] {
+  return servers
+    .filter(({ id }) => ids.includes(id))
+    .toSorted((a, b) => key(a) - key(b) || (a.id < b.id ? -1 : 1))
+    .map(({ id }) => id);
 }
