@@ -23,10 +23,7 @@ const noticeSources: Readonly<Record<string, readonly string[]>> = {
   "@bufbuild/protobuf": ["dist/esm/wire/binary-encoding.js", "dist/esm/wire/varint.js"],
 };
 
-/** Heading for the source files that NOTICE lists. */
-const derivedFiles = "==== Files derived from HashiCorp's code (MPL-2.0)";
-
-/** Returns one section for each package that `src` imports, for their dependencies, and for derived source files. */
+/** Returns one section for each package that `src` imports, for their dependencies, and for kr/text. */
 export function thirdPartyLicenses(root: string): string {
   const read = (path: string): string => readFileSync(join(root, path), "utf8").trim();
   const { packages } = JSON.parse(read("package-lock.json")) as {
@@ -58,7 +55,6 @@ export function thirdPartyLicenses(root: string): string {
     ].join("\n\n");
   });
   sections.push(`==== kr/text (MIT)\n\n${read("deploy/licenses/kr-text.txt")}`);
-  sections.push(`${derivedFiles}\n\n${read("deploy/licenses/MPL-2.0.txt")}`);
   return `Proconsul's builds bundle the following software.\n\n${sections.join("\n\n")}\n`;
 }
 

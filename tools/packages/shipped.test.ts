@@ -39,12 +39,9 @@ test("a package without a license file still gets its notices and terms", () => 
   expect(sectionOf("@bufbuild/protobuf")).toMatch(/Buf Technologies.*Google Inc.*in binary form/su);
 }, 120_000);
 
-test("NOTICE lists exactly the sources under the MPL, whose text every build carries", () => {
-  const read = (path: string) => readFileSync(join(root, path), "utf8");
+test("no source is under the MPL, as NOTICE says", () => {
   const marked = filesBelow(root, "src").filter((path) =>
-    read(path).startsWith("// SPDX-License-Identifier: MPL"),
+    readFileSync(join(root, path), "utf8").startsWith("// SPDX-License-Identifier: MPL"),
   );
-
-  expect([...(read("NOTICE").match(/src\/\S+\.ts/gu) ?? [])]).toEqual(marked.toSorted());
-  expect(thirdPartyLicenses(root)).toContain("Mozilla Public License Version 2.0");
+  expect(marked).toEqual([]);
 }, 120_000);
