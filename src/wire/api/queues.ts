@@ -46,7 +46,7 @@ export const queueApi = area(
           ...session,
           "idempotency-key": text("A repetition with this key returns `true` again."),
           next: flag(
-            "Also claims the queue's oldest ready item, if the acknowledgement succeeds. Never waits. An agent of Proconsul 0.4 or older only acknowledges, and returns a boolean.",
+            "Also claims the queue's oldest ready item, if the acknowledgement succeeds. Never waits.",
             AckOutcome,
           ),
         },
@@ -66,7 +66,7 @@ export const queueApi = area(
           ),
           reason: text("Cause of the failure. The first 512 bytes are stored with the item. Logs hide it."),
           uncounted: flag(
-            "Undoes the claim: the item is ready at once, with its earlier attempts, stalls and reason. Overrides `delay` and `reason`. Has no effect while the agent or a server runs Proconsul 0.3 or older.",
+            "Undoes the claim: the item is ready at once, with its earlier attempts, stalls and reason. Overrides `delay` and `reason`.",
           ),
         },
         response: bool,

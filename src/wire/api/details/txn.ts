@@ -6,7 +6,7 @@ a \`TTL\`, such as \`"30s"\`.
 | Verb | Effect |
 |---|---|
 | \`add\` | Adds the integer \`Delta\`. The result has the new value. |
-| \`sequence\` | Creates the next key with the prefix \`Key\`. The result has its name. No worker gets it during its \`Delay\`. It follows deleted imported keys once no server runs version 0.2, for about 3,000 prefixes per namespace. |
+| \`sequence\` | Creates the next key with the prefix \`Key\`. The result has its name. No worker gets it during its \`Delay\`. It follows deleted imported keys, for about 3,000 prefixes per namespace. |
 | \`restore\`, \`restore-cas\` | Like \`set\` and \`cas\`, with an optional \`TTL\`, and store a sequence key as a delayed item or a dead letter. \`Item\` is its state as \`GET /v1/kv/KEY?items\` returns it: \`State\` is \`dead\`, or \`delayed\` with a \`DueAt\`. |
 | \`renew\` | Gives a key that has a TTL the new \`TTL\`. |
 | \`check-exists\` | Fails if the key is missing. |
