@@ -44,3 +44,24 @@ test("clones and clones of clones stay independent, whichever is written first",
   const values = [empty, first, second, third, fourth].map((map) => [...map.values()]);
   expect(values).toEqual([[], [3, 2], [2], [1, 2, 4], [1, 2]]);
 });
+
+test("deleting ranges of a deep tree leaves the other keys, their count and all clones", () => {
+  const all = Array.from({ length: 3_000 }, (_, at) => String(at)).sort();
+  const range = fc.tuple(fc.nat(), fc.nat(1_500), fc.boolean());
+  fc.assert(
+    fc.property(fc.array(range), (ranges) => {
+      const map = new OrderedMap<string>();
+      completeWork(map.load(all, all));
+      const keys = [...all];
+      const copies: (readonly [OrderedMap<string>, string])[] = [];
+      for (const [start, extra, isCloned] of ranges) {
+        if (isCloned) copies.push([map.clone(), keys.join()]);
+        const gone = keys.splice(start % Math.max(1, keys.length), 1 + extra);
+        expect(map.deleteRange(gone[0] ?? "", gone.at(-1) ?? "")).toBe(gone.length);
+        expect([map.size, map.valuesWithPrefix("").join()]).toEqual([keys.length, keys.join()]);
+      }
+      for (const [copy, joined] of copies) expect(copy.valuesWithPrefix("").join()).toBe(joined);
+    }),
+    { numRuns: 30 },
+  );
+});

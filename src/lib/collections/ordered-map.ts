@@ -13,7 +13,7 @@ const byUnits = (a: string, b: string): number => (a < b ? -1 : a === b ? 0 : 1)
 /** A walk copies this many values rather than clone the map, which makes its next write copy a path of the tree. */
 const copiedMax = 32;
 
-export type ReadonlyOrderedMap<V> = Omit<OrderedMap<V>, "set" | "load" | "delete">;
+export type ReadonlyOrderedMap<V> = Omit<OrderedMap<V>, "set" | "load" | "delete" | "deleteRange">;
 
 export class OrderedMap<V> {
   #tree: SortedTree<string, V>;
@@ -55,6 +55,11 @@ export class OrderedMap<V> {
   /** Returns true if the key existed. */
   delete(key: string): boolean {
     return this.#ownTree().delete(key);
+  }
+
+  /** Deletes the keys from `first` through `last` in one descent, and returns their number. */
+  deleteRange(first: string, last: string): number {
+    return this.#ownTree().deleteRange(first, last, true);
   }
 
   /** Entries whose key starts with `prefix`, in order. Do not change the map while iterating. */

@@ -10,7 +10,7 @@ import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { KeyChange, KeyHistoryRule } from "../../wire/kv/history.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
-import { forEachEntry, HistoryLog } from "../store/history-log.ts";
+import { entriesPerYield, forEachEntry, HistoryLog } from "../store/history-log.ts";
 import { defaultHistoryLimits, type HistoryLimits } from "./history-limits.ts";
 
 /** Memory of a change and its entry, without key and value. */
@@ -95,10 +95,10 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
 
   *#catchUp(backlog: readonly KeyChange[]): SlicedWork<void> {
     yield* this.#compactIfDue();
-    for (const change of backlog) {
-      this.restore(change);
+    for (let at = 0; at < backlog.length; at += 1) {
+      this.restore(backlog[at] as KeyChange);
       if (this.roomBytes < 0) yield* this.#compactIfDue();
-      yield;
+      if (at % entriesPerYield === 0) yield;
     }
     this.#backlog = undefined;
   }
@@ -162,7 +162,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     let transientBytes = 0;
 
     return (change) => {
-      let budget = budgets.get(change.Key);
+      // The map stays empty for the deletion of a large tree, whose keys then need no hash.
+      let budget = budgets.size === 0 ? undefined : budgets.get(change.Key);
       if (budget === undefined) {
         budget = budgetOf(this.limits, change.Key);
         // An entry from before the first change has no earlier change, and most of the scan's time goes into this map.

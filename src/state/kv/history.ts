@@ -72,17 +72,46 @@ export function onBehalfOf(scope: Scope, stamp: ChangeStamp, run: () => void): v
   scope.withStamp({ stamp, keysOf: [scope] }, run);
 }
 
-/** Records that a key was created or deleted, or got another value or other flags. `entry` is its last state. */
+/** Records that a key was created, or got another value or other flags. `entry` is its new state. */
 // oxlint-disable-next-line max-params -- hot path: an options object would be allocated for each write
 export function recordChange(scope: Scope, Index: number, entry: DirEntry, Before: DirEntry | null): void {
   const history = kvHistoryLog.write(scope);
   const Stamp = scope.keyStamp;
-  const { Key } = entry;
-  if (Stamp === null || history.limits.ruleOf(Key).MaxVersions === 0) return;
-  const IsTransient = entry.IsCounter === true || parentOfSequenceKey(Key) !== undefined;
-  history.valueBytesPeak = Math.max(history.valueBytesPeak, entry.Value?.length ?? 0);
-  const compaction = history.record({ Key, Index, Stamp, Before, IsTransient });
+  if (Stamp === null) return;
+  const change = { Key: entry.Key, Index, Stamp, Before, IsTransient: isTransient(entry) };
+  const compaction = addChange(history, change, entry);
   if (compaction !== undefined) scope.defer(compaction);
+}
+
+/** Records deletions in the history, and in the deletion log whatever the rules of the history. */
+export function recordDeletions(scope: Scope, Index: number, entries: readonly DirEntry[]): void {
+  const history = kvHistoryLog.write(scope);
+  const log = kvDeletionLog.write(scope);
+  log.capacityBytes = history.limits.totalBytes * revisionLogShare;
+  for (const { Key, CreateIndex } of entries) log.append({ Key, CreateIndex, Index });
+
+  const Stamp = scope.keyStamp;
+  if (Stamp === null) return;
+  for (const Before of entries) {
+    const change = { Key: Before.Key, Index, Stamp, Before, IsTransient: isTransient(Before) };
+    const compaction = addChange(history, change, Before);
+    if (compaction !== undefined) scope.defer(compaction);
+  }
+}
+
+/** Skips a key whose rule keeps no versions. Returns a compaction that has become due. */
+function addChange(
+  history: KvHistoryLog,
+  change: KeyChange,
+  { Value }: DirEntry,
+): SlicedWork<void> | undefined {
+  if (history.limits.ruleOf(change.Key).MaxVersions === 0) return undefined;
+  history.valueBytesPeak = Math.max(history.valueBytesPeak, Value?.length ?? 0);
+  return history.record(change);
+}
+
+function isTransient({ Key, IsCounter }: DirEntry): boolean {
+  return IsCounter === true || parentOfSequenceKey(Key) !== undefined;
 }
 
 /** The compaction of a shorter history takes no longer than a turn of a command. */
@@ -113,12 +142,6 @@ export function recordMetadataChange(scope: Scope, Index: number, Before: DirEnt
   const log = kvMetadataLog.write(scope);
   log.capacityBytes = limits.totalBytes * revisionLogShare;
   log.append({ Key: Before.Key, Index, Stamp, Before, IsTransient: false });
-}
-
-export function recordDeletion(scope: Scope, Index: number, { Key, CreateIndex }: DirEntry): void {
-  const log = kvDeletionLog.write(scope);
-  log.capacityBytes = kvHistoryLog.read(scope).limits.totalBytes * revisionLogShare;
-  log.append({ Key, CreateIndex, Index });
 }
 
 /** Removes all changes of the matching keys. Their current values stay. */

@@ -9,7 +9,7 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { DirEntry, QueueItem } from "../../wire/kv/structs.ts";
-import { recordChange, recordDeletion, recordMetadataChange } from "./history.ts";
+import { recordChange, recordDeletions, recordMetadataChange } from "./history.ts";
 import { addTombstone, tombstonesIndex } from "./tombstones.ts";
 import { Refusal } from "../store/refusal.ts";
 import { keySeparator } from "../store/table.ts";
@@ -23,6 +23,9 @@ import { recordLogUse } from "../cluster/log-use.ts";
 import { endClaim, pushedItem, released, writtenLockIndex, type ClaimEnd } from "../queues/attempts.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
+
+/** Keys that a tree deletion removes in one step. They share the descent of the tree and the lookups of the logs. */
+const removedAtOnceMax = 64;
 
 /** Reads one key. The index is the entry's ModifyIndex, or the table index if the key is missing. */
 export function kvGet(
@@ -155,7 +158,7 @@ export function kvDelete(scope: Scope, index: number, key: string): void {
   const existing = kvs.get(scope, key);
   if (existing === undefined) return;
   addTombstone(scope, index, key);
-  remove(scope, index, existing);
+  remove(scope, index, [existing]);
 }
 
 /** Deletes a key if its ModifyIndex matches. Returns true if it was deleted or did not exist. */
@@ -173,13 +176,19 @@ export function kvDeleteCas(
 
 /** Deletes every key under a prefix. Leaves one tombstone for the prefix. */
 export function* kvDeleteTree(scope: Scope, index: number, prefix: string): SlicedWork<void> {
-  let isFirst = true;
-  for (const entry of kvs.scan(scope, prefix).walk(prefix)) {
-    if (isFirst) addTombstone(scope, index, prefix);
-    isFirst = false;
-    remove(scope, index, entry);
-    yield;
+  let entries = firstEntries(scope, prefix);
+  if (entries.length > 0) addTombstone(scope, index, prefix);
+  for (; entries.length > 0; entries = firstEntries(scope, prefix)) {
+    remove(scope, index, entries);
+    // A command's turn is a number of yields.
+    for (let left = entries.length; left > 0; left -= 1) yield;
   }
+}
+
+function firstEntries(scope: Scope, prefix: string): readonly DirEntry[] {
+  const entries: DirEntry[] = [];
+  kvs.scan(scope, prefix).scanPrefix(prefix, prefix, (entry) => entries.push(entry) < removedAtOnceMax);
+  return entries;
 }
 
 interface Write {
@@ -239,10 +248,14 @@ function hasSameMetadata(existing: DirEntry, { given, session, lockIndex }: Writ
   );
 }
 
-function remove(scope: Scope, index: number, entry: DirEntry): void {
-  recordChange(scope, index, entry, entry);
-  recordDeletion(scope, index, entry);
-  kvs.delete(scope, index, entry.Key);
+/** Requires entries that are adjacent and in key order. */
+function remove(scope: Scope, index: number, entries: readonly DirEntry[]): void {
+  recordDeletions(scope, index, entries);
+  kvs.deleteAdjacent(scope, index, entries);
+  for (const entry of entries) afterRemoval(scope, index, entry);
+}
+
+function afterRemoval(scope: Scope, index: number, entry: DirEntry): void {
   noteKeyChange(scope, index, entry.Key);
   // The log may have claims that passed this item. An older server would replay them differently.
   if (entry.Item !== undefined && entry.Item.State !== "") recordLogUse(scope, index, "queue");

@@ -20,6 +20,7 @@ import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.t
 import type { Session } from "../../wire/sessions/structs.ts";
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import type { ChangeLookup } from "./change-lookup.ts";
+import { KeyChanges } from "./key-changes.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Row types of the logged tables. */
@@ -82,8 +83,7 @@ export class PendingChanges {
   readonly topics = new Set<string>();
   /** Names of the last indexes that have moved. */
   readonly indexes: string[] = [];
-  /** Changes of KV entries, by key. */
-  readonly keys = new Map<string, RowChange>();
+  readonly keys = new KeyChanges<RowChange>();
   #rows: Map<string, RowChange> | undefined;
   /** Keys whose entry was amended; see `Table.amend`. */
   amendedKeys: Set<string> | undefined;
@@ -105,16 +105,15 @@ export class PendingChanges {
   }
 
   add(change: RowChange, scopeId = ""): void {
-    const isKey = change.table === "kvs";
-    const changes = isKey ? this.keys : (this.#rows ??= new Map<string, RowChange>());
-    const id = scopeId + (isKey ? change.key : `${change.table} ${change.key}`);
+    if (change.table === "kvs") return this.keys.add(scopeId + change.key, change);
+    const changes = (this.#rows ??= new Map<string, RowChange>());
+    const id = `${scopeId}${change.table} ${change.key}`;
     const first = changes.get(id);
     changes.set(id, first === undefined ? change : ({ ...change, before: first.before } as RowChange));
   }
 
   list(): RowChange[] {
-    const changes: RowChange[] = [];
-    this.keys.forEach((change) => changes.push(change));
+    const changes = this.keys.list();
     this.#rows?.forEach((change) => change.after !== change.before && changes.push(change));
     return changes;
   }

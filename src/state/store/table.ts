@@ -369,6 +369,19 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return before;
   }
 
+  /** Deletes stored rows that are adjacent and in key order. Several times faster than a `delete` of each. */
+  deleteAdjacent(scope: Scope, index: number, rows: readonly Row[]): void {
+    const owner = scope.owning(this.spec.level);
+    const data = owner.writeSlot(this.#slot);
+    const changes = rows.map((before) => ({ key: this.spec.key(before), index, before, after: undefined }));
+    const count = data.rows.deleteRange(changes[0]?.key ?? "", changes.at(-1)?.key ?? "");
+    assert(count > 0 && count === rows.length, "the deleted rows are adjacent");
+
+    for (const change of changes) this.#reindex(owner, data, change);
+    this.#written(owner, data, index);
+    for (const change of changes) this.#publish(owner, change);
+  }
+
   /** Raises the last index and fires the table's topic without a changed row, where Consul does. */
   touch(scope: Scope, index: number): void {
     const owner = scope.owning(this.spec.level);
@@ -460,12 +473,21 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   }
 
   #changed(scope: Scope, data: TableData<Row>, change: Change<Row>): void {
-    const { hasOwners, isWatchedByPrefix, logged, onChange } = this.spec;
-    const { key, index } = change;
     this.#reindex(scope, data, change);
+    this.#written(scope, data, change.index);
+    this.#publish(scope, change);
+  }
+
+  #written(scope: Scope, data: TableData<Row>, index: number): void {
     assert(data.bytes >= 0, "a table frees only the bytes that it has counted");
     assert(data.bytes === 0 || data.rows.size > 0, "an empty table uses no quota");
     this.touch(scope, index);
+  }
+
+  /** Passes the change of a row to its watches, the change log and `onChange`. */
+  #publish(scope: Scope, change: Change<Row>): void {
+    const { hasOwners, isWatchedByPrefix, logged, onChange } = this.spec;
+    const { key } = change;
     if (isWatchedByPrefix !== true) scope.fire(this.rowTopic(key));
     if (hasOwners === true) {
       const end = key.indexOf(keySeparator);

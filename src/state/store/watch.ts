@@ -111,7 +111,9 @@ const nothing: ReadonlySet<string> = new Set();
 export const anyChangeTopic = topicAt("cluster", "*");
 
 type Fire = () => void;
-type ChangedKeys = ReadonlySet<string> | ReadonlyMap<string, unknown>;
+interface ChangedKeys {
+  keys(): Iterable<string>;
+}
 
 export class WatchRegistry {
   readonly #topics = new Map<string, Set<Fire>>();
