@@ -1,14 +1,14 @@
 /** Injects random faults, and records those that may excuse a stale read. */
 import type { Rng } from "../../src/lib/rng.ts";
+import { readLeaseMs } from "../../src/raft/core/options.ts";
 import type { FaultRecord } from "../histories/history.ts";
 import type { SimHost } from "./host.ts";
 import type { SimNetwork } from "./network.ts";
-import { healedNetwork, type ClusterPlan } from "./plan.ts";
+import { healedNetwork, raftTimeouts, type ClusterPlan } from "./plan.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** A partitioned leader stays leader for its lease, plus a margin for clock skew. */
+/** A partitioned leader serves reads for its lease, plus a margin for clock skew. */
 const leaderLeaseFactor = 1.5;
-const leaderLeaseMs = 500;
 
 export interface FaultsDeps {
   readonly scheduler: Scheduler;
@@ -130,7 +130,7 @@ export class Faults {
       }
     }
     for (const host of hosts) this.#disturb(kind, host, scheduler.nowMs + cutMs);
-    const endMs = scheduler.nowMs + leaderLeaseMs * plan.raftMultiplier * leaderLeaseFactor;
+    const endMs = scheduler.nowMs + readLeaseMs(raftTimeouts(plan.raftMultiplier)) * leaderLeaseFactor;
     this.#record("partition", hosts, endMs);
     this.#cutCount += 1;
     const cut = this.#cutCount;

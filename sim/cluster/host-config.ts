@@ -3,7 +3,7 @@ import type { Config } from "../../src/config/config.ts";
 import type { LoadedConfig } from "../../src/config/load.ts";
 import { testLoad } from "../../src/config/testing/kit.ts";
 import { getOrCreate } from "../../src/lib/collections/get-or-create.ts";
-import type { ClusterPlan } from "./plan.ts";
+import { raftTimeouts, type ClusterPlan } from "./plan.ts";
 import { nodeMeta, serverFlags } from "./zone-layout.ts";
 
 /** Secret of the initial management token, which every simulated agent uses too. */
@@ -43,9 +43,7 @@ function withPlan(base: Config, plan: ClusterPlan): Config {
     dataDir: undefined,
     raft: {
       ...base.raft,
-      heartbeatTimeoutMs: 1_000 * raftMultiplier,
-      electionTimeoutMs: 1_000 * raftMultiplier,
-      leaderLeaseTimeoutMs: 500 * raftMultiplier,
+      ...raftTimeouts(raftMultiplier),
       snapshotThreshold,
       trailingLogs,
       snapshotIntervalMs: 1_000,

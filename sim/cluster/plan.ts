@@ -4,7 +4,7 @@
  * Fault kinds are disabled at random (swarm testing): a little of every fault hides bugs that a lot of one exposes.
  */
 import type { Rng } from "../../src/lib/rng.ts";
-import type { RaftOptions } from "../../src/raft/core/options.ts";
+import { defaultRaftOptions, type RaftOptions } from "../../src/raft/core/options.ts";
 import type { DiskPlan } from "./disk.ts";
 import type { NetworkPlan } from "./network.ts";
 import { drawWallClockPlan, type WallClockPlan } from "./wall-clock.ts";
@@ -117,4 +117,15 @@ export function briefPlan(plan: ClusterPlan): ClusterPlan {
 /** Returns the network plan with all faults disabled. */
 export function healedNetwork({ network }: ClusterPlan): NetworkPlan {
   return { ...network, longDelayRate: 0, lossRate: 0, copyRate: 0 };
+}
+
+/** Scales the product's timeouts, from which Raft derives its read lease. */
+export function raftTimeouts(
+  multiplier: number,
+): Pick<RaftOptions, "heartbeatTimeoutMs" | "electionTimeoutMs" | "leaderLeaseTimeoutMs"> {
+  return {
+    heartbeatTimeoutMs: defaultRaftOptions.heartbeatTimeoutMs * multiplier,
+    electionTimeoutMs: defaultRaftOptions.electionTimeoutMs * multiplier,
+    leaderLeaseTimeoutMs: defaultRaftOptions.leaderLeaseTimeoutMs * multiplier,
+  };
 }

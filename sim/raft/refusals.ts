@@ -1,7 +1,8 @@
 /** Injects refused connections to the leader, true and false ones, and checks that they cut no lease short (R22). */
 import type { Rng } from "../../src/lib/rng.ts";
+import { readLeaseMs } from "../../src/raft/core/options.ts";
 import { Violation } from "./violation.ts";
-import type { Plan } from "./plan.ts";
+import { optionsOf, type Plan } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";
 import type { World } from "./world.ts";
 
@@ -13,7 +14,7 @@ export function injectRefusals(world: World, plan: Plan, rng: Rng): void {
   const { servers, network } = world;
   // A leader that hands over, also for a full disk, asks its followers to ignore the lease.
   const checksLeases = plan.skew <= skewMax && plan.transferRate === 0 && plan.diskFullRate === 0;
-  const leaseMsMax = plan.options.leaderLeaseTimeoutMs * Math.max(1, ...plan.multipliers);
+  const leaseMsMax = Math.max(...servers.map((_, at) => readLeaseMs(optionsOf(plan, at))));
   let [crashCount, uncheckedUntilMs] = [0, 0];
   const tick = (): void => {
     if (world.nowMs < plan.durationMs) world.later(1, tick);

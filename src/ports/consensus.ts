@@ -71,8 +71,8 @@ export interface ConsensusStatus {
   /** Milliseconds since a leader's last contact with a quorum; 0 for a sole voter, `undefined` in other roles. */
   readonly quorumContactMs?: number | undefined;
   /**
-   * True on a leader that has heard no quorum for the length of its lease. It may have a successor, and must decide
-   * nothing. Unlike a `leaseMs` of 0, this excludes a new leader and a leadership transfer.
+   * True on a leader that has heard no quorum for the leader lease timeout. It may have a successor, and must decide
+   * nothing. Unlike a `leaseMs` of 0, this excludes a new leader, a leadership transfer and a short pause.
    */
   readonly isCutOff?: boolean;
   /**

@@ -2,6 +2,7 @@
 import type { Config } from "../../../src/config/config.ts";
 import { unreachable } from "../../../src/lib/assert.ts";
 import type { SimHost } from "../../cluster/host.ts";
+import { raftTimeouts } from "../../cluster/plan.ts";
 import type { SimCluster } from "../cluster.ts";
 
 const hungFileMs = 2 ** 30;
@@ -79,9 +80,7 @@ export function configureTiming(
     ...(setup.adjust?.(base) ?? base),
     raft: {
       ...base.raft,
-      heartbeatTimeoutMs: 1_000 * raftMultiplier,
-      electionTimeoutMs: 1_000 * raftMultiplier,
-      leaderLeaseTimeoutMs: 500 * raftMultiplier,
+      ...raftTimeouts(raftMultiplier),
     },
   });
   host.setup = { ...setup, config, adjust };

@@ -32,10 +32,11 @@ export function runObjectSeed(seed: number, { log, fault, roundCount = 3 }: Obje
     copyRate: 0,
   };
   const disk = { syncMs: pick(rng, [1, 3, 10]), slowSyncRate: 0, lies: false, servesDamage: false };
+  const raftMultiplier = pick(rng, chosen.startsWith("pauses-") ? [5] : [1, 5]);
   const cluster = new SimCluster({
     seed,
     log,
-    plan: { serverCount: 3, hasAcls: true, stepMs: 0, network, disk, raftMultiplier: pick(rng, [1, 5]) },
+    plan: { serverCount: 3, hasAcls: true, stepMs: 0, network, disk, raftMultiplier },
     config: { autopilot: { cleanup_dead_servers: false } },
   });
   const world = worldOf(cluster);

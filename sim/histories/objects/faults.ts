@@ -54,6 +54,21 @@ async function restart(scene: Scene, how: "kill" | "gracefully"): Promise<void> 
   await world.start(leader);
 }
 
+/** Pauses the leader and then its followers, under writes. With the default timing, only the read lease ends. */
+async function pauseInTurn({ world, clients, leader, others }: Scene, pauseMs: number): Promise<void> {
+  for (const paused of [[leader], others]) {
+    const writes = [clients.writeAll(leader)];
+    await world.sleep(1 + world.rng.below(10));
+    for (const one of paused) world.pause(one);
+    await world.sleep(pauseMs - 100);
+
+    writes.push(clients.writeAll(leader), clients.writeAll(others[0]));
+    await world.sleep(100);
+    for (const one of paused) world.resume(one);
+    await Promise.all(writes);
+  }
+}
+
 export const faults = {
   none: ({ world }) => world.sleep(500),
   kill: (scene) => restart(scene, "kill"),
@@ -113,6 +128,8 @@ export const faults = {
     await world.start(others[1]);
     await overtake(scene);
   },
+  "pauses-1s": (scene) => pauseInTurn(scene, 1_000),
+  "pauses-2s": (scene) => pauseInTurn(scene, 2_000),
 } satisfies Record<string, (scene: Scene) => Promise<void>>;
 
 export type FaultName = keyof typeof faults;

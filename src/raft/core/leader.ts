@@ -4,7 +4,7 @@
  * It is created on election and discarded on step-down, so match indexes and pending reads cannot leak into a later
  * term.
  *
- * A leader that hears no quorum holds new commands after the length of its lease (R23). After an election timeout it
+ * A leader that hears no quorum holds new commands after `leaderLeaseTimeoutMs` (R23). After an election timeout it
  * steps down, as with etcd/raft's CheckQuorum, so that clients can retry elsewhere (R12). Consistent reads rely on
  * neither, so their safety does not depend on clocks (R8).
  *
@@ -17,6 +17,7 @@ import { clusterIdEntry, entryType, type ServerId, type SnapshotMetadata } from 
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { changedConfiguration, recoveredConfigurationIndex } from "./membership.ts";
 import type { RaftResponse } from "./messages.ts";
+import { readLeaseMs } from "./options.ts";
 import { reachedByMajority } from "./quorum.ts";
 import { ReadIndexQueue } from "./reads.ts";
 import { Replicator } from "./replicator.ts";
@@ -288,7 +289,7 @@ export class LeaderState {
   leadsUntilMs(): number {
     if (this.#transfer.isInProgress) return -Infinity;
     const sentMs = this.#replicator.perVoter(Infinity, (progress) => progress.ackedSentMs);
-    return reachedByMajority(sentMs) + this.#state.options.leaderLeaseTimeoutMs;
+    return reachedByMajority(sentMs) + readLeaseMs(this.#state.options);
   }
 
   /** Returns the time of the last contact with a quorum; infinite for a sole voter. */

@@ -57,7 +57,7 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     value: 500,
     min: 5,
     max: hourMs,
-    help: "A leader without contact from a quorum for this long holds reads and proposals. At most the heartbeat timeout.",
+    help: "A leader without contact from a quorum for this long holds proposals. Bounds the read lease. At most the heartbeat timeout.",
   },
   commitTimeoutMs: {
     value: 50,
@@ -172,6 +172,20 @@ export const defaultRaftOptions: RaftOptions = Object.freeze(
  */
 export function rpcTimeoutMs(options: RaftOptions, timeoutMs: number): number {
   return Math.min(3 * timeoutMs, options.requestTimeoutMs);
+}
+
+/** Outlasts a round trip of 600 ms and a heartbeat interval. */
+const shortLeaseMs = 750;
+/** The leader lease timeout at the default `raft_multiplier` of 5. */
+const defaultLeaseTimeoutMs = 2_500;
+
+/**
+ * Returns the length of the read lease, which a leader announces and a dead leader's followers wait out (R22). Its end
+ * deposes nobody, so it can be short. Timeouts above the default indicate slow links, which need the full length.
+ */
+export function readLeaseMs({ leaderLeaseTimeoutMs }: Pick<RaftOptions, "leaderLeaseTimeoutMs">): number {
+  if (leaderLeaseTimeoutMs > defaultLeaseTimeoutMs) return leaderLeaseTimeoutMs;
+  return Math.min(leaderLeaseTimeoutMs, shortLeaseMs);
 }
 
 /** Validates the options and returns all errors. */

@@ -13,7 +13,7 @@ import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { FollowerStatus } from "./effects.ts";
 import type { Entry, Server, ServerId } from "./entry.ts";
 import type { AppendEntriesRequest, AppendEntriesResponse, RaftResponse } from "./messages.ts";
-import { rpcTimeoutMs, type RaftOptions } from "./options.ts";
+import { readLeaseMs, rpcTimeoutMs, type RaftOptions } from "./options.ts";
 import { Progress } from "./progress.ts";
 import type { RaftState } from "./state.ts";
 
@@ -412,7 +412,7 @@ export class Replicator {
       leaderCommit: o.isHeartbeat ? logIndex(0) : commitIndex,
       commitHint: o.isHeartbeat ? commitIndex : undefined,
       repairId: progress.unconfirmedAfter === undefined ? progress.repairId : 0,
-      leaseMs: this.#state.options.leaderLeaseTimeoutMs,
+      leaseMs: readLeaseMs(this.#state.options),
     };
   }
 

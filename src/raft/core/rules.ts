@@ -98,7 +98,7 @@ export interface Rules {
   readIsConfirmed(ackedRounds: readonly number[], round: number): boolean;
   /** §6.2, etcd's CheckQuorum: time without a quorum after which a leader steps down, or it stalls clients (R12). */
   stepDownMs(options: RaftOptions): number;
-  /** A leader without a quorum for the length of its lease may have a successor, and appends nothing (R23). */
+  /** Time without a quorum after which a leader expects a successor, and appends nothing (R23). */
   cutOffMs(options: RaftOptions): number;
   /** The timer of a candidate or voter starts once its vote is durable, since no peer hears of it earlier (R24). */
   timerWaitsForDisk(): boolean;

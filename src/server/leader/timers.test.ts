@@ -50,7 +50,10 @@ describe("session TTL timers", () => {
     createSessionTimers({
       clock,
       log: silentLog,
-      consensus: { status: () => ({ isCutOff: elapsedMs() < 21_000 }) },
+      consensus: {
+        status: () => ({ isCutOff: elapsedMs() < 21_000 }),
+        verifyLeader: () => Promise.resolve(),
+      },
       expire: () => void expiriesMs.push(elapsedMs()),
     }).renew("a", 10_000);
     clock.advance(60_000);

@@ -9,6 +9,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { hasMeta, leasedNodeMeta } from "../../wire/external/marks.ts";
 import type { RootContext } from "../context.ts";
+import { awaitHeldRenewals } from "../sessions/await-held-renewals.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { emptyNodeOps, findLease } from "./catalog-ops.ts";
 import type { LeaseStore } from "./lease-store.ts";
@@ -94,6 +95,6 @@ async function expireDue(
   const due = [...leases.renewals.due(clock.monotonicMs())].slice(0, batchMax);
   if (due.length === 0) return;
   // Without a quorum, the expiry would stay in the log and could commit after the outage.
-  await consensus.verifyLeader();
+  await awaitHeldRenewals(consensus, clock);
   if (!signal.aborted) await Promise.all(due.map((lease) => leases.expire(lease)));
 }

@@ -9,9 +9,10 @@ import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import type { ConsensusStatus } from "../../ports/consensus.ts";
+import type { Consensus, ConsensusStatus } from "../../ports/consensus.ts";
 import type { Session } from "../../wire/sessions/structs.ts";
 import type { SessionTimers } from "../context.ts";
+import { awaitHeldRenewals } from "./await-held-renewals.ts";
 import { type QualifiedId, qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 const ttlMultiplier = 2;
@@ -21,7 +22,9 @@ const backoff = { firstMs: 10_000, maxMs: 60_000 };
 export interface SessionTimersOptions {
   readonly clock: Clock;
   readonly log: Log;
-  readonly consensus?: { status(): Pick<ConsensusStatus, "isCutOff"> };
+  readonly consensus?: Pick<Consensus, "verifyLeader"> & {
+    status(): Pick<ConsensusStatus, "isCutOff" | "leaseMs">;
+  };
   /** Destroys the session with this `qualifiedId`. A rejection is retried while this server is the leader. */
   expire(sessionId: string): void | Promise<void>;
 }
@@ -54,6 +57,10 @@ export function createSessionTimers({
   const end = async (id: QualifiedId, attempt: number): Promise<void> => {
     const running = timers.get(id);
     try {
+      if (consensus?.status().leaseMs === 0) {
+        await awaitHeldRenewals(consensus, clock);
+        if (timers.get(id) !== running) return;
+      }
       await expire(id);
       log.debug("Session TTL expired", { session: splitQualifiedId(id).Name });
     } catch (error) {

@@ -44,3 +44,30 @@ test("a leader that is cut off removes no server", () => {
   });
   expect(server.outcomes).toMatchObject([{ proposalId: 3, reason: "notLeader" }]);
 });
+
+test.each([
+  [1, 500],
+  [2, 750],
+  [5, 750],
+  [6, 3_000],
+  [10, 5_000],
+])("at a multiplier of %d, a leader announces and uses a lease of %d ms", (multiplier, leaseMs) => {
+  const timeoutMs = 1_000 * multiplier;
+  const server = new TestServer({
+    options: {
+      heartbeatTimeoutMs: timeoutMs,
+      electionTimeoutMs: timeoutMs,
+      leaderLeaseTimeoutMs: timeoutMs / 2,
+    },
+  });
+  server.elect();
+  server.sync();
+  server.acknowledge();
+  expect(server.core.status()).toMatchObject({
+    leadsUntilMs: server.nowMs + leaseMs,
+    cutOffAtMs: server.nowMs + timeoutMs / 2,
+  });
+
+  server.pass(100);
+  expect(server.takeRequests()[0]?.message).toMatchObject({ kind: "appendEntries", leaseMs });
+});

@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
+import { term as termOf } from "../../../domain/log-index.ts";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { serverId } from "../entry.ts";
 import type { AppendEntriesRequest } from "../messages.ts";
@@ -165,4 +166,50 @@ test("the end of an earlier write does not start the timer of a vote", () => {
   server.receive({ kind: "timeoutNow", header: older.header });
   expect(server.step({ kind: "written", token: 1 }).wakeAtMs).toBe(monotonicMs(1_000));
   expect(server.pass(1_000).wakeAtMs).toBeUndefined();
+});
+
+describe("after a short lease", () => {
+  const start = {
+    options: { heartbeatTimeoutMs: 5_000, electionTimeoutMs: 5_000, leaderLeaseTimeoutMs: 2_500 },
+  };
+  const message = { ...older, leaseMs: 750 };
+
+  /** Returns the delay of the round that follows the first one at or after the full lease timeout. */
+  function delayAfterTimeoutMs(server: TestServer, contactMs: number): number {
+    while (server.nowMs - contactMs < 2_646) nextRoundMs(server);
+    return nextRoundMs(server);
+  }
+
+  test("failed pre-votes start over at the leader lease timeout", () => {
+    const server = refused({ message, start });
+    const contactMs = server.nowMs;
+    expect(nextRoundMs(server)).toBeWithin(809, 829);
+    expect(nextRoundMs(server)).toBeWithin(100, 200);
+    expect(nextRoundMs(server)).toBeWithin(200, 400);
+
+    expect(delayAfterTimeoutMs(server, contactMs)).toBeWithin(100, 200);
+    expect(server.nowMs - contactMs).toBeWithin(2_746, 2_866);
+    expect(nextRoundMs(server)).toBeWithin(200, 400);
+  });
+
+  test("the round of a real vote is not cut short", () => {
+    const server = refused({ message, start });
+    server.pass(2_000);
+    server.takeRequests();
+    server.pass(600);
+    const { requestId, to } = server.takeRequests()[0]!;
+    const header = { ...older.header, id: to };
+    const grant = { kind: "requestPreVoteResponse", header, term: termOf(3), granted: true } as const;
+    server.step({ kind: "response", requestId, message: grant });
+    server.sync();
+
+    expect(server.takeRequests()[0]?.message.kind).toBe("requestVote");
+    expect(nextRoundMs(server)).toBeWithin(400, 800);
+  });
+
+  test("a leader's message restores the normal timeout", () => {
+    const server = refused({ message, start });
+    server.send(message);
+    expect(nextRoundMs(server)).toBeWithin(5_000, 10_000);
+  });
 });

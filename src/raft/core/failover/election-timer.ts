@@ -14,6 +14,7 @@
  *     vote ── own sync ──▶ sent ── as long again, for the peer's sync ──▶ ── timeout × 1, 2, 4, 4, … ──▶ pre-vote
  */
 import type { ServerId } from "../entry.ts";
+import { readLeaseMs } from "../options.ts";
 import { roundFactorMax } from "../rules.ts";
 import type { RaftState } from "../state.ts";
 
@@ -28,6 +29,8 @@ export class ElectionTimer {
   #releaseMs = Infinity;
   /** Limits the next round after a refusal. */
   #roundMs = Infinity;
+  /** Time at which the rounds after a refusal start over, unless one has led to a vote. */
+  #startOverMs = Infinity;
   /** The lease that the leader has announced. Consul and earlier releases announce none. */
   #leaseMs: number | undefined;
   /** End of the leases that this server may have extended. It does not campaign before (R22). */
@@ -124,21 +127,32 @@ export class ElectionTimer {
 
   /** Shortens the wait if `id` is the leader. Voters take turns, since two at once would split the vote. */
   recordRefusal(id: ServerId): void {
-    const { leader, nowMs, membership, options } = this.#state;
+    const { leader, nowMs, membership, options, rules } = this.#state;
     // Without a pre-vote, a false refusal would depose the leader.
     if (leader?.id !== id || this.#leaseMs === undefined || !options.preVote) return;
-    const slotMs = Math.min(slotMsMax, Math.ceil(options.electionTimeoutMs / 50));
+    const slotMs = this.#slotMs;
     const rank = membership.voters.filter((voter) => voter !== id && voter < this.#state.id).length;
     this.#releaseMs = Math.max(nowMs, this.#leaseEndMs);
     const turnMs = this.#releaseMs + 3 * rank * slotMs + this.#state.jitteredMs(slotMs);
     this.#campaignMs = Math.min(this.#campaignMs, turnMs);
     this.#roundMs = firstRetrySlots * slotMs;
+
+    // A short lease only adds early rounds. Their backoff must not delay the election once a missing voter is back.
+    const savedMs = rules.leaseWaitMs(options.leaderLeaseTimeoutMs) - rules.leaseWaitMs(readLeaseMs(options));
+    this.#startOverMs = savedMs > 0 ? turnMs + savedMs : Infinity;
   }
 
   restart(timeoutMs: number): void {
     const { nowMs, rng } = this.#state;
+    if (this.#roundMs === Infinity || this.#voteCount > 0) this.#startOverMs = Infinity;
+    if (nowMs >= this.#startOverMs) {
+      this.#startOverMs = Infinity;
+      this.#roundMs = firstRetrySlots * this.#slotMs;
+    }
+
     const roundMs = Math.min(timeoutMs, this.#roundMs);
-    this.#campaignMs = Math.max(nowMs + roundMs, this.#leaseEndMs) + rng.below(roundMs);
+    const endMs = Math.max(nowMs + roundMs, this.#leaseEndMs) + rng.below(roundMs);
+    this.#campaignMs = Math.min(endMs, this.#startOverMs);
     this.#roundMs *= 2;
   }
 
@@ -153,5 +167,9 @@ export class ElectionTimer {
     this.#state.forgetLeader();
     this.#releaseMs = Infinity;
     return lastHeardMs >= this.#campaignMs;
+  }
+
+  get #slotMs(): number {
+    return Math.min(slotMsMax, Math.ceil(this.#state.options.electionTimeoutMs / 50));
   }
 }

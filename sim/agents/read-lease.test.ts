@@ -1,0 +1,136 @@
+/** With the default timing, the read lease ends long before the leader is cut off or steps down. */
+import { describe, expect, spyOn, test } from "bun:test";
+import { must } from "../../src/lib/assert.ts";
+import type { SimHost } from "../cluster/host.ts";
+import { failure } from "../cluster/link.ts";
+import { SimCluster } from "./cluster.ts";
+import { http } from "./http.ts";
+
+const plan = { serverCount: 3, stepMs: 0, raftMultiplier: 5 };
+
+const followersOf = ({ servers, leader }: SimCluster): SimHost[] => servers.filter((one) => one !== leader);
+const statusOf = (host: SimHost) => must(host.core?.consensus, "the server runs").status();
+
+test.each([1, 2, 3])("writes resume within 1.2 s of the leader's crash, seed %d", (seed) => {
+  const cluster = new SimCluster({ seed, plan }).start();
+  cluster.pass(3_000);
+  const startMs = cluster.scheduler.nowMs;
+
+  cluster.leader.crash(false);
+  cluster.pass(25);
+
+  expect(cluster.run(() => http(cluster.client, "PUT /v1/kv/a")).status).toBe(200);
+  expect(cluster.scheduler.nowMs - startMs).toBeWithin(700, 1_200);
+});
+
+test("a leader behind a firewall that refuses connections has lost its lease before its successor is elected", () => {
+  const cluster = new SimCluster({ plan });
+  const { network } = cluster;
+  const refusing = new Set<string>();
+  const netOf = network.netOf.bind(network);
+  using _firewall = spyOn(network, "netOf").mockImplementation((endpoint) => {
+    const net = netOf(endpoint);
+    return {
+      ...net,
+      connect: (to, options) =>
+        refusing.has(to.host) ? Promise.reject(failure("ECONNREFUSED", to)) : net.connect(to, options),
+    };
+  });
+  const { leader } = cluster.start();
+  const followers = followersOf(cluster);
+  cluster.run(() => http(leader, "PUT /v1/kv/a", { body: "old" }));
+
+  refusing.add(leader.address);
+  network.abandon(must(leader.life, "the leader runs"));
+  cluster.pass(1);
+  for (const one of followers) network.cut(one.address, leader.address);
+  const findSuccessor = () => followers.find((one) => statusOf(one).role === "leader");
+  cluster.until(() => (findSuccessor() ? undefined : "no successor leads"), { timeoutMs: 1_200, stepMs: 1 });
+  expect(statusOf(leader)).toMatchObject({ role: "leader", leaseMs: 0, isCutOff: false });
+
+  cluster.run(() => http(must(findSuccessor(), "it leads"), "PUT /v1/kv/a", { body: "new" }));
+  const read = cluster.run(async () => {
+    const reply = http(leader, "GET /v1/kv/a?raw");
+    await cluster.sleep(100);
+    refusing.clear();
+    network.heal();
+    return reply;
+  });
+  expect(read.text).toBe("new");
+});
+
+describe.each([
+  ["the leader", 1_000],
+  ["the leader", 2_000],
+  ["the followers", 1_000],
+  ["the followers", 2_000],
+] as const)("a pause of %s for %d ms", (who, pauseMs) => {
+  /** Returns 100 ms before the end of the pause, when the lease has ended. */
+  function pauseUntil(cluster: SimCluster, endMs: number): void {
+    cluster.pass(endMs - pauseMs - cluster.scheduler.nowMs);
+    for (const host of who === "the leader" ? [cluster.leader] : followersOf(cluster)) host.stall(pauseMs);
+    cluster.pass(pauseMs - 100);
+  }
+
+  test("ends a session that is due, but none whose renewal waits", () => {
+    const cluster = new SimCluster({ plan }).start();
+    const { leader, term } = cluster;
+    const send = (line: string, body?: object) => cluster.run(() => http(leader, line, { body }));
+    const create = (Name: string) =>
+      (JSON.parse(send("PUT /v1/session/create", { Name, TTL: "10s" }).text) as { ID: string }).ID;
+    const renewed = create("renewed");
+    create("abandoned");
+
+    pauseUntil(cluster, cluster.scheduler.nowMs + 20_050);
+    // The read takes one round, so the renewal and the expiries share the next.
+    cluster.spawn(() => http(leader, "GET /v1/kv/a"));
+    cluster.pass(5);
+    expect(send(`PUT /v1/session/renew/${renewed}`).status).toBe(200);
+    cluster.pass(500);
+
+    expect(JSON.parse(send("GET /v1/session/list").text)).toMatchObject([{ Name: "renewed" }]);
+    expect(cluster.term).toBe(term);
+  });
+
+  test("does not keep a stopping leader from handing over", () => {
+    const cluster = new SimCluster({ plan }).start();
+    const { leader, client, scheduler } = cluster;
+    const followers = followersOf(cluster);
+
+    pauseUntil(cluster, scheduler.nowMs + pauseMs);
+    const startMs = scheduler.nowMs;
+    leader.stop();
+    const { status } = cluster.run(() => http(client, "PUT /v1/kv/a"));
+    cluster.until(() =>
+      followers.some((one) => statusOf(one).role === "leader") ? undefined : "no successor",
+    );
+
+    expect(status).toBe(200);
+    expect(scheduler.nowMs - startMs).toBeLessThan(700);
+  });
+});
+
+test("a service lease does not expire while its renewal waits for a quorum", () => {
+  const cluster = new SimCluster({ plan }).start();
+  const { leader } = cluster;
+  const send = (line: string, body?: object) => cluster.run(() => http(leader, line, { body }));
+  const checks = () => JSON.parse(send("GET /v1/health/checks/web").text) as unknown;
+  cluster.until(() =>
+    send("PUT /v1/lease/register", { Node: "n", Address: "10.9.9.9", TTL: "5s", Service: { Name: "web" } })
+      .status === 200
+      ? undefined
+      : "leases are refused",
+  );
+  const before = checks();
+
+  cluster.pass(3_800);
+  for (const host of followersOf(cluster)) host.stall(2_000);
+  cluster.pass(900);
+  cluster.spawn(() => http(leader, "GET /v1/kv/a"));
+  cluster.pass(5);
+  expect(send("PUT /v1/lease/renew/n/web").status).toBe(200);
+  cluster.pass(500);
+
+  expect(before).toMatchObject([{ Status: "passing" }]);
+  expect(checks()).toEqual(before);
+});
