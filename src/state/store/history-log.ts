@@ -7,7 +7,7 @@ import { assert } from "../../lib/assert.ts";
 import { asSliced, completeWork, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** A command pauses only at every `stepsPerYield`-th yield, so its scans yield more often than those of a read. */
-export const entriesPerYield = 16;
+export const entriesPerYield = 4;
 
 export function* forEachEntry<T>(entries: readonly T[], visit: (entry: T) => void): SlicedWork<void> {
   for (let at = 0; at < entries.length; at += 1) {
