@@ -145,9 +145,11 @@ describeInBrowser("a page", () => {
       await page.getByRole("link", { name: "Overview" }).click();
       await page.getByRole("alert").getByText("No connection to the agent.").waitFor();
       await page.getByRole("heading", { name: /^Last known: All \d services are healthy$/u }).waitFor();
+      // The tiles load with the page. Its lazy sections may have missed the agent.
+      await page.locator(".tile-total").first().waitFor();
       const colorOf = (selector: string): Promise<string> =>
         page.evaluate(`getComputedStyle(document.querySelector("${selector}")).color`);
-      expect(await colorOf("h1")).toBe(await colorOf(".quiet"));
+      expect(await colorOf("h1")).toBe(await colorOf(".tile-total"));
       expect(await accessibilityViolations(page)).toEqual([]);
       await page.goBack();
       await agent[Symbol.asyncDispose]();
