@@ -135,11 +135,33 @@ test.each(writes)("a stopping server does not keep %s waiting for its quorum", a
   expect(call.text).toBe("No cluster leader");
 });
 
+test.each<[line: string, body: unknown, reply: string]>([
+  ["PUT config", { ...entry, Protocol: "http" }, "true"],
+  ["DELETE config/service-defaults/db", "", "{}"],
+  ["PUT config", entry, "waiting"],
+  ["PUT config", { ...entry, MaxInboundConnections: -1, BalanceInboundConnections: "none" }, "waiting"],
+  ["DELETE config/service-defaults/absent", "", "waiting"],
+])("under the lease, %s with %j gets %s before the quorum responds", async (line, body, reply) => {
+  const { clock, send, checks, observe } = await setUp();
+  await send("PUT config", entry);
+  const check = Promise.withResolvers<void>();
+  checks.mockReturnValueOnce(check.promise);
+  const call = observe(line, body);
+  await clock.pass(1_000);
+  expect(call.text).toBe(reply);
+
+  // A committed write keeps its reply, and any other starts again.
+  checks.mockClear();
+  check.reject(new LeadershipLostError());
+  await clock.pass(1_000);
+  expect(checks).toHaveBeenCalledTimes(reply === "waiting" ? 1 : 0);
+});
+
 test("a check that waits for a long command under the lease has no timeout, and uses up none", async () => {
   const { clock, context, checks, observe } = await setUp();
   const check = Promise.withResolvers<void>();
   checks.mockReturnValue(check.promise);
-  const call = observe("PUT config", entry);
+  const call = observe("PUT acl/policy", { Name: "web" });
   await clock.pass(30_000);
   expect(call.text).toBe("waiting");
 
@@ -148,7 +170,7 @@ test("a check that waits for a long command under the lease has no timeout, and 
   await clock.pass(2_000);
   proposals.mockRestore();
   await clock.pass(1_000);
-  expect(call.text).toBe("true");
+  expect(JSON.parse(call.text)).toMatchObject({ Name: "web" });
 });
 
 test.each(writes)(

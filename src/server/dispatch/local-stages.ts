@@ -54,6 +54,13 @@ export class LocalStages {
       ? this.#deps.held.awaitQuorum(call, caller)
       : undefined;
     const run = (): Promise<unknown> => this.runEndpoint(endpoint, call, caller);
+    if (object?.spelling !== undefined && this.#deps.lease.holds()) {
+      // A replacement's own commit confirms the leader, so only a reply from the state waits for the check.
+      confirmed?.catch(() => undefined);
+      return this.#inObjectOrder({ object, confirmed: undefined }, caller, run).finally(() =>
+        caller.turn?.proposed === undefined ? confirmed : undefined,
+      );
+    }
     if (object !== undefined) return this.#inObjectOrder({ object, confirmed }, caller, run);
     if (confirmed === undefined) return this.inCallerOrder(call, caller, run);
 
