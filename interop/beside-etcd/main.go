@@ -36,7 +36,9 @@ type store struct {
 	put          func(key string, value []byte) error
 	get          func(key string) error
 	poll, stream watcher
-	mutex        func() mutex
+	// Like poll, but never shares a connection.
+	separate watcher
+	mutex    func() mutex
 }
 
 func check(err error) {
@@ -76,6 +78,7 @@ func consulStore(address string) store {
 	client, err := api.NewClient(&api.Config{Address: address, Transport: transport})
 	check(err)
 	target := kvStore(client)
+	target.separate = target.poll
 	target.mutex = func() mutex { return queuedMutex(client, transport, address) }
 	target.stream = func(ctx context.Context, key string, notify func()) {
 		request, err := http.NewRequestWithContext(ctx, "GET", "http://"+address+"/v1/stream?topic=key:"+key, nil)
@@ -92,10 +95,14 @@ func consulStore(address string) store {
 	return target
 }
 
-func etcdStore(address string) store {
+func dialEtcd(address string) *etcd.Client {
 	client, err := etcd.New(etcd.Config{Endpoints: []string{address}})
 	check(err)
-	watch := func(ctx context.Context, key string, notify func()) {
+	return client
+}
+
+func etcdWatcher(client *etcd.Client) watcher {
+	return func(ctx context.Context, key string, notify func()) {
 		for response := range client.Watch(ctx, key, etcd.WithCreatedNotify()) {
 			for range max(1, len(response.Events)) {
 				if response.Err() == nil {
@@ -104,6 +111,10 @@ func etcdStore(address string) store {
 			}
 		}
 	}
+}
+
+func etcdStore(address string) store {
+	client := dialEtcd(address)
 	return store{
 		put: func(key string, value []byte) error {
 			_, err := client.Put(context.Background(), key, string(value))
@@ -113,9 +124,14 @@ func etcdStore(address string) store {
 			_, err := client.Get(context.Background(), key)
 			return err
 		},
-		poll:   watch,
-		stream: watch,
-		mutex:  func() mutex { return etcdMutex(client) },
+		poll:   etcdWatcher(client),
+		stream: etcdWatcher(client),
+		separate: func(ctx context.Context, key string, notify func()) {
+			own := dialEtcd(address)
+			defer own.Close()
+			etcdWatcher(own)(ctx, key, notify)
+		},
+		mutex: func() mutex { return etcdMutex(client) },
 	}
 }
 
@@ -193,6 +209,7 @@ func main() {
 	})
 	report("a change to 1,000 long polls, on 1,000 connections against etcd's one", func() result { return measureFanOut(duration, target, target.poll) })
 	report("a change to 1,000 streams, on 1,000 connections against etcd's one", func() result { return measureFanOut(duration, target, target.stream) })
+	report("a change to 1,000 long polls, on a connection each", func() result { return measureFanOut(duration, target, target.separate) })
 	if os.Args[1] == "etcd" {
 		report("a change to 1,000 watchers of the own client", func() result { return measureFanOut(duration, target, target.stream) })
 	}
