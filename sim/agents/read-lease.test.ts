@@ -4,6 +4,7 @@ import { must } from "../../src/lib/assert.ts";
 import type { SimHost } from "../cluster/host.ts";
 import { failure } from "../cluster/link.ts";
 import { SimCluster } from "./cluster.ts";
+import { configureTiming } from "./containment/sickness.ts";
 import { http } from "./http.ts";
 
 const plan = { serverCount: 3, stepMs: 0, raftMultiplier: 5 };
@@ -23,41 +24,63 @@ test.each([1, 2, 3])("writes resume within 1.2 s of the leader's crash, seed %d"
   expect(cluster.scheduler.nowMs - startMs).toBeWithin(700, 1_200);
 });
 
-test("a leader behind a firewall that refuses connections has lost its lease before its successor is elected", () => {
-  const cluster = new SimCluster({ plan });
-  const { network } = cluster;
-  const refusing = new Set<string>();
-  const netOf = network.netOf.bind(network);
-  using _firewall = spyOn(network, "netOf").mockImplementation((endpoint) => {
-    const net = netOf(endpoint);
-    return {
-      ...net,
-      connect: (to, options) =>
-        refusing.has(to.host) ? Promise.reject(failure("ECONNREFUSED", to)) : net.connect(to, options),
-    };
-  });
-  const { leader } = cluster.start();
-  const followers = followersOf(cluster);
-  cluster.run(() => http(leader, "PUT /v1/kv/a", { body: "old" }));
+/** Starts a cluster whose first server has its own multiplier, and leads. */
+function startMixed(cluster: SimCluster, raftMultiplier: number): SimHost {
+  const first = must(cluster.servers[0], "there are servers");
+  configureTiming(first, { kind: "timing", raftMultiplier, gossipFactor: 1, rpcHoldTimeoutMs: 7_000 });
+  if (cluster.start().leader !== first) {
+    cluster.run(() => http(cluster.leader, `POST /v1/operator/raft/transfer-leader?id=${first.id}`));
+    cluster.pass(1_000);
+  }
+  expect(cluster.leader.name).toBe(first.name);
+  return first;
+}
 
-  refusing.add(leader.address);
-  network.abandon(must(leader.life, "the leader runs"));
-  cluster.pass(1);
-  for (const one of followers) network.cut(one.address, leader.address);
-  const findSuccessor = () => followers.find((one) => statusOf(one).role === "leader");
-  cluster.until(() => (findSuccessor() ? undefined : "no successor leads"), { timeoutMs: 1_200, stepMs: 1 });
-  expect(statusOf(leader)).toMatchObject({ role: "leader", leaseMs: 0, isCutOff: false });
+test.each([
+  [5, 5, 750],
+  [5, 1, 750],
+  [5, 10, 750],
+  [1, 5, 500],
+  [10, 5, 5_000],
+])(
+  "a refusing firewall ends no lease early, at multipliers of %d and %d",
+  (ofLeader, ofFollowers, leaseMs) => {
+    const cluster = new SimCluster({ plan: { ...plan, raftMultiplier: ofFollowers } });
+    const { network } = cluster;
+    const refusing = new Set<string>();
+    const netOf = network.netOf.bind(network);
+    using _firewall = spyOn(network, "netOf").mockImplementation((endpoint) => {
+      const net = netOf(endpoint);
+      return {
+        ...net,
+        connect: (to, options) =>
+          refusing.has(to.host) ? Promise.reject(failure("ECONNREFUSED", to)) : net.connect(to, options),
+      };
+    });
+    const leader = startMixed(cluster, ofLeader);
+    const followers = followersOf(cluster);
+    cluster.run(() => http(leader, "PUT /v1/kv/a", { body: "old" }));
 
-  cluster.run(() => http(must(findSuccessor(), "it leads"), "PUT /v1/kv/a", { body: "new" }));
-  const read = cluster.run(async () => {
-    const reply = http(leader, "GET /v1/kv/a?raw");
-    await cluster.sleep(100);
-    refusing.clear();
-    network.heal();
-    return reply;
-  });
-  expect(read.text).toBe("new");
-});
+    refusing.add(leader.address);
+    network.abandon(must(leader.life, "the leader runs"));
+    cluster.pass(1);
+    for (const one of followers) network.cut(one.address, leader.address);
+    const findSuccessor = () => followers.find((one) => statusOf(one).role === "leader");
+    const timeoutMs = 1.05 * leaseMs + 400;
+    cluster.until(() => (findSuccessor() ? undefined : "no successor leads"), { timeoutMs, stepMs: 1 });
+    expect(statusOf(leader)).toMatchObject({ role: "leader", leaseMs: 0, isCutOff: leaseMs !== 750 });
+
+    cluster.run(() => http(must(findSuccessor(), "it leads"), "PUT /v1/kv/a", { body: "new" }));
+    const read = cluster.run(async () => {
+      const reply = http(leader, "GET /v1/kv/a?raw");
+      await cluster.sleep(100);
+      refusing.clear();
+      network.heal();
+      return reply;
+    });
+    expect(read.text).toBe("new");
+  },
+);
 
 describe.each([
   ["the leader", 1_000],
@@ -134,3 +157,56 @@ test("a service lease does not expire while its renewal waits for a quorum", () 
   expect(before).toMatchObject([{ Status: "passing" }]);
   expect(checks()).toEqual(before);
 });
+
+test("a key does not expire while its renewal waits for a quorum", () => {
+  const cluster = new SimCluster({ plan }).start();
+  const { leader } = cluster;
+  const send = (line: string) => cluster.run(() => http(leader, line));
+  cluster.until(() => (send("PUT /v1/kv/abandoned?ttl=5s").status === 200 ? undefined : "TTLs are refused"));
+  // Outlasts the grace period of a new leader.
+  cluster.pass(30_000);
+  for (const key of ["abandoned", "renewed"]) send(`PUT /v1/kv/${key}?ttl=5s`);
+
+  cluster.pass(3_800);
+  for (const host of followersOf(cluster)) host.stall(2_000);
+  cluster.pass(900);
+  expect(statusOf(leader).leaseMs).toBe(0);
+  expect(send("PUT /v1/kv/renewed?renew=5s").text).toContain("true");
+  cluster.pass(3_000);
+
+  expect(JSON.parse(send("GET /v1/kv/?keys").text)).toEqual(["renewed"]);
+});
+
+test.each([
+  [300, 1],
+  [300, 2_000],
+  [0, 2_000],
+])(
+  "round trips of %d ms and syncs of up to %d ms end no lease, and fail no request",
+  (roundTripMs, syncMs) => {
+    const disk = { syncMs: 1, slowSyncRate: 0, lies: false, servesDamage: false };
+    const cluster = new SimCluster({ plan: { ...plan, disk } }).start();
+    const { leader, term, client } = cluster;
+    cluster.network.wan = { distantMs: roundTripMs, tlsRoundTrips: 0, roundTripMs: () => roundTripMs };
+    disk.syncMs = syncMs;
+    const statuses: number[] = [];
+    let leastLeaseMs = Infinity;
+
+    cluster.spawn(async () => {
+      for (let round = 0; round < 5; round += 1) {
+        for (const line of ["PUT /v1/kv/a", "GET /v1/kv/a"]) statuses.push((await http(client, line)).status);
+      }
+    });
+    cluster.until(
+      () => {
+        leastLeaseMs = Math.min(leastLeaseMs, statusOf(leader).leaseMs ?? 0);
+        return statuses.length < 10 ? "requests are open" : undefined;
+      },
+      { stepMs: 10 },
+    );
+
+    expect(new Set(statuses)).toEqual(new Set([200]));
+    expect(leastLeaseMs).toBeGreaterThan(0);
+    expect(cluster.term).toBe(term);
+  },
+);
