@@ -17,7 +17,7 @@ const fileMode = 0o600;
 
 interface SnapshotWrite {
   readonly text: string;
-  /** Whether the text replaces the file. */
+  /** Replaces the file if true, and appends to it otherwise. */
   readonly isWhole: boolean;
 }
 
