@@ -5,6 +5,7 @@ import { Contender } from "../../wire/locks/structs.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { contenders } from "../locks/contenders.ts";
 import { StateStore } from "../store/store.ts";
+import { WatchSet } from "../store/watch.ts";
 import { HistoryLimits } from "./history-limits.ts";
 import { noStamp, recordingKeys } from "./history.ts";
 import { kvAssign, kvDelete, kvDeleteTree } from "./kv.ts";
@@ -86,4 +87,17 @@ test("rows with a gap between them are not deleted together", () => {
   const store = storeWithTree(3);
   const rows = kvs.all(store).filter(({ Key }) => Key !== "t/1");
   expect(() => kvs.deleteAdjacent(store, 2, rows)).toThrow("the deleted rows are adjacent");
+});
+
+test("a tree deletion wakes the watches within the tree, and no others", () => {
+  const store = storeWithTree(200);
+  const woken: string[] = [];
+  for (const prefix of ["t/1", "t/98", "t0"]) {
+    const reads = new WatchSet();
+    kvs.scan(store.recording(reads), prefix);
+    store.watches.watch(reads, () => woken.push(prefix));
+  }
+
+  command(store, 2, () => completeWork(kvDeleteTree(store, 2, "t/")));
+  expect(woken.toSorted()).toEqual(["t/1", "t/98"]);
 });
