@@ -42,7 +42,29 @@ describe("session TTL timers", () => {
     return { clock, expired, timers: createSessionTimers({ clock, log: silentLog, expire }) };
   }
 
-  test("start over if they end while the leader is cut off", () => {
+  test("let a held renewal go first, even if the read lease has returned", async () => {
+    const clock = new ManualClock();
+    const round = Promise.withResolvers<void>();
+    const expired: string[] = [];
+    const timers = createSessionTimers({
+      clock,
+      log: silentLog,
+      consensus: { status: () => ({ isCutOff: false, leaseMs: 700 }), verifyLeader: () => round.promise },
+      expire: (id) => void expired.push(id),
+    });
+    for (const id of ["abandoned", "renewed"]) timers.renew(id, 10_000);
+
+    void round.promise.then(() => timers.renew("renewed", 10_000));
+    clock.advance(20_000);
+    round.resolve();
+    await turn();
+    clock.advance(0);
+    await turn();
+
+    expect(expired).toEqual(["abandoned"]);
+  });
+
+  test("start over if they end while the leader is cut off", async () => {
     const clock = new ManualClock();
     const expiriesMs: number[] = [];
     const startMs = clock.monotonicMs();
@@ -56,7 +78,12 @@ describe("session TTL timers", () => {
       },
       expire: () => void expiriesMs.push(elapsedMs()),
     }).renew("a", 10_000);
-    clock.advance(60_000);
+
+    for (const stepMs of [20_000, 0, 20_000, 0]) {
+      clock.advance(stepMs);
+      await turn();
+    }
+
     expect(expiriesMs).toEqual([40_000]);
   });
 

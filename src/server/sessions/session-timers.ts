@@ -23,7 +23,7 @@ export interface SessionTimersOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly consensus?: Pick<Consensus, "verifyLeader"> & {
-    status(): Pick<ConsensusStatus, "isCutOff" | "leaseMs">;
+    status(): Pick<ConsensusStatus, "isCutOff">;
   };
   /** Destroys the session with this `qualifiedId`. A rejection is retried while this server is the leader. */
   expire(sessionId: string): void | Promise<void>;
@@ -57,7 +57,8 @@ export function createSessionTimers({
   const end = async (id: QualifiedId, attempt: number): Promise<void> => {
     const running = timers.get(id);
     try {
-      if (consensus?.status().leaseMs === 0) {
+      // Also under the read lease, which can return one round before a held renewal is confirmed.
+      if (consensus !== undefined) {
         await awaitHeldRenewals(consensus, clock);
         if (timers.get(id) !== running) return;
       }
