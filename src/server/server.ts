@@ -6,7 +6,8 @@
  * 3. `#route` serves the request here if this is the leader, or if it needs none: a local method, or a stale read once
  *    this server has caught up. `#holdOrForward` takes all others, and those that the later stages refuse before any
  *    effect. It retries until `rpcHoldTimeoutMs`, and then fails with `No cluster leader`.
- * 4. `confirmLeadership` asks the quorum, unless the method trusts the read lease.
+ * 4. `confirmLeadership` asks the quorum, unless the method trusts the read lease. Under the lease, a config entry's
+ *    write runs during that check, and only a reply from the state waits for it.
  * 5. `inCallerOrder` holds a write of keys or the catalog behind its caller's waiting ones, and `#inObjectOrder` any
  *    write of a declared object behind the earlier ones. See docs/internals/write-order.md.
  * 6. `runEndpoint` enters the namespace, and runs the endpoint with its permission checks.
