@@ -23,10 +23,12 @@ export interface TestNetwork extends Disposable {
 export function namespacesMissing(): string | undefined {
   if (process.getuid?.() !== 0) return "network namespaces need root";
   if (spawnSync("ip", ["-V"]).status !== 0) return "network namespaces need iproute2 (`ip`)";
+
   const probe = `proconsul-probe-${process.pid}`;
-  if (spawnSync("ip", ["netns", "add", probe]).status !== 0) return "network namespaces are not allowed here";
+  const isAllowed = spawnSync("ip", ["netns", "add", probe]).status === 0;
+  // In a user namespace, `add` fails after it has created the entry.
   spawnSync("ip", ["netns", "del", probe]);
-  return undefined;
+  return isAllowed ? undefined : "network namespaces are not allowed here";
 }
 
 /** Uses a random /24 of 127.0.0.0/8, where the default ports are free. */
