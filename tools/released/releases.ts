@@ -1,7 +1,7 @@
 /** The pinned release, and the tests of each release that must fail against the working tree. */
 import type { Release } from "./verdict.ts";
 
-export const lastRelease = "20e4dce9";
+export const lastRelease = "70876bf3";
 
 const rollout = "test/cli/sites-rollout";
 const history = "_rollouts/shop/.history";
@@ -65,6 +65,7 @@ const failuresOf03: Release["failures"] = [
 
 export const releases: readonly Release[] = [
   { commit: lastRelease, tests: 1001, failures: [] },
+  { commit: "20e4dce9", tests: 1001, failures: [] },
   { commit: "04c3d9e4", tests: 1001, failures: [] },
   { commit: "d03580fe", tests: 1001, failures: [] },
   { commit: "7a711ed2", tests: 1001, failures: [] },
