@@ -62,6 +62,7 @@ export const features = {
   patches:            { level: 14, audience: "servers",      unknownPeers: "pass",  text: "A patch of a list" },
   clusterId:          { level: 15, audience: "peers",        unknownPeers: "block", text: "A cluster ID" },
   ephemeralMachines:  { level: 15, audience: "servers",      unknownPeers: "block", text: "An ephemeral invitation" },
+  bareChanges:        { level: 16, audience: "peers",        unknownPeers: "block", text: "A history without values" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },
   coordination:       { level: 7,  audience: "until-logged", unknownPeers: "block", marker: "coordination",      text: codes.coordinationUnsupported.text },
