@@ -3,7 +3,9 @@ import { DecodeError } from "../../../lib/errors.ts";
 import type { MsgpackReader } from "../../msgpack/reader.ts";
 import type { AddedField, MsgpackWriter } from "../../msgpack/writer.ts";
 import { encodeMsgpack, isJsonArray, type Codec, type JsonValue } from "../../schema/codec.ts";
-import type { StructCodec } from "../../schema/struct.ts";
+import { Encoded } from "../../schema/encoded.ts";
+import { str } from "../../schema/scalars.ts";
+import { struct, type StructCodec } from "../../schema/struct.ts";
 import { ProxyDefaults, ServiceDefaults } from "./defaults.ts";
 import { otelExtension } from "./extensions.ts";
 import type { KindRow } from "./kind-row.ts";
@@ -98,7 +100,7 @@ function findAddedValue(entry: ConfigEntry): AddedField | undefined {
 }
 
 /** Creates an entry codec. Decoding takes the kind from `kind`, encoding from the entry. */
-const entryOf = (kind: () => string): Codec<ConfigEntry> => ({
+const entryOf = (kind: (reader: MsgpackReader) => string): Codec<ConfigEntry> => ({
   zero: ServiceDefaults.zero,
   isEmpty: () => false,
   encode: (writer, entry) => {
@@ -107,13 +109,27 @@ const entryOf = (kind: () => string): Codec<ConfigEntry> => ({
     if (entry.Kind === "proxy-defaults") writer.bytes(encodeMsgpack(codec, entry, writer));
     else codec.encode(writer, entry);
   },
-  decode: (reader) => decodeEntry(reader, kind()),
+  decode: (reader) => decodeEntry(reader, kind(reader)),
   json: (entry) => codecOfKind(entry.Kind).json(entry),
   fromJson: (value, path) => ServiceDefaults.fromJson(value, path),
 });
 
-/** For encoding only: decoding needs the kind. */
-export const AnyConfigEntry = entryOf(() => "");
+const KindFields = struct("ConfigEntry", { Kind: str, Name: str });
+
+/**
+ * Reads the kind of the next entry without consuming it. Only `proxy-defaults` is a byte string. Two storable kinds
+ * have no `Kind` on the wire, and of these `mesh` has no name either.
+ */
+function peekKind(reader: MsgpackReader): string {
+  if (reader.peek() !== "map") return "proxy-defaults";
+  const { place } = reader;
+  const fields = new Encoded(KindFields, reader.unread());
+  reader.moveTo(place);
+  return fields.get("Kind") || (fields.get("Name") === "" ? "mesh" : "exported-services");
+}
+
+/** For entries that no header precedes, as in the list of all kinds. */
+export const AnyConfigEntry = entryOf(peekKind);
 
 /** Creates a codec for a value nested in a byte string, typically after a header that gives its kind. */
 export function wrapped<T>(

@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
+import { decodeMsgpack, encodeMsgpack } from "../../schema/codec.ts";
 import { Mesh } from "./defaults.ts";
-import { configKinds, hasStatus, routingKinds, rowOfKind, type ConfigKind } from "./entry.ts";
+import { configKinds, emptyEntry, hasStatus, routingKinds, rowOfKind, type ConfigKind } from "./entry.ts";
 import { byKind, row } from "./kind-row.ts";
+import { IndexedConfigEntries } from "./requests.ts";
 
 const kindsWhere = (isWanted: (kind: ConfigKind) => boolean): string =>
   configKinds.filter(isWanted).join(" ");
@@ -32,4 +34,13 @@ test("an incomplete row, or one under another kind's name, does not compile", ()
   // @ts-expect-error -- the struct's kind is "mesh"
   byKind({ other: mesh });
   expect(byKind({ mesh }).mesh.struct).toBe(Mesh);
+});
+
+test("a list of all kinds survives the RPC encoding", () => {
+  // Servers refuse to store a sameness group.
+  const Entries = configKinds
+    .filter((kind) => kind !== "sameness-group")
+    .map((kind) => emptyEntry(kind, "a"));
+  const reply = { ...IndexedConfigEntries.zero, Kind: "", Entries };
+  expect(decodeMsgpack(IndexedConfigEntries, encodeMsgpack(IndexedConfigEntries, reply))).toEqual(reply);
 });

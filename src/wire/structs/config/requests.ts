@@ -91,9 +91,14 @@ interface EntriesOfKind extends QueryMeta {
   readonly Entries: readonly ConfigEntry[] | null;
 }
 
-const entriesOf = perKind((kind: string): StructCodec<EntriesOfKind> =>
-  struct("IndexedConfigEntries", { Kind: str, Entries: list(entryCodec(kind)), ...queryMeta }),
-);
+const declareEntries = (entry: Codec<ConfigEntry>): StructCodec<EntriesOfKind> =>
+  struct("IndexedConfigEntries", { Kind: str, Entries: list(entry), ...queryMeta });
+const entriesOfOneKind = perKind((kind) => declareEntries(entryCodec(kind)));
+const entriesOfAllKinds = once(() => declareEntries(AnyConfigEntry));
+
+/** The kind "" lists all kinds. */
+const entriesOf = (kind: string): StructCodec<EntriesOfKind> =>
+  kind === "" ? entriesOfAllKinds() : entriesOfOneKind(kind);
 
 /** Like `wrapped`, for a reply whose many or large entries can be encoded in time slices. */
 function wrappedEntries<T extends Pick<EntriesOfKind, "Entries">>(
