@@ -383,3 +383,34 @@ test("a refresh rereads a polled source at once", async () => {
 
   expect(stateOf(shown)).toEqual(live(["a/1=x"]));
 });
+
+test("a refresh rereads a refetched source at once", async () => {
+  await using fixture = new Fixture();
+  const { data } = fixture.openTab();
+  const shown = data.open({ ...reread, topics: ["kv:other/"], refetchMs: 60_000 });
+  await fixture.clock.pass(3_000);
+  await fixture.put("a/1", "x");
+
+  data.refreshPolled();
+  await fixture.clock.pass(0);
+
+  expect(stateOf(shown)).toEqual(live(["a/1=x"]));
+});
+
+test.each([false, true])("a value that is no longer read is dropped if erasable: %p", async (isErasable) => {
+  await using fixture = new Fixture();
+  await fixture.put("a/1", "x");
+  const { data, tab } = fixture.openTab();
+  const retained = isErasable ? undefined : ["a/1=x"];
+  const first = data.open({ ...reread, isErasable });
+  await fixture.clock.pass(1_000);
+  first.close();
+  await fixture.clock.pass(10_000);
+
+  const second = data.open({ ...reread, isErasable });
+  expect<unknown>(second.value.value).toEqual(retained);
+  await fixture.clock.pass(1_000);
+  expect(second.value.value).toEqual(["a/1=x"]);
+  tab.presence.value = "gone";
+  expect<unknown>(second.value.value).toEqual(retained);
+});

@@ -25,7 +25,8 @@ const seenMax = 50;
 
 interface Entry {
   readonly live: LiveSource<unknown>;
-  readonly memory: string;
+  /** Cache key; undefined if the value must not be cached. */
+  readonly memory: string | undefined;
   userCount: number;
   leaving: Disposable | undefined;
 }
@@ -101,10 +102,10 @@ class Sources implements LiveData {
   }
 
   #start<T>(source: Source<T>): Entry {
-    const { key, memory = key } = source;
+    const { key, memory = key, isErasable = false } = source;
     const seen = this.#seen.get(memory) as CachedValue<T> | undefined;
     const live = new LiveSource(this.#parts, source, seen) as LiveSource<unknown>;
-    const entry: Entry = { live, memory, userCount: 0, leaving: undefined };
+    const entry: Entry = { live, memory: isErasable ? undefined : memory, userCount: 0, leaving: undefined };
     this.#open.set(key, entry);
     return entry;
   }
@@ -116,7 +117,7 @@ class Sources implements LiveData {
       entry.live.stop();
       entry.live.store.withdrawRejection();
       this.#open.delete(key);
-      this.#remember(entry.memory, entry.live.store.seen());
+      if (entry.memory !== undefined) this.#remember(entry.memory, entry.live.store.seen());
     });
   }
 

@@ -34,10 +34,11 @@ export class LiveSource<T> {
       // Data of one datacenter or token must not carry over to another.
       if (agent !== lastAgent) store.clear();
       lastAgent = agent;
-      if (source.topics.length === 0) void parts.refreshCount.value;
+      if (source.topics.length === 0 || source.refetchMs !== undefined) void parts.refreshCount.value;
 
       const turn = new AbortController();
       const mode = subscriptions.mode.value;
+      if (mode === "none" && source.isErasable === true) store.clear();
       const { signal } = turn;
       // Hidden tabs would use up the browser's connections.
       const mayBlock =

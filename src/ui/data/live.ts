@@ -47,6 +47,8 @@ export interface Source<T> {
   readonly key: string;
   /** Cache key for the last value; defaults to `key`. */
   readonly memory?: string;
+  /** True if a purge can withdraw the value. It is then neither cached, nor retained while the tab stops reading. */
+  readonly isErasable?: boolean;
   /** Topics of `/v1/stream`. If empty, the value is polled every `pollIntervalMs`. */
   readonly topics: readonly string[];
   /** Poll interval for data without a topic, such as autopilot state; defaults to 5 s. */
@@ -99,7 +101,7 @@ export interface LiveData {
   /** Overall connection state. */
   readonly connection: ReadonlySignal<Freshness>;
   open<T>(source: Source<T>): Live<T>;
-  /** Rereads the sources without a topic now, so that a page shows its own write. */
+  /** Rereads the polled and the refetched sources now, so that a page shows its own write. */
   refreshPolled(): void;
   /** Distinguishes the paginated lists of one source. */
   nextListId(): number;

@@ -1,4 +1,4 @@
-/** Sources for key history. Purging emits no change, so callers force a read by changing `revision`. */
+/** Sources for key history. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { ClientUseError, StatusError } from "../../../client/http/errors.ts";
@@ -32,10 +32,14 @@ async function orUnsupported<Row>(reading: Promise<KvHistoryReading<Row>>): Prom
   }
 }
 
+/** A purge emits no change on the stream, so the lists are also refetched. */
+const purgeable = { isErasable: true, refetchMs: 5_000 } as const;
+
 /** Lists a key's versions without their values, newest first. */
-export function versionsOf(key: string, revision: number): Source<History<KvVersion>> {
+export function versionsOf(key: string): Source<History<KvVersion>> {
   return {
-    key: `versions:${revision}:${key}`,
+    ...purgeable,
+    key: `versions:${key}`,
     topics: [`key:${key}`],
     read: (agent, options) => orUnsupported(kvVersions(agent, exactKey(key), options)),
   };
@@ -44,13 +48,14 @@ export function versionsOf(key: string, revision: number): Source<History<KvVers
 /** Poll interval of data that hardly ever changes. */
 const rarelyMs = 600_000;
 
-/** Reads the values of versions. A version that is no longer retained is `undefined`. */
+/** Reads the values of versions that `versionsOf` lists. A version that is no longer retained is `undefined`. */
 export function versionValues(
   Key: string,
   versions: readonly number[],
 ): Source<readonly (KvVersion | undefined)[]> {
   return {
     key: `version:${versions.join(",")}:${Key}`,
+    isErasable: true,
     topics: [],
     pollIntervalMs: rarelyMs,
     read: async (agent, options) => ({
@@ -65,12 +70,10 @@ export function versionValues(
 const deletedPageRows = 100;
 
 /** Lists one page of the restorable keys under a prefix, at any depth. */
-export function deletedBelow(
-  prefix: string,
-  { after, revision }: { readonly after: string | undefined; readonly revision: number },
-): Source<History<KvDeletedKey>> {
+export function deletedBelow(prefix: string, after: string | undefined): Source<History<KvDeletedKey>> {
   return {
-    key: `deleted:${JSON.stringify([revision, prefix, after])}`,
+    ...purgeable,
+    key: `deleted:${JSON.stringify([prefix, after])}`,
     topics: [`kv:${prefix}`],
     concerns: ({ op, key }, { found }) => op === "delete" || found.some(({ Key }) => Key === key),
     read: (agent, options) =>
@@ -101,6 +104,7 @@ export function keyChange(
 ): Source<Readonly<Record<"before" | "after", KvVersion | undefined>>> {
   return {
     key: `key change ${version} ${Key}`,
+    isErasable: true,
     topics: [],
     read: async (agent, options) => {
       const { found, index } = await kvVersions(agent, exactKey(Key), options);

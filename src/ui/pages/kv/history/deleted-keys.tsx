@@ -1,6 +1,5 @@
 /** Recently deleted keys of a folder. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { KvDeletedKey } from "../../../../client/kv/history.ts";
 import { deletedBelow } from "../../../data/sources/key-history.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
@@ -17,12 +16,11 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
   usePageStyle(style);
   const words = useText(text);
   const { router } = useUi();
-  const [revision, setRevision] = useState(0);
   const after = router.query.value.get("after") ?? undefined;
   const disabledReason = useReadOnlyReason(prefix);
 
   return (
-    <Loaded live={useLive(deletedBelow(prefix, { after, revision }))}>
+    <Loaded live={useLive(deletedBelow(prefix, after))}>
       {({ found, recording, next }) => (
         <>
           {found.length === 0 ? (
@@ -47,7 +45,6 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
                 target={{ key: prefix, recurse: true }}
                 extent={words.purgeFolder}
                 disabledReason={disabledReason}
-                onPurged={() => setRevision(revision + 1)}
               />
             ) : null}
           </div>

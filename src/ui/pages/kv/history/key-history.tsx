@@ -1,6 +1,5 @@
 /** History tab of a key. The compared versions are in the URL, as `from` and `to`. */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { KvVersion } from "../../../../client/kv/history.ts";
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { versionsOf, versionValues } from "../../../data/sources/key-history.ts";
@@ -34,10 +33,9 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
   const { name, pair, disabledReason } = props;
   const words = useText(text);
   const { value: query } = useUi().router.query;
-  const [revision, setRevision] = useState(0);
 
   return (
-    <Loaded live={useLive(versionsOf(name, revision))}>
+    <Loaded live={useLive(versionsOf(name))}>
       {({ found, recording }) => {
         const requested = (side: string): KvVersion | undefined =>
           found.find(({ Version }) => String(Version) === query.get(side));
@@ -59,7 +57,6 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
                 target={{ key: name, recurse: false }}
                 extent={words.purgeKey(found.length - 1)}
                 disabledReason={disabledReason}
-                onPurged={() => setRevision(revision + 1)}
               />
             )}
           </>

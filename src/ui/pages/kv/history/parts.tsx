@@ -68,13 +68,11 @@ export function PurgeButton({
   target,
   extent,
   disabledReason,
-  onPurged,
 }: {
   readonly target: { readonly key: string; readonly recurse: boolean };
   /** Sentence that precedes the path in the confirmation. */
   readonly extent: string;
   readonly disabledReason: string | undefined;
-  readonly onPurged: () => void;
 }): JSX.Element {
   const words = useText(text);
   const { dialogs } = useUi();
@@ -89,7 +87,6 @@ export function PurgeButton({
         act={words.purgeAct}
         isDangerous
         success={() => words.purged}
-        onDone={onPurged}
       >
         <p>{extent}</p>
         <p class="banner mono">{target.key === "" ? "/" : target.key}</p>

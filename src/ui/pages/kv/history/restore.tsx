@@ -3,7 +3,9 @@ import type { JSX } from "preact";
 import { kvVersion, type KvVersion } from "../../../../client/kv/history.ts";
 import { exactKey, kvGet, type KvPair } from "../../../../client/kv/kv.ts";
 import type { AgentApi } from "../../../data/live.ts";
+import { versionsOf } from "../../../data/sources/key-history.ts";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
+import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { keyRestore, type KeyVersion } from "../../../writers/keys.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
@@ -50,7 +52,10 @@ function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element
   const { key, version } = target;
   const words = useText(text);
   const { value: versions, error } = usePlan(target, readVersions);
-  const [pair, earlier] = versions ?? [];
+  const [pair, planned] = versions ?? [];
+  const listed = useLive(versionsOf(key)).value.value?.found;
+  const isPurged = listed?.every(({ Version }) => Version !== version) === true;
+  const earlier = isPurged ? undefined : planned;
   const isDeleted = versions !== undefined && pair === undefined;
 
   return (

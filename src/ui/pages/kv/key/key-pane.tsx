@@ -1,6 +1,6 @@
 /** Key pane: shows the value or its history, and switches to the editor on request. */
 import type { ComponentChildren, JSX } from "preact";
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { clockOffset } from "../../../data/sources/key-clock.ts";
 import { oneKey, holderOf, type KeyState } from "../../../data/sources/keys.ts";
@@ -163,8 +163,9 @@ const EditPane = lazy(async () => (await import("../edit/edit-pane.tsx")).EditPa
 const KeyHistory = lazy(async () => (await import("../history/key-history.tsx")).KeyHistory);
 const KeyLock = lazy(async () => (await import("../../locks/locks.tsx")).KeyLock);
 const MissingKey = lazy(async () => (await import("./missing-key.tsx")).MissingKey);
+const PurgeWatch = lazy(async () => (await import("./missing-key.tsx")).PurgeWatch);
 
-/** Shows the key. If it is deleted meanwhile, its last value stays visible. */
+/** Shows the key. If it is deleted meanwhile, its last value stays visible while the history lists the key. */
 function Known({
   state,
   name,
@@ -175,14 +176,16 @@ function Known({
   readonly onWrite: () => void;
 }): JSX.Element {
   const { value: pair, goneAtMs } = useLastKnown(name, state.pair);
+  const [purged, setPurged] = useState<KvPair>();
   return (
     <>
       <DraftNotice name={name} onWrite={onWrite} />
       <KeyLock name={name} />
-      {pair === undefined ? (
+      {pair === undefined || pair === purged ? (
         <MissingKey name={name} />
       ) : (
         <>
+          {goneAtMs === undefined ? null : <PurgeWatch name={name} onPurged={() => setPurged(pair)} />}
           <DeletedBanner atMs={goneAtMs} />
           <ValueView value={pair.Value} name={pair.Key}>
             <Summary pair={pair} />

@@ -4,7 +4,9 @@ import { useEffect, useState } from "preact/hooks";
 import { kvChildren } from "../../../../client/kv/pages.ts";
 import { problemOf } from "../../../../client/http/problem.ts";
 import type { AgentApi } from "../../../data/live.ts";
+import { versionsOf } from "../../../data/sources/key-history.ts";
 import { foldersTo } from "../../../model/kv/paths.ts";
+import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { text } from "./text.ts";
 
@@ -42,6 +44,22 @@ export function MissingKey({ name }: { readonly name: string }): JSX.Element {
       </p>
     </div>
   );
+}
+
+/** Calls `onPurged` once the history has no trace of a deleted key. */
+export function PurgeWatch({
+  name,
+  onPurged,
+}: {
+  readonly name: string;
+  readonly onPurged: () => void;
+}): null {
+  const history = useLive(versionsOf(name)).value.value;
+  const isPurged = history?.found.length === 0 && history.recording !== "unsupported";
+  useEffect(() => {
+    if (isPurged) onPurged();
+  }, [isPurged]);
+  return null;
 }
 
 /** Returns the deepest non-empty ancestor folder of a key. */
