@@ -57,3 +57,9 @@ export const anonymousId = "00000000-0000-0000-0000-000000000002";
  * token may not read its agent's address.
  */
 export const bindAddressHeader = "X-Proconsul-Bind-Address";
+
+/** System metadata keys that turn the health history on, by its mode. If both are set, `permanent` holds. */
+export const healthRecordingKeys = {
+  erasable: "health-history-erasable",
+  permanent: "health-history",
+} as const;

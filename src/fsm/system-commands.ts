@@ -1,6 +1,7 @@
 /** Raft command 31 and snapshot records for system metadata, the key-value pairs that servers share. */
+import { healthRecordingKeys } from "../domain/well-known-names.ts";
 import { completeWork, type SlicedWork } from "../lib/async/sliced-work.ts";
-import { applyHealthRecording, healthHistoryKey } from "../state/catalog/health-history.ts";
+import { applyHealthRecording, recordingMode } from "../state/catalog/health-history.ts";
 import { historyLimitsKey } from "../state/kv/history-limits.ts";
 import { applyHistoryLimits } from "../state/kv/history.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
@@ -22,6 +23,7 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
   isLong: (_scope, { Entry }) => Entry?.Key === historyLimitsKey,
   *apply(store, index, { Op, Entry }): SlicedWork<Refusal | undefined> {
     if (Entry === null || Entry.Key === "") return new Refusal("missing key on system metadata");
+    const healthMode = recordingMode(store);
     if (Op === "upsert") setSystemMetadata(store, index, Entry);
     else if (Op === "delete") systemMetadata.delete(store, index, Entry.Key);
     else return new Refusal(`invalid system metadata operation type: ${Op}`);
@@ -31,8 +33,8 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
         yield* applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
       }
     }
-    if (Entry.Key === healthHistoryKey) {
-      for (const scope of namespaceScopes(store)) applyHealthRecording(scope);
+    if (Entry.Key === healthRecordingKeys.permanent || Entry.Key === healthRecordingKeys.erasable) {
+      for (const scope of namespaceScopes(store)) applyHealthRecording(scope, healthMode);
     }
     return undefined;
   },

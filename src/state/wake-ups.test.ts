@@ -3,6 +3,7 @@ import { completeWork } from "../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { healthRecordingKeys } from "../domain/well-known-names.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { encodeMsgpack } from "../wire/schema/codec.ts";
 import { Encoded } from "../wire/schema/encoded.ts";
@@ -16,7 +17,6 @@ import { aclPolicies, aclRoles, grantsTopic } from "./acl/tables.ts";
 import { serviceDump } from "./catalog/dumps.ts";
 import {
   applyHealthRecording,
-  healthHistoryKey,
   healthHistoryLog,
   putCheck,
   shrinkHealthHistory,
@@ -127,8 +127,8 @@ const cases: Readonly<Record<string, Case>> = {
     prepare: failWeb,
     read: webHistory,
     write: (scope) => {
-      systemMetadata.delete(scope, 2, healthHistoryKey);
-      applyHealthRecording(scope);
+      systemMetadata.delete(scope, 2, healthRecordingKeys.permanent);
+      applyHealthRecording(scope, "permanent");
     },
   },
   "a compaction wakes the histories of other services": {
@@ -166,7 +166,12 @@ const cases: Readonly<Record<string, Case>> = {
 
 test.each(Object.entries(cases))("%s", (_, { prepare, read, write }) => {
   const store = new StateStore();
-  systemMetadata.put(store, 1, { Key: healthHistoryKey, Value: "on", CreateIndex: 1, ModifyIndex: 1 });
+  systemMetadata.put(store, 1, {
+    Key: healthRecordingKeys.permanent,
+    Value: "on",
+    CreateIndex: 1,
+    ModifyIndex: 1,
+  });
   putNode(store, "10.0.0.1");
   putWeb(store);
   for (const service of ["", "web"]) setStatus(store, service, "passing");

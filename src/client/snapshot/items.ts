@@ -9,6 +9,7 @@ import {
   termStartsKey,
   timeOriginKey,
   backupRecordKey,
+  healthRecordingKeys,
   historyIdKey,
   skippedIndexesKey,
 } from "../../domain/well-known-names.ts";
@@ -118,6 +119,7 @@ const renewedMetadata = new Set([
   termStartsKey,
   skippedIndexesKey,
   timeOriginKey,
+  ...Object.values(healthRecordingKeys),
 ]);
 
 /**

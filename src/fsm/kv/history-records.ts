@@ -9,7 +9,7 @@ import { Receipt, SequenceMark } from "../../wire/txn/structs.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { list, ptr } from "../../wire/schema/collections.ts";
 import { field, struct } from "../../wire/schema/struct.ts";
-import { HealthHistoryRecord } from "../../wire/structs/health-history.ts";
+import { ErasableHealthRecord, HealthHistoryRecord } from "../../wire/structs/health-history.ts";
 import { KeyHistoryRecord } from "../../wire/kv/history.ts";
 import {
   commandType,
@@ -20,7 +20,7 @@ import {
 } from "../command.ts";
 import { ownedValue, kvHistoryLog } from "../../state/kv/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { healthHistoryLog } from "../../state/catalog/health-history.ts";
+import { healthHistoryLog, recordingMode } from "../../state/catalog/health-history.ts";
 import { activityLog } from "../../state/activity/log.ts";
 import { ActivityRecord } from "../../wire/structs/activity/records.ts";
 import { recordLockDelay, recordedLockDelays } from "../../state/locks/lock-delays.ts";
@@ -31,6 +31,8 @@ import { sequenceMarks } from "../../state/kv/sequence-marks.ts";
 const ChunkingRecord = struct("ChunkingRecord", {
   KeyJournal: ptr(KeyHistoryRecord),
   HealthJournal: field(ptr(HealthHistoryRecord), { omitEmptyWire: true }),
+  /** Replaces `HealthJournal` in the mode `erasable`, in which older releases must restore no history. */
+  ErasableHealth: field(ptr(ErasableHealthRecord), { omitEmptyWire: true }),
   LockDelays: field(list(LockDelayRecord), { omitEmptyWire: true }),
   Receipts: field(list(Receipt), { omitEmptyWire: true }),
   Sequences: field(list(SequenceMark), { omitEmptyWire: true }),
@@ -76,11 +78,36 @@ function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = healthHistoryLog.read(view);
   if (history.bytes === 0) return;
-  const transitions = history.toArray();
-  for (const Transitions of runsOf(transitions, ({ Output }) => Output.length)) {
-    yield recordOf("health-history", {
-      HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions },
-    });
+  const { compactAtBytes: CompactAtBytes, erasedIndex: ErasedIndex } = history;
+  const isErasable = recordingMode(view) === "erasable";
+  for (const run of runsOf(history.toArray(), (entry) => history.withOutput(entry).Output.length)) {
+    const Transitions = run.map((entry) => ({
+      ...history.withOutput(entry),
+      IsErasable: history.hasErasableOutput(entry),
+    }));
+    yield recordOf(
+      "health-history",
+      isErasable
+        ? { ErasableHealth: { CompactAtBytes, ErasedIndex, Transitions } }
+        : { HealthJournal: { CompactAtBytes, Transitions } },
+    );
+  }
+}
+
+function restoreHealth(scope: Scope, { HealthJournal, ErasableHealth }: ChunkingRecord): void {
+  if (HealthJournal !== null) {
+    const history = healthHistoryLog.write(scope);
+    history.compactAtBytes = HealthJournal.CompactAtBytes;
+    for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
+  }
+
+  if (ErasableHealth !== null) {
+    const history = healthHistoryLog.write(scope);
+    history.compactAtBytes = ErasableHealth.CompactAtBytes;
+    history.erasedIndex = ErasableHealth.ErasedIndex;
+    for (const { IsErasable, ...transition } of ErasableHealth.Transitions ?? []) {
+      history.restore(IsErasable ? history.splitOutput(transition) : transition);
+    }
   }
 }
 
@@ -111,10 +138,8 @@ function* sequenceRecords(view: Scope): Iterable<SnapshotRecord> {
   }
 }
 
-function restore(
-  scope: Scope,
-  { KeyJournal, HealthJournal, LockDelays, Receipts, Sequences, Activity }: ChunkingRecord,
-): void {
+function restore(scope: Scope, record: ChunkingRecord): void {
+  const { KeyJournal, LockDelays, Receipts, Sequences, Activity } = record;
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
@@ -125,12 +150,7 @@ function restore(
     }
   }
 
-  if (HealthJournal !== null) {
-    const history = healthHistoryLog.write(scope);
-    history.compactAtBytes = HealthJournal.CompactAtBytes;
-    for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
-  }
-
+  restoreHealth(scope, record);
   for (const delay of LockDelays ?? []) recordLockDelay(scope, delay);
   for (const receipt of Receipts ?? []) restoreReceipt(scope, receipt);
   for (const mark of Sequences ?? []) sequenceMarks.put(scope, 0, mark);

@@ -183,7 +183,9 @@ function healthEvents(scope: Scope, range: ActivityRange): SlicedItems<Activity>
     ...range,
     timeOf: ({ Time }) => Time,
     select: (one) =>
-      range.visible?.transition(one) !== false && isRetained?.(one) !== false ? healthEvent(one) : undefined,
+      range.visible?.transition(one) !== false && isRetained?.(one) !== false
+        ? healthEvent(history.withOutput(one))
+        : undefined,
   });
 }
 

@@ -16,7 +16,8 @@ import {
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isSameCheck } from "./same-rows.ts";
 import { invalidateCheckSessions } from "../sessions/session.ts";
-import { putCheck } from "./health-history.ts";
+import { eraseRecordedOutputs, putCheck, type CheckOwner } from "./health-history.ts";
+import { namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -100,6 +101,29 @@ export function* deleteCheck(
   if (existing.ServiceID === "") scope.raiseIndex(servicesIndex, index);
   checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
   yield* invalidateSessions(scope, index, existing);
+}
+
+/** Like `deleteCheck`, and erases the check's outputs from the health history. */
+// oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
+export function* deregisterCheck(
+  scope: Scope,
+  index: number,
+  node: string,
+  checkId: string,
+): SlicedWork<void> {
+  const existing = getCheck(scope, node, checkId);
+  if (existing !== undefined) yield* eraseOutputs(scope, index, [node, existing.ServiceID, checkId]);
+  yield* deleteCheck(scope, index, node, checkId);
+}
+
+/** Erases the recorded outputs of a node's checks, an instance's checks or one check, even if they are gone. */
+export function* eraseOutputs(scope: Scope, index: number, owner: CheckOwner): SlicedWork<void> {
+  // A namespace that once had an instance on a node has copies of the node's own transitions.
+  const [, serviceId = ""] = owner;
+  for (const holder of serviceId === "" ? namespaceScopes(scope) : [scope]) {
+    yield* eraseRecordedOutputs(holder, index, owner);
+    yield;
+  }
 }
 
 /** Sessions of every namespace may depend on a node's own check. */

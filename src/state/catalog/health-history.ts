@@ -5,14 +5,21 @@ import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
 import { instancesOf, services, checks, rowKey } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
-import { healthHistoryLimits, HealthHistoryLog } from "./health-history-log.ts";
+import { healthHistoryLimits, HealthHistoryLog, type CheckOwner } from "./health-history-log.ts";
 import { topic, type WatchTopic } from "../store/watch.ts";
 import type { Scope } from "../store/scope.ts";
+import { forEachEntry } from "../store/history-log.ts";
 import { Cell } from "../store/cell.ts";
 import { systemMetadata, getSystemMetadata } from "../cluster/system-metadata.ts";
+import { healthRecordingKeys } from "../../domain/well-known-names.ts";
 
-/** System metadata key that turns recording on. */
-export const healthHistoryKey = "health-history";
+export type { CheckOwner };
+
+/**
+ * `permanent` keeps a check's outputs, as releases below feature level 16 do. In the mode `erasable`, a deregistration
+ * erases them. Those releases take that mode for `off`, so their history is empty wherever they start to replay.
+ */
+export type RecordingMode = keyof typeof healthRecordingKeys | "off";
 
 export const healthHistoryLog = new Cell("health-journal", "scope", () => new HealthHistoryLog());
 
@@ -30,8 +37,13 @@ export interface TransitionQuery {
   readonly node: string;
 }
 
+export function recordingMode(scope: Scope): RecordingMode {
+  if (getSystemMetadata(scope, healthRecordingKeys.permanent) !== undefined) return "permanent";
+  return getSystemMetadata(scope, healthRecordingKeys.erasable) === undefined ? "off" : "erasable";
+}
+
 export function isRecordingHealth(scope: Scope): boolean {
-  return getSystemMetadata(scope, healthHistoryKey) !== undefined;
+  return recordingMode(scope) !== "off";
 }
 
 export function* shrinkHealthHistory(scope: Scope, bytesMax: number): SlicedWork<void> {
@@ -39,10 +51,20 @@ export function* shrinkHealthHistory(scope: Scope, bytesMax: number): SlicedWork
   scope.fire(rewrittenTopic);
 }
 
-/** Follows a write of `healthHistoryKey`. Its removal discards the history, so that all servers are equal again. */
-export function applyHealthRecording(scope: Scope): void {
-  if (!isRecordingHealth(scope)) healthHistoryLog.write(scope).clear();
+/** Follows a write of one of `healthRecordingKeys`. Discards a history that older servers lack, so that all are equal. */
+export function applyHealthRecording(scope: Scope, before: RecordingMode): void {
+  const mode = recordingMode(scope);
+  if (mode === "off" || (mode === "permanent" && before === "erasable"))
+    healthHistoryLog.write(scope).clear();
   scope.fire(rewrittenTopic);
+}
+
+/** Erases the outputs that one scope has recorded for an owner in the mode `erasable`. Reads no other transition. */
+export function* eraseRecordedOutputs(scope: Scope, index: number, owner: CheckOwner): SlicedWork<void> {
+  if (!healthHistoryLog.read(scope).hasErasable(owner)) return;
+  const history = healthHistoryLog.write(scope);
+  history.erasedIndex = index;
+  yield* forEachEntry(yield* history.erase(owner), (transition) => notifyReaders(scope, transition));
 }
 
 /** Stores a check, and records a change of its status. */
@@ -73,7 +95,13 @@ function recordTransition(scope: Scope, Index: number, before: HealthCheck, afte
     Time: timeOf(scope, after),
     Index,
   };
-  if (healthHistoryLog.write(scope).append(transition)) scope.fire(rewrittenTopic);
+  const history = healthHistoryLog.write(scope);
+  const entry = recordingMode(scope) === "erasable" ? history.splitOutput(transition) : transition;
+  if (history.append(entry)) scope.fire(rewrittenTopic);
+  notifyReaders(scope, transition);
+}
+
+function notifyReaders(scope: Scope, { Node, ServiceID, ServiceName }: HealthTransition): void {
   scope.fire(nodeTopic(Node));
   if (ServiceID === "") scope.fire(hostTopic(Node));
   if (ServiceName !== "") scope.fire(serviceTopic(ServiceName));
@@ -103,13 +131,16 @@ function truncated(output: string): string {
 export function transitionsOf(scope: Scope, query: TransitionQuery): HealthTransition[] {
   const history = healthHistoryLog.read(scope.unwatched("topicsOf covers the matching transitions"));
   for (const covering of topicsOf(scope, query)) scope.dependOn(covering);
-  return completeWork(history.retained(completeWork(history.filter(matcherOf(scope, query), Infinity))));
+  const matching = completeWork(history.filter(matcherOf(scope, query), Infinity));
+  return completeWork(history.retained(matching)).map((entry) => history.withOutput(entry));
 }
 
 /** Returns the matching transitions from `index` on, oldest first. */
 export function transitionsSince(scope: Scope, query: TransitionQuery, index: number): HealthTransition[] {
-  const recent = healthHistoryLog.read(scope).tail(({ Index }) => Index >= index);
-  return recent.length === 0 ? recent : recent.filter(matcherOf(scope, query));
+  const history = healthHistoryLog.read(scope);
+  const recent = history.tail(({ Index }) => Index >= index);
+  if (recent.length === 0) return recent;
+  return recent.filter(matcherOf(scope, query)).map((entry) => history.withOutput(entry));
 }
 
 /** Returns the topics that cover the matching transitions. */
@@ -120,12 +151,20 @@ function topicsOf(scope: Scope, { service, node }: TransitionQuery): readonly Wa
 
 /** Returns the query index of `transitionsOf`. The history has no table index, which older servers would not raise. */
 export function transitionsIndex(scope: Scope, { service }: TransitionQuery): number {
-  const started = scope.isDefault ? undefined : systemMetadata.get(scope, healthHistoryKey)?.ModifyIndex;
+  const history = healthHistoryLog.read(scope.unwatched("only changed content wakes the reader"));
+  const started = scope.isDefault ? undefined : startIndex(scope);
   return Math.max(
     started ?? systemMetadata.lastIndex(scope),
     service === "" ? 0 : services.lastIndex(scope),
-    healthHistoryLog.read(scope.unwatched("only changed content wakes the reader")).last?.Index ?? 0,
+    history.last?.Index ?? 0,
+    history.erasedIndex,
   );
+}
+
+/** Returns the index at which the current mode of recording was written. */
+function startIndex(scope: Scope): number | undefined {
+  const mode = recordingMode(scope);
+  return mode === "off" ? undefined : systemMetadata.get(scope, healthRecordingKeys[mode])?.ModifyIndex;
 }
 
 function hostsOf(scope: Scope, service: string): ReadonlySet<string> {

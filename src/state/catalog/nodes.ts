@@ -8,7 +8,7 @@ import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
-import { checkKeyProblem, deleteCheck, ensureCheck } from "./checks.ts";
+import { checkKeyProblem, deleteCheck, ensureCheck, eraseOutputs } from "./checks.ts";
 import {
   getCheck,
   getNode,
@@ -52,7 +52,7 @@ export function* ensureNode(scope: Scope, index: number, node: Node): SlicedWork
   if (problem !== undefined) return new Refusal(problem);
   const sameId = node.ID === "" ? undefined : getNodeById(scope, node.ID);
   if (sameId !== undefined && !isSameName(sameId.Node, node.Node)) {
-    yield* deleteNode(scope, index, sameId.Node);
+    yield* deregisterNode(scope, index, sameId.Node);
   }
   const existing = sameId ?? getNode(scope, node.Node);
   const row: Node = { ...node, CreateIndex: existing?.CreateIndex ?? index, ModifyIndex: index };
@@ -78,6 +78,12 @@ export function* deleteNode({ partition: scope }: Scope, index: number, name: st
   nodes.delete(scope, index, foldName(name));
   markAbsent(scope, index, nodeTarget(name));
   yield* invalidateNodeSessions(scope, index, existing.Node);
+}
+
+/** Like `deleteNode`, and erases the outputs of all its checks from the health history, even if it has left. */
+export function* deregisterNode(scope: Scope, index: number, name: string): SlicedWork<void> {
+  yield* eraseOutputs(scope, index, [name]);
+  yield* deleteNode(scope, index, name);
 }
 
 function* deleteServices(scope: Scope, index: number, node: string): SlicedWork<void> {

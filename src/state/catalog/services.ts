@@ -3,7 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import type { NodeService, RegisteredService, Weights } from "../../wire/definitions/service.ts";
-import { deleteCheck } from "./checks.ts";
+import { deleteCheck, eraseOutputs } from "./checks.ts";
 import { checksOfService, getNode, getService, rowKey, services, checks } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isEqualIgnoring, isSameService } from "./same-rows.ts";
@@ -97,6 +97,18 @@ export function* deleteService(
   if (existing.ID !== "") markAbsent(scope, index, instanceTarget(node, existing));
   releaseVirtualIps(scope, index, existing);
   yield;
+}
+
+/** Like `deleteService`, and erases the instance's outputs from the health history, even if its node has left. */
+// oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
+export function* deregisterService(
+  scope: Scope,
+  index: number,
+  node: string,
+  serviceId: string,
+): SlicedWork<void> {
+  if (serviceId !== "") yield* eraseOutputs(scope, index, [node, serviceId]);
+  yield* deleteService(scope, index, node, serviceId);
 }
 
 /** Normalizes a registration for storage: valid weights and the given indexes. */

@@ -125,6 +125,11 @@ export abstract class HistoryLog<Entry> {
     this.#bytes += this.bytesOf(entry);
   }
 
+  /** Follows a change that has lowered `bytesOf` an entry. */
+  protected discount(bytes: number): void {
+    this.#bytes -= bytes;
+  }
+
   /** Drops the entries beyond the limits. A full history log keeps its newer half, which amortizes the scan. */
   protected shrinkToLimits(): SlicedWork<void> {
     const { bytesMax } = this;

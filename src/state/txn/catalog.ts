@@ -7,9 +7,9 @@ import * as codes from "../../domain/errors/codes.ts";
 import { asSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { TxnOp, TxnResult } from "../../wire/txn/structs.ts";
-import { checkKeyProblem, deleteCheck, ensureCheck } from "../catalog/checks.ts";
-import { deleteNode, ensureNode } from "../catalog/nodes.ts";
-import { deleteService, ensureService } from "../catalog/services.ts";
+import { checkKeyProblem, deregisterCheck, ensureCheck } from "../catalog/checks.ts";
+import { deregisterNode, ensureNode } from "../catalog/nodes.ts";
+import { deregisterService, ensureService } from "../catalog/services.ts";
 import { getCheck, getNode, getNodeById, getService } from "../catalog/tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { Refusal } from "../store/refusal.ts";
@@ -98,7 +98,7 @@ const bindNode: Binder<"Node"> = (outer, index, { Verb, Node: node }) => {
       return getNodeById(scope, node.ID);
     },
     write: () => ensureNode(scope, index, node),
-    remove: () => deleteNode(scope, index, node.Node),
+    remove: () => deregisterNode(scope, index, node.Node),
     casIgnoresRefusal: () => !hasLegacyRules(scope),
   };
 };
@@ -112,7 +112,11 @@ const bindService: Binder<"Service"> = (outer, index, { Verb, Node: node, Servic
     subject: () => `service ${quoteGo(service.ID)} on node ${quoteGo(node)}`,
     stored: () => getService(scope, node, service.ID),
     write: () => asSliced(ensureService(scope, index, node, service)),
-    remove: () => deleteService(scope, index, node, service.ID),
+    *remove() {
+      // Nothing has authorized the caller for the outputs of an absent instance.
+      if (getService(scope, node, service.ID) === undefined) return;
+      yield* deregisterService(scope, index, node, service.ID);
+    },
     casIgnoresRefusal: () => false,
   };
 };
@@ -127,7 +131,7 @@ const bindCheck: Binder<"Check"> = (outer, index, { Verb, Check: check }) => {
     subject: () => `check ${quoteGo(check.CheckID)} on node ${quoteGo(check.Node)}`,
     stored: () => getCheck(scope, check.Node, check.CheckID),
     write: () => ensureCheck(scope, index, check),
-    remove: () => deleteCheck(scope, index, check.Node, check.CheckID),
+    remove: () => deregisterCheck(scope, index, check.Node, check.CheckID),
     casIgnoresRefusal: () => !hasLegacyRules(scope),
   };
 };

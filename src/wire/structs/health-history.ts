@@ -6,8 +6,7 @@ import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
-/** One status change of a check. It names the check's owner at that time, which decides who may read it. */
-export const HealthTransition = struct("HealthTransition", {
+const transitionMembers = {
   Node: str,
   CheckID: str,
   Name: str,
@@ -19,7 +18,10 @@ export const HealthTransition = struct("HealthTransition", {
   /** By the leader's clock; absent if the command carried no time. */
   Time: field(instantMs, { omitEmptyJson: true }),
   Index: uint,
-});
+};
+
+/** One status change of a check. It names the check's owner at that time, which decides who may read it. */
+export const HealthTransition = struct("HealthTransition", transitionMembers);
 export type HealthTransition = Infer<typeof HealthTransition>;
 
 /** Argument of Health.History. Empty selectors match all. */
@@ -48,4 +50,13 @@ export type HealthHistory = Infer<typeof HealthHistory>;
 export const HealthHistoryRecord = struct("HealthJournalRecord", {
   CompactAtBytes: uint,
   Transitions: list(HealthTransition),
+});
+
+/** Like `HealthHistoryRecord`, for a history from which deregistrations erase outputs. */
+export const ErasableHealthRecord = struct("ErasableHealthRecord", {
+  CompactAtBytes: uint,
+  ErasedIndex: uint,
+  Transitions: list(
+    struct("RecordedTransition", { ...transitionMembers, IsErasable: field(bool, { omitEmptyWire: true }) }),
+  ),
 });

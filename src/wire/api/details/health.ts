@@ -42,6 +42,7 @@ service that owned the check then.
 | more than 8 MiB in all | the older half goes, whichever checks it belongs to |
 | output beyond 1,024 bytes | it ends in \`…\` |
 | registration, deregistration, maintenance | they change no check's status. A removed check's transitions stay |
+| the outputs of a deregistered check, instance or node | \`Output\` becomes empty. Outputs stay if the node only leaves or fails, or if 1.0.0-rc.4 or earlier recorded them |
 | changes that an agent could not report | an agent without a leader sends only its latest status afterwards |
 | the time of a change by a \`session\` check | unless the session was destroyed or expired |
 | checks imported from a peer | ask the peer |`;
