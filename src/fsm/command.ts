@@ -150,7 +150,7 @@ export interface RecordKind<T> {
 export interface SnapshotRecord {
   readonly kind: RecordKind<never>;
   readonly value: unknown;
-  /** Replaces `value` in checksums, if earlier releases write the same row in this form. */
+  /** Replaces `value` in checksums, if earlier releases write the same row in this form. `null` if they omit it. */
   readonly comparedValue?: unknown;
 }
 /** Declares a record to be written; erases its type. */

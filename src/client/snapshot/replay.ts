@@ -76,11 +76,20 @@ function findingsOf(before: StateItems, after: StateItems): readonly ReplayFindi
   for (const [kind, items] of before) {
     for (const [key, record] of items) {
       const saved = after.get(kind)?.get(key);
-      const paths = saved === undefined ? [] : lostFields(record, saved);
+      const paths = saved === undefined ? [] : lostFields(record, saved).filter(isOwnPath(kind));
       if (paths.length > 0) findings.push({ kind, key, outcome: "dropped", paths });
     }
   }
   return findings.filter((finding) => !isMovedName(finding));
+}
+
+/** Fields with which the record of a service or check repeats its node, or says that it does not. */
+const nodePaths =
+  /^(?:Datacenter|ID|Address|TaggedAddresses|NodeMeta|Locality|CreateIndex|ModifyIndex|SkipNodeUpdate)(?:\.|$)/u;
+
+/** Writers differ in when they repeat a node. Its own record shows any loss. */
+function isOwnPath(kind: string): (path: string) => boolean {
+  return (path) => (kind !== "service" && kind !== "check") || !nodePaths.test(path);
 }
 
 /** Consul 1.13 moved the service name of a virtual IP. The item's key is that name, so it is unchanged. */

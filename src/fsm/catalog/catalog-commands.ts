@@ -118,28 +118,41 @@ export const catalogPart: SnapshotPart = {
   ],
 };
 
-/** As in Consul, each record of a service or check repeats its node. A larger node would multiply the snapshot. */
+/**
+ * As in Consul, each record of a service or check repeats its node. A larger node would multiply the snapshot. The
+ * upgrade check of 1.0.0-rc.4 reports a repeated node above this size as lost, so the size must not grow.
+ */
 const repeatedNodeBytesMax = 4 * 1024;
-
-/** Names the node, and makes every release and Consul keep the one that an earlier record has restored. */
-function withoutNodeFields({ Node, PeerName }: LoggedRegistration): LoggedRegistration {
-  return LoggedRegistration.make({ Node, PeerName, SkipNodeUpdate: true });
-}
 
 function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotRecord> {
   if (view.namespace !== "") return yield* namespaceRecords(view);
   for (const node of nodes.scan(view).values()) {
     const own = { ...registrationOf(node), ...(isLegacy && { PeerName: null }) };
     yield record(own);
-
-    const isRepeated = sizeOf(node) <= repeatedNodeBytesMax;
-    const rowRecord = (row: Partial<LoggedRegistration>): SnapshotRecord =>
-      isRepeated
-        ? record({ ...own, ...row })
-        : { ...record({ ...withoutNodeFields(own), ...row }), comparedValue: { ...own, ...row } };
-    for (const row of servicesOfNode(view, node.Node)) yield rowRecord({ Service: snapshotRow(row) });
-    for (const Check of nodeChecks(view, node.Node)) yield rowRecord({ Check });
+    if (sizeOf(node) > repeatedNodeBytesMax) yield* largeNodeRecords(own, rowsOfNode(view, node));
+    else for (const row of rowsOfNode(view, node)) yield record({ ...own, ...row });
   }
+}
+
+type Row = Pick<Partial<LoggedRegistration>, "Service" | "Check">;
+
+function* rowsOfNode(view: Scope, { Node }: Node): Generator<Row> {
+  for (const row of servicesOfNode(view, Node)) yield { Service: snapshotRow(row) };
+  for (const Check of nodeChecks(view, Node)) yield { Check };
+}
+
+/**
+ * Writes rows that only name their node. Consul's restore empties the node at such a record, so the node follows once
+ * more. `SkipNodeUpdate` would also prevent that, but the upgrade checks before 1.0.0-rc.4 report it as lost.
+ */
+function* largeNodeRecords(own: LoggedRegistration, rows: Iterable<Row>): Generator<SnapshotRecord> {
+  const name = LoggedRegistration.make({ Node: own.Node, PeerName: own.PeerName });
+  let hasRows = false;
+  for (const row of rows) {
+    hasRows = true;
+    yield { ...record({ ...name, ...row }), comparedValue: { ...own, ...row } };
+  }
+  if (hasRows) yield { ...record(own), comparedValue: null };
 }
 
 /** The default namespace has written the nodes. */

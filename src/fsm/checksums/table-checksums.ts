@@ -40,6 +40,7 @@ export function* tableChecksums(records: Iterable<SnapshotRecord>): SlicedWork<T
   const tables = new Map<string, { -readonly [K in keyof TableChecksum]: TableChecksum[K] }>();
   const writer = new MsgpackWriter();
   for (const { kind, value, comparedValue = value } of records) {
+    if (comparedValue === null) continue;
     const { table: Table, codec, isOptional } = kind;
     let total = tables.get(Table);
     if (total === undefined) {
