@@ -140,6 +140,21 @@ test("an idle follower holds its first write after missed heartbeats", () => {
   expect(cluster.run(() => http(host, "PUT /v1/kv/a", { body: "1" })).text).toBe("true");
 });
 
+test("a key's renewal moves on from the frozen server that has received it", () => {
+  const { cluster, host } = start("client");
+  cluster.run(() => http(host, "PUT /v1/kv/a?ttl=1h", { body: "1" }));
+  const renew = (): string => cluster.run(() => http(host, "PUT /v1/kv/a?renew=1h")).text;
+
+  // The agent may use any server, so each has its turn.
+  for (const server of cluster.servers) {
+    server.stall(5_000);
+    const startMs = cluster.scheduler.nowMs;
+    expect(renew()).toBe("true");
+    expect(cluster.scheduler.nowMs - startMs).toBeLessThan(5_000);
+    cluster.pass(8_000);
+  }
+});
+
 test("a held write outlasts a follower's loss of its leader, as a sent one does", () => {
   const { cluster, host } = start(
     "follower",

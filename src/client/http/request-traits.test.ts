@@ -62,7 +62,7 @@ test.each<[string, object]>([
   ],
   ["PUT /v1/kv/a acquire cas", { repeat: "never" }],
   ["PUT /v1/kv/a queue acquire wait", { repeat: "safe", waitsFor: "lock" }],
-  ["PUT /v1/kv/a renew", { repeat: "never", isRenewal: true }],
+  ["PUT /v1/kv/a renew", { repeat: "safe", isRenewal: true }],
   ["PUT /v1/kv/a add constructor", { repeat: "never" }],
   ["PUT /v1/barrier/a", { repeat: "never" }],
   ["PUT /v1/barrier/a round", { repeat: "safe" }],

@@ -4,7 +4,7 @@ import { hasCode, isDenial } from "../../domain/errors/match.ts";
 import { encodeCounter, parseCounter } from "../../domain/counter-value.ts";
 import { byteString, bytesOf, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { txnApplyExtended } from "../../wire/txn/methods.ts";
+import { keyRenew, txnApplyExtended } from "../../wire/txn/methods.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
@@ -60,7 +60,8 @@ export async function coordinationWrite(
     IdempotencyKey: Verb === "renew" ? "" : parseIdempotencyKey(request),
   });
 
-  const { Results, Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
+  const method = Verb === "renew" ? keyRenew : txnApplyExtended;
+  const { Results, Errors, Index } = await context.rpc.call(method, args).catch(rethrowRefusal);
   const refusal = Errors?.[0]?.What;
   if (hasCode(refusal, codes.renewalFailed)) return jsonResponse(request, "false");
   if (refusal !== undefined) throw new HttpError(isDenial(refusal) ? 403 : 409, refusal);

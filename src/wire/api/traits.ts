@@ -62,7 +62,7 @@ export const routeTraits: Readonly<Record<string, RouteTraits>> = {
       delay: { feature: "delays" },
       acquire: { repeat: "never" },
       release: { repeat: "never" },
-      renew: { repeat: "never", feature: "coordination", isRenewal: true },
+      renew: { repeat: "safe", feature: "coordination", isRenewal: true },
       shared: { repeat: "never", feature: "coordination" },
       limit: { repeat: "never", feature: "coordination" },
       queue: { repeat: "safe", feature: "coordination", waitsFor: "lock" },
