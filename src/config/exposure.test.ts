@@ -14,13 +14,13 @@ const sealed = {
   acl: { enabled: true, default_policy: "deny" },
   audit: { enabled: true, sink: { all: { path: "a" } } },
   encrypt: key,
-  http_config: { reject_kv_path_traversal: true },
   tls: { internal_rpc: { verify_incoming: true, verify_outgoing: true, verify_server_hostname: true } },
 };
 
 test("reports the findings for a default server", () => {
   const always = ["rights", "audit log", "gossip", "calls between agents", "names of servers"];
-  expect(open({})).toEqual([...always, "keys that climb"]);
+  expect(open({})).toEqual(always);
+  expect(open({ http_config: { reject_kv_path_traversal: false } })).toEqual([...always, "keys that climb"]);
   expect(
     open({ client_addr: "0.0.0.0" }, { isRoot: true, isDataOpen: true, openFiles: ["/etc/a.hcl"] }),
   ).toEqual([
@@ -28,7 +28,6 @@ test("reports the findings for a default server", () => {
     "HTTP in the clear",
     "busy callers",
     "DNS",
-    "keys that climb",
     "data folder",
     "files with secrets",
     "user",
@@ -37,9 +36,9 @@ test("reports the findings for a default server", () => {
 
 test("the key against path traversal works under its former name", () => {
   const { config, warnings } = testLoad("-config-file f.json", {
-    "f.json": { http_config: { refuse_climbing_keys: true } },
+    "f.json": { http_config: { refuse_climbing_keys: false } },
   });
-  expect({ rejects: config.http.rejectsKeyTraversal, warnings }).toEqual({ rejects: true, warnings: [] });
+  expect({ rejects: config.http.rejectsKeyTraversal, warnings }).toEqual({ rejects: false, warnings: [] });
 });
 
 test("a hardened configuration has no findings", () => {

@@ -200,7 +200,7 @@ function listenerItems({
       title: "KV path traversal",
       isOpen: !http.rejectsKeyTraversal,
       open: "tools that use keys as file names are exposed to path traversal",
-      closed: "keys with a . or .. segment are rejected",
+      closed: "new keys with a . or .. segment are rejected",
       remedy: "http_config { reject_kv_path_traversal = true }",
     },
     {

@@ -394,6 +394,6 @@ test("documents have the API's field names, base64 values and RFC 3339 times", a
     { Node: "n1", ID: "web", Address: "127.0.0.1", Port: 80, Status: "critical" },
   ]);
   expect(await read("operator security -format=json")).toContainEqual(
-    expect.objectContaining({ Name: "keys that climb", Title: "KV path traversal", Open: true }),
+    expect.objectContaining({ Name: "keys that climb", Title: "KV path traversal", Open: false }),
   );
 });

@@ -31,6 +31,7 @@ function httpTimeoutMs(
 
 export function buildHttp(context: BuildContext): HttpConfig {
   const { settings, problems } = context;
+  const skipsKeyValidation = settings.bool("disable_kv_key_validation");
   return {
     blockEndpoints: settings.strings("http_config.block_endpoints"),
     allowWriteFrom: readCidrs(
@@ -44,9 +45,9 @@ export function buildHttp(context: BuildContext): HttpConfig {
     headerBytesMax: limit(settings.number("http_config.max_header_bytes")),
     bodyBytesMax: limit(settings.number("http_config.max_body_bytes")) ?? Number.MAX_SAFE_INTEGER,
     rejectsKeyTraversal:
-      settings.bool("http_config.reject_kv_path_traversal") === true ||
-      settings.bool("disable_kv_key_validation") === false,
-    rejectsPaddedKeys: settings.bool("disable_kv_key_validation") === false,
+      skipsKeyValidation === false ||
+      (settings.bool("http_config.reject_kv_path_traversal") ?? skipsKeyValidation !== true),
+    rejectsPaddedKeys: skipsKeyValidation === false,
     timeouts: {
       readMs: httpTimeoutMs(context, "http_config.read_timeout", 1),
       readHeaderMs: httpTimeoutMs(context, "http_config.read_header_timeout", 1),

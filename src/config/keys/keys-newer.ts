@@ -10,7 +10,7 @@ export const newerKeys = [
   ["default_intention_policy", "string", unset, "restart", "",
     "Decision when no intention matches: `allow` or `deny`. If unset, `acl.default_policy`, or `allow` without ACLs."],
   ["disable_kv_key_validation", "bool", unset, "restart", "",
-    "`false` rejects writes of KV keys with a `.` or `..` segment, or with white space at either end."],
+    "`false` rejects writes of KV keys with white space at either end, and new keys with a `.` or `..` segment. `true` accepts both. If unset, only such segments are rejected."],
   ["http_config.read_timeout", "duration", unset, "restart", "",
     "Time to send the headers of a request, and again to send its body. At least `1s`. A body must always advance by 64 KiB per minute. For all four HTTP timeouts, 0 or less means unset, and a smaller value is raised to the minimum with a warning. None runs while a blocking query waits or a stream is quiet."],
   ["http_config.read_header_timeout", "duration", unset, "restart", "",

@@ -6,6 +6,8 @@ import { NoLeaderError } from "../../ports/consensus.ts";
 import { areas, entriesOf } from "../../wire/api/table.ts";
 import { allRoutes } from "../all-routes.ts";
 import { createApp } from "../app.ts";
+import { clientOf } from "../testing/in-process.ts";
+import { HttpWorld } from "../testing/world.ts";
 import { blockedText } from "../types.ts";
 
 const routes = allRoutes(testAgent().agent);
@@ -21,16 +23,18 @@ function blocking(blockedEndpoints: readonly string[], { log = silentLog, served
     responseHeaders: {},
     unprintableCharFilter: true,
   });
-  return async (method: string, path: string, search = "") =>
-    app({
+  return async (method: string, target: string, body = "") => {
+    const [path = "", search = ""] = target.split("?");
+    return app({
       method,
       path,
       search,
       header: () => undefined,
-      body: () => Promise.resolve(new Uint8Array(0)),
+      body: () => Promise.resolve(new TextEncoder().encode(body)),
       signal: AbortSignal.abort(),
       remoteAddress: "127.0.0.1",
     });
+  };
 }
 
 test("each blocked route is refused, whichever character is encoded", async () => {
@@ -54,7 +58,7 @@ test("each blocked route is refused, whichever character is encoded", async () =
 });
 
 test.each([
-  ["/v1/kv", ["kv:", "key:a", "folder:a/", "locks"], "sessions"],
+  ["/v1/kv/", ["kv:", "key:a", "folder:a/", "locks", "activity"], "sessions"],
   ["/v1/kv/é a/", ["kv:é a/", "key:é a/b"], "kv:é%20a/"],
   ["/v1/health/service/db", ["health:db"], "health:web"],
   ["/v1/health/state/critical", ["checks:critical", "checks:not-passing"], "checks:passing"],
@@ -68,7 +72,7 @@ test.each([
 ])("blocking %s refuses the stream topics %j, but not %s", async (prefix, refused, allowed) => {
   const send = blocking([prefix]);
   const statusOf = async (...topics: string[]): Promise<number> =>
-    (await send("GET", "/v1/stream", topics.map((one) => `topic=${encodeURIComponent(one)}`).join("&")))
+    (await send("GET", `/v1/stream?${topics.map((one) => `topic=${encodeURIComponent(one)}`).join("&")}`))
       .status;
   for (const topic of refused) expect(await statusOf(allowed, topic)).toBe(403);
   expect(await statusOf(allowed)).not.toBe(403);
@@ -84,20 +88,47 @@ function warnedRoutes(...prefixes: string[]): string[] {
   return warned;
 }
 
-test("the startup warning names each open route that reaches blocked keys", () => {
-  const warned = warnedRoutes("/v1/kv/a/");
-  const unnamed = entries
-    .filter(({ operation }) => JSON.stringify(operation.permissions).includes("key:"))
-    .map(({ path }) => path)
-    .filter((path) => !warned.some((one) => path.startsWith(one)));
-  // The last two return no keys.
-  expect([...new Set(unnamed)]).toEqual([
-    "/v1/kv/{key}",
-    "/v1/mirrors/feeds",
-    "/v1/operator/external-checks",
-  ]);
-  expect(warnedRoutes("/v1/kv/a/", "/v1/locks/a/")).not.toContain("/v1/locks/");
-  expect(warnedRoutes("/v1/kv")).not.toContain("/v1/stream");
-  expect(warnedRoutes("/v1/kv/a/", ...warned)).toEqual([]);
+test("the startup warning names Consul's open routes to blocked keys", () => {
+  expect(warnedRoutes("/v1/kv/a/")).toEqual(["/v1/txn", "/v1/snapshot"]);
+  expect(warnedRoutes("/v1/kv", "/v1/txn", "/v1/snapshot")).toEqual([]);
   expect(warnedRoutes("/v1/acl")).toEqual([]);
+});
+
+test("a block of all keys covers each route of ours that needs a permission on keys", async () => {
+  const send = blocking(["/v1/kv/"]);
+  const open = new Set<string>();
+  for (const { method, path, operation } of entries) {
+    if (!JSON.stringify(operation.permissions).includes("key:")) continue;
+    const { body } = await send(method, `${path.replaceAll(/\{\w+\}/gu, "ab")}?topic=kv:`);
+    if (body !== blockedText) open.add(path);
+  }
+  // The first is Consul's, and the others return no keys.
+  expect([...open].sort()).toEqual(["/v1/txn", "/v1/mirrors/feeds", "/v1/operator/external-checks"].sort());
+});
+
+test.each<[string, (key: string) => unknown]>([
+  ["GET locks/KEY", () => ""],
+  ["PUT barrier/KEY?session=a&count=1", () => ""],
+  ["PUT queue/claim/KEY?session=a", () => ""],
+  ["GET queue/dead/KEY", () => ""],
+  ["PUT kv-history/revert?key=KEY&version=1", () => ""],
+  ["PUT kv-history/purge?key=KEY", () => ""],
+  ["PUT kv-batch", (Key) => ({ Verb: "set", Key })],
+  ["PUT mirror/m", (Prefix) => ({ Prefix })],
+  ["PUT mirror/m", (TargetPrefix) => ({ Prefix: "other/", TargetPrefix })],
+])("a block of some keys covers %s for only those", async (line, bodyOf) => {
+  const send = clientOf(new HttpWorld().rpc, undefined, ["/v1/kv/secret/"]);
+  const textOf = async (key: string): Promise<string> =>
+    (await send(line.replace("KEY", key), bodyOf(key))).text;
+
+  expect(await textOf("secret/a/")).toBe(blockedText);
+  expect(await textOf("public/a/")).not.toBe(blockedText);
+});
+
+test("a purge or a mirror of a shorter prefix would write blocked keys", async () => {
+  const send = clientOf(new HttpWorld().rpc, undefined, ["/v1/kv/app/secret/"]);
+
+  expect((await send("PUT kv-history/purge?key=app/&recurse")).text).toBe(blockedText);
+  expect((await send("PUT kv-history/purge?key=app/")).text).not.toBe(blockedText);
+  expect((await send("PUT mirror/m", { Prefix: "a/", TargetPrefix: "/" })).text).toBe(blockedText);
 });

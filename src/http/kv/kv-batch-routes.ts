@@ -16,6 +16,8 @@ import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { refuseBlockedKey } from "../guards/blocked-endpoints.ts";
+import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { refuseTtl } from "./kv-params.ts";
 import { UploadBudget } from "./upload-budget.ts";
 import { checkKvOp } from "../txn/txn-ops.ts";
@@ -58,6 +60,8 @@ async function handle(
     const mustWait = slots.isFull;
     const parseAndSend = async (): Promise<KVBatchResponse> => {
       const ops = await context.slicer.run(parseBatch(body, context));
+      const checking = refuseClimbingKeys(request, ops);
+      if (checking !== undefined) await checking;
       // Its keys were unknown during the wait, so its sender's later writes have not kept their order.
       if (mustWait && request.signal.aborted) throw new AbandonedError();
       return send(ops);
@@ -130,6 +134,7 @@ function parseLine(line: Uint8Array, number: number, context: HttpContext): KVBa
     const json = parseJsonText(decodeTextFile(line));
     assertKnownFields(json, { names: KVBatchOp.fieldNames });
     const op = KVBatchOp.fromJson(json, "", "input");
+    refuseBlockedKey(context, op.Key);
     checkKvOp(op, context);
     return op;
   } catch (error) {

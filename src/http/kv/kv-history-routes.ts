@@ -19,6 +19,8 @@ import {
 } from "../../wire/kv/history.ts";
 import { parseBody } from "../request-fields.ts";
 import { parseHistoryLimitsBody } from "./kv-history-limits.ts";
+import { refuseBlockedKey } from "../guards/blocked-endpoints.ts";
+import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { checkKeyName, missingKey, refuseConflicts, refuseTtl } from "./kv-params.ts";
 import { rawValueResponse } from "./kv-raw.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
@@ -101,23 +103,30 @@ async function deletedKeys(
   });
 }
 
-function parseRevert(request: RoutedRequest, context: HttpContext): Partial<KeyRevertRequest> {
+function parseRevert(
+  request: RoutedRequest,
+  context: HttpContext,
+): Partial<KeyRevertRequest> | Promise<Partial<KeyRevertRequest>> {
   const { query } = request;
   const Key = keyParam(request);
+  refuseBlockedKey(context, Key);
   checkKeyName(Key, context);
   refuseTtl(request);
   const CAS = query.has("cas");
-  return {
+  const fields = {
     Key,
     Version: indexParam(query, "version", 1),
     CAS,
     ModifyIndex: CAS ? indexParam(query, "cas", 0) : 0,
   };
+  return refuseClimbingKeys(request, [{ Verb: "set", Key }])?.then(() => fields) ?? fields;
 }
 
 function parsePurge(request: RoutedRequest): Partial<KeyPurgeRequest> {
   const IsPrefix = request.query.has("recurse");
-  return { Key: keyParam(request, IsPrefix), IsPrefix };
+  const Key = keyParam(request, IsPrefix);
+  refuseBlockedKey(request.context, Key, IsPrefix);
+  return { Key, IsPrefix };
 }
 
 async function parseLimits(request: RoutedRequest): Promise<{ readonly Limits: KeyHistoryLimits }> {

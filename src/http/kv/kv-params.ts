@@ -71,18 +71,14 @@ export function checkBodyLength(request: RoutedRequest, bytesMax: number, settin
 
 /** ASCII only: keys are byte strings, so `\s` would match the last byte of "à". */
 const padded = /^[ \t\r\n]|[ \t\r\n]$/u;
-const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/u;
 
-/** Throws `HttpError` 400 for a key with "." or ".." segments or with padding, if the configuration forbids them. */
+/** Throws `HttpError` 400 for a key with padding, if the configuration forbids it. */
 export function checkKeyName(
   key: string,
-  { rejectsKeyTraversal, rejectsPaddedKeys }: Pick<HttpContext, "rejectsKeyTraversal" | "rejectsPaddedKeys">,
+  { rejectsPaddedKeys }: Pick<HttpContext, "rejectsPaddedKeys">,
 ): void {
   if (rejectsPaddedKeys === true && padded.test(key)) {
     throw new HttpError(400, "Keys that begin or end with white space are refused by agent configuration");
-  }
-  if (rejectsKeyTraversal === true && dotSegment.test(key)) {
-    throw new HttpError(400, 'Keys with a segment "." or ".." are refused by agent configuration');
   }
 }
 

@@ -7,6 +7,7 @@ import { quoteJsonList } from "../../wire/schema/json-text.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
 import { DirEntry, type IndexedDirEntries, type KvOp } from "../../wire/kv/structs.ts";
+import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { findKeys, isSearch } from "./kv-find.ts";
 import { isHistoryRead, readHistory } from "./kv-history-routes.ts";
 import { isRangeRead, readRange } from "./kv-range.ts";
@@ -174,6 +175,10 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
     ModifyIndex: cas,
     ExpiresAt: 0,
   };
+
+  const verb = ["sequence", "renew"].find((one) => query.has(one)) ?? op;
+  const checking = refuseClimbingKeys(request, [{ Verb: verb, Key: key }]);
+  if (checking !== undefined) await checking;
 
   if (request.search !== "" && isCoordinationWrite(query)) {
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });

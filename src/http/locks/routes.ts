@@ -4,6 +4,7 @@ import { coordinationApi } from "../../wire/api/locks.ts";
 import { coordinationLocks, coordinationStatus } from "../../wire/locks/methods.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { LockState } from "../../wire/locks/structs.ts";
+import { refuseClimbingKeys } from "../kv/climbing-keys.ts";
 import { checkKeyName, refuseConflicts } from "../kv/kv-params.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
@@ -47,6 +48,8 @@ async function arrive(request: RoutedRequest, context: HttpContext): Promise<Htt
     respondMs: respondMs ?? Infinity,
   } as const;
   checkKeyName(fields.Key, context);
+  const checking = refuseClimbingKeys(request, [{ Verb: "set", Key: fields.Key }]);
+  if (checking !== undefined) await checking;
   return statusResponse(request, await coordinate(request, context, fields));
 }
 

@@ -3,6 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { mirrorApi } from "../../wire/api/mirrors.ts";
 import { MirrorDefinition, type MirrorWriteRequest } from "../../wire/mirrors/structs.ts";
+import { refuseBlockedKey } from "../guards/blocked-endpoints.ts";
 import { takeNamespace, Addressed } from "../namespaces/tenancy.ts";
 import { decodeStrictly, pathSuffix } from "../request-fields.ts";
 import { parseJson } from "../respond.ts";
@@ -19,6 +20,7 @@ async function parseWrite(received: RoutedRequest): Promise<Addressed<Partial<Mi
   if (given.Name !== "" && given.Name !== Name) {
     throw new HttpError(status, `${text}: the names in the URL and in the body differ`);
   }
+  refuseBlockedKey(request.context, (given.TargetPrefix || given.Prefix).replace(/^\/+/u, ""), true);
   const [CAS, cas] = [request.query.has("cas"), request.query.get("cas")];
   if (CAS && !/^\d{1,15}$/u.test(cas)) throw new HttpError(400, `Invalid cas ${JSON.stringify(cas)}`);
   return new Addressed(request, { Mirror: { ...given, Name }, CAS, ModifyIndex: Number(cas) });

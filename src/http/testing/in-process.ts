@@ -39,6 +39,7 @@ export function clientOf(rpc: Server, signal?: AbortSignal, blockedEndpoints: re
     context: {
       rpc,
       dnsDomains: ["consul"],
+      rejectsKeyTraversal: true,
       clock: rpc.context.clock,
       serversSupport: (feature) => rpc.context.consensus.gate.has(feature),
     },

@@ -38,7 +38,6 @@ export interface TxnSettings {
   readonly datacenter: string;
   readonly kvValueBytesMax: number;
   readonly txnOpsMax?: number;
-  readonly rejectsKeyTraversal?: boolean;
   readonly rejectsPaddedKeys?: boolean;
 }
 

@@ -1,0 +1,47 @@
+/** Keeps new keys with a `.` or `..` segment out of the store: a tool that maps keys to files would follow them. */
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
+import { kvsGet } from "../../wire/rpc/methods.ts";
+import { selectNamespace } from "../namespaces/tenancy.ts";
+import { datacenterOf, tokenOf } from "../read-params.ts";
+import { HttpError, type RoutedRequest } from "../types.ts";
+
+interface KeyOperation {
+  readonly Verb: string;
+  readonly Key: ByteString;
+  readonly Namespace?: string | undefined;
+}
+
+const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/u;
+
+/**
+ * Rejects with `HttpError` 400 if an operation would create such a key. Returns `undefined` if none names one, so that
+ * other writes reach their order without a pause.
+ */
+export function refuseClimbingKeys(
+  request: RoutedRequest,
+  ops: readonly KeyOperation[],
+): Promise<void> | undefined {
+  if (request.context.rejectsKeyTraversal !== true) return undefined;
+  const climbing = ops.filter(({ Verb, Key }) => dotSegment.test(Key) && kvVerb(Verb).effect === "store");
+  return climbing.length === 0 ? undefined : requireStored(request, climbing);
+}
+
+async function requireStored(request: RoutedRequest, ops: readonly KeyOperation[]): Promise<void> {
+  for (const op of ops) {
+    if (op.Verb === "sequence" || !(await isStored(request, op))) {
+      throw new HttpError(400, 'Keys with a segment "." or ".." are refused by agent configuration');
+    }
+  }
+}
+
+async function isStored(request: RoutedRequest, { Key, Namespace }: KeyOperation): Promise<boolean> {
+  const { context } = selectNamespace(request, Namespace);
+  const args = {
+    ...kvsGet.request.zero,
+    Datacenter: datacenterOf(request, context),
+    Token: tokenOf(request),
+  };
+  const { Entries } = await context.rpc.call(kvsGet, { ...args, Key });
+  return (Entries ?? []).length > 0;
+}
