@@ -1,6 +1,12 @@
 /** Log commands 0 and 1, and the catalog's snapshot records. */
 import * as codes from "../../domain/errors/codes.ts";
-import { deleteNode, register, restoreRegistration, isLongRegistration } from "../../state/catalog/nodes.ts";
+import {
+  deleteNode,
+  deregisterNode,
+  register,
+  restoreRegistration,
+  isLongRegistration,
+} from "../../state/catalog/nodes.ts";
 import { nodes, servicesOfNode, nodeChecks, services, checks } from "../../state/catalog/tables.ts";
 import { hasLegacyRules, setLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { misspelledChecks } from "../../state/catalog/misspelled-checks.ts";
@@ -27,8 +33,8 @@ import {
   type SnapshotPart,
   type SnapshotRecord,
 } from "../command.ts";
-import { deleteCheck } from "../../state/catalog/checks.ts";
-import { deleteService } from "../../state/catalog/services.ts";
+import { deregisterCheck } from "../../state/catalog/checks.ts";
+import { deregisterService } from "../../state/catalog/services.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { stampMember, type Stamped } from "../../wire/structs/activity/records.ts";
@@ -53,7 +59,13 @@ type LoggedRegistration = Stamped<Omit<Infer<typeof LoggedRegistration>, "IsMain
   readonly IsMaintenance?: boolean;
 };
 
-const LoggedDeregistration = struct("DeregisterRequest", { ...deregistrationMembers, ...stampMember });
+const LoggedDeregistration = struct("DeregisterRequest", {
+  ...deregistrationMembers,
+  ...stampMember,
+  /** The leader removes a member that may return, so the health history keeps its outputs. Older servers ignore it. */
+  HasLeft: field(bool, { omitEmptyWire: true }),
+});
+type LoggedDeregistration = Stamped<DeregisterRequest> & { readonly HasLeft?: boolean };
 
 /** Switches to the rules of the registration's writer, and returns it as a request. */
 function admit(store: StateStore, logged: LoggedRegistration): RegisterRequest {
@@ -81,20 +93,21 @@ export const registerCommand: Command<LoggedRegistration, Refusal | undefined> =
   },
 };
 /** Removes a service, a check or, if neither is named, the node. */
-export const deregisterCommand: Command<Stamped<DeregisterRequest>, Refusal | undefined> = {
+export const deregisterCommand: Command<LoggedDeregistration, Refusal | undefined> = {
   type: commandType.deregister,
   codec: LoggedDeregistration,
   isSparse: true,
   isLong: (scope, { Node, ServiceID }) =>
     ServiceID === "" || sessions.first(scope, ["byNode", foldName(Node)]) !== undefined,
-  apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp }) => {
+  apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp, HasLeft }) => {
     const rows = store.peer(PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0) {
       return new Refusal(codes.missingService.text);
     }
     const removal = store.withStamp({ stamp: Stamp ?? null }, () => {
-      if (ServiceID !== "") return deleteService(rows, index, node, ServiceID);
-      return CheckID === "" ? deleteNode(rows, index, node) : deleteCheck(rows, index, node, CheckID);
+      if (ServiceID !== "") return deregisterService(rows, index, node, ServiceID);
+      if (CheckID !== "") return deregisterCheck(rows, index, node, CheckID);
+      return HasLeft === true ? deleteNode(rows, index, node) : deregisterNode(rows, index, node);
     });
     return afterWork(removal, () => undefined);
   },

@@ -1,8 +1,11 @@
 import { describe, expect, spyOn, test } from "bun:test";
+import { healthRecordingKeys } from "../../domain/well-known-names.ts";
 import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
+import { transitionsOf } from "../../state/catalog/health-history.ts";
+import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { getCheck, getNode } from "../../state/catalog/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
@@ -256,4 +259,18 @@ describe.each([
     expect(getNode(store, "db") !== undefined).toBe(isExternal || isMarked);
     expect(health("db")?.Status).toBe(isMarked ? "critical" : undefined);
   });
+});
+
+test("a member that leaves keeps its outputs in the health history", async () => {
+  const tags = { role: "node", dc: "dc1" };
+  const { store, register, reconcile } = leader([{ ...server, name: "client", tags, status: "left" }]);
+  setSystemMetadata(store, 1, { Key: healthRecordingKeys.erasable, Value: "true" });
+  for (const Status of ["passing", "critical"]) {
+    const Check = HealthCheck.make({ Node: "client", CheckID: "serfHealth", Status, Output: "lost" });
+    await register({ Node: "client", Address: server.address, Check });
+  }
+
+  await reconcile();
+  expect(getNode(store, "client")).toBeUndefined();
+  expect(transitionsOf(store, { service: "", node: "client" })).toMatchObject([{ Output: "lost" }]);
 });

@@ -287,6 +287,7 @@ export class Reconciler {
         log.info("deregistering member", { member, reason: action.because });
         await propose(this.#deps.consensus, deregisterCommand, {
           ...action.request,
+          HasLeft: true,
           Stamp: changeStamp(this.#deps),
         });
         return;

@@ -16,6 +16,7 @@ import {
   bytesPerYield,
 } from "../../lib/async/sliced-work.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
+import { outputsErasedAt } from "../../state/events/change-topics.ts";
 import type { Commit } from "../../state/store/change-log.ts";
 import {
   eventsOfTopics,
@@ -119,11 +120,11 @@ export function incarnationOf(scope: Scope): string {
   return namespace && ` ${namespace} ${getNamespace(scope, namespace)?.CreateIndex}`;
 }
 
-/** Neither a purge of the key history nor the removal of a namespace appears in the change log. */
+/** Neither an erasure in a history nor the removal of a namespace appears in the change log. */
 export function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
   return (
     `${incarnationOf(scope)} ${scope.maxIndex(kvHistoryIndex)}/` +
-    topics.map(({ text }) => `${text.length} ${text}`).join("")
+    topics.map(({ text, topic }) => `${outputsErasedAt(scope, topic)} ${text.length} ${text}`).join("")
   );
 }
 

@@ -51,11 +51,11 @@ export function* shrinkHealthHistory(scope: Scope, bytesMax: number): SlicedWork
   scope.fire(rewrittenTopic);
 }
 
-/** Follows a write of one of `healthRecordingKeys`. Discards a history that older servers lack, so that all are equal. */
+/** Follows a write of one of `healthRecordingKeys`. Discards a history that older servers lack. */
 export function applyHealthRecording(scope: Scope, before: RecordingMode): void {
   const mode = recordingMode(scope);
-  if (mode === "off" || (mode === "permanent" && before === "erasable"))
-    healthHistoryLog.write(scope).clear();
+  const hasGoneBack = before === "erasable" && mode === "permanent";
+  if (mode === "off" || hasGoneBack) healthHistoryLog.write(scope).clear();
   scope.fire(rewrittenTopic);
 }
 

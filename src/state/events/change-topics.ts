@@ -119,6 +119,12 @@ export function watchTopic(scope: Scope, topic: Topic): void {
   else for (const covering of watchTopicsOf(topic)) scope.dependOn(covering);
 }
 
+/** Returns the index of the last erasure of outputs that a topic shows, or 0. An erasure need not change a row. */
+export function outputsErasedAt(scope: Scope, { kind }: Topic): number {
+  if (kind !== "transitions" && kind !== "activity") return 0;
+  return healthHistoryLog.read(scope.unwatched("watchTopic covers the history")).erasedIndex;
+}
+
 function watchTopicsOf(
   topic: Exclude<Topic, { kind: "kv" | "folder" | "key" | "activity" }>,
 ): readonly WatchTopic[] {
