@@ -24,7 +24,8 @@ export interface LockOptions {
   /**
    * Lock delay: time after a holder is lost during which nobody can acquire the lock. Defaults to 15 s; at most 60 s.
    * A holder outlasts an outage for the shorter of this and `ttlMs`. Below 5 s, only `ttlMs` counts, and the lock stays
-   * taken after its node fails until the TTL ends it.
+   * taken after its node fails until the TTL ends it. The latter always holds for a semaphore that is not `fair`,
+   * whose delay defaults to `ttlMs` if that is longer.
    */
   readonly lockDelayMs?: number | undefined;
   /** Called for each transient failure during the wait, which continues. */
@@ -40,7 +41,7 @@ export interface KeyLockOptions extends LockOptions {
 /** Options for `Consul.semaphore`. */
 export interface SemaphoreOptions extends LockOptions {
   /**
-   * Grants slots in order of arrival, with fencing tokens and a lock delay. All holders must use it, so Consul's
+   * Grants slots in order of arrival, with fencing tokens. All holders must use it, so Consul's
    * clients cannot take part. Needs Proconsul.
    */
   readonly fair?: boolean | undefined;
@@ -66,7 +67,7 @@ export interface SemaphoreSlot extends AsyncDisposable {
   readonly signal: AbortSignal;
   /** See `HeldLock`. Slots that were granted together share a token. Absent unless the semaphore is `fair`. */
   readonly fencingToken?: number | undefined;
-  /** Releases the lock or slot, with retries for up to 15 s. Idempotent. */
+  /** Releases the lock or slot. After 15 s of an outage it rejects, and the client goes on trying. Idempotent. */
   release(this: void): Promise<void>;
 }
 

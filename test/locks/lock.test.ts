@@ -2,7 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { semaphoreFlags } from "../../src/domain/well-known-names.ts";
 import { until } from "../../src/runtime/testing/until.ts";
+import { Consul } from "../../src/sdk/client.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
 import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
@@ -127,12 +129,15 @@ test("the loss of its session ends the child: with SIGTERM, and if need be with 
     await server.send(`/v1/session/destroy/${pair?.Session ?? ""}`, { method: "PUT" });
   }
   const first = await polite;
-  expect(first).toMatchObject({ code: 0, stderr: "" });
+  expect(first).toMatchObject({ code: 2, stderr: expect.stringContaining("Lock lost: its session") });
   expect(first.stdout).toContain("Lock lost, killing child\n");
   expect(first.stdout).toContain("Child terminated\n");
   expect(output()).toEqual(["told"]);
   const second = await stubborn;
-  expect(second).toMatchObject({ code: 0, stderr: "Error running handler: signal: killed\n" });
+  expect(second).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("Error running handler: signal: killed\n"),
+  });
   expect(second.stdout).toContain("Child did not exit after grace period of 5s\n");
 }, 180_000);
 
@@ -161,6 +166,20 @@ test("a semaphore admits holders up to its limit", async () => {
   );
   expect(output().length).toBe(6);
   await until("nothing is left", async () => (await keysBelow("jobs/s")).length === 0);
+}, 180_000);
+
+test("the slot of a holder that is cut off stays taken for its lock delay", async () => {
+  const put = (path: string, body = "") => client.send(`/v1/${path}`, { method: "PUT", body });
+  const { ID } = JSON.parse((await put("session/create", '{"Behavior":"delete","LockDelay":"3s"}')).text);
+  await put(`kv/jobs/d/${ID}?acquire=${ID}&flags=${semaphoreFlags}`);
+  await put(`kv/jobs/d/.lock?flags=${semaphoreFlags}`, JSON.stringify({ Limit: 1, Holders: { [ID]: true } }));
+
+  await using consul = new Consul({ address: client.url });
+  const startMs = Date.now();
+  await put(`session/destroy/${ID}`);
+  await using _slot = await consul.semaphore("jobs/d", 1);
+  expect(Date.now() - startMs).toBeGreaterThan(2_900);
+  expect(await keysBelow("jobs/d")).toHaveLength(2);
 }, 180_000);
 
 test("an agent's watch runs its handler on changes, and watches another key after a reload", async () => {
@@ -196,6 +215,6 @@ test("lock terminates its child when the agent dies", async () => {
   await client.end("SIGKILL");
   const { code, stderr } = await running;
   expect(code).toBe(1);
-  expect(stderr).toStartWith("Lock release failed: failed to release lock: Put ");
+  expect(stderr).toMatch(/^Lock lost: .*\nLock release failed: failed to release lock: Put /u);
   expect(output()).toEqual(["starts", "told"]);
 }, 180_000);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { until } from "../../runtime/testing/until.ts";
 import { runFake, type FakeReply, type FakeWorld, type SentRequest } from "../testing/fake-host.ts";
 import type { ChildEnd, ChildSpec } from "../host.ts";
 import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
@@ -252,7 +253,8 @@ Cleanup succeeded
 
   test.each([
     [["-child-exit-code"], 2],
-    [[], 0],
+    [[], 2],
+    [["-child-exit-code=false"], 0],
   ])("reports a failing child; with %j the exit code is %d", async (flags, code) => {
     const argv = ["lock", ...flags, "-pass-stdin", "-shell=false", "-name=me", "p", "a", "b"];
     const specs: ChildSpec[] = [];
@@ -297,6 +299,54 @@ Cleanup succeeded
       "Shutdown triggered, killing child\nTerminating child pid 7\nChild terminated\n",
     );
     expect(outcome.sent.some(({ target }) => target.includes("release=s-1"))).toBe(true);
+  });
+
+  test.each([
+    { cause: "an interrupt", flags: [], status: 0, code: 0, stderr: "" },
+    {
+      cause: "an interrupt",
+      flags: [],
+      status: 1,
+      code: 2,
+      stderr: "Error running handler: exit status 1\n",
+    },
+    { cause: "a loss", flags: [], status: 0, code: 2, stderr: "Lock lost: its key was deleted\n" },
+    {
+      cause: "a loss",
+      flags: ["-child-exit-code=false"],
+      status: 0,
+      code: 0,
+      stderr: "Lock lost: its key was deleted\n",
+    },
+  ])(
+    "after $cause and with $flags, a child's $status gives $code",
+    async ({ cause, flags, status, code, stderr }) => {
+      const { promise: ended, resolve } = Promise.withResolvers<ChildEnd>();
+      const isLost = (target: string): boolean => cause === "a loss" && /[?&]index=/u.test(target);
+      const outcome = await runFake(["lock", ...flags, "p", "a"], {
+        ...lockAgent(({ target }) => (isLost(target) ? { status: 404, headers: index } : undefined)),
+        child: (_, { interrupt }) => {
+          if (cause === "an interrupt") setImmediate(() => interrupt("SIGTERM"));
+          return { ended, signalled: () => resolve({ kind: "exit", code: status }) };
+        },
+      });
+      expect({ code: outcome.exit, stderr: outcome.stderr }).toEqual({ code, stderr });
+    },
+  );
+
+  test.each([
+    { flags: ["-timeout=1m"], body: "No cluster leader", code: 0 },
+    { flags: ["-timeout=1m"], body: "No path to datacenter", code: 1 },
+    { flags: [], body: "No cluster leader", code: 1 },
+  ])("with $flags, $body at the start gives $code", async ({ flags, body, code }) => {
+    const failures = [{ status: 500, body }];
+    const world = lockAgent(({ target }) => (target === "/v1/session/create" ? failures.pop() : undefined));
+    const child = () => ({ ended: exit(0) });
+    const clock = new ManualClock();
+    const running = runFake(["lock", ...flags, "p", "a"], { ...world, child, clock });
+    await until("the first request has failed", () => failures.length === 0);
+    await clock.pass(1_000);
+    expect((await running).exit).toBe(code);
   });
 
   test("fails if the lock cannot be released", async () => {

@@ -259,7 +259,11 @@ export async function isTtlIgnored(client: HttpClient, key: string): Promise<boo
 }
 
 /** Deletes; returns false if a check-and-set failed. */
-export async function kvDelete(client: HttpClient, deletion: KvDeletion): Promise<boolean> {
+export async function kvDelete(
+  client: HttpClient,
+  deletion: KvDeletion,
+  options: Pick<ReadOptions, "signal"> = {},
+): Promise<boolean> {
   const key = deletion.kind === "tree" ? deletion.prefix : deletion.key;
   const text = await client.send({
     ...apiRoute("DELETE /v1/kv/{key}", { key: key.replace(/^\//u, "") }),
@@ -267,6 +271,7 @@ export async function kvDelete(client: HttpClient, deletion: KvDeletion): Promis
       recurse: deletion.kind === "tree" ? "" : undefined,
       cas: deletion.kind === "cas" ? String(deletion.modifyIndex) : undefined,
     },
+    ...readRequest(options),
   });
   return text.trim() === "true";
 }

@@ -10,7 +10,7 @@ export const blockingWaitMs = 15_000;
 /** Timeout of a request, in addition to its blocking time. Exceeds the servers' 7 s wait for a leader. */
 export const responseMs = 10_000;
 const defaultTtl = "15s";
-const defaultLockDelay = "15s";
+export const defaultLockDelay = "15s";
 /** Three quarters of the safe time remain when an outage begins. */
 const renewalsPerSafeTime = 4;
 

@@ -5,6 +5,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { monotonicMs, type BaseClock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
+import { kvPut } from "../kv/kv.ts";
 import { keyLock, keyLockFlags } from "./key-lock.ts";
 import { semaphoreSlot } from "./semaphore.ts";
 import { RenewedSession } from "../sessions/session.ts";
@@ -12,6 +13,7 @@ import type { LockOptions, SharedLock } from "./shared-lock.ts";
 import { semaphoreFlags } from "../../domain/well-known-names.ts";
 
 const never = new AbortController().signal;
+const always = { kind: "always" } as const;
 
 class World {
   readonly clock = new ManualClock();
@@ -32,6 +34,12 @@ class World {
   }
   semaphore(limit = 2, changes: Partial<LockOptions> = {}): SharedLock {
     return semaphoreSlot({ prefix: "p", limit }, this.options(changes));
+  }
+  /** Ends the semaphore's session of that age, with a lock delay on its contender key. */
+  lose(position: number): void {
+    const id = [...this.agent.sessions.keys()][position] ?? "";
+    this.agent.delayedKeys.add(`p/${id}`);
+    this.agent.endSession(id);
   }
   /** The only session. */
   session(): string {
@@ -201,6 +209,106 @@ describe("a semaphore", () => {
     expect(lost.aborted).toBe(true);
   });
 
+  test("keeps a lost holder's slot for its lock delay, while the other slots change hands at once", async () => {
+    const world = new World();
+    const [a, b, c, d] = [world.semaphore(), world.semaphore(), world.semaphore(), world.semaphore()];
+    const lost = await held(a);
+    await held(b);
+    world.lose(0);
+    const third = c.acquire(never);
+    await world.clock.pass(3_500);
+    expect([lost.aborted, await stateOf(third)]).toEqual([true, "pending"]);
+    await b.release();
+    expect(await stateOf(third)).toBeInstanceOf(AbortSignal);
+
+    const fourth = d.acquire(never);
+    await world.clock.pass(3_500);
+    expect(await stateOf(fourth)).toBe("pending");
+    world.agent.delayedKeys.clear();
+    await world.clock.pass(1_000);
+    expect(await stateOf(fourth)).toBeInstanceOf(AbortSignal);
+    expect(world.agent.entries.size).toBe(3);
+  });
+
+  test("tests a lock delay once a second, however often the keys change", async () => {
+    const world = new World();
+    await held(world.semaphore(1));
+    const probe = `PUT /v1/kv/p/${world.session()}?`;
+    world.lose(0);
+    world.agent.requests.length = 0;
+    void world.semaphore(1).acquire(never);
+    for (let count = 0; count < 25; count += 1) {
+      await kvPut(world.agent.client(), {
+        key: "p/other",
+        value: new Uint8Array(0),
+        flags: 0n,
+        condition: always,
+      });
+      await world.clock.pass(100);
+    }
+    expect(world.agent.requests.filter((line) => line.startsWith(probe))).toHaveLength(3);
+  });
+
+  test.each([
+    ["in force", "in-use"],
+    ["over", "removed"],
+  ] as const)(
+    "with a lost holder whose lock delay is %s, the last one finds it %s",
+    async (delay, outcome) => {
+      const world = new World();
+      const last = world.semaphore();
+      await held(world.semaphore());
+      await held(last);
+      world.lose(0);
+      if (delay === "over") world.agent.delayedKeys.clear();
+      await last.release();
+      expect(await last.destroy()).toBe(outcome);
+    },
+  );
+
+  test("a lost holder that has stopped frees its slot at once", async () => {
+    const world = new World();
+    const first = world.semaphore(1);
+    await held(first);
+    world.lose(0);
+    const waiting = world.semaphore(1).acquire(never);
+    expect(await stateOf(waiting)).toBe("pending");
+    await first.release();
+    expect(await stateOf(waiting)).toBeInstanceOf(AbortSignal);
+  });
+
+  test("a waiter whose session ends waits on, although its own key has a lock delay", async () => {
+    const world = new World();
+    const first = world.semaphore(1);
+    await held(first);
+    const waiting = world.semaphore(1).acquire(never);
+    await settled();
+    world.lose(1);
+    await world.clock.pass(10_000);
+    await first.release();
+    expect(await stateOf(waiting)).toBeInstanceOf(AbortSignal);
+  });
+
+  test("touches no key for a holder that is no session", async () => {
+    const world = new World();
+    const value = new TextEncoder().encode('{"Limit":1,"Holders":{"../a":true}}');
+    for (const key of ["a", "p/.lock"]) {
+      await kvPut(world.agent.client(), { key, value, flags: semaphoreFlags, condition: always });
+    }
+    await held(world.semaphore(1));
+    expect(world.agent.entries.has("a")).toBe(true);
+  });
+
+  test.each([
+    [{ ttl: "10s" }, undefined],
+    [{ ttl: "40s" }, "40s"],
+    [{ ttl: "40s", lockDelay: "0s" }, "0s"],
+  ])("with %j, the lock delay is %s", async (options, lockDelay) => {
+    const world = new World();
+    await held(world.semaphore(1, options));
+    expect(world.agent.sessions.get(world.session())?.lockDelay).toBe(lockDelay);
+  });
+
   test("rejects a conflicting limit", async () => {
     const world = new World();
     await held(world.semaphore(2));
@@ -267,7 +375,7 @@ describe("in an outage", () => {
     expect(lost.aborted).toBe(true);
   });
 
-  test("a semaphore's session has no node checks, since no lock delay protects its slot", async () => {
+  test("a semaphore's session has no node checks, since Consul's clients ignore the lock delay of its slot", async () => {
     const world = new World();
     await held(world.semaphore(2, patient));
     expect([...world.agent.uncheckedSessions]).toEqual([world.session()]);
@@ -339,6 +447,50 @@ describe("in an outage", () => {
       expect((await waiting)?.aborted).toBe(false);
     },
   );
+
+  test("a release that the outage outlasts frees the lock afterwards, without a lock delay", async () => {
+    const world = new World();
+    const lock = world.lock({ ...patient, outages: { ...outages, backgroundClock: world.clock } });
+    await held(lock);
+    world.agent.fault = "refused";
+    const releasing = problem(lock.release());
+    await outage(world, 40_000);
+    expect(await releasing).toStartWith("failed to release lock");
+    world.agent.requests.length = 0;
+    await world.clock.pass(60_000);
+    expect(world.agent.requests).toEqual([
+      expect.stringContaining("release="),
+      expect.stringContaining("/destroy/"),
+    ]);
+  });
+
+  describe("before the first session", () => {
+    const waiting = { ...patient, outages: { ...outages, waitsFromStart: () => true } };
+
+    test("a waiter outlasts an election", async () => {
+      const world = new World();
+      world.agent.fault = "no-leader";
+      const acquiring = world.lock(waiting).acquire(never);
+      await world.clock.pass(20_000);
+      world.agent.fault = "none";
+      await world.clock.pass(500);
+      expect(await stateOf(acquiring)).toBeInstanceOf(AbortSignal);
+    });
+
+    test.each([
+      [waiting, 5_000],
+      [patient, 0],
+    ])("a waiter reports the outage when its time is over (%#)", async (options, afterMs) => {
+      const world = new World();
+      world.agent.fault = "no-leader";
+      const startMs = world.clock.monotonicMs();
+      const failing = problem(world.lock({ ...options, tryMs: 5_000 }).acquire(never));
+      const failed = failing.then(() => world.clock.monotonicMs() - startMs);
+      await settled();
+      await world.clock.pass(6_000);
+      expect([await failed, await failing]).toEqual([afterMs, expect.stringContaining("No cluster leader")]);
+    });
+  });
 
   test("a release is retried", async () => {
     const world = new World();

@@ -4,11 +4,15 @@
  *     PREFIX/SESSION   one key per contender or holder, acquired with its session
  *     PREFIX/.lock     {"Limit":2,"Holders":{"SESSION":true}}, updated by check-and-set
  *
- * A holder no longer counts once its session ends and its key is gone. Source: Consul's Go client, `api.Semaphore`.
+ * Source of the keys: Consul's Go client, `api.Semaphore`. It frees a slot as soon as the holder's session ends. Here a
+ * lost holder keeps its slot until its contender key can be acquired, which the servers refuse during its lock delay.
  */
 import { ProconsulError } from "../../lib/errors.ts";
+import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { ReadOptions } from "../http/http-client.ts";
-import { kvDelete, kvPut, kvRead, kvReadTree, type KvPair } from "../kv/kv.ts";
+import { kvDelete, kvPut, kvReadTree, type KvPair } from "../kv/kv.ts";
+import { unlessItFails } from "../sessions/session.ts";
+import { defaultLockDelay } from "./lock-sessions.ts";
 import { SessionLock } from "./session-lock.ts";
 import { numberField, toRecord } from "../json/shape.ts";
 import {
@@ -26,28 +30,46 @@ import { semaphoreFlags } from "../../domain/well-known-names.ts";
 
 interface State {
   readonly limit: number;
+  /** All listed sessions, including lost ones. */
   readonly holders: ReadonlySet<string>;
   /** Index of the `.lock` key; 0 if absent. */
   readonly modifyIndex: number;
 }
+
+interface Listing extends State {
+  /** Holders without a contender key. */
+  readonly lost: readonly string[];
+}
+
+/** Time between tests of a lock delay, whose end triggers no notification. */
+const delayPollMs = 1_000;
+/** Another program's list may name anything. Only such an ID leads to a contender key, not to `.lock` or `../a`. */
+const sessionIdPattern = /^[\w-]+$/u;
 
 /** Returns one slot of the semaphore at `prefix`. Throws `LockError` for an invalid `spec`. */
 export function semaphoreSlot(
   spec: { readonly prefix: string; readonly limit: number },
   options: LockOptions,
 ): SharedLock {
-  return new SessionLock(new SemaphoreProtocol(spec, options), options);
+  // A holder that is cut off works for up to its TTL, even if its session has ended.
+  const { ttl } = options;
+  const isTtlLonger = ttl !== undefined && parseGoDurationMs(ttl) > parseGoDurationMs(defaultLockDelay);
+  const delayed = isTtlLonger ? { lockDelay: ttl, ...options } : options;
+  return new SessionLock(new SemaphoreProtocol(spec, options), delayed);
 }
 
 export class SemaphoreProtocol implements LockProtocol {
   readonly noun = "Semaphore";
   readonly behavior = "delete";
+  /** A waiter that is Consul's client ignores it. */
   readonly hasLockDelay = false;
   readonly #prefix: string;
   readonly #limit: number;
   readonly #options: LockOptions;
   /** The session that has a contender key. */
   #entered = "";
+  /** Time of the next test of lock delays; `undefined` if the last attempt did not wait for one. */
+  #pollAtMs: number | undefined;
 
   constructor(spec: { readonly prefix: string; readonly limit: number }, options: LockOptions) {
     if (spec.prefix === "") throw new LockError("missing prefix");
@@ -58,29 +80,42 @@ export class SemaphoreProtocol implements LockProtocol {
   }
 
   async attempt(session: string, reading: ReadOptions & { readonly signal: AbortSignal }): Promise<Attempt> {
-    const { signal } = reading;
-    if (this.#entered !== session) await this.#enter(session, signal);
-    const read = kvReadTree(this.#options.client, this.#prefix, reading);
+    const { signal, waitMs = 0 } = reading;
+    const { client, clock } = this.#options;
+    if (this.#entered !== session) {
+      // A refusal means that the session has ended, and its own key has a lock delay. A renewal will report the end.
+      if (!(await this.#acquireKey(session, session, signal))) return { kind: "refused", retry: "later" };
+      this.#entered = session;
+    }
+
+    const pollInMs = (): number => (this.#pollAtMs ?? Infinity) - clock.monotonicMs();
+    const read = kvReadTree(client, this.#prefix, {
+      ...reading,
+      waitMs: Math.min(waitMs, Math.max(1, pollInMs())),
+    });
     const { found, index } = await wrapLockError("failed to read prefix", read);
     const state = this.#state(found);
     if (state.limit !== this.#limit) {
       throw new LockError(`semaphore limit conflict (lock: ${state.limit}, local: ${this.#limit})`);
     }
-    if (state.holders.has(session)) return { kind: "held", token: undefined };
     if (!found.some(({ Session }) => Session === session)) {
       // Others do not count a holder without its contender key.
       this.#entered = "";
       return { kind: "refused", retry: "later" };
     }
-    if (state.holders.size >= state.limit) return { kind: "taken", index };
-    const isSet = await this.#write({ ...state, holders: new Set([...state.holders, session]) }, signal);
+    if (state.holders.has(session)) return { kind: "held", token: undefined };
+
+    const holders = await this.#pollHolders(state, session, signal);
+    if (holders.size >= state.limit) return { kind: "taken", index };
+    const isSet = await this.#write({ ...state, holders: new Set([...holders, session]) }, signal);
     return isSet ? { kind: "held", token: undefined } : { kind: "refused", retry: "at-once" };
   }
 
   async check(session: string, reading: ReadOptions): Promise<HoldCheck> {
     const { found, index } = await kvReadTree(this.#options.client, this.#prefix, reading);
     const reason = "its session was invalidated or its keys were deleted";
-    return { holds: this.#state(found).holders.has(session), index, reason };
+    const { holders, lost } = this.#state(found);
+    return { holds: holders.has(session) && !lost.includes(session), index, reason };
   }
 
   /** Leaves the contender key to the end of the session, which deletes it. */
@@ -93,6 +128,7 @@ export class SemaphoreProtocol implements LockProtocol {
     const { found } = await wrapLockError("failed to read prefix", kvReadTree(client, this.#prefix));
     const state = this.#state(found);
     if (state.modifyIndex === 0) return "removed";
+    // Deleting the list would also free the slot of a lost holder.
     if (state.holders.size > 0) return "in-use";
     const deletion = { kind: "cas", key: this.#key(), modifyIndex: BigInt(state.modifyIndex) } as const;
     return (await wrapLockError("failed to remove semaphore", kvDelete(client, deletion)))
@@ -104,28 +140,52 @@ export class SemaphoreProtocol implements LockProtocol {
     return joinKey(this.#prefix, lockKeyName);
   }
 
-  async #enter(session: string, signal: AbortSignal): Promise<void> {
+  /** Acquires the contender key of `owner` for `session`. */
+  #acquireKey(owner: string, session: string, signal: AbortSignal): Promise<boolean> {
     const entry = {
-      key: joinKey(this.#prefix, session),
+      key: joinKey(this.#prefix, owner),
       value: new Uint8Array(0),
       flags: semaphoreFlags,
       condition: { kind: "acquire", session },
     } as const;
-    const what = "failed to make contender entry";
-    const isMade = await wrapLockError(what, kvPut(this.#options.client, entry, { signal }));
-    if (!isMade) throw new LockError(`${what}: <nil>`);
-    this.#entered = session;
+    return wrapLockError("failed to make contender entry", kvPut(this.#options.client, entry, { signal }));
   }
 
-  /** Removes `session` from the holders; false on a check-and-set conflict. */
+  /** Like `#prune`, but not at each change under the prefix, since the leader logs every refusal. */
+  async #pollHolders(state: Listing, session: string, signal: AbortSignal): Promise<ReadonlySet<string>> {
+    const { clock } = this.#options;
+    if (state.lost.length > 0 && clock.monotonicMs() < (this.#pollAtMs ?? 0)) return state.holders;
+    const holders = await this.#prune(state, session, signal);
+    this.#pollAtMs = state.lost.some((id) => holders.has(id)) ? clock.monotonicMs() + delayPollMs : undefined;
+    return holders;
+  }
+
+  /** Returns the holders without the lost ones whose lock delay is over. */
+  async #prune(state: Listing, session: string, signal: AbortSignal): Promise<ReadonlySet<string>> {
+    const holders = new Set(state.holders);
+    for (const id of state.lost) {
+      if (sessionIdPattern.test(id)) {
+        if (!(await this.#acquireKey(id, session, signal))) continue;
+        const deletion = kvDelete(
+          this.#options.client,
+          { kind: "key", key: joinKey(this.#prefix, id) },
+          { signal },
+        );
+        await wrapLockError("failed to remove contender entry", deletion);
+      }
+      holders.delete(id);
+    }
+    return holders;
+  }
+
+  /** Removes `session` from the holders, and lost ones for the sake of `destroy`. False on a check-and-set conflict. */
   async #withdraw(session: string, signal: AbortSignal): Promise<boolean> {
-    const { found } = await kvRead(this.#options.client, this.#key(), { signal });
-    const state = decode(found, this.#limit);
+    const state = this.#state((await kvReadTree(this.#options.client, this.#prefix, { signal })).found);
     if (!state.holders.has(session)) return true;
-    return this.#write(
-      { ...state, holders: new Set([...state.holders].filter((id) => id !== session)) },
-      signal,
-    );
+    // A session that has ended can acquire no key.
+    const holders = new Set((await unlessItFails(this.#prune(state, session, signal))) ?? state.holders);
+    holders.delete(session);
+    return this.#write({ ...state, holders }, signal);
   }
 
   #write({ limit, holders, modifyIndex }: State, signal: AbortSignal): Promise<boolean> {
@@ -147,15 +207,15 @@ export class SemaphoreProtocol implements LockProtocol {
     return wrapLockError("failed to update lock", write);
   }
 
-  /** Decodes the semaphore from the keys under its prefix, pruning dead holders. */
-  #state(pairs: readonly KvPair[]): State {
+  /** Decodes the semaphore from the keys under its prefix. */
+  #state(pairs: readonly KvPair[]): Listing {
     const found = pairs.find(({ Key }) => Key === this.#key());
     if (found !== undefined && found.Flags !== semaphoreFlags) {
       throw new LockError("Existing key does not match semaphore use");
     }
     const state = decode(found, this.#limit);
     const alive = new Set(pairs.map(({ Session }) => Session));
-    return { ...state, holders: new Set([...state.holders].filter((id) => alive.has(id))) };
+    return { ...state, lost: [...state.holders].filter((id) => !alive.has(id)) };
   }
 }
 

@@ -10,9 +10,15 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { LockHold, type Acquisition } from "./lock-hold.ts";
 import { blockingWaitMs, LockSessions, responseMs } from "./lock-sessions.ts";
-import { isInvalidSession } from "./outage.ts";
+import { isInvalidSession, isOutage } from "./outage.ts";
 import { type RenewedSession, unlessItFails } from "../sessions/session.ts";
-import { LockError, type LockOptions, type LockProtocol, type SharedLock } from "./shared-lock.ts";
+import {
+  LockError,
+  type LockOptions,
+  type LockProtocol,
+  type OutagePolicy,
+  type SharedLock,
+} from "./shared-lock.ts";
 import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 import { isTransientError } from "../http/problem.ts";
 
@@ -24,6 +30,7 @@ interface Contention {
   readonly stop: AbortSignal;
   readonly tryMs: number;
   session: RenewedSession | undefined;
+  hasHadSession: boolean;
   index: string;
   refusalCount: number;
 }
@@ -51,9 +58,14 @@ export class SessionLock implements SharedLock {
   async acquire(stop: AbortSignal): Promise<AbortSignal | undefined> {
     const { tryMs = Infinity } = this.#options;
     this.#checkFree();
-    // A failure of the first request is not retried: a wrong address must not look like a taken lock.
-    const session = await this.#sessions.open();
-    const contention: Contention = { stop, tryMs, session, index: "0", refusalCount: 0 };
+    const contention: Contention = {
+      stop,
+      tryMs,
+      session: undefined,
+      hasHadSession: false,
+      index: "0",
+      refusalCount: 0,
+    };
     let acquisition: Acquisition | undefined;
     try {
       acquisition = await this.#contend(contention);
@@ -70,12 +82,7 @@ export class SessionLock implements SharedLock {
     if (hold === undefined) throw new LockError(`${this.#protocol.noun} not held`);
     this.#hold = undefined;
     await hold.stop();
-    const { session } = hold.acquisition;
-    try {
-      await this.#release(session, this.#options.outages?.releaseMs ?? 0);
-    } finally {
-      await session.end();
-    }
+    await this.#releaseAndEnd(hold.acquisition.session, this.#options.outages?.releaseMs ?? 0);
   }
 
   async destroy(): Promise<"removed" | "in-use"> {
@@ -97,7 +104,7 @@ export class SessionLock implements SharedLock {
     for (let failureCount = 0; !stop.aborted;) {
       let delayMs: number;
       try {
-        const outcome = await this.#attempt(contention, Math.min(blockingWaitMs, leftMs()));
+        const outcome = await this.#attempt(contention, leftMs);
         if (typeof outcome !== "number") return outcome;
         delayMs = outcome;
         failureCount = 0;
@@ -105,7 +112,7 @@ export class SessionLock implements SharedLock {
         if (stop.aborted && error instanceof ProconsulError) return undefined;
         if (outages === undefined || !(error instanceof ProconsulError)) throw error;
         if (isInvalidSession(error)) await this.#dropSession(contention);
-        else if (!isTransientError(error) || leftMs() <= 0) throw error;
+        else if (!this.#mayRetry(contention, error) || leftMs() <= 0) throw error;
         else if (contention.session?.gone.aborted !== true) outages.onRetry?.(error);
 
         contention.index = "0";
@@ -119,11 +126,20 @@ export class SessionLock implements SharedLock {
     return undefined;
   }
 
+  /** Is stricter before the first session: a wrong address or datacenter must not look like a taken lock. */
+  #mayRetry({ hasHadSession }: Contention, error: ProconsulError): boolean {
+    if (hasHadSession) return isTransientError(error);
+    return isOutage(error) && this.#options.outages?.waitsFromStart?.() === true;
+  }
+
   /** Returns the acquisition, or the delay before the next attempt. */
-  async #attempt(contention: Contention, waitMs: number): Promise<Acquisition | number> {
+  async #attempt(contention: Contention, leftMs: () => number): Promise<Acquisition | number> {
     if (contention.session?.gone.aborted === true) await this.#dropSession(contention);
     const session = (contention.session ??= await this.#sessions.open());
-    using timeout = this.#timeout(contention.stop, Math.max(0, waitMs));
+    contention.hasHadSession = true;
+
+    const waitMs = Math.max(0, Math.min(blockingWaitMs, leftMs()));
+    using timeout = this.#timeout(contention.stop, waitMs);
     const outcome = await this.#protocol.attempt(session.id, {
       index: contention.index,
       waitMs,
@@ -148,8 +164,33 @@ export class SessionLock implements SharedLock {
 
   /** Releases first, since destroying a session that was just granted the lock would start a lock delay. */
   async #withdraw({ session }: Contention): Promise<void> {
-    if (session === undefined) return;
-    await unlessItFails(this.#release(session, 0));
+    if (session !== undefined) await unlessItFails(this.#releaseAndEnd(session, 0));
+  }
+
+  async #releaseAndEnd(session: RenewedSession, retryForMs: number): Promise<void> {
+    const { outages } = this.#options;
+    try {
+      await this.#release(session, retryForMs);
+    } catch (error) {
+      if (outages?.backgroundClock === undefined || !isOutage(error)) await session.end();
+      else void this.#releaseLater(session, { ...outages, clock: outages.backgroundClock });
+      throw error;
+    }
+    await session.end();
+  }
+
+  /**
+   * Releases once the outage is over. A new leader restarts the TTL of every session, so this one would otherwise keep
+   * all contenders out for twice its TTL plus the lock delay.
+   */
+  async #releaseLater(
+    session: RenewedSession,
+    { clock, retryMs }: Pick<RetryPolicy, "clock"> & Pick<OutagePolicy, "retryMs">,
+  ): Promise<void> {
+    session.abandon();
+    // Lets a process that has nothing else to do exit.
+    await pause(clock, retryMs(0));
+    await unlessItFails(retry({ clock, retryMs, isRetryable: isOutage }, () => this.#release(session, 0)));
     await session.end();
   }
 

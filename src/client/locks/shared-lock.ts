@@ -50,6 +50,10 @@ export interface OutagePolicy {
   readonly hasFailover: boolean;
   /** Returns the delay before a retry; `retry` counts from 0. */
   retryMs(retry: number): number;
+  /** Reports whether a waiter also retries an outage before its first session. Otherwise that fails the acquisition. */
+  waitsFromStart?(): boolean;
+  /** Continues a release that an outage has outlasted. Its timers must not keep the process alive. */
+  readonly backgroundClock?: BaseClock;
   /** Called for each failure that a waiter retries. */
   onRetry?(error: ProconsulError): void;
   /** Called when a waiter replaces a session that has ended. */
@@ -107,7 +111,7 @@ export interface LockProtocol {
   readonly noun: "Lock" | "Semaphore";
   /** Deletes the session's keys when it ends. */
   readonly behavior?: "delete";
-  /** False if others can acquire as soon as the holder's session ends. */
+  /** False if others may acquire as soon as the holder's session ends. */
   readonly hasLockDelay: boolean;
   /** Tries to acquire, blocking for at most `reading.waitMs`. */
   attempt(session: string, reading: AttemptOptions): Promise<Attempt>;

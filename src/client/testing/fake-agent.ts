@@ -21,6 +21,7 @@ interface SessionRow {
   readonly name: string;
   readonly ttl: string;
   readonly deletes: boolean;
+  readonly lockDelay?: string | undefined;
 }
 
 export const testSettings: ClientSettings = {
@@ -55,6 +56,8 @@ export class FakeAgent implements HttpTransport {
   stream: FakeStream | undefined = new FakeStream();
   /** Rejects acquisition of free keys, as during a lock delay. */
   lockDelay = false;
+  /** Like `lockDelay`, for single keys. */
+  readonly delayedKeys = new Set<string>();
   /** Delays responses, so that a test can reorder them. */
   deliver: (reply: HttpReply) => Promise<HttpReply> = (reply) => Promise.resolve(reply);
   readonly #clock: BaseClock;
@@ -137,7 +140,12 @@ export class FakeAgent implements HttpTransport {
         const created = `s${this.#index}`;
         if ("NodeChecks" in body) this.uncheckedSessions.add(created);
         const deletes = body["Behavior"] === "delete";
-        this.sessions.set(created, { name: body["Name"] ?? "", ttl: body["TTL"] ?? "", deletes });
+        this.sessions.set(created, {
+          name: body["Name"] ?? "",
+          ttl: body["TTL"] ?? "",
+          deletes,
+          lockDelay: body["LockDelay"],
+        });
         this.#changed();
         return reply(200, JSON.stringify({ ID: created }));
       }
@@ -167,7 +175,7 @@ export class FakeAgent implements HttpTransport {
 
     const acquire = query.get("acquire");
     const release = query.get("release");
-    if (acquire !== null && this.#mayAcquire(acquire, entry) === false) return reply(200, "false");
+    if (acquire !== null && !this.#mayAcquire(acquire, key)) return reply(200, "false");
     if (release !== null && entry?.Session !== release) return reply(200, "false");
 
     const value = textOf(request);
@@ -182,8 +190,9 @@ export class FakeAgent implements HttpTransport {
     return reply(200, "true");
   }
 
-  #mayAcquire(session: string, entry: Entry | undefined): boolean {
-    if (!this.sessions.has(session)) return false;
+  #mayAcquire(session: string, key: string): boolean {
+    if (!this.sessions.has(session) || this.delayedKeys.has(key)) return false;
+    const entry = this.entries.get(key);
     if (entry?.Session !== undefined) return entry.Session === session;
     return !this.lockDelay;
   }

@@ -65,6 +65,7 @@ export class AgentPool {
   readonly #clock: BaseClock;
   readonly #pingTimeoutMs: number;
   #current = 0;
+  #hasResponded = false;
 
   constructor(
     links: readonly AgentLink[],
@@ -88,6 +89,11 @@ export class AgentPool {
 
   get hasFailover(): boolean {
     return this.#agents.length > 1;
+  }
+
+  /** False until any agent has responded, so that the addresses may be wrong. */
+  get hasResponded(): boolean {
+    return this.#hasResponded;
   }
 
   /** Names the agents for error messages. */
@@ -258,6 +264,7 @@ export class AgentPool {
   #markUp(agent: Agent): void {
     if (agent.isUp !== true) this.#emit("connect", { address: agent.link.address.text });
     agent.isUp = true;
+    this.#hasResponded = true;
   }
 
   #markDown(agent: Agent, cause: Error): void {

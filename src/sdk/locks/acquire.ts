@@ -13,7 +13,7 @@ import type { Exchange } from "../exchange.ts";
 import { consulErrorOf, toConsulError, type Call } from "../failures.ts";
 import type { LockOptions, SemaphoreSlot } from "../held.ts";
 import type { Lifetime } from "../lifetime.ts";
-import { callerSignal, clock, notify } from "../runtime.ts";
+import { backgroundClock, callerSignal, clock, notify } from "../runtime.ts";
 
 export interface Wanted {
   /** Begins error messages, such as `the lock jobs/a`. */
@@ -178,6 +178,8 @@ export function sharedOptions(
       releaseMs,
       hasFailover: exchange.agents.hasFailover,
       retryMs: (retry) => exchange.retryMs(retry),
+      waitsFromStart: () => exchange.agents.hasResponded,
+      backgroundClock,
       onRetry: (error) => notify(onError, consulErrorOf(error, call)),
     },
     ...(value === undefined

@@ -95,7 +95,7 @@ export async function runLocked<T>(
     lock.signal.throwIfAborted();
     return result;
   } finally {
-    // If the agent is unreachable, the session expires on its own.
+    // In an outage, the release continues in the background.
     await lock.release().catch(unlessRetryable);
   }
 }

@@ -4,7 +4,7 @@ import { ProconsulError } from "../../../lib/errors.ts";
 import { boolFlag, type FlagTable } from "../../../lib/go/flag-table.ts";
 import { childArgv, exitError, unlessAborted, type Interrupts } from "../../child.ts";
 import { CommandFailure, type CommandContext } from "../../command.ts";
-import type { ChildSpec, RunningChild } from "../../host.ts";
+import type { ChildEnd, ChildSpec, RunningChild } from "../../host.ts";
 import { optionHint } from "../../../lib/go/flag-hints.ts";
 
 export const childFlags = {
@@ -21,7 +21,9 @@ interface Held extends Omit<ChildSpec, "argv" | "isApart"> {
 
 /** The outcome of `holdAndRun`. */
 export type HeldEnd =
-  | { readonly kind: "succeeded" | "stopped" }
+  | { readonly kind: "succeeded" }
+  /** `ended` is the child's own end. It is absent if the child or a descendant had to be killed. */
+  | { readonly kind: "stopped"; readonly ended: Promise<ChildEnd> | undefined }
   | {
       readonly kind: "failed";
       readonly problem: string;
@@ -80,7 +82,7 @@ export async function holdAndRun(
     logVerbose(context, `Killing child pid ${child.pid}`);
   });
   if (isGraceful) logVerbose(context, "Child terminated");
-  return { kind: "stopped" };
+  return { kind: "stopped", ended: isGraceful ? child.ended : undefined };
 }
 
 /** Fails unless `words` start with a child's name. Running an option would skip the job, or cost an item an attempt. */

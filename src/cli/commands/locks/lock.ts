@@ -10,19 +10,23 @@ import {
   type LockOptions,
   type SharedLock,
 } from "../../../client/locks/shared-lock.ts";
-import { Interrupts } from "../../child.ts";
+import { exitError, Interrupts } from "../../child.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { boolFlag, durationFlag, intFlag, optionalIntFlag, stringFlag } from "../../../lib/go/flag-table.ts";
+import { messageOf } from "../../../lib/errors.ts";
 import { withProgress } from "../../output/progress.ts";
-import { childFlags, holdAndRun, logVerbose, requireChild } from "./held-child.ts";
+import { childFlags, holdAndRun, logVerbose, requireChild, type HeldEnd } from "./held-child.ts";
 import { outagePolicy } from "./options.ts";
 
 const flags = {
   ...clientFlags,
   ...tenancyFlags,
   ...serverFlags,
-  "child-exit-code": boolFlag("Exit with 2 if the child process fails; by default its exit code is ignored."),
+  "child-exit-code": boolFlag(
+    "Exit with 2 if the child fails or the lock is lost. If false, both are ignored.",
+    true,
+  ),
   n: intFlag("Maximum number of concurrent holders; more than 1 makes the lock a semaphore.", 1),
   "monitor-retry": optionalIntFlag(
     "Number of consecutive errors, a second apart, to tolerate while monitoring the lock before it " +
@@ -74,6 +78,8 @@ function makeLock(context: Context, client: HttpClient, request: Request): Share
     monitorRetryCount: given["monitor-retry"],
     outages: {
       ...outagePolicy,
+      // Without a timeout, scheduled jobs would pile up while the cluster is down.
+      waitsFromStart: () => tryMs !== undefined,
       onRetry: (error) => logVerbose(context, `Retrying: ${error.message}`),
     },
   };
@@ -96,6 +102,11 @@ async function probeAgent(client: HttpClient): Promise<void> {
   }
 }
 
+async function hasSucceeded(end: HeldEnd): Promise<boolean> {
+  if (end.kind !== "stopped") return end.kind === "succeeded";
+  return end.ended !== undefined && exitError(await end.ended) === undefined;
+}
+
 async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
   await orFail(lock.release(), (reason) => `Lock release failed: ${reason}`);
   const outcome = await orFail(lock.destroy(), (reason) => `Lock cleanup failed: ${reason}`);
@@ -109,16 +120,16 @@ export const lockCommand = defineCommand({
 
     $ {program} lock jobs/nightly ./nightly.sh
     $ {program} lock -n=3 jobs/backup ./backup.sh
-    $ {program} lock -timeout=10s -child-exit-code jobs/migrate ./migrate.sh
+    $ {program} lock -timeout=10s jobs/migrate ./migrate.sh && ./deploy.sh
 
 The child finds the lock's fencing token in PROCONSUL_LOCK_TOKEN. If the lock is lost, or on an interrupt, the
 child and its descendants receive SIGTERM and, 5 seconds later, SIGKILL. If the agent stops responding, both
 happen before anyone else can acquire the lock. With -n the lock is a semaphore with several holders. The ACL
 token, if any, requires write access to the prefix. Proconsul servers grant the lock in order of arrival.`,
   exitCodes: {
-    0: "success",
+    0: "the child exited with 0 while the lock was held",
     1: "error, or the lock was not acquired",
-    2: "with -child-exit-code, the child failed or was terminated",
+    2: "the child failed, or the lock was lost; 0 with -child-exit-code=false",
   },
   flags,
   run: async (context) => {
@@ -146,9 +157,11 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
     let hasFailed = true;
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
     else {
-      hasFailed =
-        (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)).kind !==
-        "succeeded";
+      const end = await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts);
+      // After a pause of this process, the child's exit may be seen before the overdue deadline.
+      lock.checkDeadline();
+      if (lost.aborted) context.err(`Lock lost: ${messageOf(lost.reason)}`);
+      hasFailed = lost.aborted || !(await hasSucceeded(end));
     }
 
     await releaseLock(context, lock);
