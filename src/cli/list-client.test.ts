@@ -19,7 +19,6 @@ test.each([
   "health service web",
   "health service -format=json web",
   "intention list",
-  "kv export",
   "kv get -keys",
   "kv get -recurse",
   "kv history -deleted",
@@ -39,10 +38,9 @@ test("warns if ACLs hide all keys", async () => {
   expect(stderr).toContain("ACLs hide");
 });
 
-test("warns of a missing token on a terminal and in an export", async () => {
+test("warns of a missing token on a terminal", async () => {
   const [reply, terminal] = [{ headers: denies }, { isTerminal: true }];
   expect((await run("members", reply, terminal)).stderr).toContain("no token was given");
-  expect((await run("kv export", reply)).stderr).toContain("no token was given");
   expect((await run("members", reply)).stderr).toBe("");
   expect((await run("members", {}, terminal)).stderr).toBe("");
   expect((await run("members", { ...reply, status: 403 }, terminal)).stderr).not.toContain("Warning");

@@ -11,12 +11,10 @@ const anonymousWarning =
 /**
  * Like `connect`, but warns once, when the command ends, if ACLs may have filtered a reply.
  *
- * Without a token, the agent's default token may well read everything. That warning therefore goes only to a terminal,
- * unless the output is a backup.
+ * Without a token, the agent's default token may well read everything. That warning therefore goes only to a terminal.
  */
 export async function connectForList(
   context: ConnectContext & { readonly host: Pick<CliHost, "stderr"> },
-  { isBackup = false }: { readonly isBackup?: boolean } = {},
 ): Promise<HttpClient> {
   let isFiltered = false;
   const client: HttpClient = clientOf(context, await clientSettings(context), (reply) => {
@@ -26,7 +24,7 @@ export async function connectForList(
   context.defer(() => {
     if (!isFiltered) return;
     if (!client.isAnonymous) context.err(filteredWarning);
-    else if (isBackup || context.host.stderr.isTerminal === true) context.err(anonymousWarning);
+    else if (context.host.stderr.isTerminal === true) context.err(anonymousWarning);
   });
   return client;
 }

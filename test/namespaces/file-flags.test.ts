@@ -18,9 +18,9 @@ afterAll(async () => {
 });
 
 /** Returns the exit code and all output. */
-async function run(line: string, input: unknown = {}): Promise<string> {
+async function run(line: string, input: unknown = {}, namespace = ""): Promise<string> {
   writeFileSync(join(folder, "in.json"), JSON.stringify(input));
-  const env = { ...process.env, CONSUL_HTTP_ADDR: agent.address };
+  const env = { ...process.env, CONSUL_HTTP_ADDR: agent.address, CONSUL_NAMESPACE: namespace };
   const child = Bun.spawn([program, ...line.split(" ")], { cwd: folder, env, stderr: "pipe" });
   const output = await Promise.all([child.stdout, child.stderr].map((one) => new Response(one).text()));
   return `${await child.exited} ${output.join("").trim()}`;
@@ -54,6 +54,29 @@ test.each<[string, unknown]>([
   },
   180_000,
 );
+
+test.each<[string, unknown]>([
+  ["kv import @in.json", [key]],
+  ["config write in.json", entry],
+])(
+  "%s is refused under another CONSUL_NAMESPACE",
+  async (line, input) => {
+    expect(await run(line, input, "staging")).toStartWith(
+      "1 Error: CONSUL_NAMESPACE=staging contradicts the input",
+    );
+    for (const name of ["PROD", "*"]) expect(await run(line, input, name)).toStartWith("0 ");
+  },
+  180_000,
+);
+
+test("a whole restore is refused under CONSUL_NAMESPACE", async () => {
+  await run("snapshot save all.snap");
+  expect(await run("snapshot restore all.snap", {}, "staging")).toMatch(
+    /^1 CONSUL_NAMESPACE=staging .* Nothing was restored/u,
+  );
+  expect(await run("snapshot restore -kind=kv -yes all.snap", {}, "staging")).toStartWith("0 ");
+  expect(await run("snapshot restore all.snap", {}, "default")).toStartWith("0 Restored");
+}, 180_000);
 
 test("a file deletes the entry that it wrote, in its own namespace", async () => {
   expect(await run("config write -namespace=PROD in.json", entry)).toStartWith("0 ");

@@ -57,6 +57,7 @@ test(
     const { stdout: file } = await run(["kv", "export", "copied/"]);
     const lossy = await run(["kv", "export", "copied/"], older.url);
     expect(lossy.stderr).toContain("cannot export the state of 1 delayed item and 1 dead letter");
+    expect(lossy.code).toBe(1);
     await deleteAll();
     const refused = await run(["kv", "import", file], older.url);
     expect(refused.stderr).toContain("1 delayed item and 1 dead letter, so nothing was imported");

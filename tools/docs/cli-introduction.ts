@@ -87,10 +87,10 @@ $ proconsul kv get -format=json -keys redis/
 
 Agents omit the items that a token may not read. These commands then warn on standard error, and keep their exit code:
 \`catalog nodes\`, \`catalog services\`, \`config list\`, \`health history\`, \`health service\`, \`intention list\`,
-\`kv export\`, \`kv get\`, \`kv history\` and \`members\`.
+\`kv get\`, \`kv history\` and \`members\`. \`kv export\` prints the keys that it could read, and fails.
 
-Agents do not report filtering to a request without a token. If ACLs deny by default, \`kv export\` warns of the missing
-token; the other commands do so only on a terminal.
+Agents do not report filtering to a request without a token. If ACLs deny by default, these commands warn of the missing
+token on a terminal. \`kv export\` fails unless the anonymous token may read the whole prefix.
 
 ## Terminal output
 

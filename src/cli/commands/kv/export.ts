@@ -1,13 +1,23 @@
 /** Writes a tree of keys as JSON, for `kv import`. */
+import type { HttpClient, ReadOptions } from "../../../client/http/http-client.ts";
+import type { HttpReply } from "../../../client/http/transport.ts";
+import { mayMissKeys } from "../../../client/kv/anonymous-access.ts";
 import { renderKeyFile } from "../../../client/kv/key-file.ts";
 import { kvReadItems } from "../../../client/kv/withheld-item.ts";
-import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
-import { connectForList } from "../../list-client.ts";
+import {
+  clientFlags,
+  clientOf,
+  clientSettings,
+  serverFlags,
+  staleOption,
+  tenancyFlags,
+} from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { longWork } from "../../output/long-work.ts";
 import { isJsonWanted, jsonOnlyFormatFlag } from "../../output/format.ts";
 import { countOmitted, countWithheld, describeWithheld } from "../../../client/queues/item-copies.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { must } from "../../../lib/assert.ts";
+import { messageOf, ProconsulError } from "../../../lib/errors.ts";
 
 export const kvExportCommand = defineCommand({
   usage: "kv export [KEY_OR_PREFIX]",
@@ -16,13 +26,17 @@ export const kvExportCommand = defineCommand({
     $ {program} kv export vault/ > vault.json
 
 A key with a TTL has its expiry time in "expiresAt". A delayed queue item or a dead letter has its state
-in "item". A counter has "isCounter". The settings of queues are not exported.`,
+in "item". A counter has "isCounter". The settings of queues are not exported.
+
+If ACLs hide some of the keys, the command writes the others, and fails.`,
+  exitCodes: { 0: "the export is complete", 1: "error, or the export is incomplete" },
   flags: { ...clientFlags, ...serverFlags, ...tenancyFlags, format: jsonOnlyFormatFlag },
   run: async (context) => {
     isJsonWanted(context.flags);
     const prefix = takeArgument(context.args, "at-most-one").replace(/^\//u, "");
 
-    const client = await connectForList(context, { isBackup: true });
+    let listing: HttpReply | undefined;
+    const client = clientOf(context, await clientSettings(context), (reply) => void (listing = reply));
     const { found: pairs } = await longWork(
       context.host,
       ({ progress, stop }) => {
@@ -41,6 +55,11 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
       () => "no key was exported",
     );
 
+    const hidden = await describeHidden(
+      client,
+      { prefix, listing: must(listing, "the keys were read") },
+      staleOption(context.flags),
+    );
     const kept = describeWithheld(countWithheld(pairs.map(({ Item }) => Item)));
     if (kept !== "") {
       context.err(
@@ -52,13 +71,36 @@ in "item". A counter has "isCounter". The settings of queues are not exported.`,
       describeWithheld,
       (error: unknown) => `any delayed items and dead letters (failed to count them: ${messageOf(error)})`,
     );
-    if (omitted !== "") {
-      context.err(
-        `Warning: this agent cannot export the state of ${omitted}. An import makes such items ready.`,
-      );
-    }
 
     context.out(renderKeyFile(pairs));
-    return 0;
+    if (hidden !== "") context.err(`Error! ${hidden}`);
+    if (omitted !== "") {
+      context.err(
+        `Error! This agent cannot export the state of ${omitted}. An import makes such items ready.`,
+      );
+    }
+    return hidden === "" && omitted === "" ? 0 : 1;
   },
 });
+
+/** Explains why ACLs may have kept keys out of `listing`; "" if they have not. */
+async function describeHidden(
+  client: HttpClient,
+  { prefix, listing }: { readonly prefix: string; readonly listing: HttpReply },
+  options: ReadOptions,
+): Promise<string> {
+  if (listing.header("x-consul-results-filtered-by-acls") === "true") {
+    return "The export is incomplete: ACLs hide some keys from this token.";
+  }
+  const defaultPolicy = listing.header("x-consul-default-acl-policy");
+  if (!client.isAnonymous || defaultPolicy === undefined) return "";
+
+  const mayMiss = await mayMissKeys(client, prefix, options).catch((error: unknown) => {
+    if (!(error instanceof ProconsulError)) throw error;
+    // A proxy or `block_endpoints` may refuse the ACL routes.
+    return defaultPolicy === "deny";
+  });
+  return mayMiss
+    ? "The export may be incomplete: without a token, ACLs may hide keys with this prefix. Set -token or CONSUL_HTTP_TOKEN."
+    : "";
+}

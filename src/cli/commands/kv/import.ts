@@ -23,7 +23,8 @@ export const kvImportCommand = defineCommand({
     $ {program} kv import - < vault.json
 
 DATA may be a file, marked by "@", "-" for standard input, or the JSON itself. With -namespace, the
-export of one namespace is imported into that one instead.
+export of one namespace is imported into that one instead. CONSUL_NAMESPACE moves no keys: if it names
+another namespace than the data does, nothing is imported.
 
 Keys are written in order. If one is rejected, the keys before it are written and the keys after
 it are not. More than 16 keys are written in transactions of up to 128. A key with "expiresAt"

@@ -5,6 +5,8 @@ import { withoutUnknownRecords } from "../../../client/operator/snapshot-records
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode, isIndefinite } from "../../../domain/errors/match.ts";
 import { overflowWarning, type IndexRaise } from "../../../domain/index-raise.ts";
+import { anyNamespace, foldNamespace } from "../../../domain/namespaces.ts";
+import { escapeInline } from "../../../lib/text/characters.ts";
 import { boolFlag, listFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
@@ -41,6 +43,15 @@ async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): P
   return { archive, size: undefined, skipped };
 }
 
+/** Fails if the environment selects a namespace, since a whole restore replaces them all. */
+function requireNoNamespace(namespace: string | undefined): void {
+  if (foldNamespace(namespace) === "" || namespace === anyNamespace) return;
+  throw new CommandFailure(
+    `CONSUL_NAMESPACE=${escapeInline(namespace ?? "")} selects one namespace, but a whole restore replaces all. ` +
+      "Unset it, or pass -prefix or -kind. Nothing was restored.",
+  );
+}
+
 /** Errs toward true. A status above 500 may come from a proxy. */
 function isOutcomeUnknown(error: Error): boolean {
   if (hasCode(error, codes.noLeader, codes.noServers, codes.connectionRefused)) return false;
@@ -63,7 +74,8 @@ export const snapshotRestoreCommand = defineCommand({
     $ {program} snapshot restore backup.snap
 
 Intended for disaster recovery into a fresh cluster. A restore that fails because the leader was interrupted
-may still take effect. With ACLs enabled, requires a management token.
+may still take effect. With ACLs enabled, requires a management token. It replaces all namespaces, and
+so refuses to run while CONSUL_NAMESPACE selects one other than the default.
 
 A rebuilt cluster raises its index by 100,000,000, so that fencing tokens keep rising. If the lost cluster's
 index may have risen by more since the backup, pass a larger -raise-index-by. An index cannot be lowered again.
@@ -123,6 +135,7 @@ partition.`,
     if (stray !== undefined) {
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
     }
+    requireNoNamespace(client.namespace);
 
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;
