@@ -1,11 +1,16 @@
 /** Default limits of the key history. The FSM depends on them: changing one changes the data format. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 
-/** Applies if no rule matches. `MaxAge` is in nanoseconds. */
+/** Has the defaults of a rule's fields. Applies to all keys until a rule for "" is stored. `MaxAge` is in nanoseconds. */
 export const defaultHistoryRule = {
   Prefix: "" as ByteString,
   MaxVersions: 10,
   MaxAge: 30 * 24 * 3600e9,
   MaxBytes: 0,
+  ListsChanges: false,
 };
+/** The leader stores this rule unless there is one for "". */
+export const listingRule = { ...defaultHistoryRule, MaxVersions: 0, ListsChanges: true };
+/** Earlier changes per key under a rule with `ListsChanges`. */
+export const listedChangesMax = 10;
 export const defaultHistoryTotalBytes = 16 * 1024 * 1024;

@@ -3,7 +3,7 @@ import { healthRecordingKeys } from "../domain/well-known-names.ts";
 import { completeWork, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { applyHealthRecording, recordingMode } from "../state/catalog/health-history.ts";
 import { historyLimitsKey } from "../state/kv/history-limits.ts";
-import { applyHistoryLimits } from "../state/kv/history.ts";
+import { applyHistoryLimits, eraseListedValues } from "../state/kv/history.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/operator.ts";
@@ -21,7 +21,7 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
   // Consul before 1.9 would panic.
   isOptional: true,
   isLong: (_scope, { Entry }) => Entry?.Key === historyLimitsKey,
-  *apply(store, index, { Op, Entry }): SlicedWork<Refusal | undefined> {
+  *apply(store, index, { Op, Entry, ErasesRule }): SlicedWork<Refusal | undefined> {
     if (Entry === null || Entry.Key === "") return new Refusal("missing key on system metadata");
     const healthMode = recordingMode(store);
     if (Op === "upsert") setSystemMetadata(store, index, Entry);
@@ -31,6 +31,7 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
     if (Entry.Key === historyLimitsKey) {
       for (const scope of namespaceScopes(store)) {
         yield* applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
+        if (ErasesRule) yield* eraseListedValues(scope, ErasesRule.Prefix);
       }
     }
     if (Entry.Key === healthRecordingKeys.permanent || Entry.Key === healthRecordingKeys.erasable) {

@@ -5,6 +5,7 @@ import { ClaimGate } from "./queues/claim-gate.ts";
 import { IdleWorkers } from "./queues/idle-workers.ts";
 import { IdempotencyGate } from "./txn/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
+import { HistoryLimitsWriter } from "./kv/history-limits-writer.ts";
 import { WriteWaits } from "./kv/write-waits.ts";
 import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
@@ -29,6 +30,7 @@ export interface RequestState {
   readonly expiryClock: ExpiryClock;
   readonly writeWaits: WriteWaits;
   readonly pendingWrites: PendingWrites;
+  readonly historyLimits: HistoryLimitsWriter;
   readonly chainAdmission: ChainAdmission;
   readonly catalogGrowth: GrowthInFlight;
   readonly mirrorStatuses: MirrorStatuses;
@@ -50,6 +52,7 @@ export function newRequestState(retention: Retention): RequestState {
     expiryClock: new ExpiryClock(),
     writeWaits,
     pendingWrites: new PendingWrites(writeWaits),
+    historyLimits: new HistoryLimitsWriter(),
     chainAdmission: new ChainAdmission(),
     catalogGrowth: new Map(),
     mirrorStatuses: new MirrorStatuses(),

@@ -23,6 +23,8 @@ export interface KvChange {
   readonly Author: string;
   /** Value size in bytes. */
   readonly Size: number;
+  /** The value, its size and the flags were not kept. */
+  readonly ValueOmitted: boolean;
 }
 
 export interface KvVersion extends KvChange {
@@ -41,10 +43,14 @@ export interface KvDeletedKey extends KvChange {
   readonly ExpiresAt: number | undefined;
   /** The key's state as a queue item when it was deleted; `parseWithheldItem` reads it. */
   readonly Item?: unknown;
+  /** Other keys under the prefix that the same deletion removed, and that the history does not list. */
+  readonly Missing: number;
+  /** The server cannot count those keys, and the limits may have dropped some. */
+  readonly MayBeIncomplete: boolean;
 }
 
 export interface KvHistoryReading<Row> extends KvReading<readonly Row[]> {
-  /** `on`; `off` if the limits exclude the key; `mixed-cluster` while a server keeps no history. */
+  /** `on`; `changes` if no values are kept; `off` if the limits exclude the key; `mixed-cluster` while a server keeps no history. */
   readonly recording: string;
   /** Cursor of the next page; `undefined` at the end. */
   readonly next: string | undefined;
@@ -79,15 +85,25 @@ const toChange = pickOf(wireKvHistory.KeyVersion, {
   AccessorID: true,
   Author: true,
   Size: true,
+  ValueOmitted: true,
 });
 const toContent = pickOf(wireKvHistory.KeyVersion, { Deleted: true, Flags: toFlags, Value: toBytes });
-const toDeletion = pickOf(wireKvHistory.DeletedKey, { LastVersion: true, Session: true, ExpiresAt: instant });
+const toDeletion = pickOf(wireKvHistory.DeletedKey, {
+  LastVersion: true,
+  Session: true,
+  ExpiresAt: instant,
+  Missing: true,
+  MayBeIncomplete: true,
+});
 
 function toVersion(record: Fields): KvVersion {
   return { ...toChange(record), ...toContent(record) };
 }
 
-/** Lists a key's versions, newest first. Throws `UnsupportedError` if the agent does not support key history. */
+/**
+ * Lists a key's versions, newest first; with values, only those that have one. Throws `UnsupportedError` if the agent
+ * does not support key history.
+ */
 export async function kvVersions(
   client: HttpClient,
   key: string,
@@ -108,13 +124,26 @@ export async function kvVersion(
   return found.map(toVersion)[0];
 }
 
+interface DeletedKeysOptions extends ReadOptions {
+  /** Includes the keys whose values were not kept. */
+  readonly all?: boolean;
+}
+
 /** Lists one page of the deleted keys under a prefix, in key order. */
 export async function kvDeletedKeys(
   client: HttpClient,
   prefix: string,
-  options: ReadOptions & { readonly after?: string | undefined; readonly limit?: number } = {},
+  {
+    all = false,
+    ...options
+  }: DeletedKeysOptions & { readonly after?: string | undefined; readonly limit?: number } = {},
 ): Promise<KvHistoryReading<KvDeletedKey>> {
-  const query = { deleted: "", after: options.after, limit: options.limit?.toString() };
+  const query = {
+    deleted: "",
+    all: all ? "" : undefined,
+    after: options.after,
+    limit: options.limit?.toString(),
+  };
   const reading = await read(client, prefix, { ...options, query });
   const found = reading.found.map((row) => ({ ...toChange(row), ...toDeletion(row), Item: row["Item"] }));
   return { ...reading, found };
@@ -124,7 +153,7 @@ export async function kvDeletedKeys(
 export async function kvAllDeletedKeys(
   client: HttpClient,
   prefix: string,
-  options: ReadOptions = {},
+  options: DeletedKeysOptions = {},
 ): Promise<readonly KvDeletedKey[]> {
   const keys: KvDeletedKey[] = [];
   let after: string | undefined;

@@ -1,9 +1,11 @@
 /** Reads ranges of keys, and keys at an earlier index. Rejects if the agent ignores these parameters. */
-import { ClientUseError } from "../http/errors.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { ClientUseError, StatusError } from "../http/errors.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { textListField, toList } from "../json/shape.ts";
-import { requestKey, toPair, type KeyReadOptions, type KvPair } from "./kv.ts";
+import { kvList, requestKey, toPair, type KeyReadOptions, type KvPair } from "./kv.ts";
 
 export interface KvRangeOptions extends ReadOptions {
   /** First key; inclusive. */
@@ -57,13 +59,29 @@ async function readPages(
   }
 }
 
-/** Returns the entries of a range under `prefix`, all at one index. */
+/**
+ * Returns the entries of a range under `prefix`, all at one index. If a key changes between two pages of the latest
+ * state and its earlier value is gone, selects the range from one response with the whole prefix.
+ */
 export async function kvRange(
   client: HttpClient,
   prefix: string,
   options: KvRangeOptions,
 ): Promise<readonly KvPair[]> {
-  return (await readPages(client, prefix, { ...options, query: { recurse: "" } })).map(toPair);
+  const { start = "", end = "", reverse, limit, at = "latest", ...reading } = options;
+  try {
+    return (await readPages(client, prefix, { ...options, query: { recurse: "" } })).map(toPair);
+  } catch (error) {
+    const isGone = error instanceof StatusError && error.status === codes.outOfReach.status;
+    if (!isGone || at !== "latest") throw error;
+  }
+
+  const [first, bound] = [utf8ByteString(start), utf8ByteString(end)];
+  const pairs = (await kvList(client, prefix, reading)).filter(({ Key }) => {
+    const key = utf8ByteString(Key);
+    return key >= first && (bound === "" || key < bound);
+  });
+  return (reverse === true ? pairs.toReversed() : pairs).slice(0, limit);
 }
 
 /** As `kvRange`, for the names; up to the first `separator` after the prefix, if that is not "". */

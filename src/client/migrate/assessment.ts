@@ -67,7 +67,6 @@ function rollingSteps(facts: MigrationFacts): readonly string[] {
       'Move the jobs of "consul lock" off each host before its turn: replacing their agent can end them.',
     hasNewerClients && clients,
     serverStep(facts),
-    historyStep(facts),
     !hasNewerClients && clients,
     'Link "consul" to "proconsul" for your scripts.',
   ]);
@@ -113,7 +112,6 @@ function snapshotSteps(facts: MigrationFacts): readonly string[] {
     'Load the snapshot into a new server with "proconsul snapshot restore".',
     facts.remote.length > 0 &&
       "Only then join them to the WAN. Secondary datacenters would replicate a primary's empty state.",
-    historyStep(facts),
     `Start Proconsul on the clients, with the new servers in retry_join.${envoyStep(facts)} ` +
       "With a new gossip key, first set encrypt, and delete serf/local.keyring in their data directories.",
     "Start the writers again.",
@@ -123,15 +121,4 @@ function snapshotSteps(facts: MigrationFacts): readonly string[] {
 
 function envoyStep(facts: MigrationFacts): string {
   return hasAgentBefore(facts, "1.16") && facts.data.proxies.length > 0 ? " Upgrade Envoy with each." : "";
-}
-
-const prefixesInlineMax = 5;
-
-function historyStep({ data: { secretPrefixes } }: MigrationFacts): string | false {
-  const Rules = secretPrefixes.slice(0, prefixesInlineMax).map((Prefix) => ({ Prefix, MaxVersions: 0 }));
-  const rest = secretPrefixes.length > Rules.length ? ", and rules for the other prefixes" : "";
-  return (
-    Rules.length > 0 &&
-    `Turn off the history of secrets on a Proconsul server: PUT /v1/kv-history/limits with ${JSON.stringify({ Rules })}${rest}.`
-  );
 }

@@ -173,12 +173,6 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
       lan.some(({ isServer, isProconsul }) => isServer && !isProconsul) && data.largeServices,
   },
   {
-    Code: "secrets-in-history",
-    Fact: "These keys hold secrets, and the key history would keep their old values readable for 30 days.",
-    Remedy: "Turn their history off, as the steps say.",
-    find: ({ data }) => data.secretPrefixes,
-  },
-  {
     Code: "auto-join-unsupported",
     Fact: "The agent uses these auto-join providers, which Proconsul does not support.",
     Remedy: "Give addresses or a DNS name instead.",
@@ -247,13 +241,6 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
 ];
 
 const notes: readonly Omit<Rule, "Severity">[] = [
-  {
-    Code: "key-history",
-    Fact: "Overwritten and deleted keys stay readable for 30 days, for every token that can read the key.",
-    Remedy:
-      "Only Vault's storage, uncompressed Terraform state and PEM keys are detected. Look for other secrets.",
-    find: ({ replay }) => (replay.counts["kv"] ?? 0) > 0,
-  },
   {
     Code: "matches-absent-key",
     Fact: 'The operator "matches" is false for an absent key or claim. In Consul it is true.',

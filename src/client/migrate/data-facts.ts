@@ -3,7 +3,7 @@ import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
 import type { JsonRecord } from "../json/shape.ts";
 import { leavesOf } from "../snapshot/fields.ts";
-import { countUnreadable, fieldsOf, kvEntryOf, type StateItems } from "../snapshot/items.ts";
+import { countUnreadable, fieldsOf, type StateItems } from "../snapshot/items.ts";
 
 /** A health list of this many instances has about 250 kB. */
 export const largeServiceInstances = 500;
@@ -13,8 +13,6 @@ export interface DataFacts {
   readonly largeServices: readonly string[];
   /** Nodes whose agent is alive, according to the catalog. */
   readonly agentNodes: readonly string[];
-  /** Keys and prefixes that are known to hold secrets. */
-  readonly secretPrefixes: readonly string[];
   /** Checks that use TLS, or whose type allows it without a trace in the catalog. */
   readonly tlsChecks: readonly string[];
   /** Sidecars and gateways. */
@@ -72,7 +70,6 @@ export function dataFactsOf(items: StateItems): DataFacts {
       .filter((check) => textAt(check, "PeerName") === "")
       .map((check) => textAt(check, "Node")),
     largeServices: largeServicesOf(rowsOf(items, "service")),
-    secretPrefixes: secretPrefixesOf(items),
     tlsChecks: namesOf(rowsOf(items, "check"), mayUseTls),
     proxies: proxies.map(([name]) => name),
     escapeHatches: namesOf([...proxies, ...entries], hasPath(/\.(?:envoy_\w+_json|Envoy\w+JSON)$/u)),
@@ -135,28 +132,6 @@ function hasUnsupportedLogin(ca: unknown): boolean {
     settings.get("authmethod.params.type") === "iam" &&
     !settings.has("authmethod.params.jwt")
   );
-}
-
-/** Finds Vault's storage by its keyring, and Terraform's state and private keys by their text. */
-function secretPrefixesOf(items: StateItems): readonly string[] {
-  const found = new Set<string>();
-  const decoder = new TextDecoder();
-  for (const [key, record] of items.get("kv") ?? []) {
-    const storage = /^vault\/|^.+\/(?=core\/keyring$)/u.exec(key)?.[0];
-    if (storage !== undefined) found.add(storage);
-    else if (
-      /"terraform_version"|PRIVATE KEY-----/u.test(decoder.decode(kvEntryOf(record).Value ?? undefined))
-    ) {
-      found.add(key);
-    }
-  }
-  // In order, the keys below a folder follow it directly.
-  const outermost: string[] = [];
-  for (const key of [...found].sort()) {
-    const last = outermost.at(-1) ?? "";
-    if (!last.endsWith("/") || !key.startsWith(last)) outermost.push(key);
-  }
-  return outermost;
 }
 
 /** Returns the IDs that grant access: of sessions and prepared queries. They also occur in a semaphore's keys. */

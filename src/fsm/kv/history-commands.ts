@@ -1,9 +1,10 @@
 /** Log command 62, and the stored limits of the key history. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { applyClockStep } from "../../state/kv/clock-step.ts";
 import { defaultHistoryLimits, HistoryLimits } from "../../state/kv/history-limits.ts";
-import { purgeHistory, trimHistory, discardHistory } from "../../state/kv/history.ts";
+import { purgeHistory, trimHistory, discardHistory, dropListedChanges } from "../../state/kv/history.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
@@ -11,10 +12,15 @@ import { KeyHistoryCommand, KeyHistoryLimits } from "../../wire/kv/history.ts";
 import { commandType, notUnderstood, type Command } from "../command.ts";
 import { shrinkHistories } from "../../state/namespaces/history-allowance.ts";
 
+function* trimAndDropListed(store: StateStore, index: number, Time: number): SlicedWork<void> {
+  yield* dropListedChanges(store);
+  yield* trimHistory(store, index, Time);
+}
+
 function apply(
   store: StateStore,
   index: number,
-  { Op, Key, Time, TimeBefore, SkipsCompaction: skipsCompaction }: KeyHistoryCommand,
+  { Op, Key, Time, TimeBefore, DropsListed, SkipsCompaction: skipsCompaction }: KeyHistoryCommand,
 ): unknown {
   switch (Op) {
     case "purge":
@@ -22,7 +28,7 @@ function apply(
     case "purge-tree":
       return purgeHistory(store, index, { matches: (key) => key.startsWith(Key), skipsCompaction });
     case "trim":
-      return trimHistory(store, index, Time);
+      return DropsListed ? trimAndDropListed(store, index, Time) : trimHistory(store, index, Time);
     case "shrink":
       recordLogUse(store, index, "history-allowance");
       return shrinkHistories(store, index);

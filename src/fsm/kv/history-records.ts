@@ -10,7 +10,7 @@ import type { Infer } from "../../wire/schema/codec.ts";
 import { list, ptr } from "../../wire/schema/collections.ts";
 import { field, struct } from "../../wire/schema/struct.ts";
 import { ErasableHealthRecord, HealthHistoryRecord } from "../../wire/structs/health-history.ts";
-import { KeyHistoryRecord } from "../../wire/kv/history.ts";
+import { KeyHistoryRecord, type KeyChange } from "../../wire/kv/history.ts";
 import {
   commandType,
   restoreRecord,
@@ -68,11 +68,22 @@ function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = kvHistoryLog.read(view);
   if (history.timeMs === 0) return;
   const changes = history.toArray();
-  for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0)) {
+  const { timeMs: Time, compactAtBytes: CompactAtBytes, listedBaseBytes: ListedBaseBytes } = history;
+  for (const run of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0)) {
+    const Changes = run.filter(({ IsListed }) => !IsListed);
+    const Listed = run.filter(({ IsListed }) => IsListed);
+    const ListedAt = run.flatMap(({ IsListed }, at) => (IsListed ? at : []));
     yield recordOf("key-history", {
-      KeyJournal: { Time: history.timeMs, CompactAtBytes: history.compactAtBytes, Changes },
+      KeyJournal: { Time, CompactAtBytes, Changes, Listed, ListedAt, ListedBaseBytes },
     });
   }
+}
+
+/** Returns the changes of a record in log order. */
+function changesOf({ Changes, Listed, ListedAt }: Infer<typeof KeyHistoryRecord>): readonly KeyChange[] {
+  const run = [...(Changes ?? [])];
+  for (const [at, change] of (Listed ?? []).entries()) run.splice(ListedAt?.[at] ?? run.length, 0, change);
+  return run;
 }
 
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
@@ -144,9 +155,10 @@ function restore(scope: Scope, record: ChunkingRecord): void {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
     history.compactAtBytes = KeyJournal.CompactAtBytes;
-    for (const { Key, Index, Stamp, Before, IsTransient } of KeyJournal.Changes ?? []) {
+    history.listedBaseBytes = KeyJournal.ListedBaseBytes;
+    for (const { Key, Index, Stamp, Before, IsTransient, IsListed, IsBare } of changesOf(KeyJournal)) {
       const owned = Before && { ...Before, Key, Value: ownedValue(Before.Value) };
-      history.restore({ Key, Index, Stamp, Before: owned, IsTransient });
+      history.restore({ Key, Index, Stamp, Before: owned, IsTransient, IsListed, IsBare });
     }
   }
 

@@ -1,6 +1,10 @@
-/** Parses the body of `PUT /v1/kv-history/limits`. */
+/** Parses the bodies of `PUT /v1/kv-history/limits` and `PUT /v1/kv-history/rule`. */
 import { DecodeError } from "../../lib/errors.ts";
-import { defaultHistoryRule, defaultHistoryTotalBytes } from "../../domain/kv-history-defaults.ts";
+import {
+  defaultHistoryRule,
+  defaultHistoryTotalBytes,
+  listingRule,
+} from "../../domain/kv-history-defaults.ts";
 import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject, isJsonArray } from "../../wire/schema/collections.ts";
 import { fromJsonValue, type StructCodec } from "../../wire/schema/struct.ts";
@@ -14,7 +18,18 @@ export function parseHistoryLimitsBody(body: JsonValue): KeyHistoryLimits {
   });
   const rules = memberOf(asObject(body, "", KeyHistoryLimits.name), "Rules");
   if (!isJsonArray(rules)) return limits;
-  return { ...limits, Rules: rules.map((rule) => withDefaults(KeyHistoryRule, rule, defaultHistoryRule)) };
+  return { ...limits, Rules: rules.map(parseHistoryRuleBody) };
+}
+
+/** `ListsChanges` makes 0 the default of `MaxVersions`, and means nothing beside another number. Throws `DecodeError`. */
+export function parseHistoryRuleBody(body: JsonValue): KeyHistoryRule {
+  const isListing = memberOf(asObject(body, "", KeyHistoryRule.name), "ListsChanges") === true;
+  const rule = withDefaults<KeyHistoryRule>(
+    KeyHistoryRule,
+    body,
+    isListing ? listingRule : defaultHistoryRule,
+  );
+  return { ...rule, ListsChanges: rule.ListsChanges && rule.MaxVersions === 0 };
 }
 
 /** Rejects unknown fields, since a misspelled limit would keep secrets that were meant to be dropped. */

@@ -14,11 +14,12 @@ import {
   DeletedKey,
   KeyHistoryLimits,
   KeyVersion,
+  type KeyHistoryRule,
   type KeyPurgeRequest,
   type KeyRevertRequest,
 } from "../../wire/kv/history.ts";
 import { parseBody } from "../request-fields.ts";
-import { parseHistoryLimitsBody } from "./kv-history-limits.ts";
+import { parseHistoryLimitsBody, parseHistoryRuleBody } from "./kv-history-limits.ts";
 import { refuseBlockedKey } from "../guards/blocked-endpoints.ts";
 import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { checkKeyName, missingKey, refuseConflicts, refuseTtl } from "./kv-params.ts";
@@ -39,7 +40,7 @@ import {
 
 /** Default and maximum number of deleted keys in a response. */
 const rowsMax = 1000;
-const limitsBytesMax = 128 * 1024;
+const limitsBody = { prefix: codes.invalidLimits.text, bytesMax: 128 * 1024 };
 /** Also lets clients detect an agent that has ignored the parameters. */
 const recordingHeader = "X-Proconsul-History";
 const versionsJson = list(KeyVersion);
@@ -93,7 +94,7 @@ async function deletedKeys(
 ): Promise<HttpResponse> {
   const After = rawParam(request.search, "after") ?? utf8ByteString("");
   const Limit = Math.min(limitOf(request.query.get("limit")), rowsMax);
-  const args = { ...readParams(request, context), Prefix, After, Limit };
+  const args = { ...readParams(request, context), Prefix, After, Limit, All: request.query.has("all") };
   const reply = await context.rpc.call(methods.kvsDeleted, args, request.signal).catch(rethrow);
   return valueResponse(request, [deletedJson, reply.Keys ?? []], {
     ...readHeaders(reply),
@@ -130,8 +131,11 @@ function parsePurge(request: RoutedRequest): Partial<KeyPurgeRequest> {
 }
 
 async function parseLimits(request: RoutedRequest): Promise<{ readonly Limits: KeyHistoryLimits }> {
-  const options = { prefix: codes.invalidLimits.text, bytesMax: limitsBytesMax };
-  return { Limits: await parseBody(request, parseHistoryLimitsBody, options) };
+  return { Limits: await parseBody(request, parseHistoryLimitsBody, limitsBody) };
+}
+
+async function parseRule(request: RoutedRequest): Promise<{ readonly Rule: KeyHistoryRule }> {
+  return { Rule: await parseBody(request, parseHistoryRuleBody, limitsBody) };
 }
 
 function keyParam({ query, search }: RoutedRequest, mayBeEmpty = false): ByteString {
@@ -157,4 +161,5 @@ export const kvHistoryRoutes: readonly Route[] = routesOf(kvHistoryApi, {
   "/v1/kv-history/revert": { PUT: { parse: parseRevert } },
   "/v1/kv-history/purge": { PUT: { parse: parsePurge } },
   "/v1/kv-history/limits": { PUT: { parse: parseLimits } },
+  "/v1/kv-history/rule": { PUT: { parse: parseRule } },
 });

@@ -310,6 +310,7 @@ async function prepareToLead(
   await timeSync.prepareToLead();
   announceLeadership(context, cause);
   await ensureHistoryId(context, cause);
+  await context.historyLimits.complete({ server: context, scope: context.store });
 
   await access.start();
   // Last, because these records show that the ACL bootstrap must be closed.

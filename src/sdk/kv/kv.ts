@@ -225,7 +225,7 @@ export class Kv<T> {
     );
   }
 
-  /** Lists a key's retained versions, newest first. Consul agents have no key history. */
+  /** Lists a key's versions, newest first. Earlier values need `kv keep`. Consul agents have no key history. */
   async history(key: string, options: CallOptions = {}): Promise<KvHistoryEntry<T>[]> {
     const path = this.#path(key);
     const { found } = await this.#exchange.query(`kv.history ${path}`, options, (client, reading) =>

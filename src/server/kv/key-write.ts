@@ -130,16 +130,21 @@ function reportRefusedRenewal<Body extends LeaderFields, Result>(
   }
 }
 
-/** Returns `null`, which discards the history, while a server keeps none. */
+/** Returns `null`, which discards the history, while a server keeps none. May propose the history's default rule. */
 function keyStamp<Body extends LeaderFields, Result>(
-  { server, scope }: ScopedContext,
+  leader: ScopedContext,
   { command, body, author, cause, largeBytes }: KeyWrite<Body, Result>,
 ): ChangeStamp | null {
-  if (!server.consensus.gate.has(features.keyHistory)) {
+  const { server, scope } = leader;
+  const Lists = server.consensus.gate.findOlder(features.bareChanges) === undefined;
+  if (!Lists && !server.consensus.gate.has(features.keyHistory)) {
     announceDiscard(server, scope);
     return null;
   }
-  let stamp = changeStamp(server, author.kind === "caller" ? author : {});
+  void server.historyLimits.complete(leader);
+
+  const { Time, AccessorID, Cause } = changeStamp(server, author.kind === "caller" ? author : {});
+  let stamp: ChangeStamp = Lists ? { Time, AccessorID, Cause, Lists } : { Time, AccessorID, Cause };
   if (author.kind === "mirror") return { ...stamp, AccessorID: mirrorAccessor(author.name) };
   // The mark is harmless without an item, and a batch is too long to search in one step.
   const mayWriteItem =

@@ -4,11 +4,10 @@ import * as codes from "../../domain/errors/codes.ts";
 import { kvsCommand } from "../../fsm/kv/commands.ts";
 import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
-import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
 import { authorOf } from "../../state/acl/author.ts";
-import { historyLimitsKey, historyLimitsProblem } from "../../state/kv/history-limits.ts";
+import { listsChanges } from "../../state/kv/history-limits.ts";
 import { kvHistoryIndex, readKeyHistory } from "../../state/kv/history.ts";
 import { kvDeletedEntry, kvDeletedKeys, kvVersions, kvWasCounter } from "../../state/kv/versions.ts";
 import { kvGet } from "../../state/kv/kv.ts";
@@ -16,17 +15,14 @@ import * as methods from "../../wire/rpc/history-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
   KeyHistoryCommand,
-  KeyHistoryLimits,
   type DeletedKeys,
   type DeletedKeysRequest,
-  type KeyHistoryLimitsRequest,
   type KeyPurgeRequest,
   type KeyRevertRequest,
   type KeyVersions,
   type KeyVersionsRequest,
 } from "../../wire/kv/history.ts";
 import { DirEntry, KVSRequest, type KvOp } from "../../wire/kv/structs.ts";
-import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
 import {
@@ -51,7 +47,9 @@ import { features } from "../../wire/gossip/features.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
   if (!server.consensus.gate.has(features.keyHistory)) return "mixed-cluster";
-  return kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
+  const rule = kvHistoryLog.read(scope).limits.ruleOf(key);
+  if (!listsChanges(rule)) return rule.MaxVersions === 0 ? "off" : "on";
+  return server.consensus.gate.findOlder(features.bareChanges) === undefined ? "changes" : "mixed-cluster";
 }
 
 function withAuthor<Change extends { readonly AccessorID: string }>(scope: Scope, change: Change): Change {
@@ -66,7 +64,7 @@ async function versions(
   const { Key, Version, WithValues } = request;
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => kvVersions(scope, Key));
   const Versions = value
-    .filter((one) => Version === 0 || one.Version === Version)
+    .filter((one) => (Version === 0 || one.Version === Version) && !(WithValues && one.ValueOmitted))
     .map((one) => withAuthor(caller.scope, WithValues ? one : { ...one, Value: null }));
   return { Versions, Recording: recordingOf({ server, scope: caller.scope }, Key), ...meta };
 }
@@ -76,7 +74,7 @@ async function deleted(
   request: DeletedKeysRequest,
   caller: Caller,
 ): Promise<DeletedKeys> {
-  const { Prefix: prefix, After: after, Limit: limit } = request;
+  const { Prefix: prefix, After: after, Limit: limit, All: all } = request;
   let aclFilter = new AclFilter(caller);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     const { authorizer } = caller;
@@ -93,7 +91,7 @@ async function deleted(
       isFiltered ||= !rows.has(key) && !aclFilter.keeps(key, () => false);
       return false;
     };
-    return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
+    return kvDeletedKeys(scope, { prefix, after, limit, all, isVisible });
   });
 
   const { keys, total: Total, hasMore } = value;
@@ -124,6 +122,11 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const wanted = known.find((one) => one.Version === Version);
   if (wanted === undefined) {
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
+  }
+  if (wanted.ValueOmitted) {
+    throw new RpcError(
+      `${codes.unknownVersion.text}: the value of version ${Version} of key ${quoteGoBytes(Key)} was not kept`,
+    );
   }
   const { Deleted, Value, Flags } = wanted;
   requireDiskSpace(server.consensus, () => !Deleted);
@@ -176,14 +179,6 @@ async function purge(
   return true;
 }
 
-async function setLimits(server: ServerContext, { Limits }: KeyHistoryLimitsRequest): Promise<boolean> {
-  const problem = historyLimitsProblem(Limits);
-  if (problem !== undefined) throw new RpcError(`${codes.invalidLimits.text}: ${problem}`);
-  const Entry = SystemMetadataEntry.make({ Key: historyLimitsKey, Value: KeyHistoryLimits.json(Limits) });
-  await propose(server.consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
-  return true;
-}
-
 const readLimits = endpoint({
   method: methods.kvsHistoryLimits,
   handle: async (server, request, caller) => {
@@ -199,6 +194,19 @@ export const kvHistoryEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: methods.kvsDeleted, handle: deleted }),
   endpoint({ method: methods.kvsRevert, handle: revert }),
   endpoint({ method: methods.kvsPurge, handle: purge }),
-  endpoint({ method: methods.kvsSetHistoryLimits, handle: setLimits }),
+  endpoint({
+    method: methods.kvsSetHistoryLimits,
+    handle: async (server, { Limits }, { scope }) => {
+      await server.historyLimits.replace({ server, scope }, Limits);
+      return true;
+    },
+  }),
+  endpoint({
+    method: methods.kvsSetHistoryRule,
+    handle: async (server, { Rule }, { scope }) => {
+      await server.historyLimits.merge({ server, scope }, Rule);
+      return true;
+    },
+  }),
   readLimits,
 ];

@@ -89,11 +89,11 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
   for (; key !== undefined; key = cursor.next()) {
     seen += 1;
     if (seen % batchKeys === 0) yield;
-    const { Key, existed, entry, isLive } = key;
+    const { Key, existed, entry, isKnown } = key;
     if (!existed || !aclFilter.keeps(Key, mayRead)) continue;
     if (names.length >= limit || bytes >= rangeBytesMax) break;
     // The name of a deleted key is part of its history, and is gone with it.
-    if (entry === undefined && !(isNames && isLive)) {
+    if (entry === undefined && !(isNames && isKnown)) {
       throw new RpcError(
         `${codes.outOfReach.text}: the history lacks ${quoteGoBytes(Key)} at index ${index}`,
       );

@@ -18,6 +18,7 @@ import { gatewayBinding } from "../mesh/gateway-binding.ts";
 import { healthRecording } from "../catalog/health-recording.ts";
 import { intentionMigration, migrateLegacyIntentions } from "../mesh/config/intention-format.ts";
 import { KvExpiry, removeExpired } from "../kv/kv-expiry.ts";
+import { historyListing } from "../kv/history-listing.ts";
 import { kvHistoryTrim } from "../kv/kv-history-trim.ts";
 import type { TombstoneGc } from "./tombstone-gc.ts";
 import { VirtualIpFlags } from "../mesh/virtual-ip-flags.ts";
@@ -120,6 +121,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
     itemDelays(context, log),
     overrideExpiry(context, log),
     kvHistoryTrim(context, log),
+    historyListing(context, log),
     historyShrinking(context, log),
     new FloorMonitor(context, log),
     mirrorRoutine(context, log),

@@ -32,6 +32,7 @@ import { historyIdOf } from "../leader/history-id.ts";
 import { QueryMovedError } from "../waiting-queries.ts";
 import { firstPosition, versionOf } from "./frozen-state.ts";
 import { FrozenStates } from "./frozen-states.ts";
+import { RecentIndexes } from "./recent-indexes.ts";
 import { SnapshotTransfers, type ChunkCall } from "./snapshot-transfers.ts";
 import { changeEvents, EventCache, incarnationOf, type Subscription } from "./stream-events.ts";
 import { authorizeTopics, parseTopics } from "./stream-topics.ts";
@@ -44,6 +45,7 @@ interface Streams {
   readonly epochs: WeakMap<Authorizer, { readonly historyId: string; readonly epoch: string }>;
   readonly contact: ContactWatch;
   readonly events: EventCache;
+  readonly recent: RecentIndexes;
   readonly states: FrozenStates;
   readonly transfers: SnapshotTransfers;
 }
@@ -67,8 +69,13 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
   // The caller has seen everything up to this index.
   let from = request.MinQueryIndex;
   let knownEpoch = request.Epoch;
+  // Anyone can claim to be connected, and the change log has no age limit.
+  const isConnected =
+    request.IsConnected &&
+    (from >= scope.changes.lastIndex || streams.recent.covers(from, clock.monotonicMs()));
 
   for (;;) {
+    streams.recent.record(scope.changes.lastIndex, clock.monotonicMs());
     const { authorizer } = caller;
     const subscription = { topics: authorizeTopics(authorizer, topics), authorizer, cache: streams.events };
     const Epoch = epochOf(context, authorizer);
@@ -77,7 +84,7 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
 
     // Checked first, because the cache keeps shared work until someone finishes it.
     const mayResume = scope.changes.epoch === restores && !isSkippedIndex(scope, from);
-    const resumption = { ...subscription, from, isConnected: request.IsConnected };
+    const resumption = { ...subscription, from, isConnected };
     const changes = mayResume ? changeEvents(scope, resumption) : undefined;
     if (changes === undefined) return { ...(await snapshot(context, request, subscription)), IsLate: true };
 
@@ -164,6 +171,7 @@ async function readChunk(
   const { server, streams } = context;
   const topics = parseTopics(request.Topics ?? []);
   const isFirst = request.Transfer === "";
+  streams.recent.record(context.scope.changes.lastIndex, server.clock.monotonicMs());
   if (isFirst && request.RequireConsistent) {
     await server.consensus.verifyLeader();
     await caller.refresh?.();
@@ -201,7 +209,8 @@ export function streamEndpoints(): readonly AnyEndpoint[] {
   const contact: ContactWatch = { waiting: new Map(), timer: undefined };
   const states = new FrozenStates();
   const transfers = new SnapshotTransfers(states);
-  const streams: Streams = { epochs: new WeakMap(), contact, events: new EventCache(), states, transfers };
+  const [events, recent] = [new EventCache(), new RecentIndexes()];
+  const streams: Streams = { epochs: new WeakMap(), contact, events, recent, states, transfers };
   const contextOf = (server: ServerContext, { scope, job }: Caller): StreamContext => ({
     server,
     scope,

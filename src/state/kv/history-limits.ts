@@ -1,6 +1,10 @@
 /** Limits of the key history. They are system metadata, so every server has the same ones at each log index. */
 import { displayText } from "../../lib/bytes/byte-string.ts";
-import { defaultHistoryRule, defaultHistoryTotalBytes } from "../../domain/kv-history-defaults.ts";
+import {
+  defaultHistoryRule,
+  defaultHistoryTotalBytes,
+  listingRule,
+} from "../../domain/kv-history-defaults.ts";
 import type { KeyHistoryLimits, KeyHistoryRule } from "../../wire/kv/history.ts";
 
 /** System metadata key of the limits, which are stored as JSON. */
@@ -17,12 +21,18 @@ const prefixBytesMax = 1024;
 /** Limits with a rule for every key. */
 export class HistoryLimits {
   readonly totalBytes: number;
+  /** The rule for "" is a stored one, not `defaultHistoryRule`. */
+  readonly isComplete: boolean;
+  /** Some rule lists changes without values. */
+  readonly isListing: boolean;
   /** In descending order, so that a prefix comes after its extensions. */
   readonly #rules: readonly KeyHistoryRule[];
 
   constructor({ MaxTotalBytes, Rules }: KeyHistoryLimits) {
     const rules = Rules ?? [];
-    const all = rules.some(({ Prefix }) => Prefix === "") ? rules : [...rules, defaultHistoryRule];
+    this.isComplete = rules.some(({ Prefix }) => Prefix === "");
+    this.isListing = rules.some(listsChanges);
+    const all = this.isComplete ? rules : [...rules, defaultHistoryRule];
     this.totalBytes = MaxTotalBytes;
     this.#rules = all.toSorted((a, b) => (a.Prefix < b.Prefix ? 1 : -1));
   }
@@ -35,9 +45,36 @@ export class HistoryLimits {
     return rules[at] as KeyHistoryRule;
   }
 
+  /** Returns the rules that apply to any key with a prefix. */
+  rulesUnder(prefix: string): readonly KeyHistoryRule[] {
+    const own = this.ruleOf(prefix);
+    return this.#rules.filter((rule) => rule === own || rule.Prefix.startsWith(prefix));
+  }
+
+  /** Adds `listingRule`, unless a rule for "" is stored. */
+  completed(): HistoryLimits {
+    return this.isComplete ? this : this.with(listingRule);
+  }
+
+  /** Adds a rule, or replaces the one with its prefix. */
+  with(rule: KeyHistoryRule): HistoryLimits {
+    const others = (this.toStored().Rules ?? []).filter(({ Prefix }) => Prefix !== rule.Prefix);
+    return new HistoryLimits({ MaxTotalBytes: this.totalBytes, Rules: [...others, rule] });
+  }
+
+  /** Like `toStruct`, without `defaultHistoryRule`. */
+  toStored(): KeyHistoryLimits {
+    return { MaxTotalBytes: this.totalBytes, Rules: this.#rules.toReversed().slice(this.isComplete ? 0 : 1) };
+  }
+
   toStruct(): KeyHistoryLimits {
     return { MaxTotalBytes: this.totalBytes, Rules: this.#rules.toReversed() };
   }
+}
+
+/** Tests if a rule lists changes without their values. */
+export function listsChanges({ MaxVersions, ListsChanges }: KeyHistoryRule): boolean {
+  return MaxVersions === 0 && ListsChanges;
 }
 
 export const defaultHistoryLimits = new HistoryLimits({
@@ -51,7 +88,9 @@ export function historyLimitsProblem({ MaxTotalBytes, Rules }: KeyHistoryLimits)
     return `MaxTotalBytes must be between ${totalBytesMin} and ${totalBytesMax}`;
   }
   const rules = Rules ?? [];
-  if (rules.length > rulesMax) return `at most ${rulesMax} rules are allowed`;
+  if (rules.filter(({ Prefix }) => Prefix !== "").length > rulesMax) {
+    return `at most ${rulesMax} rules are allowed beside the one for all keys`;
+  }
   const seen = new Set<string>();
   for (const { Prefix, MaxVersions, MaxAge } of rules) {
     if (Prefix.length > prefixBytesMax) return `a prefix can have at most ${prefixBytesMax} bytes`;

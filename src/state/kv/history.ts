@@ -1,17 +1,24 @@
 /** Mutations of the key history. Time, author and limits all come from the log. */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { forEachEntry } from "../store/history-log.ts";
-import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { completeWork, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";
 import type { ChangeStamp, DirEntry } from "../../wire/kv/structs.ts";
-import type { HistoryLimits } from "./history-limits.ts";
-import { byteLimitedRules, changeBytes, isExpired, type KvHistoryLog } from "./history-log.ts";
+import { listsChanges, type HistoryLimits } from "./history-limits.ts";
+import {
+  byteLimitedRules,
+  changeBytes,
+  isExpired,
+  listedVersionsMax,
+  type KvHistoryLog,
+} from "./history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { topic } from "../store/watch.ts";
 import { kvDeletionLog, kvMetadataLog } from "./revision-logs.ts";
 import { kvs, kvHistoryLog } from "./tables.ts";
 import { pruneLockDelays } from "../locks/lock-delays.ts";
+import { namespaceScopes } from "../namespaces/table.ts";
 import { LastIndex } from "../store/last-index.ts";
 
 /** Index of the changes to the history that no KV write accompanies. */
@@ -47,7 +54,18 @@ export function recordingKeys<T>(
       kvHistoryLog.write(one).timeMs = stamp.Time;
     }
   }
-  return scope.withStamp({ stamp: stamp && kvHistoryLog.read(scope).shared(stamp), keysOf }, run);
+
+  const history = kvHistoryLog.read(scope);
+  const skipsListed = history.limits.isListing && stamp?.Lists !== true;
+  if (skipsListed) completeWork(dropListedChanges(scope));
+  return scope.withStamp({ stamp: stamp && history.shared(stamp), keysOf, skipsListed }, run);
+}
+
+/** Drops the listed changes of all namespaces while a server has none, so that all are equal again afterwards. */
+export function* dropListedChanges(scope: Scope): SlicedWork<void> {
+  for (const one of namespaceScopes(scope)) {
+    if (kvHistoryLog.read(one).listedBytes > 0) yield* kvHistoryLog.write(one).dropListed(() => true);
+  }
 }
 
 /** Discards the history while a server keeps none, so that all servers are equal again when recording resumes. */
@@ -69,7 +87,7 @@ export function asSessionEnd(scope: Scope, run: () => void): void {
 export function onBehalfOf(scope: Scope, stamp: ChangeStamp, run: () => void): void {
   if (kvHistoryLog.read(scope).timeMs === 0) return run();
   if (stamp.Time === 0) scope.fire(undatedChangesTopic);
-  scope.withStamp({ stamp, keysOf: [scope] }, run);
+  scope.withStamp({ stamp, keysOf: [scope], skipsListed: scope.skipsListed }, run);
 }
 
 /** Records that a key was created, or got another value or other flags. `entry` is its new state. */
@@ -78,9 +96,7 @@ export function recordChange(scope: Scope, Index: number, entry: DirEntry, Befor
   const history = kvHistoryLog.write(scope);
   const Stamp = scope.keyStamp;
   if (Stamp === null) return;
-  const change = { Key: entry.Key, Index, Stamp, Before, IsTransient: isTransient(entry) };
-  const compaction = addChange(history, change, entry);
-  if (compaction !== undefined) scope.defer(compaction);
+  addChange(scope, history, { Index, Stamp, Before, entry });
 }
 
 /** Records deletions in the history, and in the deletion log whatever the rules of the history. */
@@ -92,22 +108,37 @@ export function recordDeletions(scope: Scope, Index: number, entries: readonly D
 
   const Stamp = scope.keyStamp;
   if (Stamp === null) return;
-  for (const Before of entries) {
-    const change = { Key: Before.Key, Index, Stamp, Before, IsTransient: isTransient(Before) };
-    const compaction = addChange(history, change, Before);
-    if (compaction !== undefined) scope.defer(compaction);
-  }
+  for (const entry of entries) addChange(scope, history, { Index, Stamp, Before: entry, entry });
 }
 
-/** Skips a key whose rule keeps no versions. Returns a compaction that has become due. */
-function addChange(
-  history: KvHistoryLog,
-  change: KeyChange,
-  { Value }: DirEntry,
-): SlicedWork<void> | undefined {
-  if (history.limits.ruleOf(change.Key).MaxVersions === 0) return undefined;
-  history.valueBytesPeak = Math.max(history.valueBytesPeak, Value?.length ?? 0);
-  return history.record(change);
+interface Write extends Pick<KeyChange, "Index" | "Stamp" | "Before"> {
+  /** The new entry, or the deleted one. */
+  readonly entry: DirEntry;
+}
+
+/** Records as much as the key's rule keeps. */
+function addChange(scope: Scope, history: KvHistoryLog, { Index, Stamp, Before, entry }: Write): void {
+  const { Key, Value } = entry;
+  const rule = history.limits.ruleOf(Key);
+  const IsListed = rule.MaxVersions === 0;
+  if (IsListed && (!rule.ListsChanges || scope.skipsListed)) return;
+  if (!IsListed) history.valueBytesPeak = Math.max(history.valueBytesPeak, Value?.length ?? 0);
+
+  const IsBare = IsListed && Before !== null;
+  const IsTransient = isTransient(entry);
+  const kept = IsBare ? withoutValue(Before) : Before;
+  const compaction = history.record({ Key, Index, Stamp, Before: kept, IsTransient, IsListed, IsBare });
+  if (compaction !== undefined) scope.defer(compaction);
+}
+
+/** Names each field that stays, so that a new one cannot reach the history by accident. */
+function withoutValue({ Key, LockIndex, Session, CreateIndex, ModifyIndex, ExpiresAt }: DirEntry): DirEntry {
+  return { LockIndex, Key, Flags: 0n, Value: null, Session, CreateIndex, ModifyIndex, ExpiresAt };
+}
+
+function toBare(change: KeyChange): KeyChange {
+  const { Before } = change;
+  return Before === null ? change : { ...change, Before: withoutValue(Before), IsListed: true, IsBare: true };
 }
 
 function isTransient({ Key, IsCounter }: DirEntry): boolean {
@@ -138,10 +169,20 @@ export function startsCompaction(scope: Scope, keys: readonly { readonly name: B
 export function recordMetadataChange(scope: Scope, Index: number, Before: DirEntry): void {
   const Stamp = scope.keyStamp;
   const { limits } = kvHistoryLog.read(scope);
-  if (Stamp === null || limits.ruleOf(Before.Key).MaxVersions === 0) return;
+  const rule = limits.ruleOf(Before.Key);
+  if (Stamp === null || listedVersionsMax(rule) === 0) return;
   const log = kvMetadataLog.write(scope);
   log.capacityBytes = limits.totalBytes * revisionLogShare;
-  log.append({ Key: Before.Key, Index, Stamp, Before, IsTransient: false });
+  const change = {
+    Key: Before.Key,
+    Index,
+    Stamp,
+    Before,
+    IsTransient: false,
+    IsListed: false,
+    IsBare: false,
+  };
+  log.append(listsChanges(rule) ? toBare(change) : change);
 }
 
 /** Removes all changes of the matching keys. Their current values stay. */
@@ -154,12 +195,19 @@ export function* purgeHistory(
   }: { readonly matches: (key: string) => boolean; readonly skipsCompaction: boolean },
 ): SlicedWork<void> {
   const history = kvHistoryLog.write(scope);
-  const purged = yield* history.filter(({ Key }) => matches(Key));
   // Compacts first, so that versions beyond a byte limit do not reappear in the freed space.
+  const listed = yield* history.filter(({ Key, IsListed }) => IsListed && matches(Key));
+  if ((yield* byteLimitedRules(history, listed)).size > 0)
+    yield* history.shrinkListed(history.limits.totalBytes);
+  if (listed.length > 0) yield* history.dropListed(matches);
+
+  const purged = yield* history.filter(({ Key }) => matches(Key));
   if (!skipsCompaction || (yield* byteLimitedRules(history, purged)).size > 0) yield* history.compact();
   if (!skipsCompaction || purged.length > 0) {
     yield* history.replace(yield* history.filter(({ Key }) => !matches(Key)));
   }
+  const log = kvMetadataLog.write(scope);
+  yield* log.replace(yield* log.filter(({ Key }) => !matches(Key)));
   yield* eraseReplaced(scope, matches);
   markChanged(scope, index);
 }
@@ -187,6 +235,11 @@ export function* shrinkTransientHistory(scope: Scope, index: number, bytesMax: n
   markChanged(scope, index);
 }
 
+/** Moves no index, since an earlier release has nothing to shrink. */
+export function shrinkListedHistory(scope: Scope, bytesMax: number): SlicedWork<void> {
+  return kvHistoryLog.write(scope).shrinkListed(bytesMax);
+}
+
 /** Reports whether a trim at `nowMs` would date or expire a change. */
 export function* needsTrim(live: KvHistoryLog, nowMs: number): SlicedWork<boolean> {
   const history = live.clone();
@@ -200,16 +253,31 @@ export function* applyHistoryLimits(scope: Scope, index: number, limits: History
   const history = kvHistoryLog.write(scope);
   const both = [history.limits, limits];
   yield* eraseReplaced(scope, (key) => both.some((one) => one.ruleOf(key).MaxVersions === 0));
-  yield* history.compact();
-  history.limits = limits;
-  yield* history.compact();
+
+  const log = kvMetadataLog.write(scope);
+  const changes: KeyChange[] = [];
+  yield* forEachEntry(log.toArray(), (change) => {
+    const rule = limits.ruleOf(change.Key);
+    if (listedVersionsMax(rule) > 0) changes.push(listsChanges(rule) ? toBare(change) : change);
+  });
+  yield* log.replace(changes);
+
+  yield* history.changeLimits(limits);
   markChanged(scope, index);
 }
 
-/** Removes the earlier values of the matching keys from the metadata log, and from the change log of the streams. */
+/** Erases the earlier values under the rule of a prefix, if that rule only lists changes. */
+export function* eraseListedValues(scope: Scope, prefix: string): SlicedWork<void> {
+  const history = kvHistoryLog.write(scope);
+  const rule = history.limits.ruleOf(prefix);
+  if (!listsChanges(rule)) return;
+  yield* history.mapListed((change) =>
+    history.limits.ruleOf(change.Key) === rule ? toBare(change) : change,
+  );
+}
+
+/** Removes the earlier values of the matching keys from the change log of the streams. */
 function* eraseReplaced(scope: Scope, matches: (key: string) => boolean): SlicedWork<void> {
-  const log = kvMetadataLog.write(scope);
-  yield* log.replace(yield* log.filter(({ Key }) => !matches(Key)));
   yield* scope.eraseChanges(
     (entry) => (entry.Namespace ?? "") === scope.namespace && matches(entry.Key) && isReplaced(scope, entry),
   );

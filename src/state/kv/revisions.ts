@@ -55,8 +55,8 @@ export interface PastKey {
   readonly existed: boolean;
   /** The entry at the index; `undefined` if the history lacks it. */
   readonly entry: DirEntry | undefined;
-  /** The key has not been deleted since. */
-  readonly isLive: boolean;
+  /** The key has not been deleted since, or the history lists a later change of it. */
+  readonly isKnown: boolean;
 }
 
 /** Steps through a range at an index without a `revisionProblem`. Later writes do not affect it. */
@@ -66,8 +66,8 @@ export class RevisionCursor {
   readonly #isDescending: boolean;
   /** Keys that existed at the index and were deleted since. */
   readonly #deleted = new OrderedMap<ByteString>();
-  /** Entries at the index that were replaced or deleted since. */
-  readonly #replaced = new Map<string, DirEntry>();
+  /** Entries at the index that were replaced or deleted since; `undefined` if the value was not kept. */
+  readonly #replaced = new Map<string, DirEntry | undefined>();
   #start: string;
   #end: string;
 
@@ -90,9 +90,10 @@ export class RevisionCursor {
     });
     for (const changes of changeLists) {
       yield* forEachSliced(changes, (change) => {
-        const { Key, Before } = change;
+        const { Key, Before, IsBare } = change;
         if (Before === null || Before.ModifyIndex > index || !cursor.#includes(Key)) return;
-        if (!isExpired(change, limits.ruleOf(Key), timeMs)) cursor.#replaced.set(Key, Before);
+        if (isExpired(change, limits.ruleOf(Key), timeMs)) return;
+        cursor.#replaced.set(Key, IsBare ? undefined : Before);
       });
     }
     return cursor;
@@ -112,9 +113,11 @@ export class RevisionCursor {
     const Key = isRowFirst ? row.Key : deleted;
     if (Key === undefined) return undefined;
     this.skip({ start: Key, end: `${Key}\0` });
-    if (!isRowFirst) return { Key, existed: true, entry: this.#replaced.get(Key), isLive: false };
+    if (!isRowFirst) {
+      return { Key, existed: true, entry: this.#replaced.get(Key), isKnown: this.#replaced.has(Key) };
+    }
     const entry = row.ModifyIndex <= this.#index ? row : this.#replaced.get(Key);
-    return { Key, existed: row.CreateIndex <= this.#index, entry, isLive: true };
+    return { Key, existed: row.CreateIndex <= this.#index, entry, isKnown: true };
   }
 
   /** Moves past the keys from `start` until before `end`, unless it is past them already. */

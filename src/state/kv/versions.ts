@@ -8,6 +8,7 @@ import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/kv/history.ts
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { kvHistoryIndex, noStamp, readKeyHistory } from "./history.ts";
 import { byteLimitedRules, listedVersionsMax } from "./history-log.ts";
+import { DeletionGaps, type DeletionGap } from "./deletion-gaps.ts";
 import { kvGet, kvMaxIndex } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";
@@ -28,7 +29,9 @@ export function* kvVersions(
 /** Returns the entry that a missing key had when it was deleted, if the history retains it. */
 export function* kvDeletedEntry(scope: Scope, key: ByteString): SlicedWork<DirEntry | undefined> {
   if (kvs.has(scope, key)) return undefined;
-  return lastEntryOf((yield* changesOf(scope, (other) => other === key)).get(key) ?? []);
+  return (
+    lastDeletionOf((yield* changesOf(scope, (other) => other === key)).get(key) ?? [])?.Before ?? undefined
+  );
 }
 
 /** Reports whether a retained version of a key had the mark of a counter. */
@@ -44,6 +47,8 @@ export interface DeletedKeysQuery {
   /** Only keys after this one are listed. */
   readonly after: string;
   readonly limit: number;
+  /** Includes the keys whose values were not kept. */
+  readonly all?: boolean;
   /** Asked before any work is done on a key. */
   readonly isVisible: (key: string) => boolean;
 }
@@ -55,14 +60,15 @@ export interface DeletedKeysPage {
   readonly hasMore: boolean;
 }
 
-/** Lists one page of the deleted keys under a prefix that have a version to restore, in key order. */
+/** Lists one page of the deleted keys under a prefix, in key order. */
 export function* kvDeletedKeys(
   scope: Scope,
-  { prefix, after, limit, isVisible }: DeletedKeysQuery,
+  { prefix, after, limit, all = false, isVisible }: DeletedKeysQuery,
 ): SlicedWork<{ readonly index: number; readonly value: DeletedKeysPage }> {
   const index = Math.max(kvMaxIndex(scope), scope.maxIndex(kvHistoryIndex));
   const rows = kvs.scan(scope, prefix).clone();
   const isDeleted = (key: string): boolean => key.startsWith(prefix) && isVisible(key) && !rows.has(key);
+  const gaps = new DeletionGaps(scope, prefix);
   const byKey = yield* changesOf(scope, isDeleted);
 
   // Holds at most two pages, so the rest is neither sorted nor rendered.
@@ -70,39 +76,46 @@ export function* kvDeletedKeys(
   let bound: string | undefined;
   let total = 0;
   yield* forEachSliced(byKey, ([key, changes]) => {
-    if (lastEntryOf(changes) === undefined) return;
+    const deletion = lastDeletionOf(changes);
+    if (deletion === undefined || (deletion.IsBare && !all)) return;
     total += 1;
     if (key <= after || (bound !== undefined && key > bound) || page.push(key) <= 2 * (limit + 1)) return;
     page = page.sort().slice(0, limit + 1);
     bound = page.at(-1);
   });
 
-  const keys: DeletedKey[] = [];
+  const found: ListedDeletion[] = [];
   yield* forEachSliced(page.sort().slice(0, limit), (key) => {
     const deleted = deletedKeyOf(byKey.get(key) ?? []);
-    if (deleted !== undefined) keys.push(deleted);
+    if (deleted !== undefined) found.push(deleted);
   });
+  const versions = new Set(found.map(({ Version }) => Version));
+  const gapOf = yield* gaps.find(versions, (key) => !byKey.has(key) && isDeleted(key));
+  const keys = found.map((one) => ({ ...one, ...gapOf(one.Version) }));
   return { index, value: { keys, total, hasMore: page.length > limit } };
 }
 
-/** Returns the newest entry of a deleted key that was ever visible, as it was when it was deleted. */
-function lastEntryOf(changes: readonly KeyChange[]): DirEntry | undefined {
+/** Returns the change that removed the newest entry of a deleted key that was ever visible. */
+function lastDeletionOf(changes: readonly KeyChange[]): KeyChange | undefined {
   const isVisible = ({ Before, Index }: KeyChange, at: number): boolean =>
     Before !== null && changes[at - 1]?.Index !== Index && (at > 0 || Before.ModifyIndex < Index);
-  return changes.findLast(isVisible)?.Before ?? undefined;
+  return changes.findLast(isVisible);
 }
 
-function deletedKeyOf(changes: readonly KeyChange[]): DeletedKey | undefined {
+type ListedDeletion = Omit<DeletedKey, keyof DeletionGap>;
+
+function deletedKeyOf(changes: readonly KeyChange[]): ListedDeletion | undefined {
   const versions = versionsOf(null, changes);
   const [deletion] = versions;
   const last = versions.find(({ Deleted }) => !Deleted);
-  const entry = lastEntryOf(changes);
+  const entry = lastDeletionOf(changes)?.Before ?? undefined;
   if (deletion === undefined || last === undefined || entry === undefined) return undefined;
   const { Key, Version, Operation, Time, AccessorID, Author } = deletion;
   const { Session, ExpiresAt } = entry;
   const Item = itemCopyOf(entry);
-  const { Version: LastVersion, Size } = last;
-  return { Key, Version, Operation, Time, AccessorID, Author, LastVersion, Size, Session, ExpiresAt, Item };
+  const { Version: LastVersion, Size, ValueOmitted } = last;
+  const change = { Key, Version, Operation, Time, AccessorID, Author };
+  return { ...change, LastVersion, Size, Session, ExpiresAt, Item, ValueOmitted };
 }
 
 /** Returns the retained changes of the matching keys, oldest first. */
@@ -132,13 +145,14 @@ function versionsOf(current: DirEntry | null, changes: readonly KeyChange[]): Ke
   const versions: KeyVersion[] = [];
   let entry = current;
   let index = Infinity;
+  let isBare = false;
   for (const change of changes.toReversed()) {
     // States between the operations of a transaction were never visible.
-    if (change.Index !== index) versions.push(versionOf(change, entry));
-    ({ Before: entry, Index: index } = change);
+    if (change.Index !== index) versions.push(versionOf(change, entry, isBare));
+    ({ Before: entry, Index: index, IsBare: isBare } = change);
   }
   if (entry !== null && entry.ModifyIndex < index) {
-    versions.push(versionOf({ Key: entry.Key, Index: entry.ModifyIndex, Stamp: noStamp }, entry));
+    versions.push(versionOf({ Key: entry.Key, Index: entry.ModifyIndex, Stamp: noStamp }, entry, isBare));
   }
   return versions;
 }
@@ -146,6 +160,7 @@ function versionsOf(current: DirEntry | null, changes: readonly KeyChange[]): Ke
 function versionOf(
   { Key, Index, Stamp }: Pick<KeyChange, "Key" | "Index" | "Stamp">,
   entry: DirEntry | null,
+  ValueOmitted: boolean,
 ): KeyVersion {
   return {
     Key,
@@ -158,5 +173,6 @@ function versionOf(
     Flags: entry?.Flags ?? 0n,
     Size: entry?.Value?.length ?? 0,
     Value: entry?.Value ?? null,
+    ValueOmitted,
   };
 }

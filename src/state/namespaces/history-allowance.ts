@@ -1,7 +1,7 @@
 /** Ties the size of a namespace's histories and receipts to its quota. */
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { healthHistoryLog, shrinkHealthHistory } from "../catalog/health-history.ts";
-import { shrinkKeyHistory, shrinkTransientHistory } from "../kv/history.ts";
+import { shrinkKeyHistory, shrinkListedHistory, shrinkTransientHistory } from "../kv/history.ts";
 import { kvDeletionLog, kvMetadataLog } from "../kv/revision-logs.ts";
 import { kvHistoryLog } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";
@@ -25,6 +25,12 @@ const histories: readonly History[] = [
     quota: "Bytes",
     bytes: (scope) => kvHistoryLog.read(scope).transientBytes / transientShare,
     shrink: (scope, index, bytesMax) => shrinkTransientHistory(scope, index, bytesMax * transientShare),
+  },
+  {
+    quota: "Bytes",
+    bytes: (scope) => kvHistoryLog.read(scope).listedBytes,
+    // It halves a budget beyond the limit itself.
+    shrink: (scope, _, bytesMax) => shrinkListedHistory(scope, 2 * bytesMax),
   },
   { quota: "Bytes", bytes: (scope) => receipts.bytes(scope), shrink: shrinkReceipts },
   {

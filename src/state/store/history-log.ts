@@ -17,7 +17,7 @@ export function* forEachEntry<T>(entries: readonly T[], visit: (entry: T) => voi
 }
 
 /** Smaller history logs are not compacted. */
-const compactAtBytesMin = 256 * 1024;
+export const compactAtBytesMin = 256 * 1024;
 
 export abstract class HistoryLog<Entry> {
   /** Shared with clones, which see only their own `#length`. Slots below the live history log's length never change. */

@@ -354,6 +354,11 @@ export class Scope implements ScopeName {
       : null;
   }
 
+  /** See `Attribution.skipsListed`. */
+  get skipsListed(): boolean {
+    return this.#storage.attribution.skipsListed === true;
+  }
+
   /** Fires a topic at the commit. */
   fire(topic: WatchTopic): void {
     this.#storage.pending?.topics.add(this.#qualify(topic));

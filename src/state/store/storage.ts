@@ -23,6 +23,8 @@ export interface Attribution {
   readonly stamp: ChangeStamp | null;
   /** The namespaces whose key history gets the stamp too. A catalog or config entry command has none. */
   readonly keysOf?: readonly { readonly namespace: string }[];
+  /** The key history lists no change without its value, since a Raft peer may not. */
+  readonly skipsListed?: boolean;
 }
 
 /** A slot's data as it was at the savepoint. */

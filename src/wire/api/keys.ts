@@ -1,7 +1,13 @@
 /** KV, transaction and session endpoints. */
 import * as codes from "../../domain/errors/codes.ts";
 import { kvsApplyBatch } from "../txn/methods.ts";
-import { kvsHistoryLimits, kvsPurge, kvsRevert, kvsSetHistoryLimits } from "../rpc/history-methods.ts";
+import {
+  kvsHistoryLimits,
+  kvsPurge,
+  kvsRevert,
+  kvsSetHistoryLimits,
+  kvsSetHistoryRule,
+} from "../rpc/history-methods.ts";
 import {
   sessionApply,
   sessionGet,
@@ -15,7 +21,7 @@ import {
 import { list } from "../schema/collections.ts";
 import { bool, int, str } from "../schema/scalars.ts";
 import { CreatedId } from "../structs/common.ts";
-import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../kv/history.ts";
+import { DeletedKey, KeyHistoryLimits, KeyHistoryRule, KeyVersion } from "../kv/history.ts";
 import { DirEntry, KeyState } from "../kv/structs.ts";
 import { Session } from "../sessions/structs.ts";
 import { ApiTxnOp, ConditionalTxn, KVBatchResponse } from "../txn/structs.ts";
@@ -69,6 +75,7 @@ const history = {
   versions: flag(`Lists the key's versions, newest first; ${historyPage}.`, versions),
   version: integerParameter(`Reads this version of the key, with its value; ${historyPage}.`, versions),
   deleted: flag(`Lists the deleted keys under this prefix; ${historyPage}.`, list(DeletedKey)),
+  all: flag("With `deleted`: also lists the keys whose values were not kept."),
 } as const;
 
 export const kvApi = area(
@@ -160,7 +167,7 @@ export const noHistoryText = "Key history requires Proconsul servers: the server
 
 export const kvHistoryApi = area(
   "Key history",
-  `Servers keep earlier versions of keys. A Proconsul extension; ${historyPage}.`,
+  `Servers list the changes of keys, and keep earlier values where a rule asks for them. A Proconsul extension; ${historyPage}.`,
   {
     "/v1/kv-history/revert": {
       PUT: parsedRpc(kvsRevert, {
@@ -211,6 +218,18 @@ export const kvHistoryApi = area(
         reply: () => true,
         errors: [codes.invalidLimits],
         unsupported: noHistoryText,
+      }),
+    },
+    "/v1/kv-history/rule": {
+      PUT: parsedRpc(kvsSetHistoryRule, {
+        summary:
+          "Adds or replaces the rule of one prefix, and leaves the others. A rule with `ListsChanges` also erases the earlier values that it covers.",
+        query: datacenter,
+        body: KeyHistoryRule,
+        response: bool,
+        reply: () => true,
+        errors: [codes.invalidLimits],
+        unsupported: "This requires all servers to run a current Proconsul",
       }),
     },
   },

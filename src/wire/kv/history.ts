@@ -9,6 +9,8 @@ import { ChangeStamp, DirEntry } from "./structs.ts";
 import { ItemCopy } from "../queues/item-copy.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
+const emptyWire = { omitEmptyWire: true } as const;
+const omittedFlag = field(bool, { ...emptyJson, ...emptyWire });
 
 const change = {
   Key: byteStr,
@@ -32,10 +34,12 @@ export const KeyVersion = struct("KeyVersion", {
   Size: uint,
   /** Present only if requested and not empty. */
   Value: field(bytes, emptyJson),
+  /** The value, its size and the flags were not kept. */
+  ValueOmitted: omittedFlag,
 });
 export type KeyVersion = Infer<typeof KeyVersion>;
 
-/** The deletion of a key that can be restored. */
+/** The deletion of a key. */
 export const DeletedKey = struct("DeletedKey", {
   ...change,
   /** The version that was deleted, and the size of its value. */
@@ -44,19 +48,27 @@ export const DeletedKey = struct("DeletedKey", {
   /** The key's lock and expiry when it was deleted. */
   Session: field(str, emptyJson),
   ExpiresAt: field(instantMs, emptyJson),
-  Item: field(ptr(ItemCopy), { ...emptyJson, omitEmptyWire: true }),
+  Item: field(ptr(ItemCopy), { ...emptyJson, ...emptyWire }),
+  /** The deleted value was not kept, so the key cannot be restored. */
+  ValueOmitted: omittedFlag,
+  /** Other keys under the prefix that the same deletion removed, and that the history does not list. */
+  Missing: field(uint, { ...emptyJson, ...emptyWire }),
+  /** The server cannot count those keys, and the limits may have dropped some. */
+  MayBeIncomplete: omittedFlag,
 });
 export type DeletedKey = Infer<typeof DeletedKey>;
 
 /** Limits for the keys under a prefix. The longest matching prefix applies. */
 export const KeyHistoryRule = struct("KeyHistoryRule", {
   Prefix: byteStr,
-  /** Earlier versions per key; 0 turns the history off. */
+  /** Earlier values per key. 0 without `ListsChanges` turns the history off. */
   MaxVersions: uint,
   /** 0 for no limit. */
   MaxAge: durationText,
   /** Shared by all keys of the rule; 0 for no limit but the total. */
   MaxBytes: uint,
+  /** With `MaxVersions` 0: lists the changes without their values. Earlier releases ignore it. */
+  ListsChanges: omittedFlag,
 });
 export type KeyHistoryRule = Infer<typeof KeyHistoryRule>;
 
@@ -77,7 +89,7 @@ export const KeyVersionsRequest = struct("KeyVersionsRequest", {
 });
 export type KeyVersionsRequest = Infer<typeof KeyVersionsRequest>;
 
-/** `Recording` is `on`, `off` or `mixed-cluster`. */
+/** `Recording` is `on`, `changes`, `off` or `mixed-cluster`. */
 export const KeyVersions = struct("KeyVersions", {
   Versions: list(KeyVersion),
   Recording: str,
@@ -92,6 +104,8 @@ export const DeletedKeysRequest = struct("DeletedKeysRequest", {
   /** Pagination cursor: only keys after this one. */
   After: byteStr,
   Limit: uint,
+  /** Includes the keys whose values were not kept. */
+  All: field(bool, emptyWire),
   ...queryOptions,
 });
 export type DeletedKeysRequest = Infer<typeof DeletedKeysRequest>;
@@ -140,13 +154,23 @@ export const KeyHistoryLimitsRequest = struct("KeyHistoryLimitsRequest", {
 });
 export type KeyHistoryLimitsRequest = Infer<typeof KeyHistoryLimitsRequest>;
 
+/** Argument of KVS.SetHistoryRule. */
+export const KeyHistoryRuleRequest = struct("KeyHistoryRuleRequest", {
+  Datacenter: str,
+  Rule: KeyHistoryRule,
+  Token: str,
+});
+export type KeyHistoryRuleRequest = Infer<typeof KeyHistoryRuleRequest>;
+
 /** Body of log command 62. Op: `purge`, `purge-tree`, `discard`, `shrink`, or `trim` or `clock-step` at `Time`. */
 export const KeyHistoryCommand = struct("KeyHistoryCommand", {
   Op: str,
   Key: byteStr,
   Time: instantMs,
   /** A purge compacts the history only if it must. Before format 7 it always did, and all servers must do the same. */
-  SkipsCompaction: field(bool, { omitEmptyWire: true, omitEmptyJson: true }),
+  SkipsCompaction: omittedFlag,
+  /** For `trim`: also drops the listed changes of all namespaces, which a Raft peer lacks. */
+  DropsListed: omittedFlag,
   /** For `clock-step`: `Time` as it would be without the step. */
   TimeBefore: field(instantMs, { omitEmptyWire: true, omitEmptyJson: true }),
 });
@@ -159,7 +183,11 @@ export const KeyChange = struct("KeyChange", {
   Stamp: ChangeStamp,
   Before: ptr(DirEntry),
   /** A change of a queue item or a counter. */
-  IsTransient: field(bool, { omitEmptyWire: true, omitEmptyJson: true }),
+  IsTransient: omittedFlag,
+  /** The change is, or once was, under a rule with `ListsChanges`. Earlier releases do not have it. */
+  IsListed: omittedFlag,
+  /** `Before` has no value, flags or item. Implies `IsListed`. */
+  IsBare: omittedFlag,
 });
 export type KeyChange = Infer<typeof KeyChange>;
 
@@ -168,4 +196,10 @@ export const KeyHistoryRecord = struct("KeyJournalRecord", {
   Time: instantMs,
   CompactAtBytes: uint,
   Changes: list(KeyChange),
+  /** The run's listed changes, apart from the others: earlier releases would read a bare one as an empty value. */
+  Listed: field(list(KeyChange), emptyWire),
+  /** Position of each of `Listed` in the run. */
+  ListedAt: field(list(uint), emptyWire),
+  /** See `KvHistoryLog.listedBaseBytes`. */
+  ListedBaseBytes: field(uint, emptyWire),
 });

@@ -55,12 +55,19 @@ const stampFields = {
   Cause: field(str, { omitEmptyWire: true }),
 } as const;
 
+interface StampFlags {
+  readonly KeepsAttempts?: boolean | undefined;
+  readonly Lists?: boolean | undefined;
+}
+
 /** Time and author of a change, for the key history. `Cause` is "", `revert`, `expire` or `session`. */
 export const ChangeStamp = struct("ChangeStamp", {
   ...stampFields,
   /** The command's writes keep the `LockIndex` of a claimed item. Requires `features.queueStalls`. */
   KeepsAttempts: rare(bool),
-}) as StructCodec<StructValue<typeof stampFields> & { readonly KeepsAttempts?: boolean | undefined }>;
+  /** No Raft peer is below `features.bareChanges`. No history stores this flag. */
+  Lists: rare(bool),
+}) as StructCodec<StructValue<typeof stampFields> & StampFlags>;
 export type ChangeStamp = Infer<typeof ChangeStamp>;
 
 /** Field of the commands that can change keys. The leader overwrites it, and Consul ignores it. */

@@ -1,7 +1,7 @@
 /** Autopilot, Raft membership, coordinates, indexes and snapshot framing. Source: protocol reference, RPC 9, FSM. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
-import { bool, counter, lenientDurationText, float64, str, uint } from "../schema/scalars.ts";
+import { bool, byteStr, counter, lenientDurationText, float64, str, uint } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { queryMeta, raftIndex } from "./common.ts";
 
@@ -85,6 +85,8 @@ export const SystemMetadataRequest = struct("SystemMetadataRequest", {
   Op: str,
   Entry: ptr(SystemMetadataEntry),
   Token: str,
+  /** With the limits of the key history: erases the values that this rule no longer keeps. Others ignore it. */
+  ErasesRule: field(ptr(struct("ErasedRule", { Prefix: byteStr })), { omitEmptyWire: true, json: null }),
 });
 
 /** A member of the Raft configuration; Suffrage 0 voter, 1 nonvoter, 2 staging. */

@@ -17,7 +17,7 @@ export const StreamRequest = struct("StreamRequest", {
   ChangesOnly: field(bool, { omitEmptyWire: true }),
   /** The `Epoch` of the reply that `MinQueryIndex` came from; "" if unknown. Another epoch gets a snapshot. */
   Epoch: field(str, { omitEmptyWire: true }),
-  /** The subscriber has been connected since `MinQueryIndex`, so it also gets the values that no history keeps. */
+  /** The subscriber has been connected since `MinQueryIndex`, so it also gets recent values that no history keeps. */
   IsConnected: field(bool, { omitEmptyWire: true }),
   /** Ends the wait if the server knows no leader. */
   NeedsLeader: field(bool, { omitEmptyWire: true }),

@@ -31,6 +31,7 @@ function label(version: KvVersion | undefined): string {
 /** Returns the lines of a unified diff. Without `before`, the key did not exist. */
 export function diffVersions(before: KvVersion | undefined, after: KvVersion): readonly string[] {
   const lines = [`--- ${label(before)}`, `+++ ${label(after)}`];
+  if (before?.ValueOmitted === true || after.ValueOmitted) return [...lines, "Value not kept"];
   const flags = before?.Flags ?? 0n;
   if (flags !== after.Flags && !after.Deleted) lines.push(`Flags changed from ${flags} to ${after.Flags}`);
   return [...lines, ...diffValues(before?.Value ?? new Uint8Array(), after.Value)];

@@ -12,6 +12,7 @@ import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../clien
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { diffVersions, versionTime } from "./diff.ts";
+import { unkeptAdvice } from "./unkept.ts";
 import { writeValue } from "../../output/terminal.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../../output/format.ts";
 import { toBase64 } from "../../../lib/bytes/base64.ts";
@@ -37,12 +38,14 @@ type Context = CommandContext<typeof flags>;
 const explain = (reason: string): string => `Error querying Consul agent: ${reason}`;
 const heads = ["Operation", "Time", "Accessor", "Size"];
 const notRecorded: Readonly<Record<string, string>> = {
+  changes: 'Earlier values of this key are not kept. "kv keep" turns that on.',
   off: "The history is turned off for this key.",
   "mixed-cluster": "No history is recorded until all servers run a current Proconsul.",
 };
 
 function cells(change: KvChange): readonly string[] {
-  return [change.Operation, versionTime(change), change.AccessorID || "-", String(change.Size)];
+  const size = change.ValueOmitted ? "not kept" : String(change.Size);
+  return [change.Operation, versionTime(change), change.AccessorID || "-", size];
 }
 
 function versionJson(version: KvVersion, { withValue }: { readonly withValue: boolean }): object {
@@ -52,7 +55,7 @@ function versionJson(version: KvVersion, { withValue }: { readonly withValue: bo
 async function listDeleted(context: Context, client: HttpClient, prefix: string): Promise<void> {
   const keys = await orFail(
     withProgress(context.host, "Listing deleted keys", () =>
-      kvAllDeletedKeys(client, prefix, staleOption(context.flags)),
+      kvAllDeletedKeys(client, prefix, { ...staleOption(context.flags), all: true }),
     ),
     explain,
   );
@@ -71,11 +74,21 @@ function missingVersion(key: string, version: bigint): CommandFailure {
   return new CommandFailure(`Error! Key ${key} has no version ${version}`);
 }
 
+function unkeptVersion({ host }: Context, { Key, Version }: KvChange): CommandFailure {
+  return new CommandFailure(
+    `Error! The value of version ${Version} of ${Key} was not kept. ${unkeptAdvice(host)}`,
+  );
+}
+
 async function printValue(context: Context, client: HttpClient, Key: string): Promise<void> {
   const { version = 0n } = context.flags;
   const wanted = { Key, Version: Number(version) };
   const found = await orFail(kvVersion(client, wanted, staleOption(context.flags)), explain);
-  if (found === undefined) throw missingVersion(Key, version);
+  if (found === undefined) {
+    const listed = await orFail(kvVersions(client, Key, staleOption(context.flags)), explain);
+    const unkept = listed.found.find(({ Version }) => Version === wanted.Version);
+    throw unkept === undefined ? missingVersion(Key, version) : unkeptVersion(context, unkept);
+  }
   if (found.Deleted) throw new CommandFailure(`Error! Version ${version} of ${Key} is a deletion`);
   if (isJsonWanted(context.flags)) return printJson(context, versionJson(found, { withValue: true }));
   writeValue(context.host.stdout, found.Value);
@@ -87,6 +100,7 @@ function printDiffs(context: Context, key: string, versions: readonly KvVersion[
   const numbered = (wanted: bigint): KvVersion => {
     const found = versions.find(({ Version }) => Version === Number(wanted));
     if (found === undefined) throw missingVersion(key, wanted);
+    if (found.ValueOmitted) throw unkeptVersion(context, found);
     return found;
   };
   const changes =
@@ -103,14 +117,26 @@ function printDiffs(context: Context, key: string, versions: readonly KvVersion[
   else context.out(diffs.map(({ Diff }) => Diff).join("\n\n"));
 }
 
+/** Adds the values, which come in a list of their own that lacks the other versions. */
+async function withValues(
+  { flags: given }: Context,
+  client: HttpClient,
+  { key, versions }: { readonly key: string; readonly versions: readonly KvVersion[] },
+): Promise<readonly KvVersion[]> {
+  const options = { ...staleOption(given), withValues: true };
+  const { found } = await orFail(kvVersions(client, key, options), explain);
+  return versions.map(
+    (one) => found.find(({ Version }) => Version === one.Version) ?? { ...one, ValueOmitted: !one.Deleted },
+  );
+}
+
 async function listVersions(context: Context, client: HttpClient, key: string): Promise<void> {
   const { diff } = context.flags;
-  const options = { ...staleOption(context.flags), withValues: diff };
-  const { found, recording } = await orFail(kvVersions(client, key, options), explain);
+  const { found, recording } = await orFail(kvVersions(client, key, staleOption(context.flags)), explain);
   const notice = notRecorded[recording];
   if (notice !== undefined) context.err(notice);
   if (found.length === 0) throw new CommandFailure(`Error! No key or history exists at: ${key}`);
-  if (diff) printDiffs(context, key, found);
+  if (diff) printDiffs(context, key, await withValues(context, client, { key, versions: found }));
   else if (isJsonWanted(context.flags)) {
     printJson(
       context,
@@ -129,7 +155,7 @@ that made it.
     $ {program} kv history -version=41 redis/config
     $ {program} kv history -deleted redis/
 
-Requires Proconsul servers.`,
+Requires Proconsul servers. Earlier values, and so differences, need a rule from "{program} kv keep".`,
   flags,
   run: async (context) => {
     isJsonWanted(context.flags);

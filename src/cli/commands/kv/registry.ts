@@ -33,6 +33,11 @@ export const kvCommands: readonly RegistryEntry[] = [
     load: async () => (await import("./import.ts")).kvImportCommand,
   },
   {
+    name: "kv keep",
+    synopsis: "Keeps the earlier values of a prefix",
+    load: async () => (await import("./keep.ts")).kvKeepCommand,
+  },
+  {
     name: "kv locks",
     synopsis: "Lists the holders and waiters of locks",
     load: async () => (await import("./locks.ts")).kvLocksCommand,

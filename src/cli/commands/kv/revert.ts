@@ -21,6 +21,7 @@ import { canRestoreItems } from "../../../client/queues/item-copies.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { parseWithheldItem } from "../../../client/kv/withheld-item.ts";
+import { unkeptAdvice } from "./unkept.ts";
 import { isRefusal } from "../../../client/http/receipts.ts";
 
 const flags = {
@@ -63,6 +64,11 @@ async function revertKey(context: Context, client: HttpClient, key: string): Pro
   if (wanted === undefined) {
     throw new CommandFailure(
       `Error! Key ${key} has no ${given === undefined ? "earlier version" : `version ${given}`}`,
+    );
+  }
+  if (wanted.ValueOmitted) {
+    throw new CommandFailure(
+      `Error! Did not revert ${key}: the value of version ${wanted.Version} was not kept. ${unkeptAdvice(context.host)}`,
     );
   }
   if (cas === 0 && !wanted.Deleted && isItem(key) && !(await canRestoreItems(client))) {
@@ -147,9 +153,16 @@ async function restoreKey(
   return kvPut(client, { key, value: version.Value, flags: version.Flags, ttlMs, condition });
 }
 
-async function restoreDeleted(context: Context, client: HttpClient, prefix: string): Promise<void> {
+/** Returns the keys that the latest deletion under a prefix removed, and reports the exempt ones. */
+async function latestDeletion(
+  context: Context,
+  client: HttpClient,
+  prefix: string,
+): Promise<readonly KvDeletedKey[]> {
   const { host } = context;
-  const all = await withProgress(host, "Listing deleted keys", () => kvAllDeletedKeys(client, prefix));
+  const all = await withProgress(host, "Listing deleted keys", () =>
+    kvAllDeletedKeys(client, prefix, { all: true }),
+  );
   const nowMs = host.clock.wallMs();
   const wanted = all.filter((key) => exemptionOf(key, nowMs) === undefined);
   if (wanted.length === 0) {
@@ -163,8 +176,24 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
     const exemption = key.Version === latest ? exemptionOf(key, nowMs) : undefined;
     if (exemption !== undefined) context.err(`Skipped ${context.inline(key.Key)}: ${exemption}`);
   }
+  return wanted.filter(({ Version }) => Version === latest);
+}
 
-  const keys = wanted.filter(({ Version }) => Version === latest);
+/** Explains which keys of a deletion the history cannot restore, if there are any. */
+function lossOf(deletion: readonly KvDeletedKey[]): string | undefined {
+  const missing = Math.max(...new Set(deletion.map(({ Missing }) => Missing)));
+  const lost = missing + deletion.filter(({ ValueOmitted }) => ValueOmitted).length;
+  if (lost > 0)
+    return `The history has no value for ${lost} of the ${deletion.length + missing} deleted keys.`;
+  return deletion.some(({ MayBeIncomplete }) => MayBeIncomplete)
+    ? "The deletion may have removed further keys, which the history does not list."
+    : undefined;
+}
+
+async function restoreDeleted(context: Context, client: HttpClient, prefix: string): Promise<void> {
+  const { host } = context;
+  const deletion = await latestDeletion(context, client, prefix);
+  const keys = deletion.filter(({ ValueOmitted }) => !ValueOmitted);
   warnOfItems(
     context,
     keys.flatMap(({ Key, Item }) => (Item === undefined ? Key : [])),
@@ -186,9 +215,14 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
     if (result === true) context.out(`Restored: ${context.inline(Key)}`);
     else context.err(`Did not restore ${context.inline(Key)}: ${reason}`);
   }
-  if (results.some((result) => result !== true)) {
-    throw new CommandFailure(`Error! Did not restore all keys with prefix: ${prefix}`);
+  for (const { Key, ValueOmitted } of deletion) {
+    if (ValueOmitted) context.err(`Did not restore ${context.inline(Key)}: its value was not kept`);
   }
+
+  const failure = `Error! Did not restore all keys with prefix: ${prefix}`;
+  const loss = lossOf(deletion);
+  if (loss !== undefined) throw new CommandFailure(`${failure}\n${loss} ${unkeptAdvice(host)}`);
+  if (results.some((result) => result !== true)) throw new CommandFailure(failure);
 }
 
 export const kvRevertCommand = defineCommand({
@@ -200,13 +234,13 @@ export const kvRevertCommand = defineCommand({
     $ {program} kv revert -deleted redis/
 
 Without -version, undoes the last change, including a deletion. Fails if the key changes meanwhile. Requires
-Proconsul servers.
+Proconsul servers, and a rule from "{program} kv keep" that was set before the change.
 
 -deleted leaves out keys that expired or that a session held. A key with a TTL keeps its expiry time. A deleted
 queue item returns with its delay, or as a dead letter.
 
 -deleted reads all values first, and then creates the keys one by one with ordinary writes. A key that is
-refused is reported, and the rest go on.`,
+refused or has no kept value is reported, the rest go on, and the command fails.`,
   flags,
   run: async (context) => {
     const { deleted, version, "modify-index": modifyIndex } = context.flags;

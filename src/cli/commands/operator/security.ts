@@ -1,14 +1,40 @@
 /** Reports an agent's insecure settings. */
-import { agentSecurity } from "../../../client/agent/security.ts";
+import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
+import { kvHistoryRules } from "../../../client/kv/history-rules.ts";
+import { messageOf, ProconsulError } from "../../../lib/errors.ts";
 import { clientFlags, connect } from "../../client-flags.ts";
 import { renderTabs } from "../../output/columns.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
+/** Lists the prefixes that keep earlier values. They belong to the cluster, which may not respond. */
+async function keptValues(
+  client: HttpClient,
+  warn: (line: string) => void,
+): Promise<readonly SecurityPoint[]> {
+  try {
+    const rules = await kvHistoryRules(client, { stale: true });
+    const prefixes = rules.flatMap(({ Prefix, MaxVersions }) =>
+      MaxVersions > 0 ? JSON.stringify(Prefix) : [],
+    );
+    const Fact =
+      prefixes.length === 0
+        ? "no prefix keeps replaced or deleted values"
+        : `readers and backups get the replaced and deleted values under ${prefixes.join(", ")}`;
+    return [{ Name: "key-history", Title: "Key history", Open: false, Fact, Remedy: "" }];
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    warn(`Did not list the prefixes that keep earlier values: ${messageOf(error)}`);
+    return [];
+  }
+}
+
 export const securityCommand = defineCommand({
   usage: "operator security [options]",
-  about: `Audits the agent's security settings, and shows how to fix each finding.
+  about: `Audits the agent's security settings, and shows how to fix each finding. With operator:read, it also
+lists the prefixes that keep earlier values.
 
     $ {program} operator security
     $ {program} operator security -strict`,
@@ -22,7 +48,8 @@ export const securityCommand = defineCommand({
     const isJson = isJsonWanted(context.flags);
     takeArgument(context.args, "none");
     const client = await connect(context);
-    const points = await orFail(agentSecurity(client), (reason) => `Error querying the agent: ${reason}`);
+    const own = await orFail(agentSecurity(client), (reason) => `Error querying the agent: ${reason}`);
+    const points = [...own, ...(await keptValues(client, context.err))];
     const rows = points.map(({ Title: title, Open: open, Fact: fact, Remedy: remedy }) => [
       open ? "warning" : "ok",
       title,

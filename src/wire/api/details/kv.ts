@@ -21,7 +21,7 @@ export const keyReadDetails = `A search with \`match\`, \`summary\` or \`locked\
 | Status | Cause |
 |---|---|
 | 409 | The server has not applied that index. |
-| 410 | A readable key of the page has changed since, and the history lacks its version. Or the server has since loaded a snapshot, at its start or in a restore. Or the deletions since then exceed an eighth to a quarter of the history's \`MaxTotalBytes\`, at 64 bytes plus the key each. |
+| 410 | A readable key of the page has changed since, and the history lacks its value. Or the server has since loaded a snapshot, at its start or in a restore. Or the deletions since then exceed an eighth to a quarter of the history's \`MaxTotalBytes\`, at 64 bytes plus the key each. |
 | 501 | A server does not support ranges. |
 
 #### Key versions
@@ -39,13 +39,17 @@ version per key. Acquiring or releasing a lock, or renewing a TTL, makes none un
 | \`Deleted\` | \`true\` if the key did not exist after the change |
 | \`Flags\`, \`Size\` | the flags, and the size of the value in bytes |
 | \`Value\` | Base64; only with \`version\` or \`values\`, and absent if empty |
+| \`ValueOmitted\` | \`true\` if the value, its size and the flags were not kept; \`version\` and \`values\` leave such a version out |
 
 \`version\` returns a list of that one version, or with \`raw\` only its value. A version that is not retained gives status
 404. \`deleted\` needs the same permission as \`keys\`, and returns 1,000 restorable keys per page. Each has the
-\`LastVersion\` to revert to, and the \`Session\` and \`ExpiresAt\` that it had.
+\`LastVersion\` to revert to, and the \`Session\` and \`ExpiresAt\` that it had. \`all\` adds the keys with
+\`ValueOmitted\`. \`Missing\` counts the readable keys under the prefix that the same deletion removed, and that the
+history does not list. \`MayBeIncomplete\` means that the server cannot count them, as after a restart, and that the
+limits may have dropped some.
 
-These reads can block. Their header \`X-Proconsul-History\` is \`on\`, \`off\` if the limits exclude the key, or
-\`mixed-cluster\`.`;
+These reads can block. Their header \`X-Proconsul-History\` is \`on\` if earlier values are kept, \`changes\` if only the
+changes are listed, \`off\`, or \`mixed-cluster\`.`;
 
 export const keyWriteDetails = `\`ttl\` is at least one millisecond, and works with \`cas\`, \`acquire\` and \`release\`.
 After an election, each key has at least 10 seconds, plus the time that it had left at the last KV write, up to 5
@@ -53,12 +57,14 @@ minutes. It can therefore outlive its \`ExpiresAt\`.`;
 
 export const keyHistoryLimitsDetails = `| Field | Default | Meaning |
 |---|---|---|
-| \`Rules[].Prefix\` | \`""\` | The rule with the longest matching prefix applies. At most 64 rules. |
-| \`Rules[].MaxVersions\` | 10 | Earlier versions per key, up to 1,000. 0 turns the history off and removes it. |
+| \`Rules[].Prefix\` | \`""\` | The rule with the longest matching prefix applies. At most 64 rules beside the one for \`""\`. |
+| \`Rules[].MaxVersions\` | 10 | Earlier values per key, up to 1,000. 0 without \`ListsChanges\` turns the history off and removes it. |
+| \`Rules[].ListsChanges\` | \`false\` | Lists ten earlier changes per key without their values, if \`MaxVersions\` is 0 or omitted. Values that are already stored stay. |
 | \`Rules[].MaxAge\` | \`720h\` | A replaced or deleted value is dropped after this, within a minute. \`0s\`: never. |
 | \`Rules[].MaxBytes\` | 0 | Bytes for all keys of the rule together. 0 is no limit but the total. |
-| \`MaxTotalBytes\` | 16 MiB | Bytes for all keys, 1 to 256 MiB. When they are used up, the older half is dropped. |
+| \`MaxTotalBytes\` | 16 MiB | Bytes for all keys that keep values, 1 to 256 MiB, and as much again for the listed changes. When they are used up, the older half is dropped. |
 
+Without a rule for \`""\`, the servers add one with \`ListsChanges\`.
 A change counts as its key, the value that it replaced and 320 bytes. Versions beyond \`MaxVersions\` or \`MaxBytes\` are
 not listed, but remain in memory and snapshots until the next compaction. They count towards \`MaxTotalBytes\`.`;
 

@@ -57,7 +57,7 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
   ),
   "changes the cluster": names(
     `acl auth-method create, acl auth-method delete, acl auth-method update, acl binding-rule create,
-    acl binding-rule delete, acl binding-rule update, acl bootstrap, acl policy create, acl policy delete,
+    acl binding-rule delete, acl binding-rule update, acl bootstrap, kv keep, acl policy create, acl policy delete,
     acl policy update, acl record start, acl record stop, acl role create, acl role delete, acl role update,
     acl set-agent-token, acl token clone, acl token create, acl token delete, acl token update, config delete,
     config write, connect ca set-config, connect expose, event, cluster remove, force-leave, intention create, intention delete, join,
