@@ -85,6 +85,7 @@ const ownMethods = new Set([
   "KVS.Purge",
   "KVS.HistoryLimits",
   "KVS.SetHistoryLimits",
+  "KVS.SetHistoryRule",
   "Internal.ResolvedExports",
   "Internal.ResolvedImports",
   "Operator.HistoryOrigin",

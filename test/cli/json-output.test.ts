@@ -66,6 +66,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "kv export": [""],
   "kv get": ["a", "-recurse", "-keys", "-keys -recurse", "-keys -recurse -detailed"],
   "kv history": ["a", "-diff a", "-version={version} a", "-deleted"],
+  "kv keep": [""],
   "kv locks": ["a", "lock"],
   "mirror list": [""],
   "mirror read": ["copy"],

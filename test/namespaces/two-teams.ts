@@ -262,6 +262,7 @@ export const clusterWrites: readonly Write[] = [
     DELETE namespace/red, DELETE peering/east, DELETE query/{query}, DELETE /api/multicluster/v2/exportedservices/a
   `).map((line): Write => [line]),
   ["PUT kv-history/limits", { Rules: [{ MaxVersions: 0 }] }],
+  ["PUT kv-history/rule", { Prefix: "" }],
   ["POST operator/invitations", {}],
   ["PUT operator/backup", { MaxAge: "2h" }],
   ["POST query", { ...query, Name: "b" }],

@@ -206,6 +206,7 @@ export function commandReads(ids: Ids, name: string): Readonly<Record<string, re
   return {
     "kv get": [`${name}/password`, `-recurse ${name}/`, `-keys ${name}/`, `-detailed -recurse`],
     "kv export": [`${name}/`, ""],
+    "kv keep": [""],
     "kv locks": [`${name}/`],
     "kv history": [`${name}/password`, `-diff ${name}/password`, `-deleted ${name}/`],
     "queue dead": [`${name}-jobs`, `-format=json ${name}-jobs`],

@@ -143,6 +143,7 @@ function keyWrites(): readonly Scenario[] {
       ...withBody("PUT txn, delete-tree", [{ KV: { Verb: "delete-tree", Key: "b/" } }]),
       prepare: (world) => setKeys(world, "b/"),
     },
+    withBody("PUT kv-history/rule", { Prefix: "b/", MaxAge: "5m", ListsChanges: true }),
     withBody("PUT kv-history/limits", limits("5m")),
     {
       name: "the history trim",

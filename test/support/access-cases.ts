@@ -234,7 +234,8 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "PUT /v1/health/floor/{service}": { ...names("m-web"), body: () => ({ MinHealthyPercent: 1 }) },
   "DELETE /v1/health/floor/{service}": { ...names("m-web") },
   "GET /v1/kv-history/limits": {},
-  "PUT /v1/kv-history/limits": { body: () => ({}) },
+  "PUT /v1/kv-history/limits": { body: () => ({ Rules: [{ Prefix: "" }] }) },
+  "PUT /v1/kv-history/rule": { body: () => ({ Prefix: "m/" }) },
   "GET /v1/discovery-chain/{service}": { ...names("m-web") },
   "POST /v1/discovery-chain/{service}": { ...names("m-web"), body: () => ({ OverrideProtocol: "http" }) },
   "PUT /v1/txn": {

@@ -22,6 +22,7 @@ const keys = `
   PUT queue/retry/$ITEM | PUT queue/claim/new/q/?session=$SESSION | PUT session/destroy/$SESSION
   DELETE queue/dead/new/q/?recurse | DELETE queue/settings/new/q/ | DELETE kv/new/key | DELETE kv/new/?recurse
   PUT kv-history/purge?key=new/&recurse | PUT kv-history/limits {"Rules":[{"Prefix":"new/","MaxVersions":9}]}
+  PUT kv-history/rule {"Prefix":"new/","ListsChanges":true}
   PUT kv-history/limits {} | PUT mirror/new {"From":["127.0.0.1:1"],"Prefix":"new-copy/"}
   PUT mirror/new/pause | PUT mirror/new/resume | DELETE mirror/new`;
 

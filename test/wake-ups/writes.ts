@@ -333,6 +333,7 @@ export class AimedWrites {
       () => ["PUT connect/ca/configuration", { Provider: "consul", Config: ca() }],
       () => ["PUT operator/feature/consul-ai", { Enabled: values.rng.chance(1, 2) }],
       () => ["PUT kv-history/limits", { Rules: [{ Prefix: "k/a", MaxVersions: values.pick([0, 1, 5]) }] }],
+      () => ["PUT kv-history/rule", { Prefix: "k/", MaxVersions: values.pick([0, 5]), ListsChanges: true }],
       () => [`PUT kv-history/purge?key=${values.pick(["k/a", "k/"])}&recurse`],
       () => [
         "POST peering/token",

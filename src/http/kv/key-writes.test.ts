@@ -102,6 +102,7 @@ const rows: Readonly<Record<string, Row>> = {
 const keyless = [
   "PUT /v1/kv-history/purge",
   "PUT /v1/kv-history/limits",
+  "PUT /v1/kv-history/rule",
   "PUT /v1/session/create",
   "PUT /v1/session/renew/{id}",
 ];

@@ -18,11 +18,18 @@ export function parseHistoryLimitsBody(body: JsonValue): KeyHistoryLimits {
   });
   const rules = memberOf(asObject(body, "", KeyHistoryLimits.name), "Rules");
   if (!isJsonArray(rules)) return limits;
-  return { ...limits, Rules: rules.map(parseHistoryRuleBody) };
+  return { ...limits, Rules: rules.map(parseRule) };
 }
 
-/** `ListsChanges` makes 0 the default of `MaxVersions`, and means nothing beside another number. Throws `DecodeError`. */
+/** Requires the prefix, so that an empty body does not turn values on for all keys. Throws `DecodeError`. */
 export function parseHistoryRuleBody(body: JsonValue): KeyHistoryRule {
+  const rule = parseRule(body);
+  if (memberOf(asObject(body, "", KeyHistoryRule.name), "Prefix") !== null) return rule;
+  throw new DecodeError('missing Prefix; "" stands for all keys');
+}
+
+/** `ListsChanges` makes 0 the default of `MaxVersions`, and means nothing beside another number. */
+function parseRule(body: JsonValue): KeyHistoryRule {
   const isListing = memberOf(asObject(body, "", KeyHistoryRule.name), "ListsChanges") === true;
   const rule = withDefaults<KeyHistoryRule>(
     KeyHistoryRule,

@@ -281,7 +281,7 @@ describe("limits", () => {
     expect(JSON.parse((await world.send("GET kv-history/limits")).text)).toEqual({
       MaxTotalBytes: 16 << 20,
       Rules: [
-        { Prefix: "", MaxVersions: 10, ...defaults },
+        { Prefix: "", MaxVersions: 0, ListsChanges: true, ...defaults },
         { Prefix: "a/", MaxVersions: 1, ...defaults },
         { Prefix: "a/off/", MaxVersions: 0, ...defaults },
       ],
@@ -290,7 +290,9 @@ describe("limits", () => {
 
   test("the keys of a rule share its bytes", async () => {
     const world = new World();
-    await world.send("PUT kv-history/limits", { Rules: [{ Prefix: "a/", MaxBytes: 25_000 }] });
+    await world.send("PUT kv-history/limits", {
+      Rules: [{ Prefix: "" }, { Prefix: "a/", MaxBytes: 25_000 }],
+    });
     await world.put("a/old", "1", "2");
     await world.put("b", "1", "2");
     await world.put("a/big", ...["1", "2", "3", "4"].map((digit) => digit.repeat(10_000)));

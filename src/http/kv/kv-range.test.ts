@@ -128,7 +128,7 @@ describe("pages at an index, against a copy of the whole list", () => {
 describe("the reach of an index", () => {
   test("ends only for the pages whose versions are gone", async () => {
     const world = new World();
-    await world.limit({ Rules: [{ Prefix: "off/", MaxVersions: 0 }] });
+    await world.limit({ Rules: [{ Prefix: "" }, { Prefix: "off/", MaxVersions: 0 }] });
     await world.put("app/1", "app/2", "off/1", "off/2");
     const at = await world.latest();
     await world.send("PUT kv/off/2", "changed");

@@ -20,6 +20,7 @@ import { sessionRoutes } from "../sessions/session-routes.ts";
 import { txnRoutes } from "../txn/txn-routes.ts";
 import type { HttpResponse } from "../types.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { PassiveLimitsWriter } from "../../server/testing/kit.ts";
 import { newRequestState } from "../../server/request-state.ts";
 import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
@@ -59,6 +60,7 @@ function world(): { readonly send: Send; readonly clock: ManualClock; readonly s
   let uuids = 0;
   const context: RootContext = {
     ...newRequestState(store.retention),
+    historyLimits: new PassiveLimitsWriter(),
     settings: {
       datacenter: "dc1",
       primaryDatacenter: "dc1",

@@ -36,7 +36,7 @@ const exempt = {
   coordination: "Coordination.Apply Queue.Advance Queue.Apply Session.Renew",
   credentials: `ACL.BootstrapTokens ACL.Login ACL.OIDCAuthURL ACL.OIDCCallback ConnectCA.ConfigurationSet
     ConnectCA.Sign ConnectCA.SignIntermediate Peering.ExchangeSecret`,
-  operation: `KVS.SetHistoryLimits Mirror.Pause Mirror.Resume Operator.AutopilotSetConfiguration
+  operation: `KVS.SetHistoryLimits KVS.SetHistoryRule Mirror.Pause Mirror.Resume Operator.AutopilotSetConfiguration
     Operator.RaftRemovePeerByAddress Operator.RaftRemovePeerByID Operator.ReportBackup Operator.ResumeReplication
     Operator.TransferLeader Operator.WriteGate`,
 };

@@ -20,6 +20,7 @@ import { Autopilot } from "../leader/autopilot/autopilot.ts";
 import type { RootContext } from "../context.ts";
 import { proposeCoordinates } from "../catalog/coordinate-batch.ts";
 import type { StateStore } from "../../state/store/store.ts";
+import { HistoryLimitsWriter } from "../kv/history-limits-writer.ts";
 import { newRequestState } from "../request-state.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 import { VersionGate } from "../../wire/gossip/version-gate.ts";
@@ -205,11 +206,17 @@ export const stoppedClock: Clock = {
   after: () => ({ [Symbol.dispose]: () => undefined }),
 };
 
+/** Logs no default rule, so a test's first write has index 1, and the history keeps values. */
+export class PassiveLimitsWriter extends HistoryLimitsWriter {
+  override complete(): undefined {}
+}
+
 /** Builds a server context around a store and its consensus, with no-op stubs for the rest. */
 export function testContext(store: StateStore, consensus: GatedConsensus): RootContext {
   const nothing = (): void => undefined;
   return {
     ...newRequestState(store.retention),
+    historyLimits: new PassiveLimitsWriter(),
     settings: {
       datacenter: "dc1",
       primaryDatacenter: "dc1",

@@ -43,6 +43,11 @@ export const keySamples: readonly Sample[] = [
     reads: ["kv-history/limits"],
   },
   {
+    route: "PUT /v1/kv-history/rule",
+    body: { Prefix: "p", MaxVersions: 1, MaxAge: "1h" },
+    reads: ["kv-history/limits"],
+  },
+  {
     route: "PUT /v1/mirror/{name}",
     path: { name: "m" },
     fixed: { From: ["<server>"] },

@@ -69,7 +69,7 @@ export class Deployment implements AsyncDisposable {
   async start(): Promise<void> {
     for (const number of this.servers.numbers()) this.servers.start(number);
     await this.servers.ready();
-    await this.request("PUT", "kv-history/limits", { MaxTotalBytes: historyBytes });
+    await this.request("PUT", "kv-history/limits", { MaxTotalBytes: historyBytes, Rules: [{ Prefix: "" }] });
     for (const [Name, Rules] of policies) await this.request("PUT", "acl/policy", { Name, Rules });
     await this.rotateTokens();
     await Promise.all(agentHosts.map((host) => this.#startAgent(host)));
