@@ -2,8 +2,9 @@
  * One cache entry and its fetch loop.
  *
  * All waiters share one fetch. A background-refreshed entry is refetched immediately with a blocking query. After
- * repeated failures it backs off exponentially, until a request cuts the delay short. If both a value and an error are
- * set, the error is newer. Source: Consul 1.16's agent/cache.
+ * repeated failures it backs off exponentially, until a request cuts the delay short. Without a value or a watcher,
+ * it retries only on request. If both a value and an error are set, the error is newer. Source: Consul 1.16's
+ * agent/cache.
  */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
@@ -183,13 +184,19 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   /** Calls `fn` after each fetch until disposed, starting one if needed. */
   follow(fn: () => void): Disposable {
+    const wasIdle = this.#isIdle;
     this.#followers.add(fn);
-    if (!this.#isRunning) void this.#run();
+    if (wasIdle || !this.#isRunning) this.fetchNow();
     return { [Symbol.dispose]: () => void this.#followers.delete(fn) };
   }
 
   get isFollowed(): boolean {
     return this.#followers.size > 0;
+  }
+
+  /** True if a background retry would serve nobody, as after the token has ended. A request would fetch anyway. */
+  get #isIdle(): boolean {
+    return this.#error !== undefined && this.value === undefined && !this.isFollowed;
   }
 
   /** Fetches now, cutting any backoff short. */
@@ -228,7 +235,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
         // Waiters wake as the pause begins, so that their next request can end it.
         wait: (delayMs) => {
           this.#wake();
-          return this.#pause(this.isMissing ? undefined : delayMs);
+          return this.#pause(this.isMissing || this.#isIdle ? undefined : delayMs);
         },
       });
     }
