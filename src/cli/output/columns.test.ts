@@ -30,6 +30,13 @@ test("the last cell of a row does not widen its column", () => {
   );
 });
 
+test("a row without a column separates its widths, also in a table of 200,000 rows", () => {
+  const block = (name: string): string[][] => Array.from({ length: 100_000 }, () => [name, "1"]);
+  const rows = [...block("a"), ["long", "2"], [""], ...block("b")];
+  const lines = renderTabs(rows, String, { padding: 1, widthMin: 0 }).split("\n");
+  expect([...new Set(lines)]).toEqual(["a    1", "long 2", "", "b 1"]);
+});
+
 test("cells are escaped before they are measured", () => {
   const rows = [
     ["a\nb", "1"],

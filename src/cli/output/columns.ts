@@ -42,31 +42,24 @@ export function renderTabs(
   options: { readonly padding: number; readonly widthMin: number },
 ): string {
   const rows = cells.map((row) => row.map((cell) => inline(cell)));
-  const columnWidths = tabWidths(rows, options);
+  const columns = tabColumns(rows, options);
   return rows
-    .map((row, line) =>
-      row.map((cell, at) => (at === row.length - 1 ? cell : pad(cell, columnWidths(line, at)))).join(""),
-    )
+    .map((row, line) => row.map((cell, at) => pad(cell, columns[line]?.[at]?.width ?? 0)).join(""))
     .join("\n");
 }
 
-/** Returns a lookup of a column's width in a line, computed over adjacent rows. */
-function tabWidths(
+/** Returns the padded columns of each line. Adjacent lines that pad a column share its object. */
+function tabColumns(
   rows: readonly (readonly string[])[],
   { padding, widthMin }: { readonly padding: number; readonly widthMin: number },
-): (line: number, column: number) => number {
-  const known = rows.map((): number[] => []);
-  const has = (line: number, column: number): boolean => (rows[line]?.length ?? 0) > column + 1;
-  return (line, column) => {
-    let first = line;
-    while (has(first - 1, column)) first -= 1;
-    const before = known[first]?.[column];
-    if (before !== undefined) return before;
-    let width = widthMin;
-    for (let at = first; has(at, column); at += 1) {
-      width = Math.max(width, widthOf(rows[at]?.[column] ?? "") + padding);
-    }
-    (known[first] ?? [])[column] = width;
-    return width;
-  };
+): readonly (readonly { readonly width: number }[])[] {
+  let previous: readonly { width: number }[] = [];
+  return rows.map((row) => {
+    previous = row.slice(0, -1).map((cell, at) => {
+      const column = previous[at] ?? { width: widthMin };
+      column.width = Math.max(column.width, widthOf(cell) + padding);
+      return column;
+    });
+    return previous;
+  });
 }
