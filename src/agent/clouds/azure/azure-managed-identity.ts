@@ -18,12 +18,12 @@ import { requestToken, parseAccessToken } from "../oauth.ts";
 const imdsUrl = "http://169.254.169.254/metadata/identity/oauth2/token";
 const metadataHeader = { Metadata: "true" } as const;
 
-/** Status 410 announces an update of the endpoint that takes up to 70 s. These retries take at least 75 s. */
+/** Statuses 404 and 410 announce an update of the endpoint, which takes up to 70 s. These retries take at least 75 s. */
 const updateRetries: RetryPolicy = {
   retriesMax: 9,
   firstMs: 2_000,
   maxMs: 24_000,
-  isTransient: ({ status }) => status === 410,
+  isTransient: ({ status }) => status === 404 || status === 410,
 };
 
 /** `client` selects a user-assigned identity unless "". Rejects with a `ProconsulError`. */

@@ -371,6 +371,7 @@ describe("a request for credentials", () => {
 
   test.each([
     ["azure", new Refused(429, "")],
+    ["azure", new Refused(404, "")],
     ["azure", new Refused(410, "")],
     ["google", new Refused(500, "")],
     ["s3", new Refused(400, "<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>")],
