@@ -15,11 +15,17 @@ async function runScript(
 ): Promise<number> {
   using api = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: respond });
   const text = readFileSync(join(import.meta.dirname, "../../deploy/helm/proconsul/scripts", name), "utf8");
-  const script = text.replaceAll(/\/(?:backups|consul\/secrets|tmp\/header)\b/gu, (path) => folder + path);
+  const script = text
+    .replaceAll("https://", "http://")
+    .replaceAll(/\/(?:backups|consul\/secrets|var\/run|tmp\/header)\b/gu, (path) => folder + path);
   const env = {
     PATH: `${folder}/bin:${process.env["PATH"]}`,
     KEEP: "2",
     MAX_AGE: "1h",
+    GOSSIP_SECRET: "gossip",
+    KUBERNETES_SERVICE_HOST: "127.0.0.1",
+    KUBERNETES_SERVICE_PORT: String(api.port),
+    TMPDIR: folder,
     CONSUL_HTTP_ADDR: api.url.origin,
   };
   return await Bun.spawn(["sh", "-c", script], { cwd: folder, env, stdout: "ignore", stderr: "ignore" })
@@ -45,6 +51,22 @@ test.skipIf(!hasTools)("the backup job counts and deletes only its own earlier b
   const left = readdirSync(join(folder.path, "backups"));
   expect(left).toEqual(expect.arrayContaining(kept));
   expect(left).toHaveLength(kept.length + 1);
+});
+
+test.skipIf(!hasTools).each([
+  { status: 201, reason: "", exit: 0 },
+  { status: 409, reason: "AlreadyExists", exit: 0 },
+  { status: 409, reason: "Conflict", exit: 1 },
+])("after status $status $reason, the secrets job exits with $exit", async ({ status, reason, exit }) => {
+  using folder = openTempDirectory("proconsul-chart-");
+  createVolumes(folder.path);
+  writeFileSync(join(folder.path, "bin/consul"), "#!/bin/sh\necho key\n", { mode: 0o700 });
+  const account = join(folder.path, "var/run/secrets/kubernetes.io/serviceaccount");
+  mkdirSync(account, { recursive: true });
+  for (const name of ["ca.crt", "token", "namespace"]) writeFileSync(join(account, name), name);
+
+  const respond = (): Response => new Response(JSON.stringify({ reason }, null, 2), { status });
+  expect(await runScript("create-secrets.sh", folder.path, respond)).toBe(exit);
 });
 
 test.skipIf(!hasTools).each([

@@ -31,7 +31,7 @@ export async function serveSecrets(address: string, folder: string): Promise<Sec
       readonly metadata: { readonly name: string };
       readonly data: Readonly<Record<string, string>>;
     };
-    if (secrets.has(metadata.name)) return new Response("AlreadyExists", { status: 409 });
+    if (secrets.has(metadata.name)) return Response.json({ reason: "AlreadyExists" }, { status: 409 });
     secrets.set(
       metadata.name,
       Object.fromEntries(Object.entries(data).map(([name, text]) => [name, atob(text)])),

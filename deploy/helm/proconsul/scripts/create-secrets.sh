@@ -20,9 +20,10 @@ create() {
   echo "{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{\"name\":\"$name\"},\"data\":{$data}}" >request
   status=$(curl -sS --max-time 30 --cacert $account/ca.crt -H @authorization -H 'Content-Type: application/json' \
     --data-binary @request -o response -w '%{http_code}' "$api/api/v1/namespaces/$(cat $account/namespace)/secrets")
-  case $status in
-    201) echo "created Secret $name" ;;
-    409) echo "kept Secret $name" ;;
+  # A ResourceQuota can also answer 409, with the reason Conflict. Kubernetes then repeats the Job.
+  case $status:$(tr -d ' \n' <response) in
+    201:*) echo "created Secret $name" ;;
+    409:*'"reason":"AlreadyExists"'*) echo "kept Secret $name" ;;
     *)
       echo "cannot create Secret $name: status $status: $(cat response)" >&2
       exit 1
