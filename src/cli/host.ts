@@ -330,7 +330,8 @@ export interface CliHost {
   operatorName(): string;
   readonly processes: {
     readonly ownPid: number;
-    hostName(): string;
+    /** Identifies the set of processes that `isRunning` sees. Containers may share a hostname, but not their PIDs. */
+    pidScope(): string;
     isRunning(pid: number): Promise<boolean>;
   };
   readonly build: CliBuild;

@@ -1,6 +1,7 @@
 /** Direct HTTP requests, without a proxy, to servers other than agents, such as Envoy's admin API. */
 import { parseAddress } from "../client/http/address.ts";
 import { readText } from "../client/http/http-client.ts";
+import { excludingLookups } from "../lib/async/lookups.ts";
 import type { VendorCall } from "../ports/vendor-host.ts";
 import type { CliHost } from "./host.ts";
 
@@ -21,7 +22,9 @@ export async function httpRequest(
   });
 
   const late = new AbortController();
-  using _ = clock.after(call.timeoutMs ?? defaultTimeoutMs, () => late.abort());
+  using _ = excludingLookups(clock, transport.lookupMs).after(call.timeoutMs ?? defaultTimeoutMs, () =>
+    late.abort(),
+  );
   try {
     const reply = await transport.send({
       method: call.method,

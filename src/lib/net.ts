@@ -64,6 +64,7 @@ export interface UdpSocket {
 export type ServeDatagram = (bytes: Uint8Array, from: NetAddress, socket: UdpSocket) => void;
 
 export interface ConnectOptions {
+  /** Excludes the lookup of a hostname. */
   readonly timeoutMs: number;
   /** The target server's datacenter, for TLS verification. Defaults to the local one. */
   readonly datacenter?: string;

@@ -50,7 +50,9 @@ export function consulErrorOf(error: ProconsulError, call: Call): ConsulError {
     return new ConsulError(`${name}: ${error.message}${hint}`, { ...details, code: codeOf(problem) });
   }
   const code = systemErrorOf(error);
-  const reason = code === undefined ? `${causes.at(-1)?.message} (${host})` : `${code} ${host}`;
+  // A failed name server shares its code with an unknown name.
+  const label = causes.some(({ message }) => message.includes("EAI_AGAIN")) ? "EAI_AGAIN" : code;
+  const reason = label === undefined ? `${causes.at(-1)?.message} (${host})` : `${label} ${host}`;
   return new ConsulError(`${name}: ${reason}`, { ...details, code: code ?? "NETWORK_ERROR" });
 }
 

@@ -43,6 +43,31 @@ export const nameRows: readonly Row[] = [
   badFirst("are the agent itself, or fail", ["127.0.0.1", nameServers.SERVFAIL]),
   badFirst("are silent, or down", [nameServers.silent, "127.0.0.57"]),
   {
+    name: "the timeout of a site excludes the wait for a silent first name server",
+    needs: "namespaces",
+    observe: async (scene) => {
+      const { silent, good } = nameServers;
+      scene.write("resolv.conf", `nameserver ${silent}\nnameserver ${good}\noptions timeout:5\n`);
+      scene.write("sites.hcl", 'site "a" { address = "http://a.example.test:8500" }');
+      const cli = [
+        program,
+        "sites",
+        "each",
+        "-sites=sites.hcl",
+        "-timeout=4s",
+        "--",
+        "catalog",
+        "datacenters",
+      ];
+      const script = '"$@" >&2; echo $? >>exit';
+      const watches = [{ type: "key", key: "absent", args: ["sh", "-c", script, "sh", ...cli] }];
+      await scene.agent({ watches }, scene.isolated(setup));
+      await happens(() => scene.read("exit").includes("\n"));
+      return scene.read("exit").split("\n")[0];
+    },
+    want: "0",
+  },
+  {
     name: "commands, peering, mirrors and backups wait for a slow first name server, as other programs do",
     needs: "namespaces",
     observe: async (scene) => {

@@ -10,7 +10,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { guarded, isUnexpected, unexpectedErrorLogger } from "../../lib/errors/unexpected.ts";
 import type { Log } from "../../lib/log.ts";
-import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
+import { parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
 
 const flushMs = 100;
@@ -259,7 +259,7 @@ export async function addressProblem(net: Net, address: string): Promise<string 
   try {
     await net.resolve(target.host);
     return undefined;
-  } catch {
-    return `lookup ${hostPort(target).replace(/:\d+$/u, "")}: no such host`;
+  } catch (error) {
+    return `lookup ${target.host}: ${messageOf(error)}`;
   }
 }

@@ -301,7 +301,7 @@ function fakeMachine(
   return {
     defaultShell: ["/bin/sh", "-c"],
     operatorName: () => "operator@host",
-    processes: { ownPid: 1, hostName: () => "host", isRunning: async () => false },
+    processes: { ownPid: 1, pidScope: () => "host", isRunning: async () => false },
     onQuitKey: (fn) => {
       if (world.pressesQuit === true) fn();
       return { [Symbol.dispose]: () => undefined };

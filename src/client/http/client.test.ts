@@ -319,6 +319,7 @@ describe("errors in Go's wording", () => {
       text: "dial tcp [::1]:8500: connect: connection refused",
     },
     { where: tcp, errno: "ENOTFOUND", text: "dial tcp: lookup c.example: no such host" },
+    { where: tcp, errno: "EAI_AGAIN", text: "dial tcp: lookup c.example: server misbehaving" },
     { where: { ...tcp, port: 99_999 }, errno: "E?", text: "dial tcp: address 99999: invalid port" },
     { where: tcp, errno: "ECONNRESET", text: "EOF" },
     { where: tcp, errno: "E?", message: "odd", text: "odd" },

@@ -4,7 +4,7 @@
  * Runtimes report errno names, but scripts written for Consul look for "connection refused" or "no such host". Source:
  * Go's syscall errors on Linux, observed with Consul.
  */
-import type { NetworkError } from "../../lib/errors/network-error.ts";
+import { lookupReason, type NetworkError } from "../../lib/errors/network-error.ts";
 import type { HttpEndpoint } from "./transport.ts";
 import { explainRefusal } from "../../lib/tls/refusal-text.ts";
 
@@ -57,9 +57,8 @@ export function renderExchangeFailure(endpoint: HttpEndpoint, failure: NetworkEr
   }
   if (endpoint.kind === "unix") return `dial unix ${endpoint.path}: ${dial ?? failure.message}`;
   const { host, port } = endpoint;
-  if (failure.errno === "ENOTFOUND" || failure.errno === "EAI_AGAIN") {
-    return `dial tcp: lookup ${host}: no such host`;
-  }
+  const lookup = lookupReason(failure.errno);
+  if (lookup !== undefined) return `dial tcp: lookup ${host}: ${lookup}`;
   if (dial === undefined) return failure.message;
   return `dial tcp ${joinHostPort(failure.address ?? host, port)}: ${dial}`;
 }

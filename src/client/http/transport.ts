@@ -59,6 +59,8 @@ export interface HttpReply {
 export interface HttpTransport {
   /** Rejects with `NetworkError` if no reply arrives; so does the body if it breaks off. */
   send(request: HttpRequest): Promise<HttpReply>;
+  /** Returns the time spent so far on lookups of the host, for `excludingLookups`. */
+  readonly lookupMs?: (() => number) | undefined;
   /** Drops idle connections; the transport is not used afterwards. */
   close(): void;
 }

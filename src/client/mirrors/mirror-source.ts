@@ -2,8 +2,9 @@
 import * as wireMirrors from "../../wire/mirrors/structs.ts";
 import { mirrorBytesMax, mirrorEntryBytes } from "../../domain/mirrors.ts";
 import { blockingQueries } from "../../lib/async/blocking-queries.ts";
+import { excludingLookups } from "../../lib/async/lookups.ts";
 import { displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock, Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import {
   sourceHeartbeatMsMax,
@@ -79,6 +80,7 @@ function tooLarge(): DecodeError {
 
 class HttpSource implements MirrorSource {
   readonly #clock: Clock;
+  readonly #timeoutClock: BaseClock;
   readonly #transport: HttpTransport;
   readonly #client: HttpClient;
   readonly #address: string;
@@ -101,6 +103,7 @@ class HttpSource implements MirrorSource {
     this.#address = settings.address;
     this.#prefix = displayText(settings.prefix);
     this.#transport = transports.open(address.endpoint, tls);
+    this.#timeoutClock = excludingLookups(clock, this.#transport.lookupMs);
     this.#exclusions = settings.exclusions;
 
     const send: HttpTransport["send"] = async (request) => {
@@ -134,7 +137,7 @@ class HttpSource implements MirrorSource {
       withRows: true,
       eventBytesMax: entryBytesMax,
       consistent: true,
-      clock: this.#clock,
+      clock: this.#timeoutClock,
       retry: { succeeded: () => undefined, recordFailure: rethrow },
       signal,
     };
@@ -295,7 +298,7 @@ class HttpSource implements MirrorSource {
     given: ReadOptions & { readonly signal: AbortSignal },
     read: (options: ReadOptions) => Promise<T>,
   ): Promise<T> {
-    using timeout = new RequestTimeout(this.#clock, given.signal, (given.waitMs ?? 0) + silenceMs);
+    using timeout = new RequestTimeout(this.#timeoutClock, given.signal, (given.waitMs ?? 0) + silenceMs);
     let bytes = 0;
     const onBytes = (count: number): void => {
       if ((bytes += count) > responseBytesMax) throw tooLarge();

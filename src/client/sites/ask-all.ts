@@ -1,4 +1,5 @@
 /** Runs one piece of work against many sites in parallel. A site that fails or freezes affects no other. */
+import { excludingLookups } from "../../lib/async/lookups.ts";
 import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
@@ -42,6 +43,7 @@ export type SiteWork<Value> = (site: Site, call: SiteCall<Value>) => Promise<Val
 
 export interface AskOptions<Value = unknown> {
   readonly clock: BaseClock;
+  /** Excludes the lookups of a site's names. */
   readonly timeoutMs: number;
   /** Abandons all sites. The call then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -66,7 +68,7 @@ export async function askAll<Value>(
   // One listener serves all sites: Node warns about more than ten on a signal.
   const calls = sites.map((site) => ({
     site,
-    timeout: new SiteTimeout(clock, timeoutMs),
+    timeout: new SiteTimeout(excludingLookups(clock, site.lookupMs), timeoutMs),
   }));
   const endAll = (): void => calls.forEach(({ timeout }) => timeout.end());
   signal?.addEventListener("abort", endAll);

@@ -71,6 +71,9 @@ export class FailoverTransport implements HttpTransport {
     return sendTo(agent, request);
   }
 
+  readonly lookupMs = (): number =>
+    this.#agents.reduce((sum, { transport }) => sum + (transport.lookupMs?.() ?? 0), 0);
+
   close(): void {
     for (const { transport } of this.#agents) transport.close();
   }

@@ -1,6 +1,6 @@
 /** Formats network errors like Go's `net` package, because Consul operators search for those messages. */
 import { messageOf } from "../../lib/errors.ts";
-import { NetworkError } from "../../lib/errors/network-error.ts";
+import { lookupReason, NetworkError } from "../../lib/errors/network-error.ts";
 import { hostPort, type Connection, type NetAddress } from "../../lib/net.ts";
 
 const dialTexts: Readonly<Record<string, string>> = {
@@ -29,6 +29,6 @@ export function readText({ local, remote }: Connection, error: unknown): string 
 
 /** Formats a DNS lookup error. */
 export function lookupText(host: string, error: unknown): string {
-  const isUnknown = error instanceof NetworkError && /ENOTFOUND|EAI_/.test(error.errno);
-  return `lookup ${host}: ${isUnknown ? "no such host" : messageOf(error)}`;
+  const known = error instanceof NetworkError ? lookupReason(error.errno) : undefined;
+  return `lookup ${host}: ${known ?? messageOf(error)}`;
 }

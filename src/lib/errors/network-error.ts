@@ -17,3 +17,9 @@ export class NetworkError extends ProconsulError {
     this.address = facts.address;
   }
 }
+
+/** Returns Go's words for an error code of `getaddrinfo`, which reports a silent name server like a failing one. */
+export function lookupReason(errno: string): string | undefined {
+  if (errno === "ENOTFOUND") return "no such host";
+  return errno === "EAI_AGAIN" || errno === "EAI_FAIL" ? "server misbehaving" : undefined;
+}

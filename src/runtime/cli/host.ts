@@ -35,6 +35,7 @@ import type { HttpTransport, TransportOpener } from "../../client/http/transport
 import { buildInfo } from "../build-info.ts";
 import { systemClock } from "../clock.ts";
 import { systemNetwork } from "../host/network.ts";
+import { pidScope } from "../host/pid-scope.ts";
 import { ignoresHangup, onSignals } from "../host/signals.ts";
 import { isTerminal } from "./output-target.ts";
 import { StandardOutput } from "./standard-output.ts";
@@ -258,10 +259,13 @@ function programPath(): string {
 const lazyTransports: TransportOpener = {
   open: (endpoint, tls) => {
     let opened: Promise<HttpTransport> | undefined;
-    const open = cached(async () =>
-      (await import("../http/transport.ts")).nodeTransports.open(endpoint, tls),
-    );
+    let loaded: HttpTransport | undefined;
+    const open = cached(async () => {
+      loaded = (await import("../http/transport.ts")).nodeTransports.open(endpoint, tls);
+      return loaded;
+    });
     return {
+      lookupMs: () => loaded?.lookupMs?.() ?? 0,
       send: async (request) => (await (opened = open())).send(request),
       close: () =>
         void opened?.then(
@@ -300,8 +304,7 @@ function lazyMesh(): MeshNet {
 async function canConnect(to: NetAddress, timeoutMs: number): Promise<boolean> {
   const { systemNet } = await import("../net/system-net.ts");
   try {
-    const [host = to.host] = await systemNet.resolve(to.host);
-    (await systemNet.connect({ host, port: to.port }, { timeoutMs })).destroy();
+    (await systemNet.connect(to, { timeoutMs })).destroy();
     return true;
   } catch (error) {
     if (error instanceof NetworkError) return false;
@@ -322,7 +325,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     operatorName,
     processes: {
       ownPid: process.pid,
-      hostName: hostname,
+      pidScope,
       isRunning: async (pid) => (await import("../data/lock-owner.ts")).isRunning(pid),
     },
     build: buildInfo(),

@@ -17,10 +17,13 @@ import type {
   TlsMaterial,
   TransportOpener,
 } from "../../client/http/transport.ts";
+import { LookupMeter } from "../../lib/async/lookups.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { dialedAddresses } from "../../lib/ip.ts";
 import { defaultUserAgent } from "../../lib/user-agent.ts";
+import { systemClock } from "../clock.ts";
+import type { ResolveHost } from "../net/addresses.ts";
 import type { SocketOptions } from "../outbound/connect.ts";
 import { widenOffer } from "../tls/client-offer.ts";
 import { bareName, serviceNameProblem } from "../tls/host-names.ts";
@@ -53,13 +56,18 @@ function tlsOptions(endpoint: HttpEndpoint, tls: TlsMaterial): https.AgentOption
 /** A request's options, which its agent passes on to `createConnection`. The runtime removes `signal` from them. */
 type DialOptions = SocketOptions & { readonly dialSignal?: AbortSignal | undefined };
 
+interface DialDeps {
+  readonly closed: AbortSignal;
+  readonly lookups: LookupMeter;
+}
+
 /** Makes an agent connect to a host with `connectHost`, and run its TLS handshake on that socket. */
-function dialWithFallback(agent: http.Agent, host: string, closed: AbortSignal): void {
+function dialWithFallback(agent: http.Agent, host: string, { closed, lookups }: DialDeps): void {
   const secure = agent instanceof https.Agent ? agent.createConnection.bind(agent) : undefined;
 
   const dial = async (options: DialOptions): Promise<Duplex> => {
     // Loaded on demand, since most commands name an IP address.
-    const [{ connectHost }, { resolveWithSystem: resolveHost }] = await Promise.all([
+    const [{ connectHost }, { resolveWithSystem }] = await Promise.all([
       import("../outbound/connect.ts"),
       import("../net/addresses.ts"),
     ]);
@@ -67,6 +75,7 @@ function dialWithFallback(agent: http.Agent, host: string, closed: AbortSignal):
     const { port, noDelay, keepAlive, keepAliveInitialDelay, dialSignal } = options;
     const signal = AbortSignal.any(dialSignal === undefined ? [closed] : [closed, dialSignal]);
     const socketOptions = { port, noDelay, keepAlive, keepAliveInitialDelay };
+    const resolveHost: ResolveHost = (...query) => lookups.track(resolveWithSystem(...query));
     const socket = await connectHost({ host, resolveHost }, socketOptions, signal);
     try {
       return secure?.({ ...options, socket } as https.RequestOptions) ?? socket;
@@ -106,6 +115,8 @@ function toNetworkError(error: unknown, pairFiles?: readonly string[]): Proconsu
 }
 
 class NodeHttpTransport implements HttpTransport {
+  readonly #lookups = new LookupMeter(systemClock);
+  readonly lookupMs = this.#lookups.totalMs;
   readonly #closing = new AbortController();
   readonly #secure: boolean;
   readonly #agent: http.Agent;
@@ -120,7 +131,7 @@ class NodeHttpTransport implements HttpTransport {
       ? new https.Agent({ ...options, ...tlsOptions(endpoint, tls) })
       : new http.Agent(options);
     if (endpoint.kind === "tcp" && !isSingleAddress(endpoint.host)) {
-      dialWithFallback(this.#agent, endpoint.host, this.#closing.signal);
+      dialWithFallback(this.#agent, endpoint.host, { closed: this.#closing.signal, lookups: this.#lookups });
     }
 
     const where =

@@ -177,8 +177,31 @@ test("the system gets one lookup for each name at a time, also after its callers
   answer = Promise.withResolvers();
   const failed = rejection(resolveHost("a.test", never));
   await until("another lookup", () => asked.length === 3);
-  answer.reject(new Error("getaddrinfo ENOTFOUND"));
+  answer.reject(Object.assign(new Error("getaddrinfo"), { code: "ENOTFOUND" }));
   expect(await failed).toThrow("lookup a.test: no such host");
+});
+
+test.each([
+  ["ENOTFOUND", "no such host"],
+  ["EAI_AGAIN", "server misbehaving"],
+  ["EMFILE", "getaddrinfo EMFILE"],
+])("the system's %s is reported as %j, after one lookup", async (code, reason) => {
+  let count = 0;
+  const resolveHost = createSystemResolver(sources.hostsFile, () => {
+    count += 1;
+    return Promise.reject(Object.assign(new Error(`getaddrinfo ${code}`), { code, errno: -3008 }));
+  });
+  expect(await rejection(resolveHost("a.test", never))).toThrow(`lookup a.test: ${reason}`);
+  expect(count).toBe(1);
+});
+
+it.each(["no address", "::1"])("asks for all families if the configured ones have %s", async (address) => {
+  const resolveHost = createSystemResolver(sources.hostsFile, async (_host, hints) => {
+    if (hints === 0) return [{ address: "127.0.0.1", family: 4 }];
+    if (address === "::1") return [{ address, family: 6 }];
+    throw Object.assign(new Error("getaddrinfo"), { code: "ENOTFOUND", errno: -3007 });
+  });
+  expect(await resolveHost("local.test", never)).toEqual(["127.0.0.1"]);
 });
 
 it("asks the system for the configured address families, except for a name in the hosts file", async () => {

@@ -1,5 +1,5 @@
 /**
- * Resolves hostnames in two ways. Neither caches an answer.
+ * Resolves hostnames in two ways. Neither reuses an answer of a name server that responds promptly.
  *
  * `resolveWithSystem` calls `getaddrinfo`, and so finds the host that other programs find. While a name server is
  * silent, each name holds a thread, and further lookups wait once all are held. An agent's checks may name hundreds of
@@ -9,9 +9,11 @@ import { ADDRCONFIG, type LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
+import { SharedLookups } from "../../lib/async/lookups.ts";
 import { orAborted } from "../../lib/async/or-aborted.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import { errnoOf } from "../../lib/errors.ts";
+import { errnoOf, messageOf } from "../../lib/errors.ts";
+import { lookupReason } from "../../lib/errors/network-error.ts";
+import { systemClock } from "../clock.ts";
 import { parsedFile } from "../host/parsed-file.ts";
 import { addressesInHosts, parseHosts, parseResolvConf, searchNames } from "./host-files.ts";
 import { NameServers, ResolverPool } from "./name-servers.ts";
@@ -71,19 +73,35 @@ export function createHostResolver(sources = systemSources): ResolveHost {
 
 type LookUp = (host: string, hints: number) => Promise<readonly LookupAddress[]>;
 
+/** libuv's `EAI_NODATA`, which has the code `ENOTFOUND` too: the name exists, but not in the queried families. */
+const noDataErrno = -3007;
+
+/**
+ * `ADDRCONFIG` spares a host without IPv6 the AAAA query, which some name servers ignore. But glibc then skips a family
+ * in which the host has only its loopback address, so a name that may stand for this host needs a second lookup.
+ */
+async function lookUpInDns(host: string, lookUp: LookUp): Promise<readonly LookupAddress[]> {
+  try {
+    const found = await lookUp(host, ADDRCONFIG);
+    if (found.length !== 1 || found[0]?.address !== "::1") return found;
+  } catch (error) {
+    if (!(error instanceof Error && "errno" in error && error.errno === noDataErrno)) throw error;
+  }
+  return lookUp(host, 0);
+}
+
 /** Keeps the system's order of addresses. Callers share a name's pending lookup, which outlives their signals. */
 export function createSystemResolver(
   hostsFile = systemSources.hostsFile,
   lookUp: LookUp = (host, hints) => lookup(host, { all: true, hints }),
 ): ResolveHost {
   const loadHosts = parsedFile(hostsFile, parseHosts);
-  const pending = new Map<string, Promise<readonly string[]>>();
+  const lookups = new SharedLookups<readonly string[]>(systemClock);
 
   const start = async (host: string): Promise<readonly string[]> => {
-    // ADDRCONFIG spares a host without IPv6 the AAAA query, which some name servers ignore. But glibc then also
-    // replaces the ::1 of the hosts file.
+    // With ADDRCONFIG, glibc replaces the ::1 of the hosts file.
     const asksDns = process.platform === "linux" && addressesInHosts(await loadHosts(), host).length === 0;
-    const found = await lookUp(host, asksDns ? ADDRCONFIG : 0);
+    const found = await (asksDns ? lookUpInDns(host, lookUp) : lookUp(host, 0));
     return found.map(({ address }) => address);
   };
 
@@ -91,10 +109,10 @@ export function createSystemResolver(
     if (isIP(host) !== 0) return [host];
 
     try {
-      const shared = getOrCreate(pending, host, () => start(host).finally(() => pending.delete(host)));
+      const shared = lookups.resolve(host, () => start(host));
       return await orAborted(shared, signal);
     } catch (error) {
-      const reason = signal.aborted ? "i/o timeout" : "no such host";
+      const reason = signal.aborted ? "i/o timeout" : (lookupReason(errnoOf(error)) ?? messageOf(error));
       throw new Error(`lookup ${host}: ${reason}`, { cause: error });
     }
   };

@@ -26,7 +26,7 @@ export interface DialedSession {
   readonly hangUp: () => void;
 }
 
-/** Rejects with `RpcConnectionError`, `TlsSetupError` or `TlsHandshakeError`. */
+/** Connecting and the TLS handshake each get `timeoutMs`. Rejects with `RpcConnectionError`, `TlsSetupError` or `TlsHandshakeError`. */
 export async function dialSession(
   net: Pick<Net, "connect">,
   target: SessionTarget,
@@ -49,7 +49,6 @@ async function dial(
   { address, tls }: SessionTarget,
   timeoutMs: number,
 ): Promise<Connection> {
-  const beganMs = performance.now();
   const connection = await net.connect(address, { timeoutMs }).catch((error: unknown) => {
     // A failed lookup has no address, and already has Go's message.
     const cause = error instanceof NetworkError && error.address !== undefined ? error.cause : error;
@@ -69,7 +68,7 @@ async function dial(
       serverName: tls.serverName,
       protocols: ["h2"],
       verifies: true,
-      timeoutMs: Math.max(1, timeoutMs - (performance.now() - beganMs)),
+      timeoutMs,
     });
     return secured.connection;
   } catch (error) {

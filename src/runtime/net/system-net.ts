@@ -1,5 +1,6 @@
 /** Implements `Net` from `lib/net.ts` on real sockets. */
 import { createServer, isIP, type Socket } from "node:net";
+import { lookupMsMax } from "../../lib/async/lookups.ts";
 import { bindErrorMessage } from "../../lib/text/bind-text.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import {
@@ -11,14 +12,11 @@ import {
   type NetListener,
 } from "../../lib/net.ts";
 import { connectHost } from "../outbound/connect.ts";
+import { Deadline } from "../outbound/deadline.ts";
 import { createHostResolver, resolveWithSystem, type ResolveHost } from "./addresses.ts";
 import { SocketConnection, toNetworkError } from "./socket-connection.ts";
 import { bindDatagrams } from "./udp.ts";
 import { serveDatagrams } from "./udp-server.ts";
-import { startTimer } from "../timer.ts";
-
-/** Total timeout for a lookup, across all configured name servers. */
-const resolveTimeoutMs = 30_000;
 
 const socketOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true };
 const resolveWithDns = createHostResolver();
@@ -38,7 +36,7 @@ export const agentNet: Net = { ...systemNet, resolve: (host) => resolveIpv4First
 
 async function resolveIpv4First(host: string, resolveHost: ResolveHost): Promise<readonly string[]> {
   try {
-    const found = await resolveHost(host, AbortSignal.timeout(resolveTimeoutMs));
+    const found = await resolveHost(host, AbortSignal.timeout(lookupMsMax));
     return found.toSorted((a, b) => isIP(a) - isIP(b));
   } catch (error) {
     throw toLookupError(host, error);
@@ -67,9 +65,9 @@ async function connectTcp(
     port: to.port,
     ...(localHost === undefined ? {} : { localAddress: localHost }),
   };
-  const late = new AbortController();
-  using _timer = startTimer(timeoutMs, () => late.abort());
-  return wrap(await connectHost({ host: to.host, resolveHost: resolveWithSystem }, options, late.signal));
+  using deadline = new Deadline(timeoutMs, new AbortController().signal);
+  const resolveHost = deadline.excluding(resolveWithSystem);
+  return wrap(await connectHost({ host: to.host, resolveHost }, options, deadline.signal));
 }
 
 function listenTcp(at: NetAddress, accept: (socket: Socket) => void): Promise<NetListener> {

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { haveLoopbackRange } from "../../../tools/harness/host-needs.ts";
-import { connectFirst, connectHost } from "./connect.ts";
+import { alternateFamilies, connectFirst, connectHost } from "./connect.ts";
 
 const never = new AbortController().signal;
 const failureOf = (work: Promise<unknown>): Promise<unknown> => work.catch((error: unknown) => error);
@@ -73,4 +73,12 @@ test("a failed lookup keeps its code", async () => {
   expect(await failureOf(connectHost(target, { port: 1 }, AbortSignal.abort()))).toMatchObject({
     errno: "ETIMEDOUT",
   });
+});
+
+test.each([
+  ["::1 ::2 ::3 10.0.0.1", "::1 10.0.0.1 ::2 ::3"],
+  ["10.0.0.1 10.0.0.2 ::1 ::2 ::3", "10.0.0.1 ::1 10.0.0.2 ::2 ::3"],
+  ["10.0.0.2 10.0.0.1", "10.0.0.2 10.0.0.1"],
+])("the addresses %s are dialed in the order %s", (given, order) => {
+  expect(alternateFamilies(given.split(" ")).join(" ")).toBe(order);
 });

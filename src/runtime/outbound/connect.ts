@@ -1,5 +1,5 @@
 /** Connects to a host with several addresses, by Happy Eyeballs (RFC 8305). The runtimes abandon a slow address. */
-import { connect, type Socket, type TcpNetConnectOpts } from "node:net";
+import { connect, isIP, type Socket, type TcpNetConnectOpts } from "node:net";
 import { errnoOf, messageOf } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { guarded } from "../../lib/errors/unexpected.ts";
@@ -36,6 +36,7 @@ export function connectFirst(
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const [first = ""] = addresses;
+    const order = alternateFamilies(addresses);
     const pending = new Set<Socket>();
     let next = 0;
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -60,7 +61,7 @@ export function connectFirst(
 
     const tryNext = guarded(fail, () => {
       clearTimeout(timer);
-      const host = addresses[next];
+      const host = order[next];
       next += 1;
       if (host === undefined) {
         if (pending.size === 0) settle();
@@ -83,6 +84,17 @@ export function connectFirst(
     if (signal.aborted) giveUp();
     else tryNext();
   });
+}
+
+/** Keeps a family whose packets are dropped from delaying the other by more than one attempt (RFC 8305, section 4). */
+export function alternateFamilies(addresses: readonly string[]): readonly string[] {
+  const family = isIP(addresses[0] ?? "");
+  const preferred = addresses.filter((one) => isIP(one) === family);
+  const others = addresses.filter((one) => isIP(one) !== family);
+  return [
+    ...preferred.flatMap((one, at) => [one, ...others.slice(at, at + 1)]),
+    ...others.slice(preferred.length),
+  ];
 }
 
 function timeoutError(address: string): Error {

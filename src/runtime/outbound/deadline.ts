@@ -1,13 +1,16 @@
 /**
- * Timeout for one check run, as a signal that also fires when the check is stopped.
+ * Timeout for one check run or call, as a signal that also fires when that is stopped.
  *
  * Disposing releases the timer and the signal's listeners. `AbortSignal.timeout` would retain the run's memory for the
  * whole timeout: ten seconds, even if the service responds in one millisecond.
  */
-import { startTimer } from "../timer.ts";
+import { excludingLookups, LookupMeter } from "../../lib/async/lookups.ts";
+import { systemClock } from "../clock.ts";
+import type { ResolveHost } from "../net/addresses.ts";
 
 export class Deadline implements Disposable {
   readonly #controller = new AbortController();
+  readonly #lookups = new LookupMeter(systemClock);
   readonly #timer: Disposable;
   readonly #stopped: AbortSignal;
   readonly #stop = (): void => this.#controller.abort();
@@ -15,7 +18,7 @@ export class Deadline implements Disposable {
 
   constructor(timeoutMs: number, stopped: AbortSignal) {
     this.#stopped = stopped;
-    this.#timer = startTimer(timeoutMs, () => {
+    this.#timer = excludingLookups(systemClock, this.#lookups.totalMs).after(timeoutMs, () => {
       this.#isOver = true;
       this.#stop();
     });
@@ -30,6 +33,11 @@ export class Deadline implements Disposable {
   /** True after a timeout, but not after a cancellation. */
   get isOver(): boolean {
     return this.#isOver;
+  }
+
+  /** Wraps a resolver, so that the time of its lookups does not count. */
+  excluding(resolveHost: ResolveHost): ResolveHost {
+    return (host, signal) => this.#lookups.track(resolveHost(host, signal));
   }
 
   [Symbol.dispose](): void {

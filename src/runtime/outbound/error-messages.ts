@@ -4,6 +4,7 @@
  * The errors are the runtime's and have no struct, so their fields are read by hand.
  */
 import { messageOf } from "../../lib/errors.ts";
+import { lookupReason } from "../../lib/errors/network-error.ts";
 import { explainRefusal } from "../../lib/tls/refusal-text.ts";
 
 const reasons: Readonly<Record<string, string>> = {
@@ -69,9 +70,9 @@ export function networkErrorMessage(error: unknown, address: string): string {
   const code = textField(error, "code");
   const reason = reasons[code];
   if (reason !== undefined) return `dial tcp ${address}: connect: ${reason}`;
-  if (code === "ENOTFOUND" || code === "EAI_AGAIN") {
-    return `dial tcp: lookup ${address.slice(0, address.lastIndexOf(":"))}: no such host`;
-  }
+  const lookup = lookupReason(code);
+  if (lookup !== undefined)
+    return `dial tcp: lookup ${address.slice(0, address.lastIndexOf(":"))}: ${lookup}`;
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return hostnameMismatchMessage(error);
   const message = messageOf(error);
   if (code === "ECONNRESET") return /hang up|closed/iu.test(message) ? "EOF" : "connection reset by peer";

@@ -3,6 +3,7 @@ import { createServer as createHttp, type RequestListener } from "node:http";
 import { createSecureServer, type ServerHttp2Stream } from "node:http2";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { gzipSync } from "node:zlib";
+import { pause } from "../../lib/async/pause.ts";
 import { withRetries } from "../../lib/http-retry.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { systemCheckIo } from "../checks/io.ts";
@@ -156,3 +157,9 @@ test("a timeout is no broken connection", async () => {
   const failure = await callOutside(get(url), { ...limits, timeoutMs: 20 }).catch((error: unknown) => error);
   expect(failure).toMatchObject({ message: "the request timed out", errno: "" });
 });
+
+test("the timeout excludes a slow lookup", async () => {
+  const url = (await serve((_request, response) => response.end("ok"))).replace("127.0.0.1", "slow.test");
+  const resolveHost = (): Promise<readonly string[]> => pause(systemClock, 2_500).then(() => ["127.0.0.1"]);
+  expect((await callOutside(get(url), { ...limits, timeoutMs: 2_000, resolveHost })).body).toBe("ok");
+}, 20_000);

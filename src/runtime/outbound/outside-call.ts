@@ -6,6 +6,7 @@
 import { errnoOf } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { codingsOf } from "../../wire/http/response-parser.ts";
+import { createHostResolver } from "../net/addresses.ts";
 import { Deadline } from "./deadline.ts";
 import type { Resolving } from "./dial.ts";
 import { exchange, type HttpEnvironment } from "./exchange.ts";
@@ -32,6 +33,7 @@ export interface OutsideResponse<Body = string> {
 }
 
 export interface OutsideLimits extends HttpEnvironment, Resolving {
+  /** Excludes the lookup of the host. */
   readonly timeoutMs: number;
   readonly responseBytesMax: number;
   /** Cancels the request before its timeout. */
@@ -73,6 +75,7 @@ async function receive(
     throw fail(`invalid address ${JSON.stringify(url)}`);
   }
 
+  using deadline = new Deadline(limits.timeoutMs, limits.signal ?? new AbortController().signal);
   const request = {
     method,
     url,
@@ -80,10 +83,9 @@ async function receive(
     body,
     tlsServerName,
     tlsSkipVerify,
-    resolveHost: limits.resolveHost,
+    resolveHost: deadline.excluding(limits.resolveHost ?? createHostResolver()),
   };
 
-  using deadline = new Deadline(limits.timeoutMs, limits.signal ?? new AbortController().signal);
   try {
     const reply = await exchange(request, { ...limits, windowBytes }, deadline.signal);
     try {

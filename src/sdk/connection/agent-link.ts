@@ -6,6 +6,7 @@ import type { PlainRequest } from "../put-sync.ts";
 import type { AgentAddress } from "./addresses.ts";
 import { budgetOf, type ConnectionBudget } from "./budget.ts";
 import { FreshConnections } from "./fresh-connections.ts";
+import { HostLookup } from "./host-lookup.ts";
 import { NodeHttpTransport } from "./node-http-transport.ts";
 import { isRepeatable } from "./request-kinds.ts";
 import { loadSocketOptions, needsSocketOptions } from "./socket-options.ts";
@@ -16,6 +17,7 @@ import { isStockFetch } from "./stock-fetch.ts";
 export class AgentLink {
   readonly address: AgentAddress;
   readonly budget: ConnectionBudget;
+  readonly names = new HostLookup();
   readonly #options: ConsulOptions;
   readonly #fresh = new FreshConnections();
   /** The outcome of `#open`, until a request fails. */
@@ -76,7 +78,7 @@ export class AgentLink {
     if (fetch !== undefined || !needsSocketOptions(this.address, tls)) return undefined;
     this.#socket = await loadSocketOptions(this.address, tls);
     this.#nodeHttp?.close();
-    this.#nodeHttp = new NodeHttpTransport(this.address, this.#socket);
+    this.#nodeHttp = new NodeHttpTransport(this.address, { ...this.#socket, lookup: this.names.lookup });
     if (this.#isClosed) this.#nodeHttp.close();
     return this.#replaceDirect();
   }
@@ -91,7 +93,7 @@ export class AgentLink {
 
   #replaceDirect(): DirectTransport {
     this.#direct?.close();
-    this.#direct = new DirectTransport(this.budget.pool, socketsOf(this.address, this.#socket));
+    this.#direct = new DirectTransport(this.budget.pool, socketsOf(this.address, this.#socket, this.names));
     if (this.#isClosed) this.#direct.close();
     return this.#direct;
   }

@@ -1,8 +1,11 @@
 /** Connects the direct transport to `node:net`, `node:tls` and `node:zlib`. */
 import type { Socket } from "../../client/http/direct/connection.ts";
 import type { Sockets } from "../../client/http/direct/direct-transport.ts";
+import { excludingLookups } from "../../lib/async/lookups.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { backgroundClock, builtinModule } from "../runtime.ts";
 import type { AgentAddress } from "./addresses.ts";
+import { HostLookup } from "./host-lookup.ts";
 import { identityOptions } from "./server-identity.ts";
 
 interface NodeSocket extends Socket {
@@ -27,7 +30,11 @@ const connectTimeoutMs = 10_000;
 const tcpKeepAliveMs = 60_000;
 
 /** `settings` come from `loadSocketOptions`. Throws `ClientUseError` if the runtime lacks the modules. */
-export function socketsOf({ origin, endpoint }: AgentAddress, settings: object = {}): Sockets {
+export function socketsOf(
+  { origin, endpoint }: AgentAddress,
+  settings: object = {},
+  names = new HostLookup(),
+): Sockets {
   const connector = load(endpoint.secure ? "tls" : "net");
   const isTcp = endpoint.kind === "tcp";
   const host = isTcp ? endpoint.host : "localhost";
@@ -40,7 +47,7 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
   };
 
   const dial = (onReady: () => void): Socket => {
-    const socket: NodeSocket = connector.connect(options, () => {
+    const socket: NodeSocket = connector.connect({ ...options, lookup: names.lookup }, () => {
       endTimeout();
       if (isTcp) {
         socket.setNoDelay(true);
@@ -48,7 +55,7 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
       }
       onReady();
     });
-    const endTimeout = startConnectTimeout(socket);
+    const endTimeout = startConnectTimeout(socket, excludingLookups(backgroundClock, names.lookupMs));
     socket.on("close", endTimeout);
     return socket;
   };
@@ -64,14 +71,14 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
   };
 }
 
-function startConnectTimeout(socket: Socket): () => void {
+function startConnectTimeout(socket: Socket, clock: BaseClock): () => void {
   let isOver = false;
   const expire = (): void => {
     if (isOver) return;
     socket.destroy(Object.assign(new Error("connect ETIMEDOUT"), { code: "ETIMEDOUT", syscall: "connect" }));
   };
   // The connection may have been established while this process was stopped.
-  const timer = backgroundClock.after(connectTimeoutMs, () => void poll().then(expire, expire));
+  const timer = clock.after(connectTimeoutMs, () => void poll().then(expire, expire));
   return () => {
     isOver = true;
     timer[Symbol.dispose]();

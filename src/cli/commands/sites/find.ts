@@ -15,7 +15,7 @@ export const sitesFindCommand = defineCommand({
     $ {program} sites find -sites=sites.hcl web
 
 The service is critical at a site if all its instances are, and warning if any does not pass. It is unknown if the token
-sees no instance, but ACLs may hide some. The command ends within -timeout.`,
+sees no instance, but ACLs may hide some. The command ends within -timeout, plus any name lookups.`,
   exitCodes: {
     0: "all sites answered, with or without the service",
     1: "a site did not answer, or an error",

@@ -14,7 +14,10 @@ export const sitesFlags = {
     ),
     valueName: "key=value",
   },
-  timeout: durationFlag("Time after which a site counts as not answering.", 5_000_000_000n),
+  timeout: durationFlag(
+    "Time after which a site counts as not answering, apart from name lookups.",
+    5_000_000_000n,
+  ),
 };
 
 export type SitesFlagValues = FlagValues<typeof sitesFlags>;

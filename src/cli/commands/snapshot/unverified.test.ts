@@ -10,8 +10,8 @@ const host = openCliHost({} as CliDeps);
 /** Above the limit of every system. */
 const endedPid = 99_999_999;
 
-function writer(ownPid: number, name = host.processes.hostName()): UnverifiedHost {
-  return { ...host, processes: { ...host.processes, ownPid, hostName: () => name } };
+function writer(ownPid: number, name = host.processes.pidScope()): UnverifiedHost {
+  return { ...host, processes: { ...host.processes, ownPid, pidScope: () => name } };
 }
 
 /** Creates a file, and returns its name. */

@@ -28,7 +28,7 @@ function splitPath(file: string): { readonly folder: string; readonly stem: stri
 }
 
 function hostTag({ processes }: UnverifiedHost): string {
-  return crc32(encoder.encode(processes.hostName())).toString(16).padStart(8, "0");
+  return crc32(encoder.encode(processes.pidScope())).toString(16).padStart(8, "0");
 }
 
 export function unverifiedPath(host: UnverifiedHost, file: string): string {
@@ -55,7 +55,7 @@ export async function removeAbandoned(host: UnverifiedHost, file: string): Promi
     if (modifiedMs === undefined) continue;
 
     const isLocal = tag === hostTag(host);
-    // A restarted container reuses its process IDs.
+    // A restarted container may get the namespace and the PID of its predecessor.
     const hasEnded =
       isLocal && (Number(pid) === processes.ownPid || !(await processes.isRunning(Number(pid))));
     if (hasEnded || clock.wallMs() - modifiedMs > abandonedMs) await remove(path);
