@@ -127,7 +127,7 @@ export const blockingExceptions: readonly BlockingException[] = [
       "runtime/host/memory-limit.ts": ["memoryLimitBytes"],
       "runtime/host/process-memory.ts": ["usedBytes"],
       "runtime/host/network.ts": ["sysfs", "defaultInterface", "isExpiring"],
-      "runtime/host/pid-scope.ts": ["pidNamespace"],
+      "runtime/process/pid-scope.ts": ["pidScope", "pidNamespace"],
       "runtime/host/program-pages.ts": ["releaseProgramPages"],
       "runtime/host/signals.ts": ["signalMask"],
       "runtime/host/system-facts.ts": ["readProcNumber", "openDescriptors"],

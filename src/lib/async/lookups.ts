@@ -4,7 +4,6 @@
  */
 import type { BaseClock } from "../clock.ts";
 import { getOrCreate } from "../collections/get-or-create.ts";
-import { within } from "./pause.ts";
 
 /** Longest wait for a lookup, across all name servers and search domains. */
 export const lookupMsMax = 60_000;
@@ -20,8 +19,8 @@ interface Pending<Answer> {
 }
 
 /**
- * Runs one lookup at a time for each name. If two in a row are slow, the first one's answer stands in for the second, as
- * in RFC 8767. So a caller that timed out succeeds when it retries, and a healthy resolver's answers are never reused.
+ * Runs one lookup at a time for each name. If two in a row are slow, the first one's answer stands in for the second
+ * (RFC 8767). So a caller that timed out succeeds when it retries, and a healthy resolver's answers are never reused.
  */
 export class SharedLookups<Answer extends object> {
   readonly #clock: Timers;
@@ -32,7 +31,7 @@ export class SharedLookups<Answer extends object> {
     this.#clock = clock;
   }
 
-  async resolve(name: string, lookUp: () => Promise<Answer>): Promise<Answer> {
+  resolve(name: string, lookUp: () => Promise<Answer>): Promise<Answer> {
     const nowMs = this.#clock.monotonicMs();
     const { answer, startMs } = getOrCreate(this.#pending, name, () => ({
       answer: this.#run(name, lookUp, nowMs).finally(() => this.#pending.delete(name)),
@@ -41,7 +40,12 @@ export class SharedLookups<Answer extends object> {
 
     const stale = this.#stale.get(name);
     if (stale === undefined || stale.expiresMs <= nowMs) return answer;
-    return (await within(this.#clock, Math.max(0, startMs + slowMs - nowMs), answer)) ?? stale.answer;
+
+    // Not `within`, which needs `Promise.withResolvers`: the client library runs on Node 20.
+    return new Promise((resolve, reject) => {
+      const timer = this.#clock.after(Math.max(0, startMs + slowMs - nowMs), () => resolve(stale.answer));
+      void answer.then(resolve, reject).finally(() => timer[Symbol.dispose]());
+    });
   }
 
   async #run(name: string, lookUp: () => Promise<Answer>, startMs: number): Promise<Answer> {

@@ -35,7 +35,7 @@ import type { HttpTransport, TransportOpener } from "../../client/http/transport
 import { buildInfo } from "../build-info.ts";
 import { systemClock } from "../clock.ts";
 import { systemNetwork } from "../host/network.ts";
-import { pidScope } from "../host/pid-scope.ts";
+import { pidScope } from "../process/pid-scope.ts";
 import { ignoresHangup, onSignals } from "../host/signals.ts";
 import { isTerminal } from "./output-target.ts";
 import { StandardOutput } from "./standard-output.ts";

@@ -26,7 +26,10 @@ export interface DialedSession {
   readonly hangUp: () => void;
 }
 
-/** Connecting and the TLS handshake each get `timeoutMs`. Rejects with `RpcConnectionError`, `TlsSetupError` or `TlsHandshakeError`. */
+/**
+ * Connecting and the TLS handshake each get `timeoutMs`. Rejects with `RpcConnectionError`, `TlsSetupError` or
+ * `TlsHandshakeError`.
+ */
 export async function dialSession(
   net: Pick<Net, "connect">,
   target: SessionTarget,

@@ -36,7 +36,8 @@ export const agentNet: Net = { ...systemNet, resolve: (host) => resolveIpv4First
 
 async function resolveIpv4First(host: string, resolveHost: ResolveHost): Promise<readonly string[]> {
   try {
-    const found = await resolveHost(host, AbortSignal.timeout(lookupMsMax));
+    using deadline = new Deadline(lookupMsMax, new AbortController().signal);
+    const found = await resolveHost(host, deadline.signal);
     return found.toSorted((a, b) => isIP(a) - isIP(b));
   } catch (error) {
     throw toLookupError(host, error);

@@ -71,8 +71,7 @@ export function networkErrorMessage(error: unknown, address: string): string {
   const reason = reasons[code];
   if (reason !== undefined) return `dial tcp ${address}: connect: ${reason}`;
   const lookup = lookupReason(code);
-  if (lookup !== undefined)
-    return `dial tcp: lookup ${address.slice(0, address.lastIndexOf(":"))}: ${lookup}`;
+  if (lookup !== undefined) return `dial tcp: lookup ${address.replace(/:[^:]*$/u, "")}: ${lookup}`;
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return hostnameMismatchMessage(error);
   const message = messageOf(error);
   if (code === "ECONNRESET") return /hang up|closed/iu.test(message) ? "EOF" : "connection reset by peer";

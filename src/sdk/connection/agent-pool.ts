@@ -16,8 +16,10 @@ import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import { noDelaysText } from "../../client/queues/support.ts";
 import type { ReceiptCoverage } from "../../domain/receipt-coverage.ts";
 import { must } from "../../lib/assert.ts";
+import { excludingLookups } from "../../lib/async/lookups.ts";
 import type { BaseClock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
+import { parseIp } from "../../lib/ip.ts";
 import { ConsulError } from "../errors.ts";
 import { systemErrorOf } from "../failures.ts";
 import type { ConnectionEvents } from "../options.ts";
@@ -232,7 +234,11 @@ export class AgentPool {
     const [sample] = agent.pending.keys();
     try {
       if (sample === undefined) return;
-      using timeout = new RequestTimeout(this.#clock, new AbortController().signal, this.#pingTimeoutMs);
+      using timeout = new RequestTimeout(
+        this.#pingClock(agent),
+        new AbortController().signal,
+        this.#pingTimeoutMs,
+      );
       const { headers } = sample;
       // Any status will do.
       const ping = {
@@ -250,6 +256,12 @@ export class AgentPool {
       agent.isPinging = false;
       this.#schedulePing(agent);
     }
+  }
+
+  /** Waits for a slow lookup, unless another agent needs none: any other name would take as long. */
+  #pingClock({ link }: Agent): BaseClock {
+    const hasAlternative = this.#agents.some((one) => one.isUp !== false && !hasHostname(one.link));
+    return hasAlternative ? this.#clock : excludingLookups(this.#clock, link.names.lookupMs);
   }
 
   /** Leaves an agent that is cut off from the servers. */
@@ -293,6 +305,10 @@ export class AgentPool {
   #at(position: number): Agent {
     return must(this.#agents[position % this.#agents.length], "a pool has an agent");
   }
+}
+
+function hasHostname({ address: { endpoint } }: AgentLink): boolean {
+  return endpoint.kind === "tcp" && parseIp(endpoint.host) === undefined;
 }
 
 /** Builds a read with the credentials and the signal of `request`. */

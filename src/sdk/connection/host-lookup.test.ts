@@ -33,6 +33,14 @@ test("a call whose timeout is shorter than each lookup succeeds when it is repea
   await until("a response on a new connection", call);
 }, 20_000);
 
+test("a slow lookup is no missed ping if every agent has a name", async () => {
+  using _resolver = slowResolver(2_500);
+  using agent = serve();
+  const address = ["a.test", "b.test"].map((host) => `${host}:${agent.port}`);
+  await using consul = new Consul({ address, pingTimeoutMs: 600, retries: 0 });
+  expect(await consul.get("/v1/status/leader")).toBe("leader");
+}, 20_000);
+
 test("a slow lookup does not delay the failover to an IP address", async () => {
   using _resolver = slowResolver(15_000, "EAI_AGAIN");
   using agent = serve();

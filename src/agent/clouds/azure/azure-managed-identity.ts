@@ -18,7 +18,7 @@ import { requestToken, parseAccessToken } from "../oauth.ts";
 const imdsUrl = "http://169.254.169.254/metadata/identity/oauth2/token";
 const metadataHeader = { Metadata: "true" } as const;
 
-/** Statuses 404 and 410 announce an update of the endpoint, which takes up to 70 s. These retries take at least 75 s. */
+/** Statuses 404 and 410 announce an update of the endpoint, for up to 70 s. These retries take at least 75 s. */
 const updateRetries: RetryPolicy = {
   retriesMax: 9,
   firstMs: 2_000,

@@ -1,6 +1,6 @@
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
-import { readTextOrEmpty } from "./read-text.ts";
+import { readTextOrEmpty } from "../host/read-text.ts";
 
 /** Identifies the machine and, on Linux, the PID namespace. Two processes with the same value see each other's PID. */
 export function pidScope(): string {
