@@ -154,6 +154,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16])(
     if (format >= 15) expect(await read(agent, "/v1/overrides")).toMatchObject([{ Weight: { Value: 7 } }]);
     if (format >= 16) expect(await read(agent, "/v1/kv/invited?raw")).toBe(true);
     expect(JSON.stringify(await read(agent, "/v1/agent/diagnose"))).toMatch(/"ClusterID":"[\da-f]{16}"/u);
+    await fetch(`${agent.httpUrl}/v1/kv-history/rule`, { method: "PUT", body: '{"Prefix":"old/"}' });
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);

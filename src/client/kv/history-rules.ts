@@ -31,6 +31,6 @@ export interface KvKeepOptions {
 
 /** Adds or replaces the rule of a prefix. Needs `operator:write`. */
 export function kvKeep(client: HttpClient, { prefix, versions, maxAge }: KvKeepOptions): Promise<void> {
-  const body = { Prefix: prefix, MaxVersions: versions, MaxAge: maxAge, ListsChanges: versions === 0 };
-  return send(client, "PUT /v1/kv-history/rule", { body });
+  const json = { Prefix: prefix, MaxVersions: versions, MaxAge: maxAge, ListsChanges: versions === 0 };
+  return send(client, "PUT /v1/kv-history/rule", { json });
 }

@@ -63,6 +63,19 @@ describe("kv history", () => {
     expect((await run("history -diff -version=8 a", agent({ versions }))).stderr).toContain("no version 8");
   });
 
+  test("a value that was not kept is never shown as an empty one", async () => {
+    const listed = [versions[0], version(7, "", { ValueOmitted: true })];
+    const world = agent({ values: [versions[0]], versions: listed, "version=7": [] }, "changes");
+    expect((await run("history a", world)).stdout).toMatch(/^7 .* not kept$/mu);
+    expect((await run("history -diff a", world)).stdout).not.toContain("+x");
+    for (const line of ["history -version=7 a", "history -diff -version=7 a"]) {
+      expect(await run(line, world)).toMatchObject({
+        exit: 1,
+        stderr: expect.stringContaining("was not kept"),
+      });
+    }
+  });
+
   test("-version prints the value, but never the current one from an agent without history", async () => {
     const bodies = { "version=7": [versions[1]] };
     expect((await run("history -version=7 a", agent(bodies))).stdout).toBe("x\ny\n");
@@ -85,6 +98,23 @@ describe("kv revert", () => {
     expect([changed.exit, changed.stderr]).toEqual([1, "Error! Did not revert a: CAS failed\n"]);
     const only = await run("revert a", agent({ versions: [versions[0]], GET: current }));
     expect([only.exit, only.stderr]).toEqual([1, "Error! Key a has no earlier version\n"]);
+  });
+
+  test.each([
+    [{ Missing: 3 }, "no value for 3 of the 4 deleted keys"],
+    [{ MayBeIncomplete: true }, "may have removed further keys"],
+  ])("-deleted restores what it can of a deletion with %j, and fails", async (gap, text) => {
+    const bodies = { PUT: true, deleted: [{ ...deleted("a", 20), ...gap }], "version=7": [versions[1]] };
+    const { exit, stdout, stderr } = await run("revert -deleted", agent(bodies));
+    expect([exit, stdout]).toEqual([1, "Restored: a\n"]);
+    expect(stderr).toContain(text);
+  });
+
+  test("-deleted names the keys without a value, and restores no earlier deletion instead", async () => {
+    const keys = [{ ...deleted("a", 20), ValueOmitted: true }, deleted("b", 10)];
+    const { exit, stderr, sent } = await run("revert -deleted", agent({ deleted: keys }));
+    expect([exit, sent.length]).toEqual([1, 1]);
+    expect(stderr).toStartWith("Did not restore a: its value was not kept\n");
   });
 
   test("-deleted creates only the keys of the latest deletion", async () => {
@@ -144,6 +174,28 @@ describe("kv revert", () => {
     expect([exit, stdout]).toEqual([1, "Restored: z\n"]);
     expect(stderr).toStartWith(`Did not restore ${item}: Unexpected response code: 501`);
   });
+});
+
+test("kv keep changes all keys only for an empty argument", async () => {
+  const forgotten = await run("keep -versions=5", agent({ PUT: true }));
+  expect([forgotten.exit, forgotten.sent]).toEqual([1, []]);
+  const { sent } = await runFake(["kv", "keep", "-versions=5", ""], agent({ PUT: true }));
+  expect(JSON.parse(sent[0]?.body ?? "")).toEqual({ Prefix: "", MaxVersions: 5, ListsChanges: false });
+});
+
+test("kv get of a range succeeds if a key changes between its pages, unless it asks for an index", async () => {
+  const pairs = ["a", "b", "c", "\uFFFD", "\u{1F600}", "\u{1F601}"].map((Key) => ({ Key, Value: btoa("v") }));
+  const world: FakeWorld = {
+    respond: ({ target }) => {
+      if (target.includes("after=")) return { status: 410, body: "Index is out of reach" };
+      const paging = target.includes("at=") ? { "x-proconsul-at": "5", "x-proconsul-next": "b" } : {};
+      return { headers: { "x-consul-index": "5", ...paging }, body: JSON.stringify(pairs) };
+    },
+  };
+  const range = "get -recurse -start=b -end=\u{1F601} -reverse";
+  expect((await run(range, world)).stdout).toBe("\u{1F600}:v\n\uFFFD:v\nc:v\nb:v\n");
+  expect((await run(`${range} -limit=2`, world)).stdout).toBe("\u{1F600}:v\n\uFFFD:v\n");
+  expect((await run(`${range} -at=5`, world)).exit).toBe(1);
 });
 
 test("kv purge names a key, or a prefix with -recurse", async () => {
