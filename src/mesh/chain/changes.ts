@@ -123,7 +123,7 @@ export function compiled(
   service: string,
 ): CompiledDiscoveryChain | string {
   try {
-    return compileChain(find, { service, datacenter, trustDomain: "" });
+    return compileChain(find, { service, datacenter, trustDomain: "", routesPeersLocally: true });
   } catch (error) {
     if (error instanceof ChainError) return error.message;
     throw error;

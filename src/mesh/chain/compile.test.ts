@@ -249,3 +249,52 @@ test.each<[JsonObject, string]>([
   );
   expect(Nodes?.[StartNode]?.Resolver?.Failover?.Targets).toEqual([`${target}.default.dc1`]);
 });
+
+describe("a target in a peer", () => {
+  const resolver = (Name: string, members: JsonObject): JsonObject => ({
+    Kind: "service-resolver",
+    Name,
+    ...members,
+  });
+  const failoverTo = (target: JsonObject): JsonObject => ({ Failover: { "*": { Targets: [target] } } });
+  const versions = { DefaultSubset: "v1", Subsets: { v1: { Filter: "Service.Meta.version == 1" } } };
+  const east = { Service: "db", Peer: "east" };
+  const id = "db.default.default.external.east";
+  const localGateway = {
+    Kind: "service-defaults",
+    Name: "db",
+    Protocol: "http",
+    MeshGateway: { Mode: "local" },
+  };
+
+  test.each<JsonObject>([
+    resolver("db", { Redirect: { Service: "other" } }),
+    resolver("db", { Redirect: { Service: "db", Peer: "west" } }),
+    resolver("db", versions),
+    resolver("db", failoverTo({ Service: "other" })),
+    { Kind: "service-defaults", Name: "db", Protocol: "http", ExternalSNI: "db.example.com" },
+  ])("is not routed by %j", (local) => {
+    for (const entry of [resolver("web", failoverTo(east)), resolver("web", { Redirect: east })]) {
+      const { Targets } = web([entry, local]);
+      expect(Targets?.[id]).toBeDefined();
+      expect(Targets).toEqual(web([entry]).Targets);
+    }
+  });
+
+  test("gets no subset from the service that fails over to it", () => {
+    const { Targets } = web([resolver("web", { ...versions, ...failoverTo({ Peer: "east" }) })]);
+    expect(Targets?.["web.default.default.external.east"]).toMatchObject({
+      ServiceSubset: "",
+      Subset: { Filter: "" },
+    });
+  });
+
+  test.each<[JsonObject, JsonObject, [number, string]]>([
+    [{ Redirect: east }, {}, [9e9, "local"]],
+    [{ Redirect: { Service: "db" } }, failoverTo({ Peer: "east" }), [9e9, "local"]],
+    [failoverTo(east), {}, [5e9, ""]],
+  ])("behind %j and %j has the timeout and gateway mode %j", (front, back, [ConnectTimeout, Mode]) => {
+    const entries = [resolver("web", front), resolver("db", { ConnectTimeout: "9s", ...back }), localGateway];
+    expect(web(entries).Targets?.[id]).toMatchObject({ ConnectTimeout, MeshGateway: { Mode } });
+  });
+});

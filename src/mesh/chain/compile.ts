@@ -34,6 +34,12 @@ export interface ChainRequest {
   readonly datacenter: string;
   readonly trustDomain: string;
   readonly overrides?: Overrides;
+  /**
+   * Applies local redirects, subsets and failover to a peer's service of the same name. Only the state machine sets it:
+   * it must accept exactly the entries that Consul and earlier releases do. A chain that compiles with it also compiles
+   * without it.
+   */
+  readonly routesPeersLocally?: boolean;
 }
 
 /** Settings that apply to the whole chain. */
@@ -47,14 +53,19 @@ const defaultConnectTimeoutNs = 5e9;
 
 /** Throws `ChainError`. A blocking query watches each entry that this looks up, so it looks up no needless one. */
 export function compileChain(find: FindEntry, request: ChainRequest): CompiledDiscoveryChain {
-  const { service, datacenter, trustDomain, overrides = noOverrides } = request;
+  const { service, datacenter, trustDomain, overrides = noOverrides, routesPeersLocally = false } = request;
   const proxyDefaults = find("proxy-defaults", "global");
   const serviceDefaults = find("service-defaults", service);
   const settings = { trustDomain, overrides, proxyDefaults };
 
   const isL4 = overrides.protocol !== "" && !isL7Protocol(overrides.protocol);
   const hidden = isL4 ? [find("service-router", service), find("service-splitter", service)] : [];
-  const graph = searchGraph({ find: isL4 ? withoutL7Entries(find) : find, service, datacenter });
+  const graph = searchGraph({
+    find: isL4 ? withoutL7Entries(find) : find,
+    service,
+    datacenter,
+    routesPeersLocally,
+  });
   const { start, protocol } = graph;
 
   const nodes = nodesOf(graph, settings);

@@ -22,6 +22,7 @@ import {
   destinationOf,
   failoverKeys,
   redirectPath,
+  unrelatedPeerTarget,
 } from "./redirects.ts";
 import { type TargetKey, defaultTenancy, serviceOfTarget, targetKeyOf } from "./targets.ts";
 
@@ -71,12 +72,16 @@ export function searchGraph(source: ChainSource): ChainGraph {
   const destinations: Destination[] = [];
   let protocol = router && protocolOf(find, router.Name);
 
-  const reach = (first: TargetKey): Destination => {
+  const resolve = (first: TargetKey): Destination => {
     const path = redirectPath(source, first);
     for (const { key } of path.hops) {
       if (key.Peer === "") protocol = sharedProtocol(source, serviceOfTarget(key), protocol);
     }
-    const destination = destinationOf(source, path);
+    return destinationOf(source, path);
+  };
+
+  const reach = (key: TargetKey, failing?: Destination): Destination => {
+    const destination = (failing && unrelatedPeerTarget(source, failing, key)) ?? resolve(key);
     destinations.push(destination);
     return destination;
   };
@@ -100,7 +105,7 @@ export function searchGraph(source: ChainSource): ChainGraph {
     const destination = reach(key);
     const leafKey = `resolver:${destination.id}`;
     return getOrCreate(vertices, leafKey, () => {
-      const failover = failoverKeys(source, destination).map(reach);
+      const failover = failoverKeys(source, destination).map((one) => reach(one, destination));
       return { type: "resolver", key: leafKey, name: destination.id, destination, failover };
     });
   };

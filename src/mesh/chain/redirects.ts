@@ -17,6 +17,8 @@ export interface ChainSource {
   readonly find: FindEntry;
   readonly service: QualifiedName;
   readonly datacenter: string;
+  /** See `ChainRequest`. */
+  readonly routesPeersLocally: boolean;
 }
 
 /** A target key with the resolver entry that applies to it. */
@@ -24,6 +26,8 @@ export interface Hop {
   readonly key: TargetKey;
   readonly id: string;
   readonly resolver: ServiceResolver | undefined;
+  /** A peer routes its own services. Local entries then supply only connection settings, such as timeouts. */
+  readonly isPeerRouted: boolean;
 }
 
 export interface RedirectPath {
@@ -59,12 +63,23 @@ export function destinationOf(source: ChainSource, { hops, last, isCircular }: R
     throw new ChainError(`detected circular resolver redirect: [${hops.map(({ id }) => id).join(" -> ")}]`);
   }
 
-  const { key, id, resolver } = last;
+  const { key, resolver } = last;
   const owner = ownerOf(source, key);
   const defaults = source.find("service-defaults", owner);
+  if (last.isPeerRouted) return { ...last, defaults: defaults && { ...defaults, ExternalSNI: "" } };
   const problem = subsetProblem(last) ?? (defaults?.ExternalSNI ? externalProblem(resolver) : undefined);
   if (problem !== undefined) throw new ChainError(`service ${quoteGo(owner)} ${problem}`);
-  return { key, id, resolver, defaults };
+  return { ...last, defaults };
+}
+
+/** Returns a failover target in a peer that no local entry describes, since it has another name than `from`. */
+export function unrelatedPeerTarget(source: ChainSource, from: Hop, key: TargetKey): Destination | undefined {
+  if (!isPeerRouted(source, key) || key.Service === from.key.Service) return undefined;
+  return { key, id: idOf(key), resolver: undefined, isPeerRouted: true, defaults: undefined };
+}
+
+function isPeerRouted({ routesPeersLocally }: ChainSource, { Peer }: TargetKey): boolean {
+  return Peer !== "" && !routesPeersLocally;
 }
 
 function subsetProblem(hop: Hop): string | undefined {
@@ -86,7 +101,9 @@ export function subsetOf({ key, resolver }: Hop): DiscoveryTarget["Subset"] | un
   return key.ServiceSubset === "" ? undefined : ownValue(resolver?.Subsets, key.ServiceSubset);
 }
 
-export function failoverOf({ key, resolver }: Hop): ServiceResolverFailover | undefined {
+export function failoverOf(hop: Hop): ServiceResolverFailover | undefined {
+  if (hop.isPeerRouted) return undefined;
+  const { key, resolver } = hop;
   return ownValue(resolver?.Failover, key.ServiceSubset) ?? ownValue(resolver?.Failover, "*");
 }
 
@@ -106,7 +123,8 @@ export function failoverKeys(source: ChainSource, from: Hop): readonly TargetKey
 }
 
 function hopAt(source: ChainSource, key: TargetKey): Hop {
-  return { key, id: idOf(key), resolver: source.find("service-resolver", ownerOf(source, key)) };
+  const resolver = source.find("service-resolver", ownerOf(source, key));
+  return { key, id: idOf(key), resolver, isPeerRouted: isPeerRouted(source, key) };
 }
 
 /** Returns the service whose entries apply to a key. A peer's namespaces are not ours, so it uses the chain's. */
@@ -114,17 +132,22 @@ function ownerOf({ service }: ChainSource, key: TargetKey): QualifiedName {
   return key.Peer === "" ? serviceOfTarget(key) : qualify(spelledNamespace(service), key.Service);
 }
 
-function successorOf(source: ChainSource, { key, id, resolver }: Hop): TargetKey | undefined {
-  if (resolver === undefined) return undefined;
+function successorOf(source: ChainSource, hop: Hop): TargetKey | undefined {
+  const { key, id, resolver } = hop;
+  if (resolver === undefined || hop.isPeerRouted) return undefined;
   const redirected = resolver.Redirect && move(source, key, resolver.Redirect);
   if (redirected !== null && idOf(redirected) !== id) return redirected;
   if (key.ServiceSubset !== "" || resolver.DefaultSubset === "") return undefined;
   return applyRedirect(key, { ServiceSubset: resolver.DefaultSubset }, source.datacenter);
 }
 
-/** Carries a subset into another namespace only if it exists there, so that entries older than namespaces compile. */
+/**
+ * Carries no subset to a peer. Carries it into another namespace only if it exists there, so that entries older than
+ * namespaces compile.
+ */
 function move(source: ChainSource, from: TargetKey, to: Redirect): TargetKey {
   const key = applyRedirect(from, to, source.datacenter);
+  if (isPeerRouted(source, key)) return { ...key, ServiceSubset: "" };
   const isCarried = key.Namespace !== from.Namespace && key.ServiceSubset !== "" && !to.ServiceSubset;
   return isCarried && subsetOf(hopAt(source, key)) === undefined ? { ...key, ServiceSubset: "" } : key;
 }

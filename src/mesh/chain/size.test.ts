@@ -54,7 +54,12 @@ const sizeOf = (entries: readonly JsonObject[], name = "a"): ChainSize =>
 function measure(entries: readonly JsonObject[], service: string): Record<string, number> | undefined {
   const find = entriesIn([http, ...entries.map(parse)]);
   try {
-    const { Nodes, Targets } = compileChain(find, { service, datacenter: "dc1", trustDomain: "" });
+    const { Nodes, Targets } = compileChain(find, {
+      service,
+      datacenter: "dc1",
+      trustDomain: "",
+      routesPeersLocally: true,
+    });
     const nodes = Object.values(Nodes ?? {});
     const splits = nodes.flatMap((node) => node?.Splits ?? []);
     return {

@@ -66,7 +66,7 @@ export class ChainCounter {
   readonly #known = new Map<string, Cost>();
   readonly #path = new Set<string>();
   readonly #visited = new Set<readonly Branch[]>();
-  /** The present chain's namespace, whose resolvers apply to the services of peers. */
+  /** The present chain's namespace, whose resolvers validation applies to the services of peers. */
   #namespace = "";
   /** Number of results that depend on the path to them, and therefore cannot be shared. */
   #cuts = 0;

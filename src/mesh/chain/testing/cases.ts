@@ -1,4 +1,6 @@
 /** Seeded sets of config entries, valid or not, and the chains that they compile to. */
+import { assert } from "../../../lib/assert.ts";
+import { unlessThrown } from "../../../lib/errors.ts";
 import { secondNs } from "../../../lib/duration.ts";
 import type { Draw, Recorder } from "../../../lib/testing/recorded.ts";
 import { sortedFields } from "../../../lib/testing/sorted-fields.ts";
@@ -180,7 +182,11 @@ function randomRequest(draw: Names): Request {
   return draw.chance(1, 3) ? { ...request, overrides } : request;
 }
 
-/** Records a chain with the order of its nodes and targets, and the entries that a blocking query would watch. */
+function compiles(find: FindEntry, request: Request): boolean {
+  return unlessThrown(ChainError, () => compileChain(find, request)) !== undefined;
+}
+
+/** Records a chain as validation sees it, with the order of its nodes and targets, and the entries that it reads. */
 function recordChain(find: FindEntry, request: Request, record: Recorder): void {
   const watched = new Set<string>();
   const watching: FindEntry = (kind, name) => {
@@ -189,7 +195,8 @@ function recordChain(find: FindEntry, request: Request, record: Recorder): void 
   };
 
   try {
-    const chain = compileChain(watching, request);
+    const chain = compileChain(watching, { ...request, routesPeersLocally: true });
+    assert(compiles(find, request), "a chain that passes validation can be served");
     const order = { nodes: Object.keys(chain.Nodes ?? {}), targets: Object.keys(chain.Targets ?? {}) };
     const kind = `starts at a ${chain.Nodes?.[chain.StartNode]?.Type}`;
     record(kind, sortedFields(chain), order, [...watched].toSorted());
