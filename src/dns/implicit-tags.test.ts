@@ -23,6 +23,8 @@ const services = [
   { Service: "search", Port: 81, AI },
   { Service: "search", Port: 82, Tags: ["mcp-server"] },
   { Service: "sick", Port: 83, AI },
+  ...[80_800, -1, 65_535].map((Port) => ({ Service: "wide", Port })),
+  { Service: "lost", Port: 65_536 },
 ];
 
 beforeAll(async () => {
@@ -78,6 +80,9 @@ test.each([
   ["mcp-server.ai.dc1", "A", "10.0.0.1 10.0.0.3"],
   ["mcp-server.ai", "PTR", "mcp-server.orders.service.dc1.consul. mcp-server.search.service.dc1.consul."],
   ["ai-agent.ai", "A", "NXDOMAIN"],
+  ["wide.service", "SRV", "n8:65535"],
+  ["wide.service", "A", "10.0.0.6 10.0.0.7 10.0.0.8"],
+  ["lost.service", "SRV", ""],
   ...[
     "port.orders.service",
     "blue.http.port.orders.service",

@@ -1,5 +1,6 @@
 /** Builds DNS records for nodes and service instances. Source: Consul's DNS interface. */
 import { toHex } from "../../lib/bytes/hex-text.ts";
+import { isPort } from "../../wire/definitions/port-rules.ts";
 import type { CheckServiceNode, Node } from "../../wire/structs/catalog.ts";
 import { dnsType, type DnsRecord } from "../../wire/dns/message.ts";
 import { fullName, isEncodable } from "../../wire/dns/name.ts";
@@ -109,6 +110,9 @@ export function instanceRecords(
   if (target.kind === "none") return nothing;
 
   const isService = questionType === dnsType.SRV;
+  // The catalog accepts ports that do not fit into the record.
+  if (isService && !isPort(portOf(context, instance))) return nothing;
+
   if (target.kind === "name") {
     if (isService) {
       return { answers: [serviceRecord(context, instance, target.name)], additional: found.resolved };
@@ -141,7 +145,7 @@ function serviceRecord(context: RecordContext, instance: CheckServiceNode, targe
       kind: "SRV",
       priority: 1,
       weight: weightOf(instance),
-      port: portOf(context, instance) & 0xffff,
+      port: portOf(context, instance),
       target,
     },
   };
@@ -169,7 +173,7 @@ function weightOf({ Service: service, Checks: checks }: CheckServiceNode): numbe
     if (status === "warning") isWarning = true;
     else if (status !== "passing") return 1;
   }
-  return (isWarning ? weights.Warning : weights.Passing) & 0xffff;
+  return Math.max(0, Math.min(isWarning ? weights.Warning : weights.Passing, 0xffff));
 }
 
 /** Builds the metadata records that accompany an instance's SRV record, if they are enabled. */

@@ -37,7 +37,7 @@ export function bodyTolerance(pattern: string, operations: readonly Operation[])
       request.warnOnce(`${name.toLowerCase()} is a number of nanoseconds: write a string such as "30s"`);
     }
     if (hasPorts && [...text.matchAll(suspectPorts)].some(([, port]) => !isPort(Number(port)))) {
-      request.warnOnce("a port is not between 0 and 65535, and DNS announces only its lowest 16 bits");
+      request.warnOnce("a port is not between 0 and 65535, so the instance gets no SRV record");
     }
     return isLossy && text.includes("\ufffd") ? asValidText(request, received) : received;
   };

@@ -1,4 +1,4 @@
-/** Range check for the ports of a service. DNS and Envoy keep 16 bits, so 80800 would be announced as 15264. */
+/** Range check for the ports of a service. DNS and Envoy have 16 bits for one. */
 import type { NodeService, ServiceDefinition } from "./service.ts";
 
 const portMax = 65_535;
