@@ -5,6 +5,7 @@ import { messageOf, decodeProblem } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { providersNamedIn } from "../../mesh/envoy-rules/jwt-provider.ts";
+import { EscapeHatchError } from "../../mesh/envoy/escape-hatch.ts";
 import { ExtensionError } from "../../mesh/envoy/extensions/usable.ts";
 import { findGaps, type Gaps } from "../../mesh/envoy/gaps.ts";
 import { Memo } from "../../mesh/envoy/memo.ts";
@@ -139,7 +140,7 @@ export class ProxyStream {
     });
   }
 
-  /** Returns `undefined` if an extension error blocks the update; the proxy then keeps its configuration. */
+  /** Returns `undefined` if an extension or an escape hatch blocks the update. The proxy keeps what it has. */
   #resources(state: ProxyState): MaybeSliced<Build> | undefined {
     const { encode, consulVersion, systemRoots, shared } = this.#deps;
     this.#receiver ??= {
@@ -155,7 +156,7 @@ export class ProxyStream {
       const { resources, gaps } = findGaps(state, resourcesOf(state, this.#receiver));
       return afterWork(versioned(resources, { shared, encode }), (made) => ({ ...made, gaps }));
     } catch (error) {
-      if (!(error instanceof ExtensionError)) throw error;
+      if (!(error instanceof ExtensionError || error instanceof EscapeHatchError)) throw error;
       this.#logOnce("error", error.message);
       return undefined;
     }

@@ -1,5 +1,7 @@
 import { Retention } from "../../lib/retention/retention.ts";
 import { afterEach, expect, test } from "bun:test";
+import { until } from "../../runtime/testing/until.ts";
+import type { JsonValue } from "../../wire/schema/codec.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { type Log, silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
@@ -176,14 +178,37 @@ test("a NACK is logged once, and the stream continues", async () => {
   expect(world.counts).toEqual(["xds.server.refused 1 listener", "xds.server.refused 1 listener"]);
 });
 
-test("an invalid escape-hatch cluster falls back to the default", async () => {
+const misspelled = JSON.stringify({ name: "own", nmae: "x" });
+
+test.each<[string, JsonValue, string]>([
+  ["envoy_public_listener_json", misspelled, "nmae"],
+  ["envoy_public_listener_json", "{", "not a JSON object"],
+  ["envoy_public_listener_json", [{ name: "own" }], "not a JSON object"],
+  ["envoy_local_cluster_json", misspelled, "nmae"],
+  ["envoy_listener_json", misspelled, "nmae"],
+  ["envoy_cluster_json", { name: "own", nmae: "x" }, "nmae"],
+])("a proxy whose %s is %j gets nothing until that is corrected", async (setting, value, problem) => {
   const { proxy } = sidecarState();
-  const envoy_local_cluster_json = JSON.stringify({ name: "local_app", nmae: "x" });
-  const Config = { envoy_local_cluster_json };
+  const Config = { [setting]: value };
+  const db = serviceUpstream("db", 9191);
+  const upstreams = [{ ...db, upstream: { ...db.upstream, Config } }];
   world.request({ node, typeUrl: clusters });
-  world.states.put(sidecarState({ proxy: { ...proxy, Config }, upstreams: [serviceUpstream("db", 9191)] }));
-  expect(namesOf(await world.heard.next())).toEqual(["local_app", "db"]);
-  expect(world.log).toEqual([expect.stringMatching(/envoy_local_cluster_json.*nmae/u)]);
+  world.states.put(sidecarState({ proxy: { ...proxy, Config }, upstreams }));
+  await until("the error", () => world.log.length > 0);
+  expect(world.log).toEqual([expect.stringMatching(`^${setting}.* gets no updates: .*${problem}`)]);
+
+  world.states.put(sidecarState({ upstreams: [serviceUpstream("cache", 9191)] }));
+  expect(namesOf(await world.heard.next())).toEqual(["local_app", "cache"]);
+});
+
+test("invalid tracing settings are skipped", async () => {
+  const { proxy } = sidecarState();
+  world.request({ node, typeUrl: clusters });
+  world.states.put(
+    sidecarState({ proxy: { ...proxy, Config: { envoy_listener_tracing_json: "{" } }, upstreams: [] }),
+  );
+  expect(namesOf(await world.heard.next())).toEqual(["local_app"]);
+  expect(world.log).toEqual([expect.stringContaining("envoy_listener_tracing_json is ignored")]);
 });
 
 test("sends nothing before the node is identified, and ignores unsupported types", async () => {

@@ -1,5 +1,5 @@
 /** User-supplied escape-hatch messages. Field names may be camelCase or snake_case, as proto-JSON allows. */
-import { DecodeError, unlessThrown } from "../../lib/errors.ts";
+import { DecodeError, ProconsulError, unlessThrown } from "../../lib/errors.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import type { Message } from "./proto.ts";
 import type { Receiver } from "./receiver.ts";
@@ -11,7 +11,15 @@ export const messageTypes = {
   tracing: `${managerPackage}.HttpConnectionManager.Tracing`,
 } as const;
 
-/** Parses an override. Returns `undefined` if `text` is empty or invalid, so that the generated resource is used. */
+/** A listener or cluster of the user's is invalid, so the proxy must not receive the update. */
+export class EscapeHatchError extends ProconsulError {
+  readonly code = "envoy-escape-hatch";
+}
+
+/**
+ * Parses an override; `undefined` if `text` is empty. Skips invalid tracing with a warning. Throws `EscapeHatchError`
+ * for an invalid listener or cluster, since the generated one would lack its authorization, TLS or addresses.
+ */
 export function parseEscapeHatch(
   text: string,
   as: { readonly setting: string; readonly type: keyof typeof messageTypes },
@@ -24,6 +32,9 @@ export function parseEscapeHatch(
     ? findProblem(messageTypes[as.type], message)
     : "it is not a JSON object with fields";
   if (validationError === undefined) return message;
+  if (as.type !== "tracing") {
+    throw new EscapeHatchError(`${as.setting} is invalid, so the proxy gets no updates: ${validationError}`);
+  }
   warn(`${as.setting} is ignored: ${validationError}`);
   return undefined;
 }

@@ -33,7 +33,7 @@ const nobody: Omit<Receiver, "memo" | "assignments"> = {
 
 export type ResourceOptions = Partial<Receiver>;
 
-/** Skips invalid settings. Throws `ExtensionError` if a required extension fails. */
+/** Skips invalid settings. Throws `ExtensionError` if a required extension fails, and `EscapeHatchError`. */
 export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): EnvoyResources {
   const receiver = { ...nobody, memo: new Memo(), assignments: new WeakMap(), ...known };
   const mesh = receiver.memo.get("mesh", [state.mesh], () => withCurves(state.mesh, receiver));

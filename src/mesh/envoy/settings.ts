@@ -2,7 +2,7 @@
  * Parses the opaque `Config` of proxies, upstreams and gateways.
  *
  * Values are weakly typed. An invalid value is treated as unset and the rest still apply, so that one typo cannot cut
- * off a service.
+ * off a service. Escape hatches are the exception: see `escape-hatch.ts`.
  */
 import { DecodeError } from "../../lib/errors.ts";
 import type { Codec, Infer, JsonObject } from "../../wire/schema/codec.ts";
@@ -43,7 +43,7 @@ export const ProxySettings = struct("ProxySettings", {
 export type ProxySettings = Infer<typeof ProxySettings>;
 
 export function proxySettings(config: JsonObject | null, warn: Warn): ProxySettings {
-  const read = readSettings(ProxySettings, config, warn);
+  const read = readSettings(ProxySettings, withHatchesAsText(config), warn);
   const isValid = (name: string, [problem]: Iterable<string>): boolean => {
     if (problem !== undefined) warn(`${name} is ignored: ${problem}`);
     return problem === undefined;
@@ -60,9 +60,18 @@ export function proxySettings(config: JsonObject | null, warn: Warn): ProxySetti
 
 /** `Protocol` is "" if unset. */
 export function upstreamSettings(config: JsonObject | null, warn: Warn): UpstreamConfig {
-  const read = readSettings(UpstreamConfig, config, warn);
+  const read = readSettings(UpstreamConfig, withHatchesAsText(config), warn);
   const PassiveHealthCheck = read.PassiveHealthCheck ?? read.Limits?.PassiveHealthCheck ?? null;
   return { ...read, Protocol: read.Protocol.toLowerCase(), PassiveHealthCheck };
+}
+
+/** Passes an escape hatch that lacks its quotes on to validation. As a value of the wrong type, it would be skipped. */
+function withHatchesAsText(config: JsonObject | null): JsonObject | null {
+  const unquoted = Object.entries(config ?? {}).filter(
+    ([name, value]) => typeof value === "object" && value !== null && /^envoy\w+json$/iu.test(name),
+  );
+  if (unquoted.length === 0) return config;
+  return { ...config, ...Object.fromEntries(unquoted.map(([name, value]) => [name, JSON.stringify(value)])) };
 }
 
 /** Decodes opaque settings, skipping invalid fields with a warning. */

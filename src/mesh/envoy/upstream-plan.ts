@@ -73,7 +73,7 @@ export function planOf(state: UpstreamState, context: ProxyContext): UpstreamPla
   const override = (text: string, type: "cluster" | "listener"): Message | undefined => {
     const setting = `envoy_${type}_json`;
     if (text === "" || chain === undefined || chain.Default) {
-      return parseEscapeHatch(text, { setting, type }, { ...context, warn });
+      return parseEscapeHatch(text, { setting: `${setting} of upstream ${id}`, type }, context);
     }
     warn(`${setting} is ignored, because config entries define the service's discovery chain`);
     return undefined;
