@@ -75,19 +75,7 @@ test.each([
   expect([...warnings, ...scriptCheckWarnings(config)]).toHaveLength(count);
 });
 
-const deny = { acl: { default_policy: "deny" } };
-
-test.each([
-  [deny, "-server", true],
-  [{ acl_default_policy: "deny" }, "-server", true],
-  [{ ...deny, connect: { enabled: false } }, "", true],
-  [{ ...deny, connect: { enabled: false } }, "-server", false],
-  [{ ...deny, default_intention_policy: "deny" }, "", false],
-  [{ ...deny, default_intention_policy: "allow" }, "", false],
-  [{ acl: sealed.acl }, "", false],
-  [{}, "", false],
-])("%j with the flags %p warns of an open mesh: %p", (file, flags, isOpen) => {
-  const { warnings } = testLoad(`${flags} -config-file f.json`, { "f.json": file });
-  expect(warnings.some((text) => text.includes("default_intention_policy"))).toBe(isOpen);
-  expect(open(file, {}, flags).includes("default intention policy")).toBe(isOpen);
+test("a default policy of deny without ACLs needs no warning", () => {
+  const file = { acl: { default_policy: "deny" } };
+  expect(testLoad("-config-file f.json", { "f.json": file }).warnings).toEqual([]);
 });

@@ -43,7 +43,6 @@ interface ChecklistItem {
 export function exposureOf(config: Config, host: HostExposure): readonly ExposurePoint[] {
   return [
     ...aclItems(config),
-    ...meshItems(config),
     ...network(config),
     ...listenerItems(config),
     ...externalItems(config),
@@ -78,25 +77,6 @@ function aclItems({ acl, audit }: Config): readonly ChecklistItem[] {
       remedy: "audit { enabled = true, … }",
     },
   ];
-}
-
-/** Tests for a default ACL policy that Consul applies to its proxies even without ACLs, and Proconsul does not. */
-export function ignoresDefaultDeny({ acl, intentionPolicy, server, connectEnabled }: Config): boolean {
-  // A client agent configures proxies whatever its own `connect.enabled` says.
-  const mayHaveProxies = connectEnabled || !server;
-  return mayHaveProxies && !acl.enabled && acl.defaultPolicy === "deny" && intentionPolicy === undefined;
-}
-
-function meshItems(config: Config): readonly ChecklistItem[] {
-  const item = {
-    name: "default intention policy",
-    title: "default intention policy",
-    isOpen: config.intentionPolicy === undefined,
-    open: 'the mesh allows what no intention denies: acl.default_policy = "deny" has no effect without ACLs',
-    closed: "default_intention_policy decides when no intention matches",
-    remedy: 'default_intention_policy = "deny"',
-  };
-  return ignoresDefaultDeny({ ...config, intentionPolicy: undefined }) ? [item] : [];
 }
 
 function network({ gossip, server, tls: { internalRpc } }: Config): readonly ChecklistItem[] {

@@ -13,7 +13,6 @@ import { isCertifiedByServers } from "../runtime/tls/agent-tls.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
 import { conflictWarnings } from "./joining/file-findings.ts";
 import { reservedNameWarnings, type RequestedNames } from "../domain/certificates/dns-names.ts";
-import { ignoresDefaultDeny } from "../config/exposure.ts";
 
 type ValidVerdict = Extract<ConfigVerdict, { readonly kind: "valid" }>;
 
@@ -21,11 +20,6 @@ function ipv4WildcardsOf({ addresses: { http, https, dns, grpc, grpcTls } }: Con
   return [...http, ...https, ...dns, ...grpc, ...grpcTls].flatMap((one) =>
     "host" in one && one.host === "0.0.0.0" ? [`${one.host}:${one.port}`] : [],
   );
-}
-
-function intentionPolicyOf(config: Config): "set" | "needed" | undefined {
-  if (config.intentionPolicy !== undefined) return "set";
-  return ignoresDefaultDeny(config) ? "needed" : undefined;
 }
 
 function requestedNamesOf(config: Config): RequestedNames | undefined {
@@ -39,11 +33,10 @@ function requestedNamesOf(config: Config): RequestedNames | undefined {
 /** Returns the settings that `migrate check` judges. */
 function migrationFactsOf(config: Config): Omit<ValidVerdict, "kind" | "warnings"> {
   const ipv4Wildcards = ipv4WildcardsOf(config);
-  const intentionPolicy = intentionPolicyOf(config);
   const requestedNames = requestedNamesOf(config);
   return {
     ...(ipv4Wildcards.length > 0 && { ipv4Wildcards }),
-    ...(intentionPolicy !== undefined && { intentionPolicy }),
+    ...(config.intentionPolicy !== undefined && { intentionPolicy: "set" }),
     ...(config.bootstrap && { bootstraps: true }),
     ...(requestedNames !== undefined && { requestedNames }),
   };

@@ -15,7 +15,6 @@ import { allKeys, type KeyPath } from "../keys/keys.ts";
 import { durationMs, type BuildContext } from "../readers.ts";
 import { labelProblem } from "../../domain/ui/label.ts";
 import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
-import { ignoresDefaultDeny } from "../exposure.ts";
 
 function basicNameProblem(field: string, value: string): string | undefined {
   if (/^[a-z0-9_-]+$/u.test(value)) return undefined;
@@ -228,13 +227,6 @@ function warnOther({ settings, problems }: BuildContext, config: Config): void {
   if (settings.bool("auto_encrypt.allow_tls") === true && !config.tls.internalRpc.verifyIncoming) {
     problems.warn(
       "if auto_encrypt.allow_tls is turned on, tls.internal_rpc.verify_incoming should be enabled. Without it, the servers accept RPC from any host. Set it, or tls.defaults.verify_incoming, as soon as all clients have certificates",
-    );
-  }
-
-  if (ignoresDefaultDeny(config)) {
-    problems.warn(
-      'acl.default_policy = "deny" has no effect while ACLs are disabled, so the service mesh allows connections ' +
-        'that match no intention. Consul denies them. Set default_intention_policy to "deny" or "allow".',
     );
   }
 

@@ -138,7 +138,7 @@ async function openGrpc(
   });
 }
 
-function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps): ProxyStates {
+function proxyStatesOf({ config: { dns, acl }, core, agent, log }: ClientListenerDeps): ProxyStates {
   const { settings, clock, cache, leaves, state, access, tokens } = agent;
   const { nodeName, datacenter, advertiseAddress, isIpv6Node } = settings;
   const userToken = (): string => tokens.user;
@@ -157,7 +157,8 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps
     unmergedProxy: (id) => agent.registrar.unmergedProxy(id),
     exposedChecks: (proxied) => agent.registrar.exposedChecks(proxied),
     access,
-    intentionPolicy: settings.intentionPolicy,
+    // As in Consul, Envoy gets the default ACL policy even while ACLs are disabled.
+    intentionPolicy: settings.intentionPolicy ?? acl.defaultPolicy,
     userToken,
     streamLimiter: core.proxyStreamLimiter,
   });
