@@ -85,6 +85,7 @@ export class Model {
     const { target, value, isForced } = change;
     if (value === undefined) return 200;
     if (!this.acknowledged.has(target)) return 404;
+    if (change.kind === "weight") return this.#skewsSidecar(target) ? 400 : 200;
     const [before, saved] = [this.#passing(), new Map(this.#overrides)];
     this.apply(change);
     const after = this.#passing();
@@ -130,6 +131,22 @@ export class Model {
     return [instance, { ...instance, ...instance.destination }, { ...instance, id: "", name: "" }]
       .map((target) => this.#overrides.get(keyOf(kind, target))?.value)
       .find((value) => value !== undefined);
+  }
+
+  /** Tests if a reweighted instance and its sidecar differ in weight, while another sidecar of the service stays. */
+  #skewsSidecar(target: Target): boolean {
+    const all = this.acknowledged.all();
+    const hasOwn = (one: Target): boolean => this.#overrides.has(keyOf("weight", one));
+    const weightOf = (one: Instance): number => this.#effective("weight", one) ?? one.passing;
+    const pairs = all.flatMap((sidecar) => {
+      const { id, name } = sidecar.destination ?? {};
+      const instance = all.find((one) => one.node === sidecar.node && one.id === id && one.name === name);
+      if (instance === undefined) return [];
+      const isSelected =
+        instance.node === target.node && (target.id === "" ? !hasOwn(instance) : id === target.id);
+      return { isSelected, differs: !hasOwn(sidecar) && weightOf(sidecar) !== weightOf(instance) };
+    });
+    return pairs.some((one) => one.isSelected && one.differs) && pairs.some((one) => !one.isSelected);
   }
 
   #passing(): readonly Instance[] {

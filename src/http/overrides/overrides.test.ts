@@ -333,3 +333,49 @@ test("an unchanged registration of a drained instance follows its deregistration
 
   expect(getService(world.store, "n1", "late")).toBeDefined();
 });
+
+/** Registers `a` and `b` with the weight 10, each with a sidecar. */
+async function startMesh(sidecarWeight: number): Promise<World> {
+  const world = new World();
+  for (const [node, id] of [
+    ["n1", "a"],
+    ["n2", "b"],
+  ]) {
+    await world.add(`${node}/${id}`, { Weights: { Passing: 10, Warning: 1 } });
+    const Proxy = { ...sidecar.Proxy, DestinationServiceID: id };
+    await world.add(`${node}/p`, { ...sidecar, Proxy, Weights: { Passing: sidecarWeight, Warning: 1 } });
+  }
+  return world;
+}
+
+test.each([
+  `weight?${a}&weight=5`,
+  `weight?${a}&weight=1`,
+  `weight?${a}&weight=20`,
+  "node-weight/n1?weight=5",
+])("%s is refused while the sidecar has another weight than its instance", async (path) => {
+  const world = await startMesh(1);
+  const { status, text } = await world.send(`PUT override/${path}`);
+  expect([status, world.weights(), world.weights("p")]).toEqual([400, "10/1", "1/1"]);
+  expect(text).toContain('an instance of "web" has another weight than its sidecar');
+
+  await world.ok("PUT override/weight?service=web&weight=10");
+  await world.ok(`PUT override/${path}`);
+  expect(world.weights("p")).toBe(world.weights());
+});
+
+test("a weight is accepted if the sidecar changes by the same factor, or not at all, or has no rival", async () => {
+  const same = await startMesh(10);
+  await same.ok(`PUT override/weight?${a}&weight=5`);
+  expect(same.weights("p")).toBe("5/1");
+
+  const own = await startMesh(1);
+  await own.ok("PUT override/weight?node=n1&service-id=p&weight=2");
+  await own.ok(`PUT override/weight?${a}&weight=5`);
+  await own.ok("PUT override/node-weight/n1?weight=7");
+  expect([own.weights(), own.weights("p")]).toEqual(["5/1", "2/1"]);
+
+  const alone = await startMesh(1);
+  await alone.ok("PUT catalog/deregister", { Node: "n2", ServiceID: "p" });
+  await alone.ok(`PUT override/weight?${a}&weight=5`);
+});

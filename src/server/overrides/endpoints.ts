@@ -31,6 +31,7 @@ import { endangeredServices, type EndangeredService } from "../../state/override
 import { changeStamp } from "../change-stamp.ts";
 import { rowFilter } from "../endpoints/filter.ts";
 import { invalidOverride, matchesSelector, measureTargets, selectTargets } from "./selection.ts";
+import { refuseSkewedSidecars } from "./sidecar-weights.ts";
 import { shownOverride, overrideListEndpoint } from "./list.ts";
 
 /** Services that a refusal names. */
@@ -123,6 +124,7 @@ async function change(
   if (Op === "drain" && !Force) {
     refuseEndangered(authorizer, await job.run(endangeredServices(view, Targets)));
   }
+  if (Op === "weight") await job.run(refuseSkewedSidecars(view, Targets, authorizer));
 
   const isLarge = bytes > smallTargetsBytesMax;
   // The request does not tell this size. Targets carry their authorized names, so they stay valid during the wait.
