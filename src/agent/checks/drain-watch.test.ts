@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { testAgent, addService } from "../testing/kit.ts";
+import { testAgent, addService, FakeCatalog } from "../testing/kit.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 import { drainCheckId, drainCheckType } from "../../domain/overrides/drain-check.ts";
 
@@ -28,5 +28,46 @@ test("a local alias follows a drain, which the agent never tries to remove", asy
   expect(catalog.countOf("Catalog.Deregister")).toBe(0);
   catalog.checks.delete(CheckID);
   expect(await statusAfter(3)).toBe("passing");
+  await agent.stop();
+});
+
+test("following waits once for a silent server, and only for a second", async () => {
+  const catalog = new FakeCatalog();
+  catalog.call = () => new Promise(() => undefined);
+  const { agent, clock } = testAgent({ catalog });
+  const first = agent.registrar.drains.follow("web");
+  await clock.pass(1_000);
+  await first;
+  await agent.registrar.drains.follow("web");
+  await agent.stop();
+});
+
+test.each(["idle", "stopped"])("following ends once the agent is %s", async (end) => {
+  const { agent, clock, catalog } = testAgent();
+  const queriesIn = async (ms: number): Promise<number> => {
+    const before = catalog.countOf("Health.NodeChecks");
+    await clock.pass(ms);
+    return catalog.countOf("Health.NodeChecks") - before;
+  };
+  for (let probe = 0; probe < 2; probe += 1) {
+    await agent.registrar.drains.follow("web");
+    await clock.pass(400_000);
+  }
+  expect(await queriesIn(2_000)).toBeGreaterThan(0);
+
+  if (end === "idle") await clock.pass(200_000);
+  else await agent.stop().then(() => agent.registrar.drains.follow("web"));
+  expect(await queriesIn(2_000)).toBe(0);
+});
+
+test("the query after a change of the agent token does not block", async () => {
+  const { agent, clock, catalog } = testAgent();
+  await agent.registrar.drains.follow("web");
+  await agent.tokens.set("agent", "new");
+  await clock.pass(2_500);
+  const requests = catalog.calls
+    .filter(({ name }) => name === "Health.NodeChecks")
+    .map(({ request }) => request);
+  expect(requests.slice(1)).toMatchObject([{ Token: "new", MinQueryIndex: 0 }, { MinQueryIndex: 1 }]);
   await agent.stop();
 });

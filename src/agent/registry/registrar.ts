@@ -57,6 +57,7 @@ export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "default
 }
 
 export class Registrar {
+  readonly drains: DrainWatch;
   readonly #deps: RegistrarDeps;
   readonly #queue = new CommandQueue();
   readonly #defaults: CentralDefaults;
@@ -76,6 +77,7 @@ export class Registrar {
       submit: (change) => this.#background("failed to merge central defaults", change),
     });
     const drains = new DrainWatch({ ...deps, node: settings.nodeName, token: () => tokens.agent });
+    this.drains = drains;
     this.#writer = new Writer({ ...deps, drains, defaults: this.#defaults, userToken: () => tokens.user });
     this.#configuration = new Configuration({ state, settings, writer: this.#writer });
     this.#updater = new Updater({ ...deps, writer: this.#writer, configuration: this.#configuration });
@@ -143,6 +145,7 @@ export class Registrar {
   /** Stops the checks and rejects further commands. Resolves when all file writes have ended. */
   stop(): Promise<void> {
     this.#queue.close();
+    this.drains.close();
     this.#reaper?.[Symbol.dispose]();
     return this.#writer.close();
   }

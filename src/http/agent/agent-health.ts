@@ -11,6 +11,8 @@ import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 import { AgentServiceHealth } from "../../wire/api/responses.ts";
 import type { Codec, Infer } from "../../wire/schema/codec.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { list } from "../../wire/schema/collections.ts";
 
 interface HealthResponse<T> {
@@ -33,6 +35,18 @@ async function respond<T>(
   return { ...(await valueResponse(request, json, headers)), status: code };
 }
 
+/** Returns the local checks of an instance and its node, and the check of its drain, which only the catalog has. */
+async function checksOf(
+  { state, registrar: { drains } }: Agent,
+  service: NodeService,
+): Promise<HealthCheck[]> {
+  const id = localServiceId(service);
+  const checks = state.checksOf(id, true);
+  await drains.follow(id);
+  const drain = drains.checkOf(id);
+  return drain === undefined ? checks : [...checks, drain];
+}
+
 /** Reports the health of one instance. */
 export async function healthById(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const id = pathSuffix(request);
@@ -45,7 +59,7 @@ export async function healthById(agent: Agent, request: RoutedRequest): Promise<
     return respond(request, { code: 404, reason, json: [AgentServiceHealth, absent] });
   }
   requirePermission(authorizer, "service:read", service.Service);
-  const checks = agent.state.checksOf(localServiceId(service), true);
+  const checks = await checksOf(agent, service);
   const status = aggregatedStatus(checks);
   return respond(request, {
     code: codeOf(status),
@@ -67,7 +81,7 @@ export async function healthByName(agent: Agent, request: RoutedRequest): Promis
   const shown: Infer<typeof AgentServiceHealth>[] = [];
   for (const service of agent.state.servicesIn(namespace)) {
     if (service.Service !== name) continue;
-    const checks = agent.state.checksOf(localServiceId(service), true);
+    const checks = await checksOf(agent, service);
     const status = aggregatedStatus(checks);
     shown.push(
       toServiceHealth(status, toAgentService(shownRow(request, service), agent.settings.datacenter), checks),

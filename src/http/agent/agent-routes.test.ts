@@ -5,6 +5,8 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { MemoryFiles, testAgent, type TestAgent, type TestAgentOptions } from "../../agent/testing/kit.ts";
+import { drainCheckId, drainCheckType } from "../../domain/overrides/drain-check.ts";
+import { HealthCheck } from "../../wire/structs/catalog.ts";
 import { authorizerOf } from "../testing/in-process.ts";
 import { createAgentRoutes } from "./agent-routes.ts";
 import { createApp, type App } from "../app.ts";
@@ -224,6 +226,26 @@ describe("health", () => {
     expect(json(byId)).toMatchObject({ AggregatedStatus: status, Checks: [{ Output: "n" }] });
     const byName = await send("GET", "/v1/agent/health/service/name/web?format=text");
     expect([byName.status, byName.body]).toEqual([code, status]);
+  });
+
+  test("a drained instance fails by ID and by name, from the first probe until the drain ends", async () => {
+    const { send, catalog, clock } = setup();
+    for (const ID of ["a", "b"]) await send("PUT", "/v1/agent/service/register", { Name: "web", ID });
+    const CheckID = drainCheckId("a");
+    const drain = { Node: "n1", CheckID, ServiceID: "a", Type: drainCheckType, Status: "critical" };
+    catalog.checks.set(CheckID, HealthCheck.make(drain));
+    const probe = (path: string): Promise<HttpResponse> => send("GET", `/v1/agent/health/service/${path}`);
+    const codes = (): Promise<number[]> =>
+      Promise.all(["id/a", "id/b", "name/web"].map(async (path) => (await probe(path)).status));
+
+    expect(await codes()).toEqual([503, 200, 503]);
+    expect(json(await probe("id/a"))).toMatchObject({
+      AggregatedStatus: "maintenance",
+      Checks: [{ CheckID }],
+    });
+    catalog.checks.delete(CheckID);
+    await clock.pass(1_000);
+    expect(await codes()).toEqual([200, 200, 200]);
   });
 
   test("maintenance takes precedence until it is disabled", async () => {
