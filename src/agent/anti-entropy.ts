@@ -253,6 +253,7 @@ export class AntiEntropy {
       if (row?.inSync === true && row.value !== undefined) this.#fallback.compare(row.value, remote);
     }
     this.#hidden.report(copy);
+    this.#sender.newInstances.compared(copy.services.map(localServiceId));
     markDifferences(state, copy, { isFirst });
   }
 

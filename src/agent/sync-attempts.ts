@@ -14,6 +14,19 @@ export async function catchDenied(call: () => Promise<unknown>): Promise<Denial>
   }
 }
 
+/** Tries tokens until one is not denied. Returns the last denial if all are. */
+export async function tryTokens(
+  tokens: readonly string[],
+  attempt: (token: string) => Promise<Denial>,
+): Promise<Denial> {
+  let denial: Denial;
+  for (const token of tokens) {
+    denial = await attempt(token);
+    if (denial === undefined) break;
+  }
+  return denial;
+}
+
 /** Messages for success and for an ACL denial. */
 export interface Attempt {
   readonly done: string;

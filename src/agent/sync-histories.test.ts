@@ -1,5 +1,6 @@
 /** Pins the RPCs, log lines and row marks of anti-entropy under seeded changes, refusals and failures. */
 import { expect, test } from "bun:test";
+import { allowAll } from "../acl/authorizer.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { silentLog, type LogFields } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
@@ -80,7 +81,10 @@ class History {
       intervalMs: 60_000,
       log: { ...silentLog, info: line("info"), warn: line("warn"), error: line("error") },
       metrics: { ...noMetrics, count: (name) => record(name) },
-      access: { expire: (...given) => record("expire", ...given) },
+      access: {
+        authorizer: () => Promise.resolve(allowAll),
+        expire: (...given) => record("expire", ...given),
+      },
       ignoresUnsynced: () => false,
       onFullSync: () => record("onFullSync"),
       onTokenUnknown: (isUnknown) => record("onTokenUnknown", isUnknown),
@@ -160,37 +164,37 @@ async function runHistory(draw: Draw, record: Recorder): Promise<void> {
 
 test("seeded histories keep their RPCs, log lines and row marks", async () => {
   expect(await recordCases(60, runHistory)).toMatchInlineSnapshot(`
-    "660 Catalog.Deregister
-    21 Catalog.FailCheck
-    385 Catalog.NodeServiceList
-    3309 Catalog.Register
-    280 Health.NodeChecks
-    39 acl.blocked.check.deregistration
-    104 acl.blocked.check.registration
-    15 acl.blocked.node.registration
-    26 acl.blocked.service.deregistration
-    85 acl.blocked.service.registration
-    426 caughtUp
-    184 error failed to sync remote state
-    274 expire
-    368 info Deregistered check
-    279 info Deregistered service
-    1051 info Synced check
-    148 info Synced node info
-    1052 info Synced service
+    "690 Catalog.Deregister
+    18 Catalog.FailCheck
+    392 Catalog.NodeServiceList
+    3294 Catalog.Register
+    278 Health.NodeChecks
+    36 acl.blocked.check.deregistration
+    88 acl.blocked.check.registration
+    16 acl.blocked.node.registration
+    29 acl.blocked.service.deregistration
+    100 acl.blocked.service.registration
+    433 caughtUp
+    199 error failed to sync remote state
+    268 expire
+    387 info Deregistered check
+    288 info Deregistered service
+    1030 info Synced check
+    142 info Synced node info
+    1042 info Synced service
     9000 marks
-    162 onDenied
-    209 onFullSync
-    213 onTokenUnknown
-    39 warn Check deregistration blocked by ACLs
-    104 warn Check registration blocked by ACLs
-    21 warn Failed to report a failing check with the agent token
-    15 warn Node info update blocked by ACLs
-    26 warn Service deregistration blocked by ACLs
-    85 warn Service registration blocked by ACLs
-    655 warn Sync failed
+    165 onDenied
+    202 onFullSync
+    210 onTokenUnknown
+    36 warn Check deregistration blocked by ACLs
+    88 warn Check registration blocked by ACLs
+    17 warn Failed to report a failing check with the agent token
+    16 warn Node info update blocked by ACLs
+    29 warn Service deregistration blocked by ACLs
+    100 warn Service registration blocked by ACLs
+    669 warn Sync failed
     19 warn The agent token cannot read all of this node's services in the catalog, so
-    43 warn The catalog has this service without its named ports and AI block until all
-    b868fbd8ff299912"
+    47 warn The catalog has this service without its named ports and AI block until all
+    2099c70fee8e25ac"
   `);
 }, 30_000);

@@ -5,9 +5,10 @@
  */
 import { localCheckId, localServiceId } from "../domain/local-ids.ts";
 import { InstanceGrowth, noStoredRows } from "../wire/definitions/instance-growth.ts";
+import type { Clearance } from "./new-instances.ts";
 import type { Denial } from "./sync-attempts.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
-import { checkToken, registrationToken, type OwnTokens } from "./registry/registration-token.ts";
+import { checkTokens, registrationToken, type OwnTokens } from "./registry/registration-token.ts";
 
 /** A row as it was when its write was planned. A change replaces the row, so that the answer cannot mark it. */
 export type Entry = ServiceEntry | CheckEntry;
@@ -30,16 +31,20 @@ export interface ServiceWrite {
   readonly entry: ServiceEntry;
   readonly token: string;
   readonly checks: readonly CheckEntry[];
+  /** The checks that have a token of their own to try if this write is denied. */
+  readonly foreign: ReadonlySet<CheckRow>;
 }
 
 /** Registers a check, and with it its service. */
-interface CheckWrite {
+export interface CheckWrite {
   readonly form: "check";
   readonly entry: CheckEntry;
   /** "" for a node check. */
   readonly serviceId: string;
   /** Sends the service only if the catalog has lost it, since that would reset overridden tags, or be refused. */
   readonly withholdsService: boolean;
+  /** Set if the write must not create the service (A16). */
+  readonly denial?: Denial;
 }
 
 export type CatalogWrite = ServiceWrite | CheckWrite | { readonly form: "removal"; readonly entry: Entry };
@@ -50,23 +55,36 @@ interface Sources {
 }
 
 /** `inFlight` has the IDs of the checks that unanswered service writes carry. */
-export function planWrite(sources: Sources, target: Entry, inFlight: ReadonlySet<string>): CatalogWrite {
-  const { state, tokens } = sources;
+export function planWrite(
+  sources: Sources & { readonly clearance?: Clearance | undefined },
+  target: Entry,
+  inFlight: ReadonlySet<string>,
+): CatalogWrite {
+  const { state, tokens, clearance } = sources;
   const entry = target.row.deleted ? findSuccessor(state, target) : target;
   if (entry === undefined) return { form: "removal", entry: target };
   if (entry.kind === "check") {
     const serviceId = state.ownerOf(entry.id);
+    if (clearance?.kind === "withheld") {
+      return { form: "check", entry, serviceId, withholdsService: true, denial: clearance.denial };
+    }
     return { form: "check", entry, serviceId, withholdsService: state.catalogOwnsTags(serviceId) };
   }
 
   const token = registrationToken(entry.row, tokens);
   const checks: CheckEntry[] = [];
+  const foreign = new Set<CheckRow>();
   for (const [id, row] of state.checkRowsOf(entry.id)) {
     // A check that just moved here waits for its former service's write, which could overwrite this one.
-    if (row.deleted || row.inSync || inFlight.has(id)) continue;
-    if (checkToken(sources, id, row) === token) checks.push({ kind: "check", id, row });
+    if (row.deleted || inFlight.has(id)) continue;
+    const isForeign = checkTokens(sources, id, row)[0] !== token;
+    const isCleared = clearance?.kind === "cleared" && clearance.checks.has(id);
+    // A new instance takes all its checks along, also those that were denied earlier.
+    if (!isCleared && (row.inSync || isForeign)) continue;
+    checks.push({ kind: "check", id, row });
+    if (isForeign) foreign.add(row);
   }
-  return { form: "service", entry, token, checks };
+  return { form: "service", entry, token, checks, foreign };
 }
 
 /**
@@ -107,7 +125,11 @@ interface Answer {
 /** Records that the servers have applied or denied the write that was planned for `target`. */
 export function recordAnswer(state: LocalState, { target, write, denial }: Answer): void {
   if (write.form !== "removal") markSynced(state, write.entry, denial);
-  if (write.form === "service") for (const check of write.checks) markSynced(state, check, denial);
+  if (write.form === "service") {
+    for (const check of write.checks) {
+      if (denial === undefined || !write.foreign.has(check.row)) markSynced(state, check, denial);
+    }
+  }
 
   if (!target.row.deleted) target.row.syncError = denial?.message;
   else if (isCurrent(state, target)) drop(state, target);

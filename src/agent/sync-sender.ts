@@ -16,15 +16,24 @@ import { RegisterRequest } from "../wire/structs/catalog.ts";
 import type { NodeFacts } from "./catalog-comparison.ts";
 import { DeniedRows, type DeniedRowsDeps } from "./denied-rows.ts";
 import { deregisterRow } from "./deregister-row.ts";
+import { NewInstances } from "./new-instances.ts";
 import type { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, Row } from "./registry/local-state.ts";
-import { checkToken } from "./registry/registration-token.ts";
-import { catchDenied, nodeAttempt, rowAttempts, type Attempt, type Denial } from "./sync-attempts.ts";
+import { checkTokens } from "./registry/registration-token.ts";
+import {
+  catchDenied,
+  nodeAttempt,
+  rowAttempts,
+  tryTokens,
+  type Attempt,
+  type Denial,
+} from "./sync-attempts.ts";
 import {
   planSmallerWrites,
   planWrite,
   recordAnswer,
   type CatalogWrite,
+  type CheckWrite,
   type Entry,
   type ServiceWrite,
 } from "./sync-plan.ts";
@@ -32,7 +41,7 @@ import { selectRows, sendEach } from "./sync-rows.ts";
 
 export interface SyncSenderDeps extends DeniedRowsDeps {
   /** A synced service may belong to a new namespace with the name of a deleted one, whose tokens are still cached. */
-  readonly access?: Pick<Access, "expire"> | undefined;
+  readonly access?: Pick<Access, "expire" | "authorizer"> | undefined;
 }
 
 /** The sender's view of the `AntiEntropy` that runs it. */
@@ -47,6 +56,7 @@ interface Owner {
 export type SendOutcome = "complete" | "incomplete" | "interrupted";
 
 export class SyncSender {
+  readonly newInstances: NewInstances;
   readonly #deps: SyncSenderDeps;
   readonly #owner: Owner;
   readonly #denied: DeniedRows;
@@ -61,6 +71,7 @@ export class SyncSender {
     this.#deps = deps;
     this.#owner = owner;
     this.#denied = new DeniedRows(deps);
+    this.newInstances = new NewInstances(deps);
   }
 
   /** Makes the next `sendPending` offer the rows again that the servers had denied or had no room for. */
@@ -97,6 +108,7 @@ export class SyncSender {
     const hasNodeChecks = await sendEach(nodeChecks, sendCheck);
     // A check that changes from here on is left to the next pass, where its service's write may carry it.
     const otherChecks = selectRows(checks, (row) => isPending(row) && !isOfNode(row));
+    for (const row of checks.values()) if (isPending(row)) this.newInstances.reconsider(row);
     const hasServices = await sendEach(selectRows(services, isPending), (id, row) =>
       this.#sendRow({ kind: "service", id, row }),
     );
@@ -113,14 +125,26 @@ export class SyncSender {
 
   #sendRow(target: Entry): Promise<boolean> {
     const { kind, id, row } = target;
+    const { state, tokens } = this.#deps;
+    const serviceId = kind === "service" ? id : state.ownerOf(id);
     return this.#run(rowAttempts[kind][row.deleted ? "remove" : "register"], { [kind]: id }, async () => {
-      const planned = planWrite(this.#deps, target, this.#inFlight);
+      const clearing = row.deleted ? undefined : this.newInstances.clearanceOf(serviceId);
+      const clearance = clearing && (await clearing);
+      if (kind === "service" && clearance?.kind === "withheld") {
+        row.inSync = true;
+        row.syncError = clearance.denial.message;
+        return clearance.denial;
+      }
+
+      const planned = planWrite({ state, tokens, clearance }, target, this.#inFlight);
       const carried = planned.form === "service" ? planned.checks : [];
       for (const check of carried) this.#inFlight.add(check.id);
       try {
         const { write, denial } = await this.#transmitWithinLimits(planned);
         if (write.form === "service" && denial === undefined) this.#expireTokens(write);
-        recordAnswer(this.#deps.state, { target, write, denial });
+        if (denial === undefined && write.form !== "removal") this.newInstances.written(serviceId);
+        if (write.form === "removal" && kind === "service") this.newInstances.removed(id);
+        recordAnswer(state, { target, write, denial });
         return denial;
       } catch (error) {
         if (!row.deleted) this.#recordFailure(row, error);
@@ -137,7 +161,7 @@ export class SyncSender {
     remaining?: readonly CatalogWrite[],
   ): Promise<{ readonly write: CatalogWrite; readonly denial: Denial }> {
     try {
-      return { write, denial: await catchDenied(() => this.#transmit(write)) };
+      return { write, denial: await this.#transmit(write) };
     } catch (error) {
       if (!hasCode(error, codes.sizeExceeded)) throw error;
       const [next, ...rest] = remaining ?? planSmallerWrites(write, this.#owner.node().nodeName);
@@ -146,44 +170,52 @@ export class SyncSender {
     }
   }
 
-  #transmit(write: CatalogWrite): Promise<unknown> {
-    const { updates, state, tokens } = this.#deps;
+  #transmit(write: CatalogWrite): Promise<Denial> {
+    const { updates, tokens } = this.#deps;
     const { fallback } = this.#owner;
     switch (write.form) {
       case "service": {
         const values = write.checks.flatMap(({ row }) => row.value ?? []);
         const checks = values.length > 1 ? { Checks: values } : { Check: values[0] ?? null };
-        return fallback.register(
-          this.#request({ Token: write.token, Service: write.entry.row.value ?? null, ...checks }),
+        const Service = write.entry.row.value ?? null;
+        return catchDenied(() =>
+          fallback.register(this.#request({ Token: write.token, Service, ...checks })),
         );
       }
-      case "check": {
-        const { id, row } = write.entry;
-        const register = (withService: boolean): Promise<unknown> => {
-          const Service = withService ? (state.service(write.serviceId) ?? null) : null;
-          return fallback.register(
-            this.#request({ Token: checkToken(this.#deps, id, row), Check: row.value ?? null, Service }),
-          );
-        };
-        if (!write.withholdsService) return register(true);
-        return register(false).catch((error: unknown) => {
-          if (hasCode(error, codes.unknownService, codes.missingService)) return register(true);
-          throw error;
-        });
-      }
+      case "check":
+        return tryTokens(checkTokens(this.#deps, write.entry.id, write.entry.row), (token) =>
+          catchDenied(() => this.#registerCheck(write, token)),
+        );
       case "removal": {
         const { kind, id, row } = write.entry;
-        return deregisterRow(updates, {
-          node: this.#owner.node(),
-          field: kind === "service" ? "ServiceID" : "CheckID",
-          localId: id,
-          removalToken: row.removalToken,
-          agentToken: tokens.agent,
-        });
+        return catchDenied(() =>
+          deregisterRow(updates, {
+            node: this.#owner.node(),
+            field: kind === "service" ? "ServiceID" : "CheckID",
+            localId: id,
+            removalToken: row.removalToken,
+            agentToken: tokens.agent,
+          }),
+        );
       }
       default:
         return unreachable(write);
     }
+  }
+
+  #registerCheck(write: CheckWrite, Token: string): Promise<unknown> {
+    const register = (withService: boolean): Promise<unknown> => {
+      const Service = withService ? (this.#deps.state.service(write.serviceId) ?? null) : null;
+      return this.#owner.fallback.register(
+        this.#request({ Token, Check: write.entry.row.value ?? null, Service }),
+      );
+    };
+    if (!write.withholdsService) return register(true);
+    return register(false).catch((error: unknown) => {
+      if (!hasCode(error, codes.unknownService, codes.missingService)) throw error;
+      if (write.denial !== undefined) throw write.denial;
+      return register(true);
+    });
   }
 
   /** Skips the node update by default, because concurrent writes may commit in any order. */

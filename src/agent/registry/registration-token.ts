@@ -9,13 +9,18 @@ export function registrationToken({ token, fromConfig }: Origin, tokens: Omit<Ow
   return token || (fromConfig ? tokens.registration : "") || tokens.user;
 }
 
-/** Like `registrationToken`. A damaged file has lost its token, so its check uses that of its service or node. */
-export function checkToken(
+/**
+ * Returns the tokens to try in turn for a check: that of `registrationToken`, and its service's if it named none.
+ * A damaged file has lost its token, so its check uses that of its service or node.
+ */
+export function checkTokens(
   { state, tokens }: { readonly state: LocalState; readonly tokens: OwnTokens },
   id: string,
   origin: Origin,
-): string {
-  if (origin.isDamaged !== true) return registrationToken(origin, tokens);
+): readonly [string, ...string[]] {
   const service = state.services.get(state.ownerOf(id));
-  return service === undefined ? tokens.agent : registrationToken(service, tokens);
+  const ofService = service && registrationToken(service, tokens);
+  if (origin.isDamaged === true) return [ofService ?? tokens.agent];
+  const own = registrationToken(origin, tokens);
+  return origin.token !== "" || ofService === undefined || ofService === own ? [own] : [own, ofService];
 }
