@@ -1,7 +1,7 @@
 /** Default limits of the key history. The FSM depends on them: changing one changes the data format. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 
-/** Has the defaults of a rule's fields. Applies to all keys until a rule for "" is stored. `MaxAge` is in nanoseconds. */
+/** Defaults of a rule's fields. Applies to all keys until a rule for "" is stored. `MaxAge` is in nanoseconds. */
 export const defaultHistoryRule = {
   Prefix: "" as ByteString,
   MaxVersions: 10,

@@ -83,7 +83,7 @@ async function firstEvents(agent: ClusterAgent, query: string): Promise<string> 
 }
 
 /** Names the reads that show the marker. */
-async function leaks(agent: ClusterAgent, { prefix, index, ns = "default" }): Promise<string[]> {
+async function leaks(agent: ClusterAgent, { prefix = "", index = "", ns = "default" }): Promise<string[]> {
   const names = ["replaced", "deleted", "tree/a", "txn", "locked", "repeated", "expired"];
   const found = new Map([["snapshot", await savedBytes(agent)]]);
   found.set("stream", await firstEvents(agent, `topic=kv:${prefix}&index=${Number(index) - 7}&ns=${ns}`));
@@ -125,7 +125,7 @@ test("at a mirror", async () => {
   await send(other, "PUT mirror/m", { From: [client.url], Prefix: "hub/" });
   const copy = "/v1/kv/hub/replaced?raw";
   await until("the copy", async () => (await other.send(copy)).text === marker);
-  const index = (await other.send(copy)).headers.get("x-consul-index");
+  const index = (await other.send(copy)).headers.get("x-consul-index") ?? "";
   await send(client, "PUT kv/hub/replaced", "harmless");
   await until("the new copy", async () => (await other.send(copy)).text === "harmless");
   expect(await leaks(other, { prefix: "hub/", index })).toEqual([]);

@@ -40,6 +40,7 @@ export const additionImports: AdditionImports = {
   "server/leader/clock-steps.ts": ["fsm/kv/history-commands.ts", "wire/kv/history.ts"],
   "server/leader/state-maintenance.ts": [
     "server/catalog/health-recording.ts",
+    "server/kv/history-listing.ts",
     "server/kv/kv-history-trim.ts",
     "server/locks/timeouts.ts",
     "server/mirrors/routine.ts",
@@ -50,6 +51,7 @@ export const additionImports: AdditionImports = {
   "server/leases/catalog-ops.ts": ["domain/overrides/drain-check.ts", "state/overrides/table.ts"],
   "server/mesh/virtual-ip-release.ts": ["state/overrides/table.ts"],
   "server/request-state.ts": [
+    "server/kv/history-limits-writer.ts",
     "server/mirrors/status.ts",
     "server/queues/claim-gate.ts",
     "server/queues/idle-workers.ts",

@@ -50,7 +50,7 @@ export interface KvDeletedKey extends KvChange {
 }
 
 export interface KvHistoryReading<Row> extends KvReading<readonly Row[]> {
-  /** `on`; `changes` if no values are kept; `off` if the limits exclude the key; `mixed-cluster` while a server keeps no history. */
+  /** `on`; `changes` if no values are kept; `off`; `mixed-cluster` while a server lacks this history. */
   readonly recording: string;
   /** Cursor of the next page; `undefined` at the end. */
   readonly next: string | undefined;

@@ -170,7 +170,7 @@ test("a write of a leader that lists nothing drops the listed changes, and leave
   replica.limit([listing, { Prefix: "kept/", MaxVersions: 10 }]);
   for (const name of ["kept/a", "kept/a", "plain", "plain"]) replica.write("set", name);
   replica.write("set", "plain", { Lists: false });
-  expect(replica.history.toArray().map(({ Key }) => Key)).toEqual(["kept/a", "kept/a"]);
+  expect(replica.history.toArray().map(({ Key }): string => Key)).toEqual(["kept/a", "kept/a"]);
   expect(replica.history.toArray().some(({ Stamp }) => "Lists" in Stamp)).toBe(false);
 });
 

@@ -52,7 +52,8 @@ test("a compaction at the end of a command leaves what compacting at each change
   const started = Array.from({ length: 3_000 }, (_, Index) => {
     const Key = utf8ByteString(String(rng.below(300)));
     const Before = DirEntry.make({ Key, Value: new Uint8Array(rng.below(3_000)), ModifyIndex: Index });
-    const change = { Key, Index, Stamp: noStamp, Before, IsTransient: Key.length < 3 };
+    const kind = { IsTransient: Key.length < 3, IsListed: Index % 3 === 0, IsBare: false };
+    const change = { Key, Index, Stamp: noStamp, Before, ...kind };
     if (atOnce.append(change)) compactions += 1;
     return deferred.record(change);
   }).filter((work) => work !== undefined);

@@ -1,14 +1,24 @@
 import { describe, expect, test } from "bun:test";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { silentLog } from "../../lib/log.ts";
 import { historyListing } from "../../server/kv/history-listing.ts";
 import { HistoryLimitsWriter } from "../../server/kv/history-limits-writer.ts";
 import { testPool, testServer } from "../../server/testing/kit.ts";
 import { ensureNode } from "../../state/testing/at-once.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
+import type { KeyHistoryRule } from "../../wire/kv/history.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import { Node } from "../../wire/structs/catalog.ts";
 import { StreamRequest } from "../../wire/structs/stream.ts";
 import { HttpWorld } from "../testing/world.ts";
+
+interface Row {
+  readonly Version: number;
+  readonly Value: string;
+  readonly ValueOmitted?: boolean;
+  readonly Deleted: boolean;
+  readonly Operation: string;
+}
 
 class World extends HttpWorld {
   constructor() {
@@ -30,13 +40,14 @@ class World extends HttpWorld {
 
   /** Returns each version's value, "-" for a deletion, or "?" if it was not kept. */
   async history(key: string): Promise<string> {
-    const [all, kept] = [await this.read(`kv/${key}?versions`), await this.read(`kv/${key}?versions&values`)];
-    const valueOf = ({ Version }) => atob(kept.find((one) => one.Version === Version).Value);
+    const all: Row[] = await this.read(`kv/${key}?versions`);
+    const kept: Row[] = await this.read(`kv/${key}?versions&values`);
+    const valueOf = ({ Version }: Row) => atob(kept.find((one) => one.Version === Version)?.Value ?? "");
     return all.map((one) => (one.ValueOmitted ? "?" : one.Deleted ? "-" : valueOf(one))).join(" ");
   }
 
   async rules(): Promise<string> {
-    const { Rules } = await this.read("kv-history/limits");
+    const { Rules }: { Rules: KeyHistoryRule[] } = await this.read("kv-history/limits");
     return Rules.map((one) => `${one.Prefix}=${one.ListsChanges ? "changes" : one.MaxVersions}`).join(" ");
   }
 
@@ -75,7 +86,10 @@ describe("by default", () => {
       status: 404,
       text: expect.stringContaining("was not kept"),
     });
-    expect((await world.read("activity?kind=key")).map((one) => one.Operation)).toEqual(["update", "create"]);
+    expect((await world.read("activity?kind=key")).map((one: Row) => one.Operation)).toEqual([
+      "update",
+      "create",
+    ]);
     expect((await world.snapshot()).includes("secret")).toBe(false);
   });
 
@@ -113,7 +127,13 @@ describe("by default", () => {
   test("a subscriber gets a replaced value only while it follows closely", async () => {
     const world = new World();
     const read = (MinQueryIndex: number) => {
-      const request = { Topics: ["kv:"], Resume: true, IsConnected: true, MinQueryIndex, MaxQueryTime: 1 };
+      const request = {
+        Topics: [utf8ByteString("kv:")],
+        Resume: true,
+        IsConnected: true,
+        MinQueryIndex,
+        MaxQueryTime: 1,
+      };
       return world.rpc.call(streamRead, StreamRequest.make({ Datacenter: "dc1", ...request }));
     };
     await world.put("a", "0");

@@ -36,7 +36,7 @@ export class HistoryLimitsWriter {
     await this.#change(leader, new HistoryLimits(given));
   }
 
-  /** Adds or replaces one rule. One that only lists changes erases the values that it covers. Rejects like `replace`. */
+  /** Adds or replaces one rule. One that only lists changes erases its values. Rejects like `replace`. */
   async merge(leader: Leader, rule: KeyHistoryRule): Promise<void> {
     const limits = this.#latest(leader).with(rule);
     checkLimits(limits.toStruct());
@@ -92,7 +92,7 @@ function checkLimits(limits: KeyHistoryLimits): void {
   if (problem !== undefined) throw new RpcError(`${codes.invalidLimits.text}: ${problem}`);
 }
 
-/** An earlier release reads the rule as "off", and drops its history. So an unknown peer matters only if there is one. */
+/** An earlier release reads the rule as "off", and drops its history. An unknown peer matters only if one exists. */
 function mayStartListing({ server: { consensus }, scope }: Leader): boolean {
   if (consensus.gate.findOlder(features.bareChanges) !== undefined) return false;
   return (

@@ -69,10 +69,7 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
   // The caller has seen everything up to this index.
   let from = request.MinQueryIndex;
   let knownEpoch = request.Epoch;
-  // Anyone can claim to be connected, and the change log has no age limit.
-  const isConnected =
-    request.IsConnected &&
-    (from >= scope.changes.lastIndex || streams.recent.covers(from, clock.monotonicMs()));
+  const isConnected = isFollowing(context, request);
 
   for (;;) {
     streams.recent.record(scope.changes.lastIndex, clock.monotonicMs());
@@ -118,6 +115,15 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     // Skips other topics' commits, which may have been evicted meanwhile.
     from = Math.max(from, unchangedThrough);
   }
+}
+
+/** Accepts a subscriber's claim to be connected only for recent commits, since the change log has no age limit. */
+function isFollowing({ server, scope, streams }: StreamContext, request: StreamRequest): boolean {
+  const { IsConnected, MinQueryIndex: from } = request;
+  return (
+    IsConnected &&
+    (from >= scope.changes.lastIndex || streams.recent.covers(from, server.clock.monotonicMs()))
+  );
 }
 
 /** Routes the request again, so that the leader replaces the rows that the subscriber has from a diverged state. */
@@ -209,7 +215,8 @@ export function streamEndpoints(): readonly AnyEndpoint[] {
   const contact: ContactWatch = { waiting: new Map(), timer: undefined };
   const states = new FrozenStates();
   const transfers = new SnapshotTransfers(states);
-  const [events, recent] = [new EventCache(), new RecentIndexes()];
+  const events = new EventCache();
+  const recent = new RecentIndexes();
   const streams: Streams = { epochs: new WeakMap(), contact, events, recent, states, transfers };
   const contextOf = (server: ServerContext, { scope, job }: Caller): StreamContext => ({
     server,

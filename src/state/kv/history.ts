@@ -197,8 +197,9 @@ export function* purgeHistory(
   const history = kvHistoryLog.write(scope);
   // Compacts first, so that versions beyond a byte limit do not reappear in the freed space.
   const listed = yield* history.filter(({ Key, IsListed }) => IsListed && matches(Key));
-  if ((yield* byteLimitedRules(history, listed)).size > 0)
+  if ((yield* byteLimitedRules(history, listed)).size > 0) {
     yield* history.shrinkListed(history.limits.totalBytes);
+  }
   if (listed.length > 0) yield* history.dropListed(matches);
 
   const purged = yield* history.filter(({ Key }) => matches(Key));

@@ -21,7 +21,9 @@ function command(store: StateStore, index: number, run: () => void): void {
 /** Mixes locks, TTLs and queue items. The values are large enough for the deletion to overflow the history. */
 function storeWithTree(count: number): StateStore {
   const store = new StateStore();
-  const Rules = [{ Prefix: "t/2" as ByteString, MaxVersions: 0, MaxAge: 0, MaxBytes: 0 }];
+  const Rules = [
+    { Prefix: "t/2" as ByteString, MaxVersions: 0, MaxAge: 0, MaxBytes: 0, ListsChanges: false },
+  ];
   kvHistoryLog.write(store).limits = new HistoryLimits({ MaxTotalBytes: 1 << 20, Rules });
   const tree = Array.from(
     { length: count },

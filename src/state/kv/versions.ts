@@ -8,7 +8,7 @@ import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/kv/history.ts
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { kvHistoryIndex, noStamp, readKeyHistory } from "./history.ts";
 import { byteLimitedRules, listedVersionsMax } from "./history-log.ts";
-import { DeletionGaps, type DeletionGap } from "./deletion-gaps.ts";
+import { DeletionGaps, type DeletionGap } from "./history-gaps.ts";
 import { kvGet, kvMaxIndex } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";

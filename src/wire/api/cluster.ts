@@ -190,7 +190,7 @@ export const operatorApi = area(
         query: {
           ...datacenter,
           to: text(
-            "Release to go back to: `consul` (the default), or one from `0.1` to `1.0`. A full version such as `v1.0.0-rc.1` counts as its minor release.",
+            "Release to go back to: `consul` (the default), or a version such as `0.9` or `v1.0.0-rc.4`. `1.0` stands for the first four release candidates.",
           ),
         },
         request: { To: "?to" },

@@ -183,8 +183,8 @@ async function latestDeletion(
 function lossOf(deletion: readonly KvDeletedKey[]): string | undefined {
   const missing = Math.max(...new Set(deletion.map(({ Missing }) => Missing)));
   const lost = missing + deletion.filter(({ ValueOmitted }) => ValueOmitted).length;
-  if (lost > 0)
-    return `The history has no value for ${lost} of the ${deletion.length + missing} deleted keys.`;
+  const total = deletion.length + missing;
+  if (lost > 0) return `The history has no value for ${lost} of the ${total} deleted keys.`;
   return deletion.some(({ MayBeIncomplete }) => MayBeIncomplete)
     ? "The deletion may have removed further keys, which the history does not list."
     : undefined;

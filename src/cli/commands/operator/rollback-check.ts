@@ -24,7 +24,7 @@ verify. With -format=json, they go to stderr.`,
   flags: {
     ...clientFlags,
     format: formatFlag,
-    to: stringFlag("Release to go back to: consul, or a version such as 0.9 or v1.0.0-rc.1.", {
+    to: stringFlag("Release to go back to: consul, or a version such as 0.9 or v1.0.0-rc.4.", {
       initial: "consul",
     }),
   },

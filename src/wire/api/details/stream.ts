@@ -28,6 +28,6 @@ A stream resets if:
   \`snapshot-begin\` then arrives without a \`snapshot-end\` before it.
 * A snapshot was restored, or the position is from another cluster.
 * Your token's policies have changed.
-* The changes include a value that was purged, or that was replaced under a prefix without history while you were
-  disconnected.
+* The changes include a value that was purged, or that was replaced under a prefix that keeps no values while you were
+  disconnected, or more than 10 seconds behind.
 * A node's name has changed its letter case.`;
