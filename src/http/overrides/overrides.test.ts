@@ -379,3 +379,13 @@ test("a weight is accepted if the sidecar changes by the same factor, or not at 
   await alone.ok("PUT catalog/deregister", { Node: "n2", ServiceID: "p" });
   await alone.ok(`PUT override/weight?${a}&weight=5`);
 });
+
+test("a proxy that follows no instance is no rival, unlike a sidecar that keeps an earlier override", async () => {
+  const world = await startMesh(1);
+  await world.add("n2/p", { ...sidecar, Proxy: { DestinationServiceName: "web" } });
+  await world.ok(`PUT override/weight?${a}&weight=5`);
+
+  await world.add("n1/c", { Weights: { Passing: 10, Warning: 1 } });
+  await world.add("n1/q", { ...sidecar, Proxy: { ...sidecar.Proxy, DestinationServiceID: "c" } });
+  expect((await world.send("PUT override/node-weight/n1?weight=5")).status).toBe(400);
+});
