@@ -176,6 +176,15 @@ describe("a deregistration", () => {
     expect(await indexOf(await world.restored())).toBe(await indexOf(world));
   });
 
+  test("without outputs leaves the history's query index as it is", async () => {
+    const world = await filled();
+    const { headers } = await world.send("GET health/history");
+    await world.put("catalog/deregister", { Node: "a", ServiceID: "absent" });
+    expect((await world.send("GET health/history")).headers["X-Consul-Index"]).toBe(
+      headers["X-Consul-Index"],
+    );
+  });
+
   test("erases in its own namespace, and a node's outputs in each one that has copied them", async () => {
     const world = await World.recording();
     await world.put("namespace", { Name: "team" });
