@@ -138,6 +138,7 @@ export async function fillShop(agentUrl: string): Promise<void> {
   }
   // Removes the keys that `startTarget` wrote to measure startup.
   await fetch(`${agentUrl}/v1/kv/bench/?recurse`, { method: "DELETE" });
+  await put(`${agentUrl}/v1/kv-history/rule`, JSON.stringify({ Prefix: "shop/" }));
   for (const earlier of earlierLimits) {
     await put(`${agentUrl}/v1/kv/shop/checkout/limits.json`, toJson({ ...limits, ...earlier }));
   }

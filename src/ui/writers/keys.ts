@@ -3,6 +3,7 @@ import { ClientUseError } from "../../client/http/errors.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { kvCommit, type KvChange } from "../../client/kv/changes.ts";
 import { kvPurge, kvRevert } from "../../client/kv/history.ts";
+import { kvKeep } from "../../client/kv/history-rules.ts";
 import { exactKey, kvDelete, kvGet, kvPut, type KvPair } from "../../client/kv/kv.ts";
 import { readClockOffset } from "../data/sources/key-clock.ts";
 import type { Content } from "../model/kv/draft.ts";
@@ -103,4 +104,10 @@ export const keyRestore: Writer<KeyVersion, KvPair | undefined> = {
 export const historyPurge: Writer<{ readonly key: string; readonly recurse: boolean }> = {
   identify,
   write: (agent, target) => kvPurge(agent, target),
+};
+
+/** The input is the prefix of the new rule, which applies to all namespaces. */
+export const valueKeeping: Writer<string, string> = {
+  identify: (name) => ({ name, reach: "datacenter", namespace: null }),
+  write: (agent, _offered, prefix) => kvKeep(agent, { prefix }),
 };

@@ -12,7 +12,9 @@ import {
   type KvHistoryReading,
   type KvVersion,
 } from "../../../client/kv/history.ts";
+import { kvHistoryRules, type KvHistoryRule } from "../../../client/kv/history-rules.ts";
 import { exactKey, type KvPair } from "../../../client/kv/kv.ts";
+import { listsChanges } from "../../model/kv/history.ts";
 import type { Source } from "../live.ts";
 
 /** `recording` is also `unsupported`, with a Consul agent or server. */
@@ -69,7 +71,7 @@ export function versionValues(
 
 const deletedPageRows = 100;
 
-/** Lists one page of the restorable keys under a prefix, at any depth. */
+/** Lists one page of the deleted keys under a prefix, at any depth. */
 export function deletedBelow(prefix: string, after: string | undefined): Source<History<KvDeletedKey>> {
   return {
     ...purgeable,
@@ -77,7 +79,9 @@ export function deletedBelow(prefix: string, after: string | undefined): Source<
     topics: [`kv:${prefix}`],
     concerns: ({ op, key }, { found }) => op === "delete" || found.some(({ Key }) => Key === key),
     read: (agent, options) =>
-      orUnsupported(kvDeletedKeys(agent, exactKey(prefix), { ...options, after, limit: deletedPageRows })),
+      orUnsupported(
+        kvDeletedKeys(agent, exactKey(prefix), { ...options, after, limit: deletedPageRows, all: true }),
+      ),
   };
 }
 
@@ -92,32 +96,43 @@ export function lastChangeOf({
     pollIntervalMs: rarelyMs,
     read: async (agent, options) => {
       const { value } = await orUnsupported(kvVersions(agent, exactKey(Key), options));
-      return { value: value.recording === "on" ? (value.found[0] ?? null) : null, index: "0" };
+      return { value: listsChanges(value.recording) ? (value.found[0] ?? null) : null, index: "0" };
     },
   };
 }
 
-/** Reads a version of a key and the one before it. Either is `undefined` if it is not retained. */
-export function keyChange(
-  Key: string,
-  version: number,
-): Source<Readonly<Record<"before" | "after", KvVersion | undefined>>> {
+/** Needs `operator:read`. */
+export const historyRules: Source<readonly KvHistoryRule[]> = {
+  key: "history rules",
+  topics: [],
+  read: async (agent, options) => ({ value: await kvHistoryRules(agent, options), index: "0" }),
+};
+
+/** Either version is `undefined` if it is not retained. */
+interface KeyChange extends Readonly<Record<"before" | "after", KvVersion | undefined>> {
+  readonly recording: string;
+}
+
+/** Reads a version of a key and the one before it, with their values if those were kept. */
+export function keyChange(Key: string, version: number): Source<KeyChange> {
   return {
     key: `key change ${version} ${Key}`,
     isErasable: true,
     topics: [],
     read: async (agent, options) => {
-      const { found, index } = await kvVersions(agent, exactKey(Key), options);
+      const { found, index, recording } = await kvVersions(agent, exactKey(Key), options);
       const wanted = [
         found.find(({ Version }) => Version < version),
         found.find(({ Version }) => Version === version),
       ];
       const [before, after] = await Promise.all(
-        wanted.map(
-          async (one) => one && kvVersion(agent, { Key: exactKey(Key), Version: one.Version }, options),
+        wanted.map(async (one) =>
+          one?.ValueOmitted === false
+            ? kvVersion(agent, { Key: exactKey(Key), Version: one.Version }, options)
+            : one,
         ),
       );
-      return { value: { before, after }, index };
+      return { value: { before, after, recording }, index };
     },
   };
 }

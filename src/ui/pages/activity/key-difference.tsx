@@ -2,11 +2,13 @@
 import type { JSX } from "preact";
 import type { ActivityEvent } from "../../../client/watch/activity.ts";
 import { keyChange } from "../../data/sources/key-history.ts";
+import { parentOf } from "../../model/kv/paths.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { ValueComparison } from "../kv/edit/comparison.tsx";
+import { KeepOffer } from "../kv/history/keep.tsx";
 import { Masked } from "../kv/masked.tsx";
 
 const text = messages({
@@ -15,14 +17,16 @@ const text = messages({
     after: "After",
     dropped: "Before (no longer kept)",
     gone: "The history no longer has this version.",
-    history: "All versions, and restore",
+    notKept: "Value not kept, so there is no difference to show.",
+    history: "All versions",
   },
   zh: {
     before: "变更前",
     after: "变更后",
     dropped: "变更前（已不再保留）",
     gone: "历史记录中已没有此版本。",
-    history: "查看所有版本并恢复",
+    notKept: "未保留值，无法显示差异。",
+    history: "查看所有版本",
   },
 });
 
@@ -37,10 +41,17 @@ export function KeyDifference({
   return (
     <div class="event-difference">
       <Loaded live={useLive(keyChange(key, Index))}>
-        {({ before, after }) =>
-          after === undefined ? (
-            <p class="quiet">{words.gone}</p>
-          ) : (
+        {({ before, after, recording }) => {
+          if (after === undefined) return <p class="quiet">{words.gone}</p>;
+          if (after.ValueOmitted || before?.ValueOmitted === true) {
+            return (
+              <>
+                <p class="quiet">{words.notKept}</p>
+                <KeepOffer prefix={parentOf(key) || key} recording={recording} />
+              </>
+            );
+          }
+          return (
             <Masked name={key}>
               <ValueComparison
                 titles={[
@@ -54,8 +65,8 @@ export function KeyDifference({
                 <p class="mono">{`Flags: ${before.Flags} → ${after.Flags}`}</p>
               )}
             </Masked>
-          )
-        }
+          );
+        }}
       </Loaded>
       <a href={router.href({ page: "key", key }, { view: "history", to: String(Index) })}>{words.history}</a>
     </div>

@@ -5,6 +5,7 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
 import { keyBatch, type StepOutcome } from "../../../writers/keys-batch.ts";
 import { useWrite } from "../../../writes/use-write.ts";
+import { NoCopy } from "../history/no-copy.tsx";
 import { usePlan } from "../use-plan.ts";
 import { Batch, doneSteps } from "./batch.tsx";
 import { Extent, gather } from "./gather.tsx";
@@ -44,6 +45,7 @@ export function DeleteDialog({ paths }: { readonly paths: readonly string[] }): 
     >
       <Extent {...gathered} />
       <p class="quiet destination">{words.deleteWhy}</p>
+      <NoCopy keys={pairs?.map(({ Key }) => Key) ?? []} />
     </Batch>
   );
 }

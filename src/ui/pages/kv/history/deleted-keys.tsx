@@ -2,12 +2,15 @@
 import type { JSX } from "preact";
 import type { KvDeletedKey } from "../../../../client/kv/history.ts";
 import { deletedBelow } from "../../../data/sources/key-history.ts";
+import { listsChanges, unlistedCount } from "../../../model/kv/history.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { usePageStyle } from "../../../parts/page-style.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
 import { useReadOnlyReason, useReadOnlyReasons } from "../../../parts/hooks/use-read-only-reason.ts";
+import { renderCount } from "../../../text/language.ts";
+import { KeepOffer } from "./keep.tsx";
 import { NoHistory, Operation, PurgeButton, WhenAndWho } from "./parts.tsx";
 import { RestoreButton } from "./restore.tsx";
 import { text } from "./text.ts";
@@ -23,6 +26,8 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
     <Loaded live={useLive(deletedBelow(prefix, after))}>
       {({ found, recording, next }) => (
         <>
+          <KeepOffer prefix={prefix} recording={recording} />
+          <Unlisted rows={found} />
           {found.length === 0 ? (
             <NoHistory recording={recording} empty={words.noDeleted} />
           ) : (
@@ -40,7 +45,7 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
                 {words.nextPage}
               </button>
             )}
-            {recording === "on" ? (
+            {listsChanges(recording) ? (
               <PurgeButton
                 target={{ key: prefix, recurse: true }}
                 extent={words.purgeFolder}
@@ -51,6 +56,23 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
         </>
       )}
     </Loaded>
+  );
+}
+
+/** Reports the keys that the listed deletions also removed, and that cannot be restored. */
+function Unlisted({ rows }: { readonly rows: readonly KvDeletedKey[] }): JSX.Element {
+  const words = useText(text);
+  const { language } = useUi();
+  const count = unlistedCount(rows);
+  const mayLackMore = rows.some(({ MayBeIncomplete, ValueOmitted }) => MayBeIncomplete && !ValueOmitted);
+
+  return (
+    <>
+      {count > 0 ? (
+        <p class="page-alert">{words.unlisted(renderCount(count, language.value), count)}</p>
+      ) : null}
+      {mayLackMore ? <p class="page-alert">{words.mayBeIncomplete}</p> : null}
+    </>
   );
 }
 
@@ -93,11 +115,15 @@ function DeletedTable({
             </td>
             <WhenAndWho change={row} />
             <td>
-              <RestoreButton
-                target={{ key: row.Key, version: row.LastVersion }}
-                label={words.restoreKey(row.Key)}
-                disabledReason={reasons[at]}
-              />
+              {row.ValueOmitted ? (
+                <span class="not-kept">{words.notKept}</span>
+              ) : (
+                <RestoreButton
+                  target={{ key: row.Key, version: row.LastVersion }}
+                  label={words.restoreKey(row.Key)}
+                  disabledReason={reasons[at]}
+                />
+              )}
             </td>
           </tr>
         ))}

@@ -3,6 +3,8 @@ import type { JSX } from "preact";
 import type { KvVersion } from "../../../../client/kv/history.ts";
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { versionsOf, versionValues } from "../../../data/sources/key-history.ts";
+import { listsChanges } from "../../../model/kv/history.ts";
+import { parentOf } from "../../../model/kv/paths.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { usePageStyle } from "../../../parts/page-style.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -11,6 +13,7 @@ import style from "../../../style/keys-table.css" with { type: "text" };
 import { renderSize } from "../../../text/size.ts";
 import { ValueComparison } from "../edit/comparison.tsx";
 import { Masked } from "../masked.tsx";
+import { KeepOffer } from "./keep.tsx";
 import { NoHistory, Operation, PurgeButton, WhenAndWho } from "./parts.tsx";
 import { RestoreButton } from "./restore.tsx";
 import { text } from "./text.ts";
@@ -40,18 +43,25 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
         const requested = (side: string): KvVersion | undefined =>
           found.find(({ Version }) => String(Version) === query.get(side));
         const to = requested("to") ?? found[0];
-        if (to === undefined || recording !== "on") {
+        if (to === undefined || !listsChanges(recording)) {
           return <NoHistory recording={recording} empty={words.noVersions} />;
         }
 
         const compared = { to, from: requested("from") ?? found[found.indexOf(to) + 1] };
+        const omitted = [to, compared.from].find((one) => one?.ValueOmitted === true);
+        const canRestore = found.slice(1).some(isRestorable);
         return (
           <>
-            {pair?.ExpiresAt === undefined ? null : <p class="banner">{words.losesTtl}</p>}
+            <KeepOffer prefix={parentOf(name) || name} recording={recording} />
+            {pair?.ExpiresAt !== undefined && canRestore ? <p class="banner">{words.losesTtl}</p> : null}
             <VersionTable {...props} versions={found} compared={compared} />
-            <Masked name={name}>
-              <Difference {...compared} />
-            </Masked>
+            {omitted === undefined ? (
+              <Masked name={name}>
+                <Difference {...compared} />
+              </Masked>
+            ) : (
+              <p class="version-difference quiet">{words.noDifference(omitted.Version)}</p>
+            )}
             {found.length < 2 ? null : (
               <PurgeButton
                 target={{ key: name, recurse: false }}
@@ -64,6 +74,10 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
       }}
     </Loaded>
   );
+}
+
+function isRestorable({ Deleted, ValueOmitted }: KvVersion): boolean {
+  return !Deleted && !ValueOmitted;
 }
 
 type TableProps = HistoryProps & { readonly versions: readonly KvVersion[]; readonly compared: Compared };
@@ -139,10 +153,11 @@ function VersionRow({
         {version.Operation === "set" ? write : <Operation name={version.Operation} />}
       </td>
       <WhenAndWho change={version} />
-      <td>{Deleted ? "" : renderSize(version.Size, language.value)}</td>
+      <td>{isRestorable(version) ? renderSize(version.Size, language.value) : ""}</td>
       <td>
         {at === 0 ? <span class="tag">{words.current}</span> : null}
-        {at === 0 || Deleted ? null : (
+        {version.ValueOmitted ? <span class="not-kept">{words.notKept}</span> : null}
+        {at === 0 || !isRestorable(version) ? null : (
           <RestoreButton
             target={{ key: key.name, version: Version }}
             label={words.restoreVersion(Version)}

@@ -21,6 +21,7 @@ export function NoHistory({
   const words = useText(text);
   const reasons: Readonly<Record<string, string>> = {
     on: empty,
+    changes: empty,
     off: words.off,
     "mixed-cluster": words.mixed,
   };

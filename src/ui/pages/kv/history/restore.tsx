@@ -54,7 +54,7 @@ function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element
   const { value: versions, error } = usePlan(target, readVersions);
   const [pair, planned] = versions ?? [];
   const listed = useLive(versionsOf(key)).value.value?.found;
-  const isPurged = listed?.every(({ Version }) => Version !== version) === true;
+  const isPurged = listed?.every(({ Version, ValueOmitted }) => Version !== version || ValueOmitted) === true;
   const earlier = isPurged ? undefined : planned;
   const isDeleted = versions !== undefined && pair === undefined;
 

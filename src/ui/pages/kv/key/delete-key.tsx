@@ -4,6 +4,7 @@ import type { KvPair } from "../../../../client/kv/kv.ts";
 import { useText } from "../../../parts/ui.ts";
 import { keyDeletion } from "../../../writers/keys.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
+import { NoCopy } from "../history/no-copy.tsx";
 import { text } from "./text.ts";
 
 export function DeleteKeyDialog({ pair }: { readonly pair: KvPair }): JSX.Element {
@@ -20,6 +21,7 @@ export function DeleteKeyDialog({ pair }: { readonly pair: KvPair }): JSX.Elemen
     >
       <p class="mono">{pair.Key}</p>
       <p class="quiet">{words.deleteWhy}</p>
+      <NoCopy keys={[pair.Key]} />
       {pair.Session === "" ? null : <p class="banner">{words.deleteLocked}</p>}
     </WriteDialog>
   );

@@ -1,0 +1,143 @@
+/** Browser tests for a key history that keeps values only where an operator has asked, with ACLs. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import type { Locator, Page } from "playwright-core";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { ApiCaller } from "../support/api-caller.ts";
+import { accessibilityViolations, describeInBrowser, followLink, openPage } from "../support/browser.ts";
+
+const secret = "f0f0f0f0-1111-4222-8333-444444444444";
+const acl = `acl { enabled = true, default_policy = "deny", tokens { initial_management = "${secret}", agent = "${secret}" } }`;
+
+let agent: AgentProcess;
+let root: ApiCaller;
+/** May write all keys, and is no operator. */
+let developer: ApiCaller;
+
+const urlOf = (path: string): string => `${agent.httpUrl}/ui/dc1/${path}`;
+const open = (path: string, { token } = root): ReturnType<typeof openPage> =>
+  openPage(urlOf(path), { token });
+const button = (within: Page | Locator, name: string): Locator =>
+  within.getByRole("button", { name, exact: true });
+
+async function write(key: string, ...values: readonly string[]): Promise<void> {
+  for (const value of values) await root.json(`PUT kv/${key}`, value);
+}
+
+/** Opens the deletion's dialog of the page's key or folder. */
+async function askToDelete(page: Page, path: string): Promise<Locator> {
+  await followLink(page, urlOf(path));
+  if (path.endsWith("/")) await page.locator("main summary", { hasText: "Folder actions" }).first().click();
+  await page
+    .getByRole("button", { name: /^Delete.*…$/u })
+    .first()
+    .click();
+  return page.getByRole("dialog");
+}
+
+describeInBrowser("a key history without values", () => {
+  beforeAll(async () => {
+    agent = await startAgent(undefined, { extra: [`-hcl=${acl}`] });
+    root = new ApiCaller(agent, secret);
+    await root.until("GET catalog/nodes", /Address/u);
+    await root.json("PUT acl/policy", { Name: "keys", Rules: 'key_prefix "" { policy = "write" }' });
+    developer = await root.withNewToken({ Policies: [{ Name: "keys" }] });
+  });
+  afterAll(() => agent[Symbol.asyncDispose]());
+
+  test("lists a change without an empty value, until the button turns values on", async () => {
+    await write("app/color", "red", "green");
+    const { page, problems } = await open("kv/app/color/edit?view=history");
+    const unkept = page.getByRole("row", { name: /Value not kept/u });
+    await page.getByText(/The value of version \d+ was not kept/u).waitFor();
+    expect(await unkept.innerText()).not.toMatch(/0 B|Restore/u);
+    expect(await page.locator(".comparison").count()).toBe(0);
+    expect(await accessibilityViolations(page)).toEqual([]);
+
+    await button(page, "Keep earlier values…").click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByText("each key that begins with “app/”").waitFor();
+    expect(await dialog.innerText()).toContain("Every reader of these keys, and every backup, will get");
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await button(dialog, "Keep values").click();
+    await button(page, "Keep earlier values…").waitFor({ state: "detached" });
+
+    await write("app/color", "blue");
+    await page.locator("del").getByText("green").waitFor();
+    expect([await unkept.count(), await page.getByLabel("Restore version").count()]).toEqual([1, 1]);
+    expect(problems).toEqual([]);
+  });
+
+  test("the button leaves an operator's rule as it is, and needs operator:write", async () => {
+    await root.json("PUT kv-history/rule", { Prefix: "long/", MaxVersions: 100 });
+    await write("plain/key", "one");
+    const { page } = await open("kv/plain/key/edit?view=history");
+    await button(page, "Keep earlier values…").click();
+    await page.getByLabel("Prefix").fill("long/part/");
+    await page.getByText("A rule already keeps the values").waitFor();
+    expect(await button(page, "Keep values").isDisabled()).toBe(true);
+
+    const other = await open("kv/plain/key/edit?view=history", developer);
+    await other.page.getByText("Keeping them needs operator:write.").waitFor();
+    expect(await button(other.page, "Keep earlier values…").isDisabled()).toBe(true);
+  });
+
+  test("Activity names the author of a change, and shows no difference", async () => {
+    await write("feed/pool", "fifty", "two");
+    const { page, problems } = await open("activity?q=feed");
+    await button(page, "Difference").first().click();
+    await page.getByText("Value not kept").waitFor();
+    await button(page, "Keep earlier values…").waitFor();
+    expect(await page.locator(".comparison").count()).toBe(0);
+    await followLink(page, urlOf("kv/feed/pool/edit"));
+    await page.getByText(/changed .* by Initial Management Token/u).waitFor();
+    expect(problems).toEqual([]);
+  });
+
+  test("a deletion's dialog says which values get no copy", async () => {
+    await root.json("PUT kv-history/rule", { Prefix: "mixed/kept/" });
+    for (const key of ["kept/a", "kept/b", "lost"]) await write(`mixed/${key}`, "1");
+    const { page, problems } = await open("kv");
+    for (const [path, warning] of [
+      ["kv/mixed/lost/edit", "keeps no copy of this value."],
+      ["kv/mixed/", "keeps no copy of 1 of these 3 values."],
+    ] as const) {
+      const dialog = await askToDelete(page, path);
+      await dialog.getByText(warning).waitFor();
+      await button(dialog, "Cancel").click();
+    }
+    expect(problems).toEqual([]);
+
+    const other = await open("kv", developer);
+    await (await askToDelete(other.page, "kv/mixed/")).getByText("unless an operator has asked").waitFor();
+  });
+
+  test("Recently deleted offers only what it can restore, and counts the keys that it has lost", async () => {
+    await root.json("PUT kv-history/rule", { Prefix: "shop/kept/", MaxBytes: 20_000 });
+    await write("shop/token", "1");
+    for (let at = 0; at < 6; at += 1) await write(`shop/kept/${at}`, "x".repeat(4_000));
+    await root.json("DELETE kv/shop/?recurse");
+    const { length: restorable } = await root.json<unknown[]>("GET kv/shop/?deleted");
+    expect(restorable).toBeWithin(1, 6);
+
+    const { page, problems } = await open("kv/shop/?view=deleted");
+    await page.getByRole("row", { name: /^token .*Value not kept/u }).waitFor();
+    expect(await page.getByLabel(/^Restore shop/u).count()).toBe(restorable);
+    expect(await page.locator("main .page-alert").innerText()).toStartWith(`${6 - restorable} more key`);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    expect(problems).toEqual([]);
+  });
+
+  test("a restore is refused once its value has been erased", async () => {
+    await root.json("PUT kv-history/rule", { Prefix: "erased/" });
+    await write("erased/key", "first", "second");
+    const { page } = await open("kv/erased/key/edit?view=history");
+    await page.getByLabel("Restore version").click();
+    const dialog = page.getByRole("dialog");
+    await dialog.locator("ins", { hasText: "first" }).waitFor();
+
+    await root.json("PUT kv-history/rule", { Prefix: "erased/", MaxVersions: 0, ListsChanges: true });
+    await dialog.getByText("This version is no longer retained.").waitFor();
+    expect(await button(dialog, "Restore").isDisabled()).toBe(true);
+    expect(await page.content()).not.toContain('"first"');
+  });
+});
