@@ -1,5 +1,6 @@
 /** Registers a service instance and keeps it registered with TTL heartbeats. */
 import { RequestTimeout } from "../client/http/request-timeout.ts";
+import { isDenial } from "../domain/errors/match.ts";
 import { pause } from "../lib/async/pause.ts";
 import { messageOf } from "../lib/errors.ts";
 import { ConsulError } from "./errors.ts";
@@ -17,6 +18,7 @@ import {
   type Health,
   type RegistrationApi,
 } from "./service-definition.ts";
+import type { UpdatedService } from "./routes.schema.ts";
 import type { RegisterOptions, Registration, Service } from "./service-types.ts";
 import { backgroundClock, clock, notify } from "./runtime.ts";
 import { waitForAgent } from "./wait-for-agent.ts";
@@ -115,7 +117,16 @@ class RegisteredInstance {
       const { token, namespace } = this.#options;
       const parameters = { id: this.#ids?.deregister, body: updateBodyOf(changes) };
       const { value } = await this.#put(this.#api.updatePath, parameters, { token, namespace, ...limits });
+      // The agent has the update in either case.
       this.#service = withUpdate(this.#service, value);
+      const { SyncError = "" } = value as UpdatedService;
+      if (SyncError === "") return;
+      throw new ConsulError(
+        `update: the agent has the update of ${this.id}, but the servers refused it: ${SyncError}`,
+        {
+          code: isDenial(SyncError) ? "PERMISSION_DENIED" : "BAD_REQUEST",
+        },
+      );
     });
 
   /** Keeps a registration with the former values from overtaking an update. */
