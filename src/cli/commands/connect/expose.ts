@@ -161,7 +161,7 @@ async function allowConnection(
   }
 
   await orFail(
-    replaceIntention(client, names, { Action: "allow" }),
+    replaceIntention(client, names, { Action: "allow", Description: old?.description || undefined }),
     (reason) => `Error upserting intention: ${reason}`,
   );
   out(`Successfully set up intention for ${pairLabel}`);
