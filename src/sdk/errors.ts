@@ -16,6 +16,8 @@ import { brand } from "./brand.ts";
  * - `INVALID_RESPONSE`: something other than an agent responded
  * - `INVALID_VALUE`: a key's value cannot be parsed or fails validation
  * - `CONFLICT`: other writers kept changing the key during `kv.update`, or a transaction was rolled back
+ * - `RESULT_LOST`: the write was applied, but the servers no longer store its result
+ * - `OUTCOME_UNKNOWN`: the write may have been applied, and its idempotency key no longer protects a repetition
  * - `NO_INSTANCES`: the service has no healthy instance
  * - `LOCK_INVALID`: the key cannot be used as a lock or semaphore
  * - `LOCK_LOST`: a held lock was lost
@@ -37,6 +39,8 @@ export type ConsulErrorCode =
   | "INVALID_RESPONSE"
   | "INVALID_VALUE"
   | "CONFLICT"
+  | "RESULT_LOST"
+  | "OUTCOME_UNKNOWN"
   | "NO_INSTANCES"
   | "LOCK_INVALID"
   | "LOCK_LOST"
@@ -72,6 +76,8 @@ const kinds: Readonly<Record<ConsulErrorCode, ConsulErrorKind>> = {
   INVALID_VALUE: "refused",
   CONFLICT: "refused",
   CLOSED: "refused",
+  RESULT_LOST: "refused",
+  OUTCOME_UNKNOWN: "refused",
   LOCK_INVALID: "lock",
   LOCK_LOST: "lock",
 };

@@ -71,6 +71,19 @@ describe("kv", () => {
     expect(await counters.entry("counter")).toMatchObject({ flags, modifyIndex: before?.modifyIndex });
   });
 
+  test("update keeps the expiry and a long number, unless it is given a TTL", async () => {
+    const kv = consul.kv.json<{ n: number }>();
+    await consul.kv.put("expiring", '{"id":1234567890123456789,"n":1}', { ttlMs: 600_000 });
+    const { expiresAt = new Date(0) } = { ...(await kv.entry("expiring")) };
+
+    await kv.update("expiring", (value) => ({ ...value, n: 2 }));
+    const value = '{"id":1234567890123456789,"n":2}';
+    expect(await consul.kv.entry("expiring")).toMatchObject({ value, expiresAt });
+
+    await kv.update("expiring", () => ({ n: 3 }), { ttlMs: 6_000_000 });
+    expect(Number((await kv.entry("expiring"))?.expiresAt)).toBeGreaterThan(Number(expiresAt));
+  });
+
   test("update gives up on endless conflicts, and never repeats a failed write", async () => {
     const absent = (): Response => new Response("", { status: 404, headers: { "X-Consul-Index": "1" } });
     const busy = intercepted((_, { method }) => (method === "PUT" ? Response.json(false) : absent()));
@@ -175,6 +188,17 @@ describe("register", () => {
     await deregister();
     await using _successor = await consul.register({ ...service, lease: hasLease && { node: name } });
     expect(await rejection(update({ weight: 1 }))).toThrow(withCode("NOT_FOUND"));
+  });
+
+  test.each([
+    ["Permission denied", "PERMISSION_DENIED"],
+    ["Namespace quota exceeded", "BAD_REQUEST"],
+  ])("an update rejects if the servers refuse the service with %s", async (SyncError, code) => {
+    const client = intercepted((url) =>
+      url.includes("service-update") ? Response.json({ SyncError }) : undefined,
+    );
+    await using registration = await client.register({ name: "refused", port: 80 });
+    expect(await rejection(registration.update({ weight: 2 }))).toThrow(withCode(code));
   });
 
   test("renews a lease, registers again when it is lost, and revokes it", async () => {

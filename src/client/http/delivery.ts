@@ -14,6 +14,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { isOutageResponse } from "../../domain/errors/transience.ts";
 import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 import { receiptOf, type ClassifiedRequest } from "./request-traits.ts";
+import { withParameter } from "./url.ts";
 import { bufferReply, type BufferedReply } from "./buffered-reply.ts";
 
 /** `isRetryable` can only narrow the failures after which a write is repeated. */
@@ -36,6 +37,8 @@ export class Delivery {
   readonly #key: string | undefined;
   readonly #policy: RepetitionPolicy;
   #state: "unsent" | "recorded" | "unrecorded" = "unsent";
+  /** Time of the first attempt that may have been applied. */
+  #firstMs = 0;
 
   constructor(request: ClassifiedRequest, policy: RepetitionPolicy) {
     const receipt = receiptOf(request);
@@ -57,6 +60,13 @@ export class Delivery {
     return this.mayBeApplied ? this.#key : undefined;
   }
 
+  /** Gives a repetition its age, so that servers which have evicted its receipt refuse it. Precedes `recordAttempt`. */
+  withAge<Request extends ClassifiedRequest>(request: Request): Request {
+    if (!this.isRecorded) return request;
+    const ageMs = Math.ceil(this.#policy.clock.monotonicMs() - this.#firstMs);
+    return { ...request, target: withParameter(request.target, "idempotency-age", `${ageMs}ms`) };
+  }
+
   /** Returns a function that takes the attempt back. Throws `UnsafeRepetitionError`. */
   recordAttempt(coverage: ReceiptCoverage | undefined): () => void {
     const before = this.#state;
@@ -64,6 +74,7 @@ export class Delivery {
     if (before === "recorded" && !isCovered) {
       throw new UnsafeRepetitionError("the write is not repeated, since receipts may not be kept");
     }
+    if (before === "unsent") this.#firstMs = this.#policy.clock.monotonicMs();
     this.#state = isCovered ? "recorded" : "unrecorded";
     return () => void (this.#state = before);
   }

@@ -55,7 +55,7 @@ test("a declaration has one trailing variable at most, and covers no other route
 });
 
 test.each<[string, object]>([
-  ["PUT /v1/kv/a dc ttl", { repeat: "keyed", receipts: "all", features: [] }],
+  ["PUT /v1/kv/a dc ttl", { repeat: "keyed", receipts: "all", features: ["proconsul"] }],
   [
     "PUT /v1/kv/a delay sequence",
     { receipts: "partial", features: ["coordination", "delays"], variable: "a" },

@@ -66,8 +66,10 @@ export interface KvWrite {
   readonly value: Uint8Array;
   readonly flags: bigint;
   readonly condition: KvCondition;
-  /** TTL of the key; none if absent. Consul servers do not support this. */
+  /** TTL of the key; none if absent. A Consul agent ignores it: see `requireProconsul`. */
   readonly ttlMs?: number | undefined;
+  /** With `cas`, and without `ttlMs`: the key keeps its expiry. */
+  readonly keepsTtl?: boolean;
   /** Overrides the client's namespace. */
   readonly namespace?: string;
 }
@@ -229,6 +231,11 @@ function conditionQuery(condition: KvCondition): Readonly<Record<string, string>
   }
 }
 
+function ttlParameter({ ttlMs, keepsTtl }: KvWrite): string | undefined {
+  if (ttlMs !== undefined) return `${Math.max(1, Math.ceil(ttlMs))}ms`;
+  return keepsTtl === true ? "keep" : undefined;
+}
+
 /** Writes one entry; false if its condition did not hold. */
 export async function kvPut(
   client: HttpClient,
@@ -243,19 +250,13 @@ export async function kvPut(
     query: {
       ...(write.namespace === undefined ? {} : { ns: write.namespace }),
       flags: write.flags === 0n ? undefined : String(write.flags),
-      ttl: write.ttlMs === undefined ? undefined : `${Math.max(1, Math.ceil(write.ttlMs))}ms`,
+      ttl: ttlParameter(write),
       ...conditionQuery(write.condition),
     },
     body: write.value,
     ...readRequest(options),
   });
   return text.trim() === "true";
-}
-
-/** Reports whether a key that was just written with a TTL has none: Consul accepts `?ttl=` and ignores it. */
-export async function isTtlIgnored(client: HttpClient, key: string): Promise<boolean> {
-  const stored = await kvGet(client, key);
-  return stored !== undefined && stored.ExpiresAt === undefined;
 }
 
 /** Deletes; returns false if a check-and-set failed. */

@@ -161,6 +161,9 @@ export const sessionCheckWithoutKey: ErrorCode = { text: "failed to check sessio
 export const invalidSessionTtl: ErrorCode = { text: "Invalid Session TTL" };
 export const conflictingUse: StatusCode = { text: "Conflicting use of key", status: 409 };
 export const usedKey: StatusCode = { text: "The idempotency key was already used", status: 422 };
+/** Follows `usedKey`: the write has succeeded. */
+export const resultsNotStored: ErrorCode = { text: "the transaction was applied" };
+export const forgottenKey: ErrorCode = { text: "The write may have been applied" };
 export const queueFull: StatusCode = { text: "Too many sessions at key", status: 429 };
 
 // Mirrors

@@ -17,7 +17,7 @@ import { features } from "../../wire/gossip/features.ts";
 function applyKv(
   store: StateStore,
   index: number,
-  { Op, DirEnt, Stamp }: KVSRequest,
+  { Op, DirEnt, Stamp, KeepsTtl }: KVSRequest,
 ): MaybeSliced<boolean | Refusal> {
   switch (Op) {
     case "set":
@@ -32,7 +32,7 @@ function applyKv(
       if (Stamp?.Cause === "expire" && isRenewed(store, DirEnt)) return false;
       return kvDeleteCas(store, index, DirEnt);
     case "cas":
-      return done(kvSetCas(store, index, DirEnt));
+      return done(kvSetCas(store, index, KeepsTtl === true ? withStoredExpiry(store, DirEnt) : DirEnt));
     case "lock":
       return done(kvLock(store, index, DirEnt));
     case "unlock":
@@ -45,6 +45,10 @@ function applyKv(
 /** A renewal keeps the `ModifyIndex`, so the deletion of an expired key also names its expiry. */
 function isRenewed(store: StateStore, { Key, ExpiresAt }: DirEntry): boolean {
   return ExpiresAt !== 0 && kvs.get(store, Key)?.ExpiresAt !== ExpiresAt;
+}
+
+function withStoredExpiry(store: StateStore, entry: DirEntry): DirEntry {
+  return { ...entry, ExpiresAt: kvs.get(store, entry.Key)?.ExpiresAt ?? 0 };
 }
 
 function done(outcome: DirEntry | Refusal | undefined): boolean | Refusal {
@@ -72,7 +76,10 @@ export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
   touches: ({ Op, DirEnt, TTL }) => [
     { name: DirEnt.Key, extent: kvVerb(Op).extent, renewal: renewalOf({ Verb: Op, DirEnt, TTL }) },
   ],
-  feature: ({ TTL }) => (TTL > 0 ? features.keyTtl : undefined),
+  feature: ({ TTL, KeepsTtl }) => {
+    if (KeepsTtl === true) return features.keptTtls;
+    return TTL > 0 ? features.keyTtl : undefined;
+  },
   withExpiries: withExpiry,
   receipt: {
     responseOf: (Index) => (typeof Index === "number" ? TxnResponse.make({ Index }) : undefined),

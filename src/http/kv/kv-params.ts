@@ -5,6 +5,7 @@ import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseDecimal, uint64Max } from "../../lib/go/integers.ts";
 import { HttpError, QueryParams, type HttpContext, type RoutedRequest } from "../types.ts";
+import { datacenterOf } from "../read-params.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 /** Parses a uint64. Throws `HttpError` 500, as Consul does. */
@@ -51,6 +52,19 @@ export function ttlNs(text: string, { foreignServer }: Pick<HttpContext, "foreig
   const foreign = foreignServer?.();
   if (foreign !== undefined) throw new HttpError(400, features.keyTtl.text(foreign));
   return ttl;
+}
+
+/** Reports whether a write has `?ttl=keep`. Throws `HttpError` 400 without `?cas`, and 501 beside an older server. */
+export function keepsTtl(request: RoutedRequest): boolean {
+  const { query, context } = request;
+  if (query.get("ttl") !== "keep") return false;
+  if (!query.has("cas")) throw new HttpError(400, "?ttl=keep requires ?cas");
+  // Gossip shows only the servers of this datacenter.
+  const isLocal = datacenterOf(request, context) === context.datacenter;
+  if (isLocal && context.serversSupport?.(features.keptTtls) === false) {
+    throw new HttpError(501, `${features.keptTtls.text} ${codes.olderServer.text}: one does not`);
+  }
+  return true;
 }
 
 /** Throws `HttpError` 400 for `?ttl=` on a write that would ignore it and leave a permanent key. */

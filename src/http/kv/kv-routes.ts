@@ -6,7 +6,7 @@ import { list } from "../../wire/schema/collections.ts";
 import { quoteJsonList } from "../../wire/schema/json-text.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
-import { DirEntry, type IndexedDirEntries, type KvOp } from "../../wire/kv/structs.ts";
+import { casKeepingTtl, DirEntry, type IndexedDirEntries, type KvOp } from "../../wire/kv/structs.ts";
 import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { findKeys, isSearch } from "./kv-find.ts";
 import { isHistoryRead, readHistory } from "./kv-history-routes.ts";
@@ -16,6 +16,7 @@ import {
   checkBodyLength,
   missingKey,
   checkKeyName,
+  keepsTtl,
   ttlNs,
   parseUint,
   parseUint64,
@@ -29,7 +30,7 @@ import { jsonResponse, plainResponse, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { coordinationWrite, isCoordinationWrite } from "./kv-writes.ts";
-import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/requests.ts";
+import { indexHeader, parseIdempotencyKey, parseRepetition, rethrowRefusal } from "../locks/requests.ts";
 import { EntryWithItem } from "../../wire/queues/item-copy.ts";
 import { withItemCopy } from "../queues/item-copies.ts";
 import { features } from "../../wire/gossip/features.ts";
@@ -160,7 +161,8 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
       : query.has("cas")
         ? "cas"
         : "set";
-  const ttl = query.has("ttl") ? ttlNs(query.get("ttl"), context) : 0;
+  const isTtlKept = keepsTtl(request);
+  const ttl = query.has("ttl") && !isTtlKept ? ttlNs(query.get("ttl"), context) : 0;
   const session = op === "unlock" ? query.get("release") : query.get("acquire");
 
   checkBodyLength(request, context.kvValueBytesMax, "limits.kv_max_value_size");
@@ -183,13 +185,17 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   if (request.search !== "" && isCoordinationWrite(query)) {
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });
   }
-  return await applyWrite(request, context, { Op: op, DirEnt, TTL: ttl });
+  return await applyWrite(request, context, { Op: isTtlKept ? casKeepingTtl : op, DirEnt, TTL: ttl });
 }
 
 async function applyWrite(
   request: RoutedRequest,
   context: HttpContext,
-  { Op, DirEnt, TTL }: { readonly Op: KvOp; readonly DirEnt: DirEntry; readonly TTL: number },
+  {
+    Op,
+    DirEnt,
+    TTL,
+  }: { readonly Op: KvOp | typeof casKeepingTtl; readonly DirEnt: DirEntry; readonly TTL: number },
 ): Promise<HttpResponse> {
   const isLockOperation = Op === "lock" || Op === "unlock";
   const IdempotencyKey = isLockOperation ? "" : parseIdempotencyKey(request);
@@ -202,12 +208,12 @@ async function applyWrite(
     ReturnsIndex: true,
     Stamp: null,
     IdempotencyKey,
-    Idempotency: null,
+    Idempotency: parseRepetition(request),
   });
   const reply = await (IdempotencyKey === "" ? pending : pending.catch(rethrowRefusal));
   if (typeof reply === "number") return jsonResponse(request, "true", indexHeader(reply));
   // Consul's servers reply `false` to an unconditional write.
-  const isConditional = isLockOperation || Op === "cas" || Op === "delete-cas";
+  const isConditional = isLockOperation || Op === "cas" || Op === casKeepingTtl || Op === "delete-cas";
   return jsonResponse(request, String(reply || !isConditional));
 }
 

@@ -25,6 +25,7 @@ import {
   parseDelayNs,
   parseIdempotencyKey,
   parsePositive,
+  parseRepetition,
   parseWaitMs,
   rethrowRefusal,
   statusResponse,
@@ -58,6 +59,7 @@ export async function coordinationWrite(
     Ops,
     Token: tokenOf(request),
     IdempotencyKey: Verb === "renew" ? "" : parseIdempotencyKey(request),
+    Idempotency: parseRepetition(request),
   });
 
   const method = Verb === "renew" ? keyRenew : txnApplyExtended;

@@ -22,6 +22,7 @@ import { missingKey } from "../kv/kv-params.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { delayProblem } from "../../domain/queues.ts";
+import type { TxnRequest } from "../../wire/txn/structs.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 
 /** Omits the header for 0, which stands for a server that reports no index. */
@@ -88,6 +89,12 @@ export function parseIdempotencyKey(request: RoutedRequest): string {
   if (key === undefined) return "";
   if (key !== "" && key.length <= idempotencyKeyLengthMax) return key;
   throw new HttpError(400, `Invalid ${name}: expected 1 to ${idempotencyKeyLengthMax} characters`);
+}
+
+/** Returns `null` for a first attempt. Throws `HttpError` 400. */
+export function parseRepetition({ query }: RoutedRequest): TxnRequest["Idempotency"] {
+  if (!query.has("idempotency-age")) return null;
+  return { ID: "", Digest: "", TimeMs: 0, AgeMs: parseWaitMs(query, "idempotency-age") };
 }
 
 export function parseTarget(request: RoutedRequest): { readonly Key: ByteString; readonly Session: string } {

@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { receiptLifetimeMs, receiptsBytesMax, receiptsMax } from "../../domain/kv-limits.ts";
+import { must } from "../../lib/assert.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { wallMs } from "../../lib/clock.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
@@ -7,9 +8,10 @@ import { Server } from "../../server/server.ts";
 import { IdempotencyGate } from "../../server/txn/idempotency-gate.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { receipts, recordReceipt } from "../../state/txn/receipts.ts";
+import { receipts, recordReceipt, shrinkReceipts } from "../../state/txn/receipts.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { txnApply } from "../../wire/rpc/methods.ts";
-import { TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
+import { TxnRequest, TxnResponse, TxnResult } from "../../wire/txn/structs.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 import { clientOf } from "../testing/in-process.ts";
 
@@ -142,6 +144,72 @@ test("the number of receipts is bounded", () => {
     recordReceipt(store, TxnRequest.make({ Idempotency }), TxnResponse.make({ Index }));
   }
   expect([receipts.scan(store).size, receipts.has(store, "1")]).toEqual([receiptsMax, false]);
+}, 60_000);
+
+/** Records the receipts of other callers' writes, with the time and the rules of the first one. */
+function flood(world: World, { count, resultCount = 0 }: { count: number; resultCount?: number }): void {
+  const { TimeMs, OutlastsResults } = must(receipts.all(world.store)[0], "a write has a receipt");
+  const Results = Array.from({ length: resultCount }, () => TxnResult.make({ KV: DirEntry.zero }));
+  for (let Index = 1_000; Index < 1_000 + count; Index += 1) {
+    const Idempotency = { ID: String(Index), Digest: "", TimeMs, OutlastsResults };
+    recordReceipt(world.store, TxnRequest.make({ Idempotency }), TxnResponse.make({ Index, Results }));
+  }
+}
+
+test("large responses evict older results, but not their keys", async () => {
+  const world = await World.open();
+  await world.text(add);
+  flood(world, { count: 600, resultCount: 128 });
+
+  expect(receipts.bytes(world.store)).toBeWithin(receiptsBytesMax - 100_000, receiptsBytesMax + 1);
+  expect(receipts.get(world.store, "1599")?.Response?.Results).toHaveLength(128);
+  expect(await world.text(add)).toMatch(/^422 .* was applied/u);
+  expect(await world.text("GET kv/k?raw")).toBe("1");
+});
+
+test("beside an older server, receipts are evicted as that one does it", async () => {
+  const world = await World.open();
+  const member = testPool.localMember();
+  world.members.push({ ...member, name: "old", tags: { ...member.tags, ft_proconsul: "15" } });
+  await world.text(add);
+  flood(world, { count: 600, resultCount: 128 });
+  Array.from(shrinkReceipts(world.store, 2_000, 1_000_000));
+
+  expect(receipts.all(world.store).filter(({ Response }) => Response === null)).toEqual([]);
+});
+
+test.each([
+  "PUT kv/k?add=1&ttl=100h&idempotency-key=b",
+  "PUT kv/k?cas=0&idempotency-key=b",
+  "DELETE kv/k?idempotency-key=b",
+  "PUT txn?idempotency-key=b",
+])("%s is refused if a quota has evicted keys of its age", async (line) => {
+  const [first, world] = [await World.open(), await World.open()];
+  await first.text(add);
+  flood(first, { count: 20, resultCount: 1 });
+  Array.from(shrinkReceipts(first.store, 2_000, 5_000));
+  expect(receipts.scan(first.store).size).toBe(21);
+  Array.from(shrinkReceipts(first.store, 2_000, 1_000));
+  await world.context.consensus.restore((await first.context.consensus.snapshot()).state);
+  const body = line.includes("txn") ? [{ KV: { Verb: "add", Key: "k", Delta: 1 } }] : "";
+  const repeat = (age: string): Promise<string> => world.text(`${line}&idempotency-age=${age}`, body);
+
+  expect(await repeat("1ms")).toStartWith("500 The write may have been applied");
+  await world.clock.pass(60_000);
+  expect(await repeat("50s")).toStartWith("500 The write may have been applied");
+  expect(await world.text("GET kv/k?raw")).toBe("1");
+  expect(await repeat("40s")).not.toStartWith("500");
+});
+
+test("a repetition whose key the limit has evicted is refused, and so is one beyond the lifetime", async () => {
+  const world = await World.open();
+  expect(await world.text(`${add}&idempotency-age=10m`)).toStartWith("500");
+  expect([await world.text(`${add}&idempotency-age=1s`), await world.text(add)]).toEqual(["1", "1"]);
+  flood(world, { count: receiptsMax });
+
+  expect(receipts.scan(world.store).size).toBe(receiptsMax);
+  expect(await world.text(`${add}&idempotency-age=1s`)).toStartWith("500 The write may have been applied");
+  expect(await world.text("GET kv/k?raw")).toBe("1");
 }, 60_000);
 
 test("a repeated check-and-set succeeds without a write, within permissions and quotas", async () => {

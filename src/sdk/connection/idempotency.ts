@@ -16,6 +16,8 @@ export function withIdempotencyKey(request: ClassifiedRequest, given: string | u
   const key = given ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
   return {
     ...request,
+    // Only a caller's own key is a promise to apply the write once.
+    traits: given === undefined ? traits : { ...traits, features: [...traits.features, "proconsul"] },
     target: withParameter(target, "idempotency-key", key),
     route: { ...route, query: { ...route.query, "idempotency-key": key } },
   };

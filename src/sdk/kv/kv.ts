@@ -17,7 +17,7 @@ import { errorListenerOf } from "../changes.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { checkKeys, toKey } from "../keys.ts";
-import { bytesCodec, decodeValue, jsonCodec } from "./codecs.ts";
+import { bytesCodec, decodeValue, encodeChange, jsonCodec } from "./codecs.ts";
 import type {
   KvCasOptions,
   KvCodec,
@@ -78,12 +78,7 @@ export class Kv<T> {
 
   /** Reads a value with its metadata; `undefined` if the key does not exist. */
   async entry(key: string, options: CallOptions = {}): Promise<KvEntry<T> | undefined> {
-    const path = this.#path(key);
-    const {
-      found: [pair],
-    } = await this.#exchange.query(`kv.get ${path}`, options, (client, reading) =>
-      readKey(client, path, reading),
-    );
+    const pair = await this.#read(key, options);
     if (pair === undefined) return undefined;
     return {
       key,
@@ -117,19 +112,14 @@ export class Kv<T> {
 
   /** Writes a value. Returns false only if `cas` does not match. */
   async put(key: string, value: T, options: KvPutOptions = {}): Promise<boolean> {
-    const { cas, flags = 0, ttlMs } = options;
-    const write: KvWrite = {
-      key: this.#path(key),
-      value: this.#codec.encode(value),
-      flags: BigInt(flags),
-      condition: cas === undefined ? { kind: "always" } : { kind: "cas", modifyIndex: BigInt(cas) },
-      ttlMs,
-    };
-    return await this.#exchange.write(`kv.put ${write.key}`, options, (client) => kvPut(client, write));
+    return await this.#write({ key: this.#path(key), value: this.#codec.encode(value) }, options);
   }
 
   /**
    * Updates a value atomically and returns the result: `kv.json<number>().update("visits", (n = 0) => n + 1)`.
+   *
+   * The key keeps its flags and its expiry. A JSON document keeps the digits that a number cannot hold, and the fields
+   * that the parser drops; if it cannot, the call rejects with `INVALID_VALUE`.
    *
    * `change` runs again whenever another writer came first, so it must have no side effects. Returning `undefined`
    * leaves the key as it is. Rejects with `CONFLICT` if the conflicts last for `timeoutMs`. It does not run again
@@ -154,11 +144,19 @@ export class Kv<T> {
     const endMs = clock.monotonicMs() + this.#exchange.timeoutMs(options);
     for (let attempt = 1; ; attempt += 1) {
       // A stale read would only cause a conflict.
-      const entry = await this.entry(key, { ...options, consistency: "default" });
-      const value = await change(entry?.value);
-      if (value === undefined) return entry?.value;
-      const condition = { cas: entry?.modifyIndex ?? 0, flags: entry?.flags };
-      if (await this.put(key, value, { ...options, ...condition })) return value;
+      const pair = await this.#read(key, { ...options, consistency: "default" });
+      const current = pair && this.#decode(pair);
+      const value = await change(current);
+      if (value === undefined) return current;
+
+      const write = {
+        key: this.#path(key),
+        value: pair === undefined ? this.#codec.encode(value) : encodeChange(this.#codec, value, pair),
+        keepsTtl: pair?.ExpiresAt !== undefined,
+      };
+      if (await this.#write(write, { ...options, cas: pair?.ModifyIndex ?? 0, flags: pair?.Flags }))
+        return value;
+
       const delayMs = Math.random() * backoffMs(backoff, attempt - 1);
       if (clock.monotonicMs() + delayMs >= endMs) {
         const message = `kv.update ${this.#path(key)}: other writers changed the key during all ${attempt} attempts`;
@@ -252,6 +250,25 @@ export class Kv<T> {
     return await this.#exchange.write(`kv.revert ${path}`, options, (client) =>
       kvRevert(client, { key: path, version, cas: options.cas }),
     );
+  }
+
+  async #read(key: string, options: CallOptions): Promise<KvPair | undefined> {
+    const path = this.#path(key);
+    const { found } = await this.#exchange.query(`kv.get ${path}`, options, (client, reading) =>
+      readKey(client, path, reading),
+    );
+    return found[0];
+  }
+
+  #write(content: Pick<KvWrite, "key" | "value" | "keepsTtl">, options: KvPutOptions): Promise<boolean> {
+    const { cas, flags = 0, ttlMs } = options;
+    const write: KvWrite = {
+      ...content,
+      flags: BigInt(flags),
+      condition: cas === undefined ? { kind: "always" } : { kind: "cas", modifyIndex: BigInt(cas) },
+      ttlMs,
+    };
+    return this.#exchange.write(`kv.put ${write.key}`, options, (client) => kvPut(client, write));
   }
 
   async *#watch<V>(source: Source<V>, options: WatchOptions): AsyncGenerator<V, void, void> {

@@ -23,14 +23,16 @@ import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
 import { type KeyWrite, admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
 import { Refusal } from "../../state/store/refusal.ts";
+import { casKeepingTtl } from "../../wire/kv/structs.ts";
 import { kvIdempotency } from "../txn/idempotency-gate.ts";
 import { addsValue } from "../space/new-data.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import { entryKey } from "../../wire/rpc/patches/row-keys.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
-async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+async function apply(server: ServerContext, given: KVSRequest, caller: Caller): Promise<boolean | number> {
   const startMs = server.clock.monotonicMs();
+  const request = given.Op === casKeepingTtl ? { ...given, Op: "cas", KeepsTtl: true } : given;
   const { Op, DirEnt, ReturnsIndex } = request;
   const isPossible = kvPreApply(server, caller, { verb: Op, entry: DirEnt });
   const leader = { server, scope: caller.scope };
@@ -39,7 +41,7 @@ async function apply(server: ServerContext, request: KVSRequest, caller: Caller)
     body: ReturnsIndex ? { ...request, ReturnsIndex: false } : request,
     author: { kind: "caller", caller },
     addsData: (isSpent) => addsValue(caller.scope, { Verb: Op, DirEnt, TTL: request.TTL }, isSpent),
-    idempotency: kvIdempotency(request),
+    idempotency: kvIdempotency(given),
     around:
       Op === "delete-tree" && caller.scope.namespace !== ""
         ? (body, log) => shrinkTree({ server, caller }, request).then(() => log(body))

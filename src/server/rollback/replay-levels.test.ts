@@ -26,6 +26,8 @@ import { overrideCommand } from "../../fsm/overrides/command.ts";
 import { OverrideCommand } from "../../wire/overrides/structs.ts";
 import { completeCommand } from "../../ports/consensus.ts";
 import { invitationCommand } from "../../fsm/joining/command.ts";
+import { kvsCommand } from "../../fsm/kv/commands.ts";
+import { KVSRequest } from "../../wire/kv/structs.ts";
 import { InvitationCommand } from "../../wire/joining/invitations.ts";
 
 type Feature = keyof typeof features;
@@ -54,6 +56,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   ranges: "only reads",
   receipts: "a receipt never decides the effect of a command",
   plainReceipts: "a receipt never decides the effect of a command",
+  lastingReceipts: "a receipt never decides the effect of a command",
   checksums: "older servers skip its command",
   unsyncedTag: "only delays a registration",
   updateSequences: "never enters the log",
@@ -96,6 +99,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   invitations: [encodeCommand(invitationCommand, InvitationCommand.make({ Op: "delete" }))],
   ephemeralMachines: "the stored rows keep older servers out",
   nameReuse: [encodeCommand(invitationCommand, InvitationCommand.make({ Op: "delete", Replaces: "a" }))],
+  keptTtls: [encodeCommand(kvsCommand, KVSRequest.make({ Op: "cas", KeepsTtl: true }))],
   overrides: [encodeCommand(overrideCommand, OverrideCommand.make({ Op: "expire" }))],
   queueAdvances: [Uint8Array.of(advanceCommand.type, emptyMap)],
   queues: [

@@ -2,7 +2,7 @@
  * Keeps a repeated write out of the log, and responds with the outcome of the first.
  *
  * A leader accepts writes only after it has applied the entries of earlier terms. An earlier delivery therefore has a
- * receipt, is in flight here, or will never commit.
+ * receipt, is in flight here, or will never commit, unless its receipt was evicted.
  */
 import { createHash } from "node:crypto";
 import * as codes from "../../domain/errors/codes.ts";
@@ -10,14 +10,15 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { isExpired, lastReceiptMs, receipts } from "../../state/txn/receipts.ts";
+import { evictedThroughMs, isExpired, lastReceiptMs, receipts } from "../../state/txn/receipts.ts";
+import { features } from "../../wire/gossip/features.ts";
 import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { TxnRequest, type TxnResponse, TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
 import { KVSRequest } from "../../wire/kv/structs.ts";
 
 interface Leader {
-  readonly server: { readonly clock: Clock; readonly consensus: Pick<Consensus, "status"> };
+  readonly server: { readonly clock: Clock; readonly consensus: Pick<Consensus, "status" | "gate"> };
   readonly scope: Scope;
 }
 
@@ -25,30 +26,41 @@ interface Leader {
 export interface Idempotency {
   readonly key: string;
   readonly Digest: string;
+  /** Time since the first attempt, if the caller has marked the request as a repetition. */
+  readonly ageMs: number | undefined;
 }
 
 export type ReceiptHead = NonNullable<TxnRequest["Idempotency"]>;
 
 const digestBytes = 16;
+/** Allows for the time from the caller to the leader, in which an agent and a follower may each hold a request. */
+const transitMs = 15_000;
 
 export class IdempotencyGate {
   readonly #inFlight = new Map<string, { readonly Digest: string; readonly outcome: Promise<unknown> }>();
   #epoch = "";
   #offsetMs = 0;
 
-  /** The caller must have authorized the request. Rejects like `run`, or with `RpcError` for a used key. */
+  /** The caller must have authorized the request. Rejects like `run`, or with `RpcError` for a used or forgotten key. */
   async apply<Result>(
     leader: Leader,
-    { key, Digest }: Idempotency,
+    { key, Digest, ageMs }: Idempotency,
     { run, replay }: { run(head: ReceiptHead): Promise<Result>; replay(response: TxnResponse): Result },
   ): Promise<Result> {
     const head = { ID: digest(key), Digest, TimeMs: this.#nowMs(leader) };
     const name = `${leader.scope.namespace}/${head.ID}`;
-    const stored = receipts.get(leader.scope.unwatched("a write does not block"), head.ID);
+    const scope = leader.scope.unwatched("a write does not block");
+    const stored = receipts.get(scope, head.ID);
     const receipt = stored === undefined || isExpired(stored, head.TimeMs) ? undefined : stored;
     const earlier = this.#inFlight.get(name) ?? receipt;
     if (earlier === undefined) {
-      const outcome = run(head).finally(() => this.#inFlight.delete(name));
+      if (ageMs !== undefined && head.TimeMs - ageMs - transitMs <= evictedThroughMs(scope, head.TimeMs)) {
+        throw new RpcError(
+          `${codes.forgottenKey.text}: the servers no longer have the idempotency keys of its age`,
+        );
+      }
+      const OutlastsResults = leader.server.consensus.gate.has(features.lastingReceipts) || undefined;
+      const outcome = run({ ...head, OutlastsResults }).finally(() => this.#inFlight.delete(name));
       this.#inFlight.set(name, { Digest: head.Digest, outcome });
       return outcome;
     }
@@ -57,7 +69,7 @@ export class IdempotencyGate {
     if ("outcome" in earlier) return earlier.outcome as Promise<Result>;
     if (earlier.Response !== null) return replay(earlier.Response);
     throw new RpcError(
-      `${codes.usedKey.text}: the transaction was applied at index ${earlier.Index}, but its results are not stored`,
+      `${codes.usedKey.text}: ${codes.resultsNotStored.text} at index ${earlier.Index}, but its results are not stored`,
     );
   }
 
@@ -76,18 +88,23 @@ export class IdempotencyGate {
 
 /** Returns `undefined` without an idempotency key. */
 export function txnIdempotency(
-  request: Pick<TxnRequest, "Ops" | "Branches" | "IdempotencyKey">,
+  request: Pick<TxnRequest, "Ops" | "Branches" | "IdempotencyKey"> & Partial<Pick<TxnRequest, "Idempotency">>,
 ): Idempotency | undefined {
   const key = request.IdempotencyKey;
-  return key === "" ? undefined : { key, Digest: digestOps(request) };
+  return key === "" ? undefined : { key, Digest: digestOps(request), ageMs: request.Idempotency?.AgeMs };
 }
 
 /** Returns `undefined` without a key, and for a lock operation: a replayed `lock` would report a lock that was lost. */
-export function kvIdempotency({ IdempotencyKey: key, Op, DirEnt, TTL }: KVSRequest): Idempotency | undefined {
+export function kvIdempotency(request: KVSRequest): Idempotency | undefined {
+  const { IdempotencyKey: key, Op, DirEnt, TTL } = request;
   if (key === "" || Op === "lock" || Op === "unlock") return undefined;
   // Stored receipts fix this encoding. The prefix keeps a transaction from matching a receipt without results.
   const Ops = [TxnOp.make({ KV: TxnKVOp.make({ Verb: `kvs-${Op}`, DirEnt, TTL }) })];
-  return { key, Digest: digestOps({ Ops, Branches: null, IdempotencyKey: key }) };
+  return {
+    key,
+    Digest: digestOps({ Ops, Branches: null, IdempotencyKey: key }),
+    ageMs: request.Idempotency?.AgeMs,
+  };
 }
 
 /** The key, which is not stored, salts the digest. A snapshot would otherwise confirm guesses of a purged value. */

@@ -11,7 +11,7 @@ import {
   receiptsBytesMax,
   receiptsMax,
 } from "../../domain/kv-limits.ts";
-import { assert } from "../../lib/assert.ts";
+import { assert, must } from "../../lib/assert.ts";
 import type { Receipt, TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
@@ -25,17 +25,24 @@ const indexDigits = 16;
 /** Keeps the first write after a quiet period short. */
 const expiriesPerWriteMax = 1024;
 
+/** ID of the row that has the time of the last receipt that was evicted early. No digest is this short. */
+const markId = "evicted";
+
 const indexKeyOf = (index: number): string => String(index).padStart(indexDigits, "0");
 
 function resultsBytes(response: TxnResponse | null): number {
   return (response?.Results ?? []).reduce((sum, { KV }) => sum + overheadBytes + (KV?.Key.length ?? 0), 0);
 }
 
-export const receipts = new Table<Receipt, never, "byIndex">({
+export const receipts = new Table<Receipt, never, "byIndex" | "withResults">({
   name: "receipts",
   level: "scope",
   key: ({ ID }) => ID,
-  unique: { byIndex: ({ Index }) => indexKeyOf(Index) },
+  unique: {
+    byIndex: ({ Index }) => indexKeyOf(Index),
+    withResults: ({ Index, Response }) =>
+      (Response?.Results?.length ?? 0) > 0 ? indexKeyOf(Index) : undefined,
+  },
   hasNoLastIndex: true,
   bytesOf: ({ Response }) => overheadBytes + resultsBytes(Response),
 });
@@ -44,9 +51,18 @@ export function isExpired({ TimeMs }: Receipt, nowMs: number): boolean {
   return nowMs - TimeMs >= receiptLifetimeMs;
 }
 
+function lastReceipt(scope: Scope): Receipt | undefined {
+  return receipts.scanIndex(scope, "byIndex").lastBefore("9".repeat(indexDigits));
+}
+
 /** Returns 0 without a receipt. */
 export function lastReceiptMs(scope: Scope): number {
-  return receipts.scanIndex(scope, "byIndex").lastBefore("9".repeat(indexDigits))?.TimeMs ?? 0;
+  return lastReceipt(scope)?.TimeMs ?? 0;
+}
+
+/** Returns the time up to which a write may have lost its receipt. */
+export function evictedThroughMs(scope: Scope, nowMs: number): number {
+  return Math.max(receipts.get(scope, markId)?.TimeMs ?? -Infinity, nowMs - receiptLifetimeMs);
 }
 
 /** Stores the receipt of a committed write, and evicts expired and surplus ones of its namespace. */
@@ -67,6 +83,9 @@ export function recordReceipt(
     "a committed write has its receipt (RC3)",
   );
 
+  const outlastsResults = Idempotency.OutlastsResults === true;
+  if (outlastsResults) while (receipts.bytes(scope) > receiptsBytesMax && evictResults(scope, Index));
+
   for (let evicted = 0; ; evicted += 1) {
     const rows = receipts.scanIndex(scope, "byIndex");
     assert(rows.size === receipts.scan(scope).size, "each receipt has a log index of its own (RC4)");
@@ -77,8 +96,24 @@ export function recordReceipt(
 
     assert(!isSurplus || rows.size > 1, "a single receipt is within the limits (RC5)");
     assert(isSurplus || oldest.ID !== Idempotency.ID, "a write does not expire its own receipt (RC3)");
-    evict(scope, Index, oldest);
+    if (outlastsResults && !isExpired(oldest, Idempotency.TimeMs)) evictEarly(scope, Index);
+    else evict(scope, Index, oldest);
   }
+}
+
+/** Drops the oldest stored results, and keeps their key. Returns false if there are none. */
+function evictResults(scope: Scope, index: number): boolean {
+  const oldest = receipts.scanIndex(scope, "withResults").firstFrom("");
+  if (oldest !== undefined) receipts.put(scope, index, { ...oldest, Response: null });
+  return oldest !== undefined;
+}
+
+/** Evicts the oldest receipt before its time, and moves the mark to it. With index 0, the mark is the first to expire. */
+function evictEarly(scope: Scope, index: number): void {
+  const oldest = must(receipts.scanIndex(scope, "byIndex").firstFrom(indexKeyOf(1)), "a receipt is left");
+  evict(scope, index, oldest);
+  const TimeMs = Math.max(oldest.TimeMs, receipts.get(scope, markId)?.TimeMs ?? 0);
+  receipts.put(scope, index, { ID: markId, Digest: "", TimeMs, Index: 0, Response: null });
 }
 
 function evict(scope: Scope, index: number, receipt: Receipt): void {
@@ -87,12 +122,14 @@ function evict(scope: Scope, index: number, receipt: Receipt): void {
   assert(receipts.bytes(scope) <= bytesBefore - overheadBytes, "each eviction frees memory (RC6)");
 }
 
-/** Evicts the oldest receipts. */
+/** Evicts the oldest receipts, by the rules with which the last one was logged. */
 export function* shrinkReceipts(scope: Scope, index: number, bytesMax: number): SlicedWork<void> {
+  const outlastsResults = lastReceipt(scope)?.OutlastsResults === true;
   while (receipts.bytes(scope) > bytesMax) {
     const oldest = receipts.scanIndex(scope, "byIndex").firstFrom("");
     if (oldest === undefined) return;
-    evict(scope, index, oldest);
+    if (!outlastsResults) evict(scope, index, oldest);
+    else if (!evictResults(scope, index)) evictEarly(scope, index);
     yield;
   }
 }

@@ -68,7 +68,12 @@ const ranges = {
 const idempotencyRules =
   "Up to 128 characters, unique among all tokens of the namespace; " +
   "see [Retries](../build/retries.md). A repetition gets 422 if it differs, has `get` or " +
-  "catalog operations, or has over 64 KiB of results. An older agent or server on the request's path ignores the key.";
+  "catalog operations, or its results are no longer stored. An older agent or server on the request's path ignores the key.";
+const repetition = {
+  "idempotency-age": duration(
+    "Marks a repetition, with the time since the first attempt. It gets 500 if the servers [may have forgotten its key](../build/retries.md#limits).",
+  ),
+} as const;
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);
 const history = {
@@ -121,7 +126,9 @@ export const kvApi = area(
           ),
           acquire: text("Acquires the key's lock for this session."),
           release: text("Releases the lock that this session holds."),
-          ttl: duration("Deletes the key after this duration; see [Key TTLs](../build/kv.md#key-ttls)."),
+          ttl: duration(
+            "Deletes the key after this duration. With `cas`, `keep` leaves its expiry as it is; see [Key TTLs](../build/kv.md#key-ttls).",
+          ),
           renew: duration(
             "Gives a key that has a TTL this new one, without its value and without waking watchers.",
           ),
@@ -137,6 +144,7 @@ export const kvApi = area(
           "idempotency-key": text(
             `Applies a repeated request once. \`acquire\`, \`release\` and \`renew\` ignore it, since a replayed response would report a lock or a TTL that has ended. ${idempotencyRules}`,
           ),
+          ...repetition,
           delay: duration("With `sequence`: no worker gets the item for this long, at most `8760h`."),
           sequence: flag(
             "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",
@@ -156,6 +164,7 @@ export const kvApi = area(
           recurse: destructive(flag("Deletes all keys with this prefix.")),
           cas: integerParameter("Check-and-set: deletes only if the key's `ModifyIndex` equals this value."),
           "idempotency-key": text(`Applies a repeated request once. ${idempotencyRules}`),
+          ...repetition,
         },
         response: bool,
       },
@@ -250,6 +259,7 @@ export const txnApi = area(
           ...datacenter,
           ...consistency,
           "idempotency-key": text(`Applies a repeated request once. ${idempotencyRules}`),
+          ...repetition,
         },
         body: {
           name: "TxnBody",

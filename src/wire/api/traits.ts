@@ -14,8 +14,8 @@ import type { OperationOf, RouteName } from "./table.ts";
  */
 export type Repeat = "safe" | "keyed" | "never";
 
-/** An agent without the feature would ignore the parameter and still write, so clients probe for it first. */
-export type RequiredFeature = "coordination" | "delays";
+/** An agent without the feature would ignore the parameter and still succeed, so clients probe for it first. */
+export type RequiredFeature = "proconsul" | "coordination" | "delays";
 
 export interface Traits {
   readonly repeat?: Repeat;
@@ -44,18 +44,34 @@ export interface RouteTraits<Parameter extends PropertyKey = string> extends Tra
 export const nodeBoundPrefix = "/v1/agent/";
 
 const keyedByDefault = { receipts: "partial", defaultKey: "always" } as const;
+const ours = { feature: "proconsul" } as const;
 const renewal = { isRenewal: true } as const;
 
 /** A path here has at most one variable, at its end. */
 export const routeTraits: Readonly<Record<string, RouteTraits>> = {
+  "GET /v1/kv/{key}": {
+    parameters: {
+      at: ours,
+      start: ours,
+      end: ours,
+      reverse: ours,
+      match: ours,
+      locked: ours,
+      summary: ours,
+      versions: ours,
+      version: ours,
+      deleted: ours,
+    },
+  },
   "PUT /v1/kv/{key}": {
     repeat: "keyed",
     receipts: "all",
     otherParameters: { repeat: "never" },
     parameters: {
-      "idempotency-key": {},
+      "idempotency-key": ours,
+      "idempotency-age": {},
       flags: {},
-      ttl: {},
+      ttl: ours,
       cas: keyedByDefault,
       add: { ...keyedByDefault, feature: "coordination" },
       sequence: { ...keyedByDefault, feature: "coordination" },
@@ -72,9 +88,16 @@ export const routeTraits: Readonly<Record<string, RouteTraits>> = {
     repeat: "keyed",
     receipts: "all",
     otherParameters: { repeat: "never" },
-    parameters: { "idempotency-key": {}, recurse: {}, cas: {} },
+    parameters: { "idempotency-key": ours, "idempotency-age": {}, recurse: {}, cas: {} },
   },
-  "PUT /v1/txn": { repeat: "keyed", receipts: "partial", defaultKey: "by-verb" },
+  "PUT /v1/txn": {
+    repeat: "keyed",
+    receipts: "partial",
+    defaultKey: "by-verb",
+    parameters: { "idempotency-key": ours },
+  },
+  "PUT /v1/snapshot": { parameters: { "raise-index": ours, "raise-index-by": ours } },
+  "PUT /v1/catalog/deregister": { parameters: { sticky: ours } },
   "PUT /v1/queue/claim/{key}": { repeat: "safe", waitsFor: "item" },
   "PUT /v1/queue/ack/{key}": { repeat: "keyed", ...keyedByDefault },
   "PUT /v1/queue/release/{key}": { parameters: { delay: { feature: "delays" } } },

@@ -63,6 +63,7 @@ export const features = {
   clusterId:          { level: 15, audience: "peers",        unknownPeers: "block", text: "A cluster ID" },
   ephemeralMachines:  { level: 15, audience: "servers",      unknownPeers: "block", text: "An ephemeral invitation" },
   bareChanges:        { level: 16, audience: "peers",        unknownPeers: "block", text: "A history without values" },
+  lastingReceipts:    { level: 16, audience: "servers",      unknownPeers: "pass",  text: "A receipt that outlasts its results" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },
   coordination:       { level: 7,  audience: "until-logged", unknownPeers: "block", marker: "coordination",      text: codes.coordinationUnsupported.text },
@@ -80,6 +81,7 @@ export const features = {
   overrides:          { level: 13, audience: "until-logged", unknownPeers: "block", marker: "override",          text: "A drain or weight override" },
   invitations:        { level: 14, audience: "servers",      unknownPeers: "block", marker: "invitation",        text: "An invitation" },
   nameReuse:          { level: 15, audience: "servers",      unknownPeers: "block", marker: "name-reuse",        text: "Reusing a node name" },
+  keptTtls:           { level: 16, audience: "servers",      unknownPeers: "block", marker: "kept-ttl",          text: "Keeping a key's TTL" },
 } as const satisfies Record<string, Feature<string>>;
 
 export type LoggedFeature = Extract<(typeof features)[keyof typeof features], { marker: string }>["marker"];

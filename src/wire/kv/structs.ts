@@ -79,19 +79,31 @@ export type KvOp = "set" | "delete" | "delete-cas" | "delete-tree" | "cas" | "lo
 /** Hashes of an idempotency key and of its operations. `TimeMs` is on a clock that only receipts share. */
 export const receiptHead = { ID: str, Digest: str, TimeMs: uint } as const;
 
+/** Set by the leader: the write evicts results before keys. Requires `features.lastingReceipts`. */
+export const receiptRules = { OutlastsResults: rare(bool) } as const;
+export interface ReceiptRules {
+  readonly OutlastsResults?: boolean | undefined;
+}
+
+const ReceiptHead = struct("ReceiptHead", {
+  ...receiptHead,
+  ...receiptRules,
+  /** The only field that a caller sets: the time since its first attempt. It never reaches the log. */
+  AgeMs: rare(uint),
+}) as StructCodec<StructValue<typeof receiptHead> & ReceiptRules & { readonly AgeMs?: number | undefined }>;
+
 const wireOnly = { omitEmptyWire: true, json: null } as const;
 
 /** Fields of a write. The leader replaces `IdempotencyKey` with `Idempotency`. Older servers ignore both. */
 export const idempotent = {
   IdempotencyKey: field(str, wireOnly),
-  Idempotency: field(ptr(struct("ReceiptHead", receiptHead)), wireOnly),
+  Idempotency: field(ptr(ReceiptHead), wireOnly),
 } as const;
 
-/**
- * Argument of KVS.Apply and body of log command 2. `TTL` (nanoseconds) is a Proconsul extension. The leader converts it
- * to `ExpiresAt`, so it never reaches the log.
- */
-export const KVSRequest = struct("KVSRequest", {
+/** Requests a `cas` with `KeepsTtl`. An older leader refuses this operation, but would ignore the field. */
+export const casKeepingTtl = "cas-keep-ttl";
+
+const requestFields = {
   Datacenter: str,
   Op: str,
   DirEnt: DirEntry,
@@ -101,7 +113,17 @@ export const KVSRequest = struct("KVSRequest", {
   ReturnsIndex: field(bool, { omitEmptyWire: true, json: null }),
   ...stamped,
   ...idempotent,
-});
+} as const;
+
+/**
+ * Argument of KVS.Apply and body of log command 2. `TTL` (nanoseconds) is a Proconsul extension. The leader converts it
+ * to `ExpiresAt`, so it never reaches the log.
+ */
+export const KVSRequest = struct("KVSRequest", {
+  ...requestFields,
+  /** With `cas`: the entry keeps the expiry that it has when the command is applied. Requires `features.keptTtls`. */
+  KeepsTtl: rare(bool),
+}) as StructCodec<StructValue<typeof requestFields> & { readonly KeepsTtl?: boolean | undefined }>;
 export type KVSRequest = Infer<typeof KVSRequest>;
 
 /** Reply of KVS.Apply; see `ReturnsIndex`. */

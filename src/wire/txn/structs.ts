@@ -2,10 +2,17 @@
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, bytes, byteStr, durationNs, durationText, int, str, u64, uint } from "../schema/scalars.ts";
-import { added, field, struct } from "../schema/struct.ts";
+import { added, field, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { HealthCheck, Node } from "../structs/catalog.ts";
 import { queryMeta, queryOptions } from "../structs/common.ts";
-import { DirEntry, stamped, idempotent, receiptHead } from "../kv/structs.ts";
+import {
+  DirEntry,
+  stamped,
+  idempotent,
+  receiptHead,
+  receiptRules,
+  type ReceiptRules,
+} from "../kv/structs.ts";
 import { NodeService, RegisteredService } from "../definitions/service.ts";
 import { IntentionRequest } from "../structs/intention.ts";
 import { Session } from "../sessions/structs.ts";
@@ -169,8 +176,12 @@ export type KVBatchRequest = Infer<typeof KVBatchRequest>;
 export const KVBatchResponse = struct("KVBatchResponse", { Index: uint, Errors: list(TxnError) });
 export type KVBatchResponse = Infer<typeof KVBatchResponse>;
 
-/** A committed write with an idempotency key. `Response` is `null` if its results were not stored. */
-export const Receipt = struct("Receipt", { ...receiptHead, Index: uint, Response: ptr(TxnResponse) });
+const receiptFields = { ...receiptHead, Index: uint, Response: ptr(TxnResponse) } as const;
+
+/** A committed write with an idempotency key. `Response` is `null` if its results were not stored, or were evicted. */
+export const Receipt = struct("Receipt", { ...receiptFields, ...receiptRules }) as StructCodec<
+  StructValue<typeof receiptFields> & ReceiptRules
+>;
 export type Receipt = Infer<typeof Receipt>;
 
 /** The highest sequence key of a prefix that was ahead of the log: its number stood for `KeyIndex` at `Index`. */

@@ -1,6 +1,6 @@
 /** Reads a tree of keys from the JSON of `kv export`, or of the agent's API. */
 import { type KvEntry, kvImport, KvImportError } from "../../../client/kv/import.ts";
-import { isTtlIgnored } from "../../../client/kv/kv.ts";
+import { requireProconsul } from "../../../client/agent/consul-agent.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
@@ -28,7 +28,7 @@ another namespace than the data does, nothing is imported.
 
 Keys are written in order. If one is rejected, the keys before it are written and the keys after
 it are not. More than 16 keys are written in transactions of up to 128. A key with "expiresAt"
-gets the TTL that remains, or is skipped if none does. Keys are not normalized: a//b and a/../b are
+gets the TTL that remains, or is skipped if none does. Keys are not normalized: a//b and a/b are
 distinct keys. On a terminal, an import of more than 20 keys prints their number instead of their names.
 
 A key with "item" is written as a delayed queue item or a dead letter. If the cluster cannot do that,
@@ -64,6 +64,12 @@ nothing is imported without -as-ready.`,
     });
 
     const client = await connect(context);
+    if (live.some(({ expiresAtMs }) => expiresAtMs !== undefined)) {
+      await orFail(
+        requireProconsul(client, '"expiresAt"'),
+        (reason) => `Error! Nothing was imported: ${reason}`,
+      );
+    }
     const entries = await admitItems(context, client, { entries: live, asReady: flags["as-ready"] });
     let writtenCount = 0;
     const count = entries.length;
@@ -97,10 +103,6 @@ nothing is imported without -as-ready.`,
     );
 
     if (!listsKeys) context.out(`Imported ${count.toLocaleString("en-US")} keys`);
-    const last = entries.findLast(({ expiresAtMs }) => expiresAtMs !== undefined);
-    if (last !== undefined && (await isTtlIgnored(client, last.key))) {
-      context.err("Warning: this agent does not support TTLs, so the keys with expiresAt are permanent");
-    }
     return 0;
   },
 });

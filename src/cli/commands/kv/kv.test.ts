@@ -309,34 +309,32 @@ describe("keys with a TTL", () => {
     }
   });
 
-  test("cause a warning if the agent ignores the TTL", async () => {
-    const text = JSON.stringify([pair("a", "1", { ExpiresAt })]);
-    expect((await run(["kv", "import", text], replying([pair("a", "1")]))).stderr).toContain("are permanent");
+  const writes = [
+    ["kv", "put", "-ttl=30s", "a", "1"],
+    ["kv", "import", JSON.stringify([pair("a", "1"), pair("b", "1", { ExpiresAt })])],
+  ];
+  const agent = (status: number): Parameters<typeof runFake>[1] => ({
+    respond: ({ target }) => (target === "/v1/status/coordination" ? { status, body: "" } : { body: "true" }),
+  });
+
+  test.each(writes)("stop %s %s at a Consul agent, before any write", async (...argv) => {
+    const { exit, stderr, sent } = await runFake(argv, agent(404));
+    expect([exit, sent.filter(({ method }) => method === "PUT")]).toEqual([1, []]);
+    expect(stderr).toContain("a Consul agent would ignore");
+  });
+
+  test.each(writes)("pass with %s %s where the probe is blocked", async (...argv) => {
+    expect(await runFake(argv, agent(403))).toMatchObject({ exit: 0, stderr: "" });
   });
 });
 
-test("kv put -ttl warns if the agent ignores it, and rejects a TTL below 1ms", async () => {
-  const respond = ({ method }: { readonly method: string }): { body: string } => ({
-    body: method === "PUT" ? "true" : '[{"Key":"a"}]',
-  });
-  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { respond });
-  expect(sent[0]?.target).toBe("/v1/kv/a?ttl=30000ms");
-  expect(stderr).toBe("Warning: this agent does not support TTLs, so the key is permanent\n");
+test("kv put -ttl asks only the agent before it writes, and rejects a TTL below 1ms", async () => {
+  const respond = () => ({ body: "true", headers: { "x-proconsul-version": "1.0.0" } });
+  const { sent } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { respond });
+  expect(sent.map(({ target }) => target)).toEqual(["/v1/agent/version", "/v1/kv/a?ttl=30000ms"]);
   expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { respond })).toMatchObject({
     exit: 1,
     sent: [],
-  });
-});
-
-test("kv put -ttl succeeds if only the read after the write fails", async () => {
-  const outcome = await run(["kv", "put", "-ttl=30s", "a", "1"], {
-    respond: ({ method }) =>
-      method === "PUT" ? { body: "true" } : { status: 500, body: "No cluster leader" },
-  });
-  expect(outcome).toEqual({
-    exit: 0,
-    stdout: "Success! Data written to: a\n",
-    stderr: "Warning: could not verify the TTL: Unexpected response code: 500 (No cluster leader)\n",
   });
 });
 
@@ -357,4 +355,26 @@ test("kv get -detailed shows the expiry time of a key with a TTL", async () => {
   const world = replying([pair("a", "1", { ExpiresAt: "2999-01-01T00:00:00Z" })]);
   const { stdout } = await run(["kv", "get", "-detailed", "a"], world);
   expect(stdout).toContain("\nExpiresAt        2999-01-01T00:00:00.000Z\n");
+});
+
+test.each([
+  [
+    422,
+    "The idempotency key was already used: the transaction was applied at index 7",
+    "The write was applied,",
+  ],
+  [500, "The write may have been applied: the servers", "Check the data before you repeat"],
+])("kv add repeats with its age, and offers no key after status %d", async (status, body, text) => {
+  const replies = [
+    { status: 502, body: "" },
+    { status, body },
+  ];
+  const probe = { body: "true", headers: { "x-proconsul-receipts": "all" } };
+  const { exit, stderr, sent } = await runFake(["kv", "add", "n"], {
+    respond: ({ method }) => (method === "PUT" ? replies.shift() : undefined) ?? probe,
+  });
+
+  const writes = sent.filter(({ method }) => method === "PUT");
+  expect(writes.map(({ target }) => target.includes("idempotency-age="))).toEqual([false, true]);
+  expect([exit, stderr.includes(text), stderr.includes("-idempotency-key")]).toEqual([1, true, false]);
 });

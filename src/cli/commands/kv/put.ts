@@ -1,10 +1,8 @@
 /** Writes a key. */
-import type { HttpClient } from "../../../client/http/http-client.ts";
-import { isTtlIgnored, kvPut, type KvCondition } from "../../../client/kv/kv.ts";
+import { requireProconsul } from "../../../client/agent/consul-agent.ts";
+import { kvPut, type KvCondition } from "../../../client/kv/kv.ts";
 import { unreachable } from "../../../lib/assert.ts";
-import { ProconsulError } from "../../../lib/errors.ts";
 import { optionHint } from "../../../lib/go/flag-hints.ts";
-import { withoutUrlSecrets } from "../../../lib/text/secret-text.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadDataSource, textOfSource } from "../../data-source.ts";
@@ -28,7 +26,7 @@ const flags = {
   "modify-index": uintFlag("ModifyIndex that the key must have, together with -cas."),
   session: stringFlag("Session to hold the key with, for -acquire and -release."),
   ttl: optionalDurationFlag(
-    "Delete the key after this time, such as 30s. A later write without -ttl makes it permanent. Requires Proconsul servers.",
+    "Delete the key after this time, such as 30s. A later write without -ttl makes it permanent. Requires Proconsul.",
     "duration",
   ),
   acquire: boolFlag("Lock the key with the -session given; creates the key if needed."),
@@ -66,17 +64,6 @@ const successes: Readonly<Record<KvCondition["kind"], string>> = {
   acquire: "Lock acquired on",
   release: "Lock released on",
 };
-
-/** Reads the key back to verify its TTL. A failed read must not fail the command: the write has succeeded. */
-async function ttlWarning(client: HttpClient, key: string): Promise<string | undefined> {
-  try {
-    const isIgnored = await isTtlIgnored(client, key);
-    return isIgnored ? "this agent does not support TTLs, so the key is permanent" : undefined;
-  } catch (error) {
-    if (!(error instanceof ProconsulError)) throw error;
-    return `could not verify the TTL: ${withoutUrlSecrets(error.message)}`;
-  }
-}
 
 export const kvPutCommand = defineCommand({
   usage: "kv put [options] KEY [DATA]",
@@ -117,6 +104,9 @@ the value is empty.`,
     const wanted = condition(values);
 
     const client = await connect(context);
+    if (ttlMs !== undefined) {
+      await orFail(requireProconsul(client, "-ttl"), (reason) => `Error! Failed writing data: ${reason}`);
+    }
     const done = await orFail(
       kvPut(client, { key, value, flags: values.flags, ttlMs, condition: wanted }),
       (reason) =>
@@ -137,8 +127,6 @@ the value is empty.`,
       );
     }
 
-    const warning = ttlMs === undefined ? undefined : await ttlWarning(client, key);
-    if (warning !== undefined) context.err(`Warning: ${warning}`);
     return 0;
   },
 });

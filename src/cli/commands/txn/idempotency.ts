@@ -1,6 +1,6 @@
 import { StatusError, UnsupportedError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { coverageOf, isRefusal } from "../../../client/http/receipts.ts";
+import { coverageOf, finalOutcomeOf, isRefusal } from "../../../client/http/receipts.ts";
 import { noFeatureText, probeCoordination } from "../../../client/locks/support.ts";
 import { backoffMs } from "../../../lib/async/backoff.ts";
 import type { Clock } from "../../../lib/clock.ts";
@@ -18,6 +18,12 @@ const keyBytes = 18;
 /** Time for which a write is repeated. Outlasts an election or an agent's restart. */
 const repeatMs = 30_000;
 const backoff = { firstMs: 100, maxMs: 1_500 };
+
+const finalTexts = {
+  applied: () => "The write was applied, but the servers no longer store its result. Do not repeat it.",
+  unknown: (message: string) => `${message}\nCheck the data before you repeat the command.`,
+  "not-applied": (message: string) => message,
+} as const;
 
 export const idempotencyFlags = {
   "idempotency-key": stringFlag(
@@ -73,8 +79,9 @@ export async function writeOnce<Result>(
       progress.isProbing = false;
 
       if (features.includes("delays")) await requireDelays(write.client, variable);
+      const attempt = delivery.withAge(request);
       const takeBack = delivery.recordAttempt(probe.isSupported ? coverageOf(probe) : undefined);
-      const reply = await transport.send(request);
+      const reply = await transport.send(attempt);
       if (isRefusal(reply.status)) takeBack();
       // A response that breaks off is repeated like a lost one.
       return bufferReply(reply);
@@ -91,6 +98,8 @@ export async function writeOnce<Result>(
   } catch (error) {
     if (!(error instanceof ProconsulError) || error instanceof CommandFailure) throw error;
     const message = progress.isProbing ? explainQuery(error.message) : write.explain(error.message);
+    const outcome = finalOutcomeOf(error);
+    if (outcome !== undefined) throw new CommandFailure(finalTexts[outcome](message));
     throw tracked?.mayBeApplied === true ? unknownOutcome(message, given, key) : new CommandFailure(message);
   }
 }
