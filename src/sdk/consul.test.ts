@@ -317,7 +317,8 @@ test("a watch pauses when a route returns the same index without blocking", asyn
 
 test("reports what a Consul agent cannot do", async () => {
   const other = json([{ Key: "a/b", Value: "" }], "1");
-  const { consul } = consulWith([other, other, other, json(["a/b"], "1"), other]);
+  const absent = () => new Response("", { status: 404 });
+  const { consul } = consulWith([json({}), absent, other, other, json(["a/b"], "1"), other]);
   const { kv } = consul;
   expect(await rejection(kv.history("a/b"))).toThrow(expect.objectContaining({ code: "NOT_SUPPORTED" }));
   for (const read of [

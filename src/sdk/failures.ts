@@ -1,6 +1,7 @@
 /** Converts the errors of the underlying client to `ConsulError`. */
 import { StatusError } from "../client/http/errors.ts";
 import { isTransient, problemOf, type Problem } from "../client/http/problem.ts";
+import { finalOutcomeOf } from "../client/http/receipts.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { codeOfKind, ConsulError, type ConsulErrorCode } from "./errors.ts";
 import { ClientClosedError, closedError } from "./lifetime.ts";
@@ -25,6 +26,12 @@ const systemErrors = [
   ["ENOTFOUND", /ENOTFOUND|EAI_AGAIN|dns error/iu],
 ] as const;
 
+const finalCodes = {
+  applied: "RESULT_LOST",
+  unknown: "OUTCOME_UNKNOWN",
+  "not-applied": "BAD_REQUEST",
+} as const;
+
 /** Converts an internal error to a `ConsulError`; returns other errors unchanged. */
 export function toConsulError(error: unknown, call: Call): unknown {
   return error instanceof ProconsulError ? consulErrorOf(error, call) : error;
@@ -32,6 +39,15 @@ export function toConsulError(error: unknown, call: Call): unknown {
 
 /** Builds the public error for an internal one. */
 export function consulErrorOf(error: ProconsulError, call: Call): ConsulError {
+  const outcome = finalOutcomeOf(error);
+  if (outcome !== undefined && error instanceof StatusError) {
+    return new ConsulError(`${call.name}: ${error.message}`, {
+      code: finalCodes[outcome],
+      answer: error,
+      cause: error,
+    });
+  }
+
   const { name, host, idempotencyKey } = call;
   // A lock error wraps the failed request as its cause.
   const causes = causesOf(error);

@@ -6,6 +6,7 @@
  * repeats the writes that leave a receipt.
  */
 import { type RoutePath, apiRoute } from "../../client/http/route.ts";
+import { refuseConsul } from "../../client/agent/consul-agent.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { UnsupportedError } from "../../client/http/errors.ts";
@@ -45,6 +46,8 @@ interface Agent {
   readonly probes: Map<string | undefined, Probe>;
   /** Time at which the agent last showed that it knows the delays of queues. */
   delaysProbedMs: number;
+  /** Time at which the agent last showed that it is not Consul. */
+  identifiedMs: number;
 }
 
 interface Probe {
@@ -80,6 +83,7 @@ export class AgentPool {
       isPinging: false,
       probes: new Map(),
       delaysProbedMs: -Infinity,
+      identifiedMs: -Infinity,
     }));
     this.#clock = deps.clock;
     this.#pingTimeoutMs = deps.pingTimeoutMs ?? pingTimeoutMsDefault;
@@ -120,14 +124,16 @@ export class AgentPool {
       try {
         const probe = await this.#probe(agent, request);
         if (probe !== undefined && "status" in probe) return probe;
+        if (needsIdentity(request, probe)) await this.#identify(agent, request);
         const refusal = request.traits.features.includes("delays")
           ? await this.#probeDelays(agent, request)
           : undefined;
         if (refusal !== undefined) return refusal;
 
+        const attempt = delivery?.withAge(request) ?? request;
         takeBack = delivery?.recordAttempt(probe?.coverage);
         isSent = true;
-        const reply = await this.#exchange(agent, request);
+        const reply = await this.#exchange(agent, attempt);
         if (isRefusal(reply.status)) takeBack?.();
         return reply;
       } catch (error) {
@@ -179,6 +185,19 @@ export class AgentPool {
       );
     }
     return probe;
+  }
+
+  /** Throws `UnsupportedError` at a Consul agent. */
+  async #identify(agent: Agent, request: TrackedRequest): Promise<void> {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - agent.identifiedMs < probeCacheMs) return;
+    const get = async ({ path }: { readonly path: string }): Promise<HttpReply> => {
+      const reply = await this.#exchange(agent, probeOf(request, path, {}));
+      await readAll(reply.body, errorBytesMax);
+      return reply;
+    };
+    await refuseConsul(get, "an option of this call");
+    agent.identifiedMs = nowMs;
   }
 
   /** Reads a route that is missing in the agents that ignore delays. Returns the response if it is an error. */
@@ -289,6 +308,7 @@ export class AgentPool {
     agent.isUp = false;
     agent.probes.clear();
     agent.delaysProbedMs = -Infinity;
+    agent.identifiedMs = -Infinity;
     this.#leave(agent);
   }
 
@@ -309,6 +329,13 @@ export class AgentPool {
 
 function hasHostname({ address: { endpoint } }: AgentLink): boolean {
   return endpoint.kind === "tcp" && parseIp(endpoint.host) === undefined;
+}
+
+/** `recordAttempt` refuses the repetition of a write at a Consul agent, and keeps the first attempt's error. */
+function needsIdentity({ traits, delivery }: TrackedRequest, probe: Probe | undefined): boolean {
+  return (
+    traits.features.includes("proconsul") && probe?.hasCoordination !== true && delivery?.isRecorded !== true
+  );
 }
 
 /** Builds a read with the credentials and the signal of `request`. */

@@ -50,6 +50,41 @@ test("a write keeps its key through a restart and an election", async () => {
   expect([keys().length, new Set(keys()).size]).toEqual([4, 1]);
 });
 
+test("a repetition has its age, but not one after a refused connection", async () => {
+  const { consul, sent } = scripted([all], ["refused", "lost", [200, "7"]]);
+  await consul.counter("n").add();
+  const ages = sent.map((url) => url.searchParams.get("idempotency-age"));
+  expect(ages).toEqual([null, null, expect.stringMatching(/^\d+ms$/u) as string]);
+});
+
+test.each([
+  [422, "The idempotency key was already used: the transaction was applied at index 7", "RESULT_LOST"],
+  [422, "The idempotency key was already used for a different request", "BAD_REQUEST"],
+  [500, "rpc error making call: The write may have been applied: the servers", "OUTCOME_UNKNOWN"],
+] as const)("status %d with %s ends the repetition, and offers no key", async (status, text, expected) => {
+  const { consul, sent } = scripted([all], ["lost", [status, text]]);
+  const { code, retryable, idempotencyKey } = await failure(consul.counter("n").add());
+  expect([code, retryable, idempotencyKey, sent.length]).toEqual([expected, false, undefined, 2]);
+});
+
+test.each<[string, (consul: Consul) => Promise<unknown>]>([
+  ["a TTL", ({ kv }) => kv.put("a", "1", { ttlMs: 1_000 })],
+  ["an idempotency key", ({ kv }) => kv.delete("a", { idempotencyKey: "k" })],
+  ["a read at an index", (consul) => consul.get("/v1/kv/{key}", { key: "a", at: "7" })],
+  [
+    "a sticky removal",
+    (consul) => consul.put("/v1/catalog/deregister", { sticky: true, body: { Node: "n" } }),
+  ],
+])("%s is refused at a Consul agent", async (_, call) => {
+  const { consul, sent } = scripted([[404, ""]], [[200, "true"]]);
+  expect([(await failure(call(consul))).code, sent]).toEqual(["NOT_SUPPORTED", []]);
+});
+
+test("a check-and-set passes a Consul agent, and a TTL a blocked probe", async () => {
+  expect(await scripted([[404, ""]], [[200, "true"]]).consul.kv.put("a", "1", { cas: 0 })).toBe(true);
+  expect(await scripted([[403, ""]], [[200, "true"]]).consul.kv.put("a", "1", { ttlMs: 1 })).toBe(true);
+});
+
 test("a write whose response was lost goes to the next address", async () => {
   const { consul, sent } = scripted([all], ["lost", [200, "7"]], { address: ["a:1", "b:1"] });
   await consul.counter("n").add();

@@ -86,8 +86,9 @@ function mergeElements({ stored, seen, wanted }: Versions<readonly Tagged[]>): r
   const mergeFrom = (at: number, after: Tagged): Tagged | undefined =>
     merge({ stored: stored[at] ?? null, seen: seen[at] ?? null, wanted: after });
   const unmatched = new Map<string, number[]>();
-  for (let at = seen.length - 1; at >= 0; at -= 1)
+  for (let at = seen.length - 1; at >= 0; at -= 1) {
     getOrCreate(unmatched, JSON.stringify(seen[at]), () => []).push(at);
+  }
 
   const origins = wanted.map((one) => unmatched.get(JSON.stringify(one))?.pop());
   const [left, added] = [

@@ -154,8 +154,8 @@ export class Kv<T> {
         value: pair === undefined ? this.#codec.encode(value) : encodeChange(this.#codec, value, pair),
         keepsTtl: pair?.ExpiresAt !== undefined,
       };
-      if (await this.#write(write, { ...options, cas: pair?.ModifyIndex ?? 0, flags: pair?.Flags }))
-        return value;
+      const condition = { cas: pair?.ModifyIndex ?? 0, flags: pair?.Flags };
+      if (await this.#write(write, { ...options, ...condition })) return value;
 
       const delayMs = Math.random() * backoffMs(backoff, attempt - 1);
       if (clock.monotonicMs() + delayMs >= endMs) {

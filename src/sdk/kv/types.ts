@@ -38,7 +38,7 @@ export interface KvCasOptions extends CallOptions {
 
 /** Options for `kv.update`. `timeoutMs` covers all attempts. */
 export interface KvUpdateOptions extends CallOptions {
-  /** Deletes the key after this time. Without it, `update` keeps the key's expiry, and `put` removes it. Needs Proconsul. */
+  /** Deletes the key after this time. Without it, `update` keeps the expiry, and `put` removes it. Needs Proconsul. */
   readonly ttlMs?: number | undefined;
 }
 

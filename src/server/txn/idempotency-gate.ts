@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../ports/consensus.ts";
+import type { GatedConsensus } from "../../fsm/propose.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { evictedThroughMs, isExpired, lastReceiptMs, receipts } from "../../state/txn/receipts.ts";
@@ -18,7 +18,7 @@ import { TxnRequest, type TxnResponse, TxnKVOp, TxnOp } from "../../wire/txn/str
 import { KVSRequest } from "../../wire/kv/structs.ts";
 
 interface Leader {
-  readonly server: { readonly clock: Clock; readonly consensus: Pick<Consensus, "status" | "gate"> };
+  readonly server: { readonly clock: Clock; readonly consensus: Pick<GatedConsensus, "status" | "gate"> };
   readonly scope: Scope;
 }
 
@@ -41,7 +41,7 @@ export class IdempotencyGate {
   #epoch = "";
   #offsetMs = 0;
 
-  /** The caller must have authorized the request. Rejects like `run`, or with `RpcError` for a used or forgotten key. */
+  /** The request must be authorized. Rejects like `run`, or with `RpcError` for a used or forgotten key. */
   async apply<Result>(
     leader: Leader,
     { key, Digest, ageMs }: Idempotency,

@@ -108,7 +108,7 @@ function evictResults(scope: Scope, index: number): boolean {
   return oldest !== undefined;
 }
 
-/** Evicts the oldest receipt before its time, and moves the mark to it. With index 0, the mark is the first to expire. */
+/** Evicts the oldest receipt before its time, and moves the mark to it. With index 0, the mark expires first. */
 function evictEarly(scope: Scope, index: number): void {
   const oldest = must(receipts.scanIndex(scope, "byIndex").firstFrom(indexKeyOf(1)), "a receipt is left");
   evict(scope, index, oldest);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { systemClock } from "../../../runtime/clock.ts";
 import { runFake, type FakeReply, type FakeWorld, type SentRequest } from "../../testing/fake-host.ts";
 
 const pair = (key: string, value: string, more: object = {}): object => ({
@@ -371,6 +372,7 @@ test.each([
   ];
   const probe = { body: "true", headers: { "x-proconsul-receipts": "all" } };
   const { exit, stderr, sent } = await runFake(["kv", "add", "n"], {
+    clock: systemClock,
     respond: ({ method }) => (method === "PUT" ? replies.shift() : undefined) ?? probe,
   });
 
