@@ -28,7 +28,7 @@ test("an agent runs remote commands only if its config enables them", async () =
     exec(careful, { wait: "2s", line }),
     exec(open, { wait: "10s", line }),
   ]);
-  expect(denied).toEqual([0, "0 / 0 node(s) completed / acknowledged\n"]);
+  expect(denied).toEqual([2, expect.stringContaining("0 / 0 node(s) completed / acknowledged\n")]);
   expect(careful.output()).toContain("ignoring remote exec event, disabled.");
   expect(done[0]).toBe(2);
   expect(done[1]).toMatch(/^ {4}n1: result\n[^]*^ {4}n1: error\n/mu);

@@ -78,7 +78,10 @@ test(
     await using older = startOlderAgent();
     const restore = ["snapshot", "restore", "-prefix=copied/", "-yes", snapshot];
     await deleteAll();
-    expect((await run(restore, older.url)).stderr).toContain("Skipping 1 delayed item and 1 dead letter");
+    expect(await run(restore, older.url)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("Skipping 1 delayed item and 1 dead letter"),
+    });
     expect(await counts()).toMatchObject({ Ready: 1, Delayed: 0, Dead: 0 });
     expect((await run(restore)).stdout).toContain("(dead letter)");
     expect(await withheld()).toEqual(saved);

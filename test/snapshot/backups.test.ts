@@ -155,6 +155,17 @@ test("a token that sees a part is warned, and a denied key with a TTL does not s
   expect([exit, await api("GET kv/part/open?raw")]).toEqual([1, "old"]);
 });
 
+test("a restore that cannot prune hidden keys fails", async () => {
+  const token = await field("PUT acl/token", "SecretID", { Policies: [{ Name: "part" }] });
+  const snapshot = await save();
+  await api("PUT kv/part/hidden-later", "new");
+  const exitWith = async (flags: string) =>
+    (await run(`snapshot restore -prefix=part/hidden- ${flags} S`, snapshot, { token })).exit;
+  expect([await exitWith("-prune -yes"), await exitWith("-prune -dry-run"), await exitWith("-yes")]).toEqual([
+    1, 0, 0,
+  ]);
+});
+
 test("a write after the plan wins, and a restore that stops says how far it came", async () => {
   const entry = (Name: string, Protocol: string) =>
     api("PUT config", { Kind: "service-defaults", Name, Protocol });
@@ -234,7 +245,9 @@ test("a deleted policy returns with a new ID, and its roles and tokens regain it
   const snapshot = await save();
   for (const path of [`acl/policy/${policy}`, `acl/token/${accessor}`, `query/${query}`])
     await api(`DELETE ${path}`);
-  expect(planOf(await run("snapshot restore -kind=acl-token S", snapshot))).toEqual([
+  const unlinked = await run("snapshot restore -kind=acl-token S", snapshot);
+  expect(unlinked.exit).toBe(1);
+  expect(planOf(unlinked)).toEqual([
     `skip   acl-token ${accessor} (it needs the acl-policy reader: restore that kind too)`,
   ]);
   const line = "snapshot restore -kind=acl,prepared-query -prune -yes S";

@@ -87,9 +87,9 @@ describe("exec", () => {
     ]);
   });
 
-  test("succeeds when no node runs the command", async () => {
+  test("fails when no node runs the command", async () => {
     expect(await runFake(["exec", "uptime"], responding({}))).toMatchObject({
-      exit: 0,
+      exit: 2,
       stdout: "0 / 0 node(s) completed / acknowledged\n",
     });
   });

@@ -118,6 +118,12 @@ async function run(context: Context, client: HttpClient, job: RemoteJob): Promis
   if (context.flags.verbose) {
     context.out(`Completed in ${((clock.monotonicMs() - firedMs) / 1_000).toFixed(2)} seconds`);
   }
+  if (acknowledged === 0) {
+    context.err(
+      "No node has run the command. Check the filters, -wait, and disable_remote_exec on the nodes.",
+    );
+    return 2;
+  }
   return failed > 0 || ended < acknowledged ? 2 : 0;
 }
 
@@ -134,7 +140,11 @@ first.
 
 Your token requires agent:read on your agent, session:write on its node, key:read and key:write on _rexec/, and
 event:write on _rexec. Each agent's token requires key:read and key:write on _rexec/.`,
-  exitCodes: { 0: "success", 1: "error or interrupt", 2: "the command failed or did not finish on a node" },
+  exitCodes: {
+    0: "success",
+    1: "error or interrupt",
+    2: "the command failed or did not finish on a node, or no node ran it",
+  },
   flags,
   run: async (context) => {
     const { flags: given } = context;

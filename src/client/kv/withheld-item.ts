@@ -4,7 +4,7 @@ import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { toRecord } from "../json/shape.ts";
-import type { HttpClient, ReadOptions } from "../http/http-client.ts";
+import type { ApiReply, HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readListing, requestKey, toPair, type KvListing, type KvPair, type WithheldItem } from "./kv.ts";
 
 function toTime(value: unknown): string | undefined {
@@ -59,7 +59,7 @@ function parseState(value: unknown): WithheldItem | undefined {
   return { state, ...item };
 }
 
-export interface ItemListing extends KvListing<KvPair> {
+export interface ItemListing extends KvListing<KvPair>, Pick<ApiReply, "header"> {
   /** The agent's limit for values, if it reports one. */
   readonly valueBytesMax: number | undefined;
 }
@@ -81,6 +81,7 @@ export async function kvReadItems(
   return {
     found: pairs,
     ...about,
+    header: (name) => reply.header(name),
     valueBytesMax: Number(reply.header(valueLimitHeader.toLowerCase())) || undefined,
   };
 }

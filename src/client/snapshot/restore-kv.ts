@@ -13,6 +13,7 @@ import { modifiedText, type RestoreOptions, type RestorePlan, type RestoreStep }
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { ItemCopy } from "../../wire/queues/item-copy.ts";
+import { hidesKeys } from "../kv/hidden-keys.ts";
 import { kvReadItems, parseWithheldItem } from "../kv/withheld-item.ts";
 import { canRestoreItems, countWithheld, describeWithheld } from "../queues/item-copies.ts";
 
@@ -26,9 +27,12 @@ export interface KvRestoreOptions extends RestoreOptions {
 
 interface Planned extends Pick<RestoreStep, "action" | "note"> {
   readonly change?: KvChange;
+  readonly isOmission?: true;
 }
 
 const skip = (note: string): Planned => ({ action: "skip", note });
+/** Skips a key that should be restored or pruned. */
+const omit = (note: string): Planned => ({ ...skip(note), isOmission: true });
 
 const filteredText =
   'ACLs may hide keys from this token. Hidden keys are neither restored nor pruned, and those of the snapshot are listed as "create".';
@@ -46,11 +50,13 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
       throw new DecodeError(`the token belongs to the namespace ${actual}: select it with -namespace`);
     }
     for (const pair of listing.found) live.set(pair.Key, pair);
-    isFiltered ||= listing.isFiltered;
+    isFiltered ||= (await hidesKeys(client, { prefix, listing })) !== "no";
   }
 
   const saved = snapshot.get("kv");
   const steps: RestoreStep[] = [];
+  // A hidden key of the snapshot fails at its write.
+  let isIncomplete = isFiltered && options.prune;
   const items = new ItemGate(options);
   const changes = new Map<KvStep, RestoreStep>();
   for (const key of [...new Set([...(saved?.keys() ?? []), ...live.keys()])].filter(isSelected).sort()) {
@@ -65,12 +71,14 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
       wanted.change?.kind === "put" && wanted.change.item ? await items.admit(wanted, wanted.change) : wanted;
     const step = { kind: "kv", key, action: planned.action, note: planned.note };
     steps.push(step);
+    isIncomplete ||= planned.isOmission === true;
     if (planned.change !== undefined) changes.set([planned.change], step);
   }
 
   const warning = [isFiltered ? filteredText : "", items.warning()].filter((text) => text !== "").join(" ");
   return {
     steps,
+    isIncomplete,
     ...(warning !== "" && { warning }),
     async *apply() {
       for await (const outcomes of kvChange(client, [...changes.keys()])) {
@@ -99,7 +107,7 @@ class ItemGate {
     this.#lost.push(item);
     return asReady
       ? { ...planned, change: plain }
-      : skip("the cluster cannot keep its state as a queue item");
+      : omit("the cluster cannot keep its state as a queue item");
   }
 
   warning(): string {
@@ -128,7 +136,7 @@ const notUtf8 = "its name is not UTF-8, which a transaction cannot carry";
 function planAbsent({ Key: key, Session, ModifyIndex }: KvPair, options: KvRestoreOptions): Planned {
   if (!options.prune) return { action: "keep", note: "" };
   // The API replaces the invalid bytes, so the name is not that of the stored key.
-  if (key.includes("\ufffd")) return skip(notUtf8);
+  if (key.includes("\ufffd")) return omit(notUtf8);
   if (Session !== "" && !options.includeLocked) return skip(`session ${Session} holds it`);
   return { action: "delete", note: "", change: { kind: "delete", key, expects: ModifyIndex } };
 }
@@ -152,7 +160,7 @@ function planKey(
   }).flatMap(([name, differs]) => (differs ? [name] : []));
   if (differing.length === 0) return undefined;
 
-  if (!isUtf8Key(entry.Key)) return skip(notUtf8);
+  if (!isUtf8Key(entry.Key)) return omit(notUtf8);
   const lock = includeLocked ? undefined : describeLock(key, entry, pair);
   if (lock !== undefined) return skip(lock);
   const ttlMs = expiresAt === undefined ? undefined : expiresAt - wallMs();

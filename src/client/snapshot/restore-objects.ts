@@ -49,6 +49,7 @@ export function planObjectRestore(
 
   const steps: RestoreStep[] = [];
   const writes: ObjectWrite[] = [];
+  let isIncomplete = false;
   for (const [kind, rules] of objectKinds) {
     if (!options.kinds.includes(kind)) continue;
     for (const pair of pairsOf(kind)) {
@@ -59,6 +60,7 @@ export function planObjectRestore(
       const key = (rules.hasGeneratedId && textAt(item?.fields, "Name")) || (item?.id ?? "");
       const step = { kind, key, action: planned.action, note: planned.note };
       steps.push(step);
+      isIncomplete ||= planned.isOmission === true;
 
       if (planned.action === "keep" || planned.action === "skip") continue;
       const modifyIndex = Number(pair.live?.fields["ModifyIndex"] ?? 0);
@@ -68,7 +70,7 @@ export function planObjectRestore(
 
   const deletions = writes.filter(({ body }) => body === undefined).reverse();
   const ordered = [...writes.filter(({ body }) => body !== undefined), ...deletions];
-  return { steps, apply: () => applyWrites(options.client, ordered) };
+  return { steps, isIncomplete, apply: () => applyWrites(options.client, ordered) };
 }
 
 function decoded(state: StateItems, kind: string): readonly Item[] {
@@ -124,7 +126,10 @@ interface PairContext {
   readonly prune: boolean;
 }
 
-type Planned = Pick<RestoreStep, "action" | "note"> & { readonly body?: JsonRecord };
+type Planned = Pick<RestoreStep, "action" | "note"> & {
+  readonly body?: JsonRecord;
+  readonly isOmission?: true;
+};
 
 function planPair({ saved, live }: Pair, context: PairContext): Planned | undefined {
   const { rules, facts, prune } = context;
@@ -139,8 +144,9 @@ function planPair({ saved, live }: Pair, context: PairContext): Planned | undefi
   const paths = live === undefined ? [] : changedPaths(bodyOf(live, "live", context).body, body);
   if (live !== undefined && paths.length === 0) return undefined;
   const reason =
-    exemption ?? missing ?? (live === undefined ? rules.creationExemption?.(saved.fields, facts) : undefined);
+    exemption ?? (live === undefined ? rules.creationExemption?.(saved.fields, facts) : undefined);
   if (reason !== undefined) return { action: "skip", note: reason };
+  if (missing !== undefined) return { action: "skip", note: missing, isOmission: true };
   if (live === undefined) {
     return { action: "create", note: rules.hasGeneratedId ? "with a new ID" : "", body };
   }

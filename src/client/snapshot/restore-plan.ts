@@ -22,6 +22,8 @@ export interface StepOutcome {
 
 export interface RestorePlan {
   readonly steps: readonly RestoreStep[];
+  /** True if something that should be restored or pruned cannot be. Skips by design, as of locks, do not count. */
+  readonly isIncomplete: boolean;
   /** Says why the steps may be incomplete. */
   readonly warning?: string;
   /**

@@ -1,23 +1,19 @@
 /** Writes a tree of keys as JSON, for `kv import`. */
-import type { HttpClient, ReadOptions } from "../../../client/http/http-client.ts";
-import type { HttpReply } from "../../../client/http/transport.ts";
-import { mayMissKeys } from "../../../client/kv/anonymous-access.ts";
+import { hidesKeys } from "../../../client/kv/hidden-keys.ts";
 import { renderKeyFile } from "../../../client/kv/key-file.ts";
 import { kvReadItems } from "../../../client/kv/withheld-item.ts";
-import {
-  clientFlags,
-  clientOf,
-  clientSettings,
-  serverFlags,
-  staleOption,
-  tenancyFlags,
-} from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { longWork } from "../../output/long-work.ts";
 import { isJsonWanted, jsonOnlyFormatFlag } from "../../output/format.ts";
 import { countOmitted, countWithheld, describeWithheld } from "../../../client/queues/item-copies.ts";
-import { must } from "../../../lib/assert.ts";
-import { messageOf, ProconsulError } from "../../../lib/errors.ts";
+import { messageOf } from "../../../lib/errors.ts";
+
+const hiddenTexts = {
+  yes: "Error! The export is incomplete: ACLs hide some keys from this token.",
+  maybe:
+    "Error! The export may be incomplete: ACLs may hide keys, and no token was given. Set -token or CONSUL_HTTP_TOKEN.",
+} as const;
 
 export const kvExportCommand = defineCommand({
   usage: "kv export [KEY_OR_PREFIX]",
@@ -35,9 +31,8 @@ If ACLs hide some of the keys, the command writes the others, and fails.`,
     isJsonWanted(context.flags);
     const prefix = takeArgument(context.args, "at-most-one").replace(/^\//u, "");
 
-    let listing: HttpReply | undefined;
-    const client = clientOf(context, await clientSettings(context), (reply) => void (listing = reply));
-    const { found: pairs } = await longWork(
+    const client = await connect(context);
+    const listing = await longWork(
       context.host,
       ({ progress, stop }) => {
         progress.begin("Exporting", "bytes");
@@ -55,11 +50,8 @@ If ACLs hide some of the keys, the command writes the others, and fails.`,
       () => "no key was exported",
     );
 
-    const hidden = await describeHidden(
-      client,
-      { prefix, listing: must(listing, "the keys were read") },
-      staleOption(context.flags),
-    );
+    const pairs = listing.found;
+    const hiding = await hidesKeys(client, { prefix, listing }, staleOption(context.flags));
     const kept = describeWithheld(countWithheld(pairs.map(({ Item }) => Item)));
     if (kept !== "") {
       context.err(
@@ -73,34 +65,12 @@ If ACLs hide some of the keys, the command writes the others, and fails.`,
     );
 
     context.out(renderKeyFile(pairs));
-    if (hidden !== "") context.err(`Error! ${hidden}`);
+    if (hiding !== "no") context.err(hiddenTexts[hiding]);
     if (omitted !== "") {
       context.err(
         `Error! This agent cannot export the state of ${omitted}. An import makes such items ready.`,
       );
     }
-    return hidden === "" && omitted === "" ? 0 : 1;
+    return hiding === "no" && omitted === "" ? 0 : 1;
   },
 });
-
-/** Explains why ACLs may have kept keys out of `listing`; "" if they have not. */
-async function describeHidden(
-  client: HttpClient,
-  { prefix, listing }: { readonly prefix: string; readonly listing: HttpReply },
-  options: ReadOptions,
-): Promise<string> {
-  if (listing.header("x-consul-results-filtered-by-acls") === "true") {
-    return "The export is incomplete: ACLs hide some keys from this token.";
-  }
-  const defaultPolicy = listing.header("x-consul-default-acl-policy");
-  if (!client.isAnonymous || defaultPolicy === undefined) return "";
-
-  const mayMiss = await mayMissKeys(client, prefix, options).catch((error: unknown) => {
-    if (!(error instanceof ProconsulError)) throw error;
-    // A proxy or `block_endpoints` may refuse the ACL routes.
-    return defaultPolicy === "deny";
-  });
-  return mayMiss
-    ? "The export may be incomplete: without a token, ACLs may hide keys with this prefix. Set -token or CONSUL_HTTP_TOKEN."
-    : "";
-}

@@ -62,12 +62,16 @@ export async function restorePart(context: Output, request: PartialRestore): Pro
   for (const { warning } of plans) if (warning !== undefined) err(`Warning: ${warning}`);
 
   const changes = steps.filter(isChange);
-  if (changes.length === 0 || request["dry-run"]) {
-    out("Nothing was changed.");
-    return 0;
+  if (changes.length === 0 || request["dry-run"]) out("Nothing was changed.");
+  else {
+    if (!request.yes) await confirm(host);
+    await applyPlans(context, plans, changes.length);
   }
-  if (!request.yes) await confirm(host);
-  return applyPlans(context, plans, changes.length);
+
+  if (!request["dry-run"] && plans.some(({ isIncomplete }) => isIncomplete)) {
+    throw new CommandFailure("Incomplete: some items could not be restored or pruned, as the plan says.");
+  }
+  return 0;
 }
 
 async function makePlans(
@@ -138,7 +142,7 @@ async function applyPlans(
   { host, out, err, inline }: Output,
   plans: readonly RestorePlan[],
   total: number,
-): Promise<number> {
+): Promise<void> {
   let [applied, refused] = [0, 0];
   const record = ({ step, refusal }: StepOutcome, progress: Progress): void => {
     if (refusal === undefined) applied += 1;
@@ -174,5 +178,4 @@ async function applyPlans(
 
   if (refused > 0) throw new CommandFailure(`Incomplete: ${progressText()}.`);
   out(`Applied ${countText(total)}.`);
-  return 0;
 }

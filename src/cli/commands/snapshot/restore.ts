@@ -168,12 +168,14 @@ partition.`,
 
     context.out("Restored snapshot");
     if (raise !== undefined) reportRaise(context, raise);
-    else if ((raiseIndexBy ?? 0) > 0) {
-      context.err("Warning: the agent or the leader runs an older release, which ignores -raise-index-by");
-    }
     if (report.absent !== "") context.out(absentMachinesText(report.absent));
     if (report.warning !== "") context.err(`Warning: ${report.warning}`);
     if (skipped !== "") context.out(`Skipped records of unknown types: ${skipped}`);
+    if (raise === undefined && (raiseIndexBy ?? 0) > 0) {
+      throw new CommandFailure(
+        "Error: the snapshot is restored, but the agent or the leader runs an older release, which ignores -raise-index-by",
+      );
+    }
     return 0;
   },
 });

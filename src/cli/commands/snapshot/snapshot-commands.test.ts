@@ -137,7 +137,7 @@ describe("snapshot restore", () => {
     expect([exit, stderr.includes("may still take effect")]).toEqual([1, isUnknown]);
   });
 
-  test("sends the amount, prints the raise, and warns beyond 31 bits or if it was ignored", async () => {
+  test("sends the amount, prints the raise, warns beyond 31 bits, and fails if it was ignored", async () => {
     const run = (headers: Record<string, string>): ReturnType<typeof runFake> =>
       runFake(["snapshot", "restore", "-raise-index-by=3000000000", "f"], {
         respond: () => ({ headers }),
@@ -147,7 +147,10 @@ describe("snapshot restore", () => {
     expect(raised.sent).toMatchObject([{ target: "/v1/snapshot?raise-index-by=3000000000" }]);
     expect(raised.stdout).toContain("Raised the index by 3000000000, from 7 to 3000000007");
     expect(raised.stderr).toContain("Warning: indexes now exceed 2^31");
-    expect((await run({})).stderr).toContain("ignores -raise-index-by");
+    expect(await run({})).toMatchObject({
+      exit: 1,
+      stderr: expect.stringContaining("ignores -raise-index-by"),
+    });
   });
 
   test("reports errors", async () => {
