@@ -66,6 +66,17 @@ export const childRows: readonly Row[] = [
   interrupted("SIGTERM", ["watch", "-type=nodes"], { ours: 1, consul: eitherCode }),
   interrupted("SIGHUP", ["watch", "-type=nodes"], { ours: 1, consul: "SIGHUP" }),
   {
+    name: "after SIGTERM, a job below /bin/sh that exits with 0 gives 0",
+    observe: async (scene) => {
+      scene.write("job", "#!/bin/sh\ntrap 'exit 0' TERM; echo runs; sleep 600 & wait\n");
+      const command = scene.start("env", "SHELL=/bin/sh", program, "lock", "graceful", "./job");
+      await command.prints("runs");
+      return command.end("SIGTERM");
+    },
+    want: 0,
+    consul: undefined,
+  },
+  {
     name: "a lost lock ends the whole job",
     observe: async (scene) => {
       const command = scene.start(program, "lock", "-child-exit-code", "lost", writeJob(scene));

@@ -145,7 +145,7 @@ export const signalRows: readonly Row[] = [
   })),
   survives("[DEBUG]", "monitor", "-log-level=debug"),
   survives("consul", "watch", "-type=services", "cat"),
-  survives("held", "lock", "survivor", "echo held; exec sleep 600"),
+  survives("held", "lock", "survivor", "trap 'exit 0' TERM; echo held; sleep 600 & wait"),
   survives("Starting listener", "connect", "proxy", "-service=web", "-upstream=db:PORT"),
   { ...survives("[INFO]", "snapshot", "agent"), consul: undefined },
 ];

@@ -75,7 +75,7 @@ describe.if(haveLinux() && haveProgram("env", [...careless, "true"]))(
       "SIGTERM stops lock and its job",
       async () => {
         using scene = new Scene(agent.url);
-        const job = "trap 'echo stopped; exit' TERM; echo held; while :; do sleep 0.1; done";
+        const job = "trap 'echo stopped; exit 0' TERM; echo held; while :; do sleep 0.1; done";
         const lock = scene.start("env", ...careless, program, "lock", "b", job);
         await lock.prints("held");
         expect(await lock.end("SIGTERM")).toBe(0);

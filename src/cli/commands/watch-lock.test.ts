@@ -224,7 +224,7 @@ describe("lock", () => {
     });
     expect(specs).toEqual([
       {
-        argv: ["/bin/sh", "-c", "a b"],
+        argv: ["/bin/sh", "-c", "exec a b"],
         env: { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: "7" },
         stdin: { kind: "none" },
         isOnlyChild: true,

@@ -17,6 +17,7 @@ import { boolFlag, durationFlag, intFlag, optionalIntFlag, stringFlag } from "..
 import { messageOf } from "../../../lib/errors.ts";
 import { withProgress } from "../../output/progress.ts";
 import { childFlags, holdAndRun, logVerbose, requireChild, type HeldEnd } from "./held-child.ts";
+import { shellJobWords } from "./job-words.ts";
 import { outagePolicy } from "./options.ts";
 
 const flags = {
@@ -157,7 +158,8 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
     let hasFailed = true;
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
     else {
-      const end = await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts);
+      const words = context.flags.shell ? shellJobWords(context.host, request.words) : request.words;
+      const end = await holdAndRun(context, { words, lost, env, stdin }, interrupts);
       // After a pause of this process, the child's exit may be seen before the overdue deadline.
       lock.checkDeadline();
       if (lost.aborted) context.err(`Lock lost: ${messageOf(lost.reason)}`);
