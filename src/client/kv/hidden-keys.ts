@@ -1,4 +1,4 @@
-/** Finds out if a listing is complete. Agents do not report filtering to the anonymous token, so its rules must tell. */
+/** Finds out if a listing is complete. Agents do not report filtering to the anonymous token, so its rules decide. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { anonymousId } from "../../domain/well-known-names.ts";

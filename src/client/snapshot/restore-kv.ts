@@ -41,18 +41,7 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
   const { client, prefixes } = options;
   const isSelected = (key: string): boolean => prefixes.some((prefix) => key.startsWith(prefix));
 
-  const live = new Map<string, KvPair>();
-  let isFiltered = false;
-  for (const prefix of prefixes) {
-    const listing = await kvReadItems(client, prefix, { consistent: true, recurse: true });
-    const actual = listing.found[0]?.Namespace ?? client.namespace;
-    if (foldNamespace(actual) !== foldNamespace(client.namespace)) {
-      throw new DecodeError(`the token belongs to the namespace ${actual}: select it with -namespace`);
-    }
-    for (const pair of listing.found) live.set(pair.Key, pair);
-    isFiltered ||= (await hidesKeys(client, { prefix, listing })) !== "no";
-  }
-
+  const { live, isFiltered } = await readLive(options);
   const saved = snapshot.get("kv");
   const steps: RestoreStep[] = [];
   // A hidden key of the snapshot fails at its write.
@@ -89,6 +78,24 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
       }
     },
   };
+}
+
+async function readLive({
+  client,
+  prefixes,
+}: KvRestoreOptions): Promise<{ readonly live: ReadonlyMap<string, KvPair>; readonly isFiltered: boolean }> {
+  const live = new Map<string, KvPair>();
+  let isFiltered = false;
+  for (const prefix of prefixes) {
+    const listing = await kvReadItems(client, prefix, { consistent: true, recurse: true });
+    const actual = listing.found[0]?.Namespace ?? client.namespace;
+    if (foldNamespace(actual) !== foldNamespace(client.namespace)) {
+      throw new DecodeError(`the token belongs to the namespace ${actual}: select it with -namespace`);
+    }
+    for (const pair of listing.found) live.set(pair.Key, pair);
+    isFiltered ||= (await hidesKeys(client, { prefix, listing })) !== "no";
+  }
+  return { live, isFiltered };
 }
 
 /** Decides on the writes of delayed items and dead letters, and counts those whose state is not restored. */
