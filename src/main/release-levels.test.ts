@@ -22,6 +22,9 @@ test("the upgrade guide or its reference has a row for each release", () => {
   const releases = [...read("CHANGELOG.md").matchAll(/^## (\d+\.\d+)\./gmu)].map(([, name = ""]) => name);
 
   expect(releases).toContain("0.1");
-  for (const name of releases) expect(guide).toContain(`\n| ${name} | ${releaseLevels.get(name)} | `);
-  expect(guide).toContain(`\n| ${lastRelease.name} | ${lastRelease.level} | ${lastRelease.format} | `);
+  const rows = guide.replaceAll(/^\| (\S+) (?:up to|and later)[^|]*/gmu, "| $1 ");
+  for (const [name, level] of releaseLevels)
+    if (level > 0) expect(rows).toContain(`\n| ${name} | ${level} | `);
+  for (const name of releases) expect(releaseLevels.has(name)).toBe(true);
+  expect(rows).toContain(`\n| ${lastRelease.name} | ${lastRelease.level} | ${lastRelease.format} | `);
 });

@@ -50,6 +50,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   namespaceRules: "the stored rows keep older servers out",
   namespacedAgents: "the stored rows keep older servers out",
   keyHistory: "the history is discarded beside an older peer",
+  bareChanges: "older servers ignore its fields, and read its rule as off",
   mirrorCalls: "gates only methods",
   queueCalls: "gates only methods",
   format7: "changes only when the log is compacted",

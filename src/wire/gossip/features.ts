@@ -102,6 +102,7 @@ export const releaseLevels: ReadonlyMap<string, number> = new Map([
   ["0.8", 15],
   ["0.9", 15],
   ["1.0", 15],
+  ["1.0.0-rc.5", 16],
 ]);
 
 export function namespaceFeature(name: string): Feature {
