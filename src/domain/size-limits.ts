@@ -30,6 +30,11 @@ export const sizeLimits = {
     max: 16 * kibibyte * kibibyte,
     unit: "characters",
   },
+  repeatedNode: {
+    subject: "a node's fields and checks, times its number of instances,",
+    max: 64 * kibibyte * kibibyte,
+    unit: "characters",
+  },
   failoverTargets: { subject: "a query's Failover", max: 256, unit: "targets" },
   templateName: { subject: "a query template's Name", max: 512, unit: "characters" },
   // On Node, 1.0.0-rc.3 overflows its stack at a sum of 7,400 characters.
@@ -49,6 +54,8 @@ export const sizeLimits = {
     unit: "expanded characters",
   },
   chainBranches: { subject: "a discovery chain", max: 30_000, unit: "routes, splits and targets" },
+  // A proxy's agent follows each target, and sends Envoy a cluster for it.
+  chainTargets: { subject: "a discovery chain", max: 5_000, unit: "targets, including those of failover" },
   chainHeaders: { subject: "a discovery chain", max: 100_000, unit: "header changes" },
   chainText: {
     subject: "a discovery chain",
@@ -61,10 +68,18 @@ export const sizeLimits = {
     max: 16 * kibibyte * kibibyte,
     unit: "characters",
   },
+  listedServices: { subject: "an ingress-gateway or http-route", max: 5_000, unit: "services" },
+  // The gateway's agent also follows the certificate, intentions and defaults of each.
+  linkedServices: { subject: "a terminating-gateway", max: 3_000, unit: "services" },
   wildcardListeners: { subject: "an ingress-gateway", max: 128, unit: 'listeners for the service "*"' },
   upstreamSettings: {
     subject: "the central settings of a proxy's upstreams",
     max: 16 * kibibyte * kibibyte,
+    unit: "characters",
+  },
+  mergedSettings: {
+    subject: "the central settings of all proxies in one merged read",
+    max: 64 * kibibyte * kibibyte,
     unit: "characters",
   },
   httpRouteCopies: {

@@ -1,8 +1,9 @@
 import { beforeEach, expect, test } from "bun:test";
+import { splitQualified } from "../../domain/qualified-name.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
+import { ConnectProxyConfig, Upstream } from "../../wire/definitions/proxy.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { resolveServiceConfig } from "../../wire/rpc/config-entry-methods.ts";
 import { NoServersError } from "../../wire/rpc/error-text.ts";
@@ -95,4 +96,27 @@ test("a proxy without a prefetch gets its defaults later, and other services hav
   await register({ ...proxy, ID: "web", Kind: "" });
   await settled();
   expect([configOf("web"), configOf("web-proxy")]).toEqual([{ own: 1 }, { own: 1, protocol: "http" }]);
+});
+
+test("a proxy keeps what it has while its upstreams would repeat too much of the defaults", async () => {
+  const Upstreams = Array.from({ length: 20 }, (_, at) =>
+    Upstream.make({ DestinationName: "db", Datacenter: `d${at}` }),
+  );
+  const large = { ...proxy, Proxy: { ...proxy.Proxy, Upstreams } };
+  const speakAtLength = (): void =>
+    servers.handle(resolveServiceConfig, () => ({
+      ProxyConfig: { protocol: "grpc" },
+      UpstreamConfigs: [
+        { Upstream: { ServiceName: splitQualified("db"), Peer: "" }, Config: { a: "a".repeat(1024 * 1024) } },
+      ],
+    }));
+
+  speakAtLength();
+  await register(large);
+  expect(configOf("web-proxy")).toEqual({ own: 1 });
+  for (const change of [() => speak("http"), speakAtLength]) {
+    change();
+    await settled();
+    expect(configOf("web-proxy")).toEqual({ own: 1, protocol: "http" });
+  }
 });

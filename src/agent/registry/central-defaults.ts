@@ -12,6 +12,7 @@ import type { Log } from "../../lib/log.ts";
 import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { serviceConfigCache } from "../../wire/rpc/cache-types.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { ServiceConfigRequest, type ServiceConfigResponse } from "../../wire/structs/service-config.ts";
 import type { AgentCache, CacheSubscription } from "../cache/cache.ts";
@@ -94,7 +95,7 @@ export class CentralDefaults {
     if (defaults === undefined) return state.putService(service, origin);
     const proxy = { service, origin, defaults };
     this.#proxies.set(localServiceId(service), proxy);
-    state.putService(merged(proxy), origin);
+    state.putService(this.#merged(proxy) ?? service, origin);
   }
 
   /** Follows the defaults with the current tokens. A proxy keeps the old ones until the servers respond. */
@@ -152,11 +153,22 @@ export class CentralDefaults {
         error: messageOf(error),
       });
     }
-    const next = merged(proxy);
-    if (!sameService(next, present)) state.putService(next, proxy.origin);
+    const next = this.#merged(proxy);
+    if (next !== undefined && !sameService(next, present)) state.putService(next, proxy.origin);
   }
-}
 
-function merged({ service, defaults }: Proxy): NodeService {
-  return defaults.reply === undefined ? service : mergeServiceConfig(service, defaults.reply);
+  /** Returns `undefined` if the defaults exceed their size limit. The proxy's xDS stream then fails alike. */
+  #merged({ service, defaults }: Proxy): NodeService | undefined {
+    if (defaults.reply === undefined) return service;
+    try {
+      return mergeServiceConfig(service, defaults.reply);
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      this.#deps.log.warn("cannot merge central defaults into a proxy", {
+        service: localServiceId(service),
+        error: error.message,
+      });
+      return undefined;
+    }
+  }
 }

@@ -126,3 +126,17 @@ test("after a reload with refused tags, the checks still report, and the API acc
   expect(parts.checks().filter(({ Status }) => Status === "passing")).toHaveLength(1);
   await addService(parts, { Name: "web", Tags: [tag] }, ttlChecks(70));
 });
+
+test("the API refuses a node's check or an instance that would multiply the other too much", async () => {
+  await using parts = await started(Array.from({ length: 7 }, (_, at) => ({ Name: `s${at}` })));
+  const refusal = "a node's fields and checks, times its number of instances";
+  const Notes = long(8 * 1024 * 1024 - 4096);
+  await addCheck(parts, { CheckID: "a", Name: "a", TTL, Notes });
+  expect(await rejection(addCheck(parts, { CheckID: "b", Name: "b", TTL, Notes }))).toThrow(refusal);
+
+  await addService(parts, { Name: "last" }, []);
+  expect(await rejection(addService(parts, { Name: "beyond" }, []))).toThrow(refusal);
+  await addService(parts, { Name: "last", Port: 1 }, []);
+  await parts.agent.synced();
+  expect(parts.serviceIds()).toHaveLength(8);
+});

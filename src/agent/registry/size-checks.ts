@@ -4,6 +4,7 @@ import { qualifiedId } from "../../domain/qualified-name.ts";
 import { sizeLimits, sizeProblem } from "../../domain/size-limits.ts";
 import type { Log } from "../../lib/log.ts";
 import { InstanceGrowth, noStoredRows, repeatedSize } from "../../wire/definitions/instance-growth.ts";
+import { NodeGrowth } from "../../wire/definitions/node-growth.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -48,8 +49,26 @@ export function checkGrowth({ state, settings }: SizeDeps, { namespace, ...rows 
     // Includes deleted rows, which the catalog may still have.
     countChecks: (id) => state.countCheckRows(localOwnerId({ Namespace: namespace, ServiceID: id })),
   });
-  const problem = firstProblem(growth, rows);
+  const problem = firstProblem(growth, rows) ?? nodeProblem(state, { namespace, ...rows });
   if (problem !== undefined) throw new RpcError(problem);
+}
+
+/** Leaves out the node's fields, which the servers count too. */
+function nodeProblem(
+  state: LocalState,
+  { namespace, services = [], checks = [] }: WrittenRows,
+): string | undefined {
+  const growth = new NodeGrowth({
+    fields: () => undefined,
+    checks: () => state.checksOf("", false),
+    check: (id) => state.check(qualifiedId("", id)),
+    hasInstance: (id) => state.service(qualifiedId(namespace, id)) !== undefined,
+    countInstances: () => state.services.size,
+  });
+  let problem: string | undefined;
+  for (const { ID } of services) problem ??= growth.addInstance(ID);
+  for (const check of checks) problem ??= growth.addCheck(check);
+  return problem;
 }
 
 /** Logs each service, and the node's own checks, if the servers would refuse to add them. */

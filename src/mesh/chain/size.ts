@@ -14,7 +14,7 @@ export type FindOutlines = (kind: ChainEntry["Kind"], name: string) => readonly 
 
 /** The figures of a chain, by the names of their limits. `Infinity` stands for a count that was abandoned. */
 export type ChainSize = Readonly<
-  Record<"chainDepth" | "chainBranches" | "chainHeaders" | "chainText", number>
+  Record<"chainDepth" | "chainBranches" | "chainTargets" | "chainHeaders" | "chainText", number>
 >;
 
 /** The cost of a destination. */
@@ -24,6 +24,8 @@ interface Cost {
   /** Steps of each reference: redirects, or flattened splits. */
   readonly each: number;
   readonly splits: number;
+  /** Targets behind the destination, of which each has its own failover targets. */
+  readonly targets: number;
   /** Header changes in the flattened splits, which each reference copies. */
   readonly headers: number;
   readonly headerText: number;
@@ -38,6 +40,7 @@ const free: Cost = {
   once: 0,
   each: 0,
   splits: 0,
+  targets: 0,
   headers: 0,
   headerText: 0,
   copied: 0,
@@ -45,7 +48,7 @@ const free: Cost = {
   repeatedText: 0,
   depth: 0,
 };
-const plainTarget: Cost = { ...free, each: 1, splits: 1 };
+const plainTarget: Cost = { ...free, each: 1, splits: 1, targets: 1 };
 const catchAll: Branch = {
   service: "",
   hasSubset: false,
@@ -101,6 +104,7 @@ export class ChainCounter {
     return {
       chainDepth: cost.depth,
       chainBranches: figure(cost.once),
+      chainTargets: figure(cost.targets),
       chainHeaders: figure(cost.copied),
       chainText: figure(cost.once * repeatedText + cost.copiedText),
     };
@@ -134,6 +138,7 @@ export class ChainCounter {
       const inner = costOf(branch);
       sum.once += inner.once + branch.count * inner.each;
       sum.splits += branch.count * inner.splits;
+      sum.targets += inner.targets;
       sum.headers += branch.count * inner.headers + branch.headers * inner.splits;
       sum.headerText += branch.count * inner.headerText + branch.headerText * inner.splits;
       sum.copied += inner.copied;
@@ -172,7 +177,14 @@ export class ChainCounter {
 
   #failover(service: string, targets: readonly Branch[]): Cost {
     const cost = this.#fanOut(targets, (target) => this.#resolution(service, target));
-    return { ...free, once: cost.once, repeatedText: cost.repeatedText, depth: cost.depth };
+    const { once, repeatedText, depth } = cost;
+    return {
+      ...free,
+      once,
+      repeatedText,
+      depth,
+      targets: targets.reduce((sum, { count }) => sum + count, 1),
+    };
   }
 
   #failoverBehind(service: string, redirect: Branch): Cost {
@@ -254,6 +266,7 @@ function larger(a: Cost, b: Cost): Cost {
     once: max(a.once, b.once),
     each: max(a.each, b.each),
     splits: max(a.splits, b.splits),
+    targets: max(a.targets, b.targets),
     headers: max(a.headers, b.headers),
     headerText: max(a.headerText, b.headerText),
     copied: max(a.copied, b.copied),

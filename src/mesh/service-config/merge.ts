@@ -1,8 +1,11 @@
 /** Merges central defaults into a service registration. Source: Consul's merge_service_config.go. */
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { joinName, splitQualified } from "../../domain/qualified-name.ts";
+import { sizeLimits, sizeProblem } from "../../domain/size-limits.ts";
 import { Upstream, type ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
+import { sizeOf } from "../../wire/namespaces/row-size.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type {
   PeeredServiceName,
@@ -41,7 +44,17 @@ function upstreamName(upstream: Upstream, namespace: string): PeeredServiceName 
   };
 }
 
-/** Returns the service with its effective proxy config. */
+/** Throws `RpcError` as soon as the settings exceed their limit. Upstreams share them in memory, but not in a reply. */
+export function checkUpstreamSettings(settings: readonly (UpstreamSettings | undefined)[]): void {
+  let size = 0;
+  for (const one of settings) {
+    size += sizeOf(one?.Config);
+    const problem = sizeProblem(sizeLimits.upstreamSettings, size);
+    if (problem !== undefined) throw new RpcError(problem);
+  }
+}
+
+/** Returns the service with its effective proxy config. Throws `RpcError` if its upstreams repeat too much. */
 export function mergeServiceConfig(service: NodeService, defaults: ServiceConfigResponse): NodeService {
   const serviceProxy = service.Proxy;
   const { Expose, AccessLogs, TransparentProxy: tproxy } = defaults;
@@ -90,16 +103,18 @@ function mergeUpstreams(
   namespace: string,
 ): readonly Upstream[] | null {
   const defaults = new Map((configs ?? []).map((one) => [nameOf(one.Upstream), one]));
-  const registered = (Upstreams ?? []).map((upstream) => {
-    const found = isService(upstream) ? defaults.get(nameOf(upstreamName(upstream, namespace))) : undefined;
+  const matched = (Upstreams ?? []).map((upstream) =>
+    isService(upstream) ? defaults.get(nameOf(upstreamName(upstream, namespace))) : undefined,
+  );
+  const known = new Set(matched);
+  const others = Mode === "transparent" ? [...defaults.values()].filter((one) => !known.has(one)) : [];
+  checkUpstreamSettings([...matched, ...others]);
+
+  const registered = (Upstreams ?? []).map((upstream, at) => {
+    const found = matched[at];
     return found === undefined ? upstream : mergeUpstream(upstream, found.Config);
   });
-  if (Mode !== "transparent") return Upstreams && registered;
-  const known = new Set(
-    (Upstreams ?? []).filter(isService).map((one) => nameOf(upstreamName(one, namespace))),
-  );
-  const others = [...defaults].filter(([name]) => !known.has(name)).map(([, one]) => impliedUpstream(one));
-  return others.length === 0 ? Upstreams && registered : [...registered, ...others];
+  return others.length === 0 ? Upstreams && registered : [...registered, ...others.map(impliedUpstream)];
 }
 
 function mergeUpstream(upstream: Upstream, defaults: JsonObject | null): Upstream {

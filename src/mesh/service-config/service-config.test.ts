@@ -88,3 +88,18 @@ test("gateways use the service-defaults of their own name", () => {
   const local = { Kind: "service-defaults", Name: "gw", LocalConnectTimeoutMs: 6 };
   expect(merged(gateway, global, local)["Config"]).toMatchObject({ local_connect_timeout_ms: 6 });
 });
+
+test("upstreams that would repeat too much of the central settings are refused", () => {
+  const EnvoyClusterJSON = "a".repeat(1024 * 1024 - 100);
+  const copies = (length: number): JsonObject =>
+    sidecar({
+      Upstreams: Array.from({ length }, (_, at) => ({ DestinationName: "db", Datacenter: `d${at}` })),
+    });
+  const overriding = { ...web, UpstreamConfig: { Overrides: [{ Name: "db", EnvoyClusterJSON }] } };
+  expect(merged(copies(16), overriding)["Upstreams"]).toHaveLength(16);
+  expect(() => merged(copies(17), overriding)).toThrow("the central settings of a proxy's upstreams");
+
+  const Overrides = Array.from({ length: 16 }, (_, at) => ({ Name: `s${at}` }));
+  const implied = { ...web, UpstreamConfig: { Defaults: { EnvoyClusterJSON }, Overrides } };
+  expect(() => merged(sidecar({ Mode: "transparent" }), implied)).toThrow("Size limit exceeded");
+});

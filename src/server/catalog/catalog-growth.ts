@@ -4,15 +4,19 @@ import { must } from "../../lib/assert.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import {
   checks,
+  checksOfService,
   getNode,
   getOwnCheck,
   getService,
   ownerKey,
   scopeOfCheck,
+  services,
 } from "../../state/catalog/tables.ts";
+import { tenantsOf } from "../../state/namespaces/node-tenants.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { InstanceGrowth, type Growth } from "../../wire/definitions/instance-growth.ts";
+import { NodeGrowth, type NodeFields } from "../../wire/definitions/node-growth.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -38,6 +42,7 @@ export class CatalogGrowth {
   readonly #inFlight: GrowthInFlight | undefined;
   /** By folded name. */
   readonly #byNode = new Map<string, InstanceGrowth>();
+  readonly #nodes = new Map<string, NodeGrowth>();
 
   constructor(scope: Scope, inFlight?: GrowthInFlight) {
     this.#scope = scope;
@@ -45,18 +50,25 @@ export class CatalogGrowth {
   }
 
   addRegistration({ Node, Service, Checks }: Registration): this {
-    const growth = this.#growthOf(Node);
-    if (Service !== null) refuse(growth.addService(Service));
-    for (const check of Checks ?? []) if (check !== null) refuse(growth.addCheck(check));
+    if (Service !== null) this.addService(Node, Service);
+    for (const check of Checks ?? []) if (check !== null) this.addCheck(check, Node);
+    return this;
+  }
+
+  /** `keepsStored` says that the fields apply only to a new node. */
+  setNode(node: NodeFields & { readonly Node: string }, keepsStored = false): this {
+    if (keepsStored && getNode(this.#scope, node.Node) !== undefined) return this;
+    refuse(this.#nodeGrowthOf(node.Node).setFields(node));
     return this;
   }
 
   addService(node: string, service: NodeService): void {
-    refuse(this.#growthOf(node).addService(service));
+    refuse(this.#growthOf(node).addService(service) ?? this.#nodeGrowthOf(node).addInstance(service.ID));
   }
 
-  addCheck(check: HealthCheck): void {
-    refuse(this.#growthOf(check.Node).addCheck(check));
+  addCheck(check: HealthCheck, node = check.Node): void {
+    refuse(this.#growthOf(node).addCheck(check));
+    if (check.ServiceID === "") refuse(this.#nodeGrowthOf(node).addCheck(check));
   }
 
   /** Lets other requests count this one's growth, until the result is disposed. */
@@ -93,6 +105,24 @@ export class CatalogGrowth {
         inFlight: (id) => this.#inFlight?.get(this.#keyOf(node, id)) ?? [],
       });
     return getOrCreate(this.#byNode, foldName(node), start);
+  }
+
+  #nodeGrowthOf(node: string): NodeGrowth {
+    const scope = this.#scope;
+    const { partition } = scope;
+    const start = (): NodeGrowth =>
+      new NodeGrowth({
+        fields: () => getNode(scope, node),
+        checks: () => checksOfService(scope, node, ""),
+        check: (id) => getOwnCheck(partition, node, id),
+        hasInstance: (id) => getService(scope, node, id) !== undefined,
+        countInstances: () =>
+          [partition, ...tenantsOf(partition, node)].reduce(
+            (sum, tenant) => sum + services.countOwned(tenant, foldName(node)),
+            0,
+          ),
+      });
+    return getOrCreate(this.#nodes, foldName(node), start);
   }
 }
 

@@ -44,6 +44,7 @@ const register = endpoint({
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
     using _growth = new CatalogGrowth(scope, (server.unbound ?? server).catalogGrowth)
+      .setNode({ ...body, Meta: body.NodeMeta }, body.SkipNodeUpdate)
       .addRegistration(body)
       .hold();
     for (const check of body.Checks ?? []) {

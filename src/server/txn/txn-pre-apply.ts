@@ -141,12 +141,14 @@ function checkedCatalogOrSessionOp(checking: Checking, op: TxnOp): TxnOp {
   return op;
 }
 
-function checkNodeOp({ caller, catalogAuthorizer }: Checking, op: NonNullable<TxnOp["Node"]>): void {
+function checkNodeOp({ caller, catalogAuthorizer, growth }: Checking, op: NonNullable<TxnOp["Node"]>): void {
   const { Verb, Node } = op;
   checkNode(Node);
   if (Verb === "delete" || Verb === "delete-cas") catalogAuthorizer.deleteNode(Node.Node);
   else catalogAuthorizer.setNode(Node);
-  if (storesRow(op)) checkNodeName(caller.scope, Node.Node);
+  if (!storesRow(op)) return;
+  checkNodeName(caller.scope, Node.Node);
+  growth.setNode(Node);
 }
 
 function storesRow({ Verb }: { readonly Verb: string }): boolean {

@@ -245,6 +245,12 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#data(scope, this.ownerTopic(owner)).rows.valuesWithPrefix(owner + keySeparator);
   }
 
+  /** Returns the number of rows of one owner. O(log n). */
+  countOwned(scope: Scope, owner: string): number {
+    assert(this.spec.hasOwners === true, "the table's keys begin with an owner");
+    return this.#data(scope, this.ownerTopic(owner)).rows.countWithPrefix(owner + keySeparator);
+  }
+
   /** Returns the rows of a group, in key order. */
   list(scope: Scope, group: Group, value: string): Row[] {
     return this.#entries(scope, group, value).valuesWithPrefix(value + keySeparator);

@@ -97,8 +97,28 @@ test("either factor of a chain is refused before the log", async () => {
   expect([await write(resolver("db", 200)), await write(router("db", 2))]).toEqual(["ok", "ok"]);
   const before = logLength();
   expect(await write(router("db", 200))).toBe(tooManyBranches);
-  expect(await write(resolver("DB", 20_000))).toBe(tooManyBranches);
+  expect(await write(resolver("DB", 20_000))).toBe(refusal(sizeLimits.chainTargets));
   expect(logLength()).toBe(before);
+});
+
+test("targets are limited, whether routes or failover lead to them, and only their growth", async () => {
+  const { write, restore } = await setUp();
+  const tooManyTargets = refusal(sizeLimits.chainTargets);
+  expect([await write(resolver("db", 4999)), await write(resolver("db", 5000))]).toEqual([
+    "ok",
+    tooManyTargets,
+  ]);
+  restore(resolver("db", 6000));
+  expect(await write(resolver("db", 5999))).toBe("ok");
+
+  // The catch-all route has a target too.
+  expect(await write(resolver("db", 48))).toBe("ok");
+  expect([await write(router("db", 102)), await write(router("db", 103))]).toEqual(["ok", tooManyTargets]);
+  const fanOut = (length: number): JsonObject => ({
+    ...router("", 0),
+    Routes: times(length, (at) => ({ Destination: { Service: `s${at}` } })),
+  });
+  expect([await write(fanOut(4999)), await write(fanOut(5000))]).toEqual(["ok", tooManyTargets]);
 });
 
 test("splits times header changes are refused", async () => {
@@ -236,7 +256,7 @@ test("a chain at all limits at once is accepted, and its reply is bounded", asyn
   const entries = [
     { Kind: "service-defaults", Name: "far", Protocol: "http", ExternalSNI: "x".repeat(270) },
     redirect(0, "n1"),
-    resolver(Name, 290),
+    resolver(Name, 48),
     { Kind: "service-splitter", Name: "inner", Splits },
     {
       Kind: "service-router",
@@ -247,10 +267,10 @@ test("a chain at all limits at once is accepted, and its reply is bounded", asyn
     },
   ];
   for (const entry of entries) expect(await write(entry)).toBe("ok");
-  expect(await write(resolver(Name, 300))).toBe(tooManyBranches);
+  expect(await write(resolver(Name, 49))).toBe(refusal(sizeLimits.chainTargets));
 
   const { Targets } = discoveryChain(store, { service: "front", datacenter: "c".repeat(270) });
-  expect(Object.keys(Targets ?? {})).toHaveLength(100 * 291 + 2);
+  expect(Object.keys(Targets ?? {})).toHaveLength(100 * 49 + 2);
   expect(JSON.stringify(Targets).length).toBeLessThan(6 * sizeLimits.chainText.max);
 }, 60_000);
 
@@ -265,6 +285,7 @@ const rule = {
   Services: times(10, (at) => ({ Name: `s${at}` })),
 };
 const spellings = (count: number) => times(count, (at) => ({ Name: "S".repeat(at).padEnd(8, "s") }));
+const listed = (count: number) => times(count, (at) => ({ Name: `s${at}` }));
 const text = (length: number): string => "x".repeat(length);
 
 test.each<readonly [keyof typeof sizeLimits, number, (size: number) => JsonObject]>([
@@ -290,6 +311,17 @@ test.each<readonly [keyof typeof sizeLimits, number, (size: number) => JsonObjec
       })),
     }),
   ],
+  ["linkedServices", 3000, (size) => ({ Kind: "terminating-gateway", Name: "out", Services: listed(size) })],
+  [
+    "listedServices",
+    5000,
+    (size) => ({
+      Kind: "ingress-gateway",
+      Name: "in",
+      Listeners: [{ Port: 80, Protocol: "http", Services: listed(size) }],
+    }),
+  ],
+  ["listedServices", 5000, (size) => httpRoute(1, [{ Services: listed(size) }, { Services: listed(1) }])],
   ["httpRouteCopies", 100, (size) => httpRoute(size, [rule, rule, rule, rule])],
   [
     "httpRouteText",

@@ -48,12 +48,15 @@ function sizesOf(entry: ConfigEntry): Sizes {
   if (entry.Kind === "ingress-gateway") {
     return {
       ...sizes,
+      listedServices: ingressServices(entry).length,
       serviceSpellings: mostSpellings(entry),
       wildcardListeners: countWildcardListeners(entry),
     };
   }
+  if (entry.Kind === "terminating-gateway") return { ...sizes, linkedServices: entry.Services?.length ?? 0 };
   if (entry.Kind !== "http-route") return sizes;
-  return { ...sizes, ...routeSize(entry), serviceSpellings: mostSpellings(entry) };
+  const listedServices = new Set(servicesOfRoute(qualifiedEntry(entry))).size;
+  return { ...sizes, ...routeSize(entry), listedServices, serviceSpellings: mostSpellings(entry) };
 }
 
 /** Servers compile a service's chain once for each spelling of its name. */
