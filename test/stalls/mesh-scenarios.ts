@@ -5,7 +5,7 @@ import { openPeerImports } from "../../src/server/peering/imports/peer-imports.t
 import { openPeerExports } from "../../src/server/peering/exports/peer-exports.ts";
 import type { PeerResource } from "../../src/server/peering/deps.ts";
 import { assert, must } from "../../src/lib/assert.ts";
-import { resourcesOf } from "../../src/mesh/envoy/resources-of.ts";
+import { resourcesOf } from "../../src/mesh/envoy/testing/resources.ts";
 import { resourceTypes } from "../../src/mesh/envoy/resources.ts";
 import { instance, serviceUpstream, sidecarState } from "../../src/mesh/envoy/testing/states.ts";
 import type { GrpcCall } from "../../src/rpc/grpc/grpc-call.ts";
@@ -202,7 +202,7 @@ function proxyScenario(): Scenario {
       await stream.receive(
         codec.encode("envoy.service.discovery.v3.DeltaDiscoveryRequest", JSON.stringify(request)),
       );
-      show = () => stream.show(sidecarState({ upstreams: [{ ...upstream, instances }] }));
+      show = async () => void (await stream.show(sidecarState({ upstreams: [{ ...upstream, instances }] })));
     },
     run: async ({ size }) => {
       await show();

@@ -4,6 +4,8 @@
  * A state is a function of server and agent data. Each source that the function reads is watched, and each that it
  * stops reading is released. So there is no hand-written list of watches to get wrong.
  */
+import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
 import { isThrottled, isTransient, mayRetry } from "../../wire/rpc/error-text.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
@@ -72,21 +74,25 @@ export class Dependencies implements Disposable {
     this.#changed = changed;
   }
 
-  /** Runs `make` and watches the sources that it read. Returns their inputs by key. */
-  run<T>(make: (read: ReadInput) => T): {
+  /**
+   * Runs `make` and watches the sources that it read. Returns their inputs by key. A source keeps its input for the
+   * whole run, also if it changes during a pause. Runs must not overlap.
+   */
+  *run<T>(make: (read: ReadInput) => SlicedWork<T>): SlicedWork<{
     readonly result: T;
     readonly inputs: ReadonlyMap<string, Input<unknown>>;
-  } {
+  }> {
     const inputs = new Map<string, Input<unknown>>();
-    const result = make((source) => {
-      const input = toInput(this.#hold(source));
-      inputs.set(source.key, input);
-      return input;
-    });
+    const result = yield* make(
+      <R>(source: Source<R>) =>
+        getOrCreate(inputs, source.key, () => toInput(this.#hold(source))) as Input<R>,
+    );
+    let releasedCount = 0;
     for (const [key, held] of this.#held) {
       if (inputs.has(key)) continue;
       this.#held.delete(key);
       held[Symbol.dispose]();
+      if ((releasedCount += 1) % stepsPerYield === 0) yield;
     }
     return { result, inputs };
   }

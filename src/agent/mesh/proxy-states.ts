@@ -9,6 +9,7 @@ import { requireOn } from "../../acl/qualified-permissions.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { type QualifiedId, localName, qualify, qualifiedId } from "../../domain/qualified-name.ts";
 import { pause } from "../../lib/async/pause.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
@@ -228,7 +229,7 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   /** Reads with the registration's token, or with the stream's while the servers do not know that one. */
-  #evaluate(read: ReadInput, query: ProxyQuery, memory: ProxyMemory): Evaluation {
+  *#evaluate(read: ReadInput, query: ProxyQuery, memory: ProxyMemory): SlicedWork<Evaluation> {
     const isLocal = this.#isLocal(query);
     const { value: registration, error: refusal } = read(
       isLocal ? localRegistration(this.#deps, localKey(query)) : catalogRegistration(this.#deps, query),
@@ -239,7 +240,7 @@ export class AgentProxyStates implements ProxyStates {
     if (memory.lost?.token !== token || isAccepted(read(memory.lost.source))) {
       memory.lost = undefined;
       const inputs = new ProxyInputs(read, this.#deps);
-      const evaluation = this.#build(inputs, query, { ...registration, memory });
+      const evaluation = yield* this.#build(inputs, query, { ...registration, memory });
       if (inputs.withoutToken === undefined) memory.named = inputs.named;
       if (inputs.withoutToken === undefined || token === query.token) return evaluation;
       memory.lost = { token, source: inputs.withoutToken };
@@ -249,7 +250,7 @@ export class AgentProxyStates implements ProxyStates {
     // A terminating gateway must not serve a service whose intentions it cannot read.
     const kept = service.Kind === "terminating-gateway" ? undefined : memory.named;
     const inputs = new ProxyInputs(read, { datacenter: this.#deps.datacenter, kept });
-    return this.#build(inputs, query, { ...registration, token: query.token, memory });
+    return yield* this.#build(inputs, query, { ...registration, token: query.token, memory });
   }
 
   /** Keeps a caller without permission from causing requests and keys for its token. */
@@ -264,13 +265,13 @@ export class AgentProxyStates implements ProxyStates {
     return { key: "authorization", hold: (changed) => polled(clock, check, changed) };
   }
 
-  #build(
+  *#build(
     inputs: ProxyInputs,
     query: ProxyQuery,
     { memory, ...registration }: Registration & { readonly memory: ProxyMemory },
-  ): Evaluation {
+  ): SlicedWork<Evaluation> {
     try {
-      const state = this.#make(inputs, query, registration);
+      const state = yield* this.#make(inputs, query, registration);
       const { lacks, refusal, problem } = inputs;
       const mayLoseRoutes = lacks.has("unknown part") && memory.completeToken !== registration.token;
       if (lacks.has("required") || (mayLoseRoutes && state?.kind === "terminating-gateway")) {
@@ -301,7 +302,11 @@ export class AgentProxyStates implements ProxyStates {
     }));
   }
 
-  #make(inputs: ProxyInputs, query: ProxyQuery, registration: Registration): ProxyState | undefined {
+  *#make(
+    inputs: ProxyInputs,
+    query: ProxyQuery,
+    registration: Registration,
+  ): SlicedWork<ProxyState | undefined> {
     const { nodeName, datacenter, access } = this.#deps;
     const { read, readPart, readEndpoints, readLeaf } = inputs;
     const isLocal = this.#isLocal(query);
@@ -322,7 +327,7 @@ export class AgentProxyStates implements ProxyStates {
         ? this.#withDefaults(registration.service, unmerged, defaults)
         : registration.service;
 
-    return stateOf({
+    return yield* stateOf({
       read,
       readPart,
       readEndpoints,
@@ -341,7 +346,7 @@ export class AgentProxyStates implements ProxyStates {
 }
 
 /** Returns `undefined` until enough data has arrived. Throws `UnknownProxyError` if the service is not a proxy. */
-function stateOf(deps: StateDeps): ProxyState | undefined {
+function stateOf(deps: StateDeps): SlicedWork<ProxyState | undefined> {
   switch (deps.service.Kind) {
     case "connect-proxy":
       return sidecarState(deps);

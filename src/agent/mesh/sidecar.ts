@@ -1,6 +1,8 @@
 /** Builds the state of a sidecar proxy. */
 import { localServiceId } from "../../domain/local-ids.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { buildParts } from "../../mesh/build-pace.ts";
 import type { SidecarState } from "../../mesh/proxy-state.ts";
 import { identityOf } from "../../mesh/service-names.ts";
 import { exposedChecksSource } from "./exposed-checks.ts";
@@ -9,7 +11,7 @@ import { destinationStates, hasLocalBind, impliedUpstreams } from "./transparent
 import { upstreamState } from "./upstreams.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 
-export function sidecarState(deps: StateDeps): SidecarState | undefined {
+export function* sidecarState(deps: StateDeps): SlicedWork<SidecarState | undefined> {
   const { read, sources, agent } = deps;
   const service = identityOf(deps.service);
   const { DestinationServiceID: id, Expose, Mode } = deps.service.Proxy;
@@ -24,11 +26,12 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
     .registered(deps.service)
     .filter((one) => !one.CentrallyConfigured && one.DestinationName !== "*");
   const collector = deps.derived.collector(deps.service);
-  const upstreams = [...written, ...(collector === undefined ? [] : [collector])]
-    .filter((one) => !isTransparent || hasLocalBind(one))
-    .map((upstream) => upstreamState(deps, upstream));
-  const implied = isTransparent ? impliedUpstreams(deps) : [];
-  const destinations = isTransparent ? destinationStates(deps) : [];
+  const bound = [...written, ...(collector === undefined ? [] : [collector])].filter(
+    (one) => !isTransparent || hasLocalBind(one),
+  );
+  const upstreams = yield* buildParts(bound, (upstream) => upstreamState(deps, upstream));
+  const implied = isTransparent ? yield* impliedUpstreams(deps) : [];
+  const destinations = isTransparent ? yield* destinationStates(deps) : [];
 
   const serviceId = qualifiedId(namespaceOf(deps.service), id);
   const checks =
@@ -43,7 +46,7 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
     leaf,
     intentions,
     inboundPeers: inboundPeers ?? [],
-    upstreams: [...upstreams.filter((one) => one !== undefined), ...implied],
+    upstreams: [...upstreams, ...implied],
     destinations,
     exposedChecks: checks ?? [],
     advertiseAddress: agent?.advertiseAddress ?? "",

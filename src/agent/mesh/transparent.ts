@@ -1,4 +1,6 @@
 /** Upstreams of a transparent proxy: all that intentions allow, in addition to the explicit ones. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { buildParts } from "../../mesh/build-pace.ts";
 import { addressFrom } from "../../mesh/envoy/endpoints.ts";
 import { upstreamId } from "../../mesh/envoy/names.ts";
 import type { DestinationState, UpstreamState } from "../../mesh/proxy-state.ts";
@@ -10,7 +12,7 @@ import type { StateDeps } from "./state-deps.ts";
 import { upstreamState } from "./upstreams.ts";
 
 /** Returns the implicit upstreams, with the upstream defaults applied. */
-export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
+export function* impliedUpstreams(deps: StateDeps): SlicedWork<readonly UpstreamState[]> {
   const { read, sources, datacenter, service } = deps;
   const { MeshGateway } = service.Proxy;
   const isHere = ({ DestinationType, Datacenter }: Upstream): boolean =>
@@ -25,19 +27,14 @@ export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
   const intended = read(sources.intendedUpstreams(identityOf(service), "services")) ?? [];
   // Includes all imported services, because the peer enforces their intentions.
   const beyond = read(sources.peers.upstreams()) ?? [];
-  const upstreams = [...intended.map((name) => ({ name, peer: "" })), ...beyond].flatMap((one) => {
+  return yield* buildParts([...intended.map((name) => ({ name, peer: "" })), ...beyond], (one) => {
     const named = { ...destinationFields(one.name), DestinationPeer: one.peer };
     const settings = known.get(upstreamId(Upstream.make(named))) ?? known.get("*");
-    if (settings !== undefined && hasLocalBind(settings)) return [];
+    if (settings !== undefined && hasLocalBind(settings)) return undefined;
     const upstream = deps.derived.get(settings ?? service, one, settings ?? { MeshGateway });
     const found = upstreamState(deps, upstream);
-    return found === undefined ? [] : [{ ...found, isImplied: true }];
+    return found && { ...found, isImplied: true, directAddresses: directAddresses(found, datacenter) };
   });
-
-  return upstreams.map((upstream) => ({
-    ...upstream,
-    directAddresses: directAddresses(upstream, datacenter),
-  }));
 }
 
 /** Reports whether the upstream has its own local port or socket. */
@@ -74,11 +71,11 @@ export function destinationStates({
   sources,
   datacenter,
   service,
-}: StateDeps): readonly DestinationState[] {
+}: StateDeps): SlicedWork<readonly DestinationState[]> {
   const names = read(sources.intendedUpstreams(identityOf(service), "destinations")) ?? [];
-  return names.flatMap((name) => {
+  return buildParts(names, (name) => {
     const defaults = readPart(sources.entry("service-defaults", name));
     const gateways = readEndpoints(sources.instances({ service: name, datacenter, filter: "" }));
-    return defaults === undefined || defaults === null ? [] : [{ defaults, gateways }];
+    return defaults === undefined || defaults === null ? undefined : { defaults, gateways };
   });
 }

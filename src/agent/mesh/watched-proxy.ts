@@ -1,5 +1,7 @@
 /** Maintains the state of one proxy with active streams, and notifies its readers. */
+import { isSliced, startWork, unlessEnded, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { restAfter } from "../../mesh/build-pace.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import { Dependencies, type Input, type ReadInput } from "./dependencies.ts";
 
@@ -20,12 +22,17 @@ export interface Evaluation {
 
 export interface WatchedProxyDeps {
   readonly clock: Clock;
-  evaluate(read: ReadInput): Evaluation;
+  evaluate(read: ReadInput): SlicedWork<Evaluation>;
   /** Called repeatedly while there is a problem, and without one otherwise. */
   report(problem: string | undefined): void;
 }
 
 type Inputs = ReadonlyMap<string, Input<unknown>>;
+
+interface Run {
+  readonly result: Evaluation;
+  readonly inputs: Inputs;
+}
 
 export class WatchedProxy implements Disposable {
   readonly #deps: WatchedProxyDeps;
@@ -35,6 +42,10 @@ export class WatchedProxy implements Disposable {
   #pendingTimer: Disposable | undefined;
   #recheckTimer: Disposable | undefined;
   #isOver = false;
+  /** Set while an evaluation has paused. It has the requests for the next one. */
+  #paused: { hasChanged: boolean; isOverdue: boolean } | undefined;
+  /** Changes are coalesced until then, after an evaluation in slices. */
+  #restUntilMs = 0;
   /** The last evaluation gave no state. */
   #isBlocked = true;
   #state: ProxyState | undefined;
@@ -72,9 +83,16 @@ export class WatchedProxy implements Disposable {
   }
 
   #changed(): void {
-    // No delay for the first state: each step reveals more sources to fetch.
-    const delayMs = this.#state === undefined ? 0 : coalesceMs;
-    this.#coalesceTimer ??= this.#deps.clock.after(delayMs, () => {
+    if (this.#paused !== undefined) {
+      this.#paused.hasChanged = true;
+      return;
+    }
+    if (this.#coalesceTimer !== undefined) return;
+
+    // No delay for a small first state: each step reveals more sources to fetch.
+    const restMs = this.#restUntilMs - this.#deps.clock.monotonicMs();
+    const delayMs = Math.max(restMs, this.#state === undefined ? 0 : coalesceMs);
+    this.#coalesceTimer = this.#deps.clock.after(delayMs, () => {
       void this.#deps.clock.slicer
         .startJob("", "proxies")
         .checkpoint("queries")
@@ -86,8 +104,35 @@ export class WatchedProxy implements Disposable {
   }
 
   #evaluate({ mayWait = true } = {}): void {
+    if (this.#paused !== undefined) {
+      this.#paused[mayWait ? "hasChanged" : "isOverdue"] = true;
+      return;
+    }
+
+    const startMs = this.#deps.clock.monotonicMs();
+    const run = startWork(this.#dependencies.run((read) => this.#deps.evaluate(read)));
+    if (!isSliced(run)) return this.#publish(run, mayWait);
+    void this.#deps.clock.slicer.startJob("", "proxies").run(this.#finish(run, { startMs, mayWait }));
+  }
+
+  *#finish(
+    run: SlicedWork<Run>,
+    { startMs, mayWait }: { readonly startMs: number; readonly mayWait: boolean },
+  ): SlicedWork<void> {
+    const paused = { hasChanged: false, isOverdue: !mayWait };
+    this.#paused = paused;
+    const made = yield* unlessEnded(run, () => this.#isOver);
+    if (made === undefined) return;
+    this.#paused = undefined;
+
+    const endMs = this.#deps.clock.monotonicMs();
+    this.#restUntilMs = endMs + restAfter(endMs - startMs);
+    if (paused.hasChanged) this.#changed();
+    this.#publish(made, !paused.isOverdue);
+  }
+
+  #publish({ result, inputs }: Run, mayWait: boolean): void {
     const { clock } = this.#deps;
-    const { result, inputs } = this.#dependencies.run((read) => this.#deps.evaluate(read));
     const { state, refusal } = result;
     const unknown = [...inputs.keys()].filter((key) => inputs.get(key)?.status === "unknown");
 

@@ -3,8 +3,9 @@ import { afterEach, expect, test } from "bun:test";
 import { unknownToken } from "../../acl/access.ts";
 import { allowAll } from "../../acl/authorizer.ts";
 import { instance, MeshWorld, sidecar } from "../../agent/mesh/testing/test-world.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { findGaps } from "../../mesh/envoy/gaps.ts";
-import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
+import { resourcesOf } from "../../mesh/envoy/testing/resources.ts";
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
 import { entry as configEntry, serviceUpstream } from "../../mesh/envoy/testing/states.ts";
 import { Upstream } from "../../wire/definitions/proxy.ts";
@@ -122,10 +123,14 @@ class FakeEnvoy {
       const { resources, gaps } = findGaps(state, resourcesOf(state));
       const of = (kind: ResourceKind) =>
         new Map(
-          [...resources[kind]].map(([name, one]) => [name, { version: JSON.stringify(one), json: "" }]),
+          [...resources[kind]].map(([name, one]) => [name, { version: JSON.stringify(one), value: "" }]),
         );
       session.update(Object.fromEntries(kinds.map((kind) => [kind, of(kind)])) as unknown as Resources, gaps);
-      for (let reply = session.next(); reply !== undefined; reply = session.next()) {
+      for (
+        let reply = completeWork(session.next());
+        reply !== undefined;
+        reply = completeWork(session.next())
+      ) {
         const { kind, put, removed, nonce } = reply;
         for (const { name, version } of put) this.held[kind][name] = version;
         // Envoy subscribes to the other kinds by name, and is never told to remove them.

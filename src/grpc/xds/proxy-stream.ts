@@ -1,21 +1,31 @@
 /** One proxy's xDS stream: turns requests and proxy state updates into responses. */
-import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
+import {
+  afterWork,
+  asSliced,
+  isSliced,
+  startWork,
+  type MaybeSliced,
+  type SlicedWork,
+  unlessEnded,
+} from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { messageOf, decodeProblem } from "../../lib/errors.ts";
+import { DecodeError, messageOf, decodeProblem } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
+import { restAfter } from "../../mesh/build-pace.ts";
 import { providersNamedIn } from "../../mesh/envoy-rules/jwt-provider.ts";
 import { EscapeHatchError } from "../../mesh/envoy/escape-hatch.ts";
 import { ExtensionError } from "../../mesh/envoy/extensions/usable.ts";
 import { findGaps, type Gaps } from "../../mesh/envoy/gaps.ts";
 import { Memo } from "../../mesh/envoy/memo.ts";
 import type { Receiver } from "../../mesh/envoy/receiver.ts";
-import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
+import { buildResources } from "../../mesh/envoy/resources-of.ts";
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { reply } from "../service.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
+import { encodeResource } from "./long-resources.ts";
 import { readDelta, readSotw, writeDelta, writeSotw } from "./messages.ts";
 import type { DiscoveryRequest, ProxyNode } from "./messages.ts";
 import { nackReason } from "./nack.ts";
@@ -79,12 +89,16 @@ export class ProxyStream {
     return this.#node;
   }
 
-  /** Sends the resources that changed in this state. */
-  async show(state: ProxyState): Promise<void> {
+  /** Sends the resources that changed in this state. Returns the milliseconds for which the next state should wait. */
+  async show(state: ProxyState): Promise<number> {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
     this.#cancelRetry();
     const updating = this.#update(state);
     if (updating !== undefined) await updating;
+    const restMs = updating === undefined ? 0 : restAfter(clock.monotonicMs() - startMs);
     await this.#send();
+    return restMs;
   }
 
   close(): void {
@@ -109,15 +123,20 @@ export class ProxyStream {
   /** Returns a promise if the update pauses. The session keeps its resources until then. */
   #update(state: ProxyState): Promise<void> | undefined {
     this.#shown = state;
-    const outcome = this.#resources(state);
-    if (outcome === undefined) return undefined;
     const build = (this.#buildCount += 1);
-    const apply = ({ resources, bytes, gaps }: Build): undefined => {
-      if (build !== this.#buildCount) return;
-      this.#resize(bytes);
-      this.#session.update(resources, gaps);
+    const apply = (made: Build | undefined): undefined => {
+      if (made === undefined || build !== this.#buildCount) return;
+      this.#resize(made.bytes);
+      this.#session.update(made.resources, made.gaps);
     };
-    return this.#deps.clock.slicer.startJob("", "proxies").run(afterWork(outcome, apply));
+    return this.#run(afterWork(this.#resources(state), apply));
+  }
+
+  /** Ends the work early once the stream is closed. */
+  #run<T>(work: MaybeSliced<T>): T | undefined | Promise<T | undefined> {
+    const rest = startWork(work);
+    if (!isSliced(rest)) return rest;
+    return this.#deps.clock.slicer.startJob("", "proxies").run(unlessEnded(rest, () => this.#isClosed));
   }
 
   /**
@@ -141,7 +160,7 @@ export class ProxyStream {
   }
 
   /** Returns `undefined` if an extension or an escape hatch blocks the update. The proxy keeps what it has. */
-  #resources(state: ProxyState): MaybeSliced<Build> | undefined {
+  *#resources(state: ProxyState): SlicedWork<Build | undefined> {
     const { encode, consulVersion, systemRoots, shared } = this.#deps;
     this.#receiver ??= {
       envoyVersion: this.#node?.version,
@@ -153,8 +172,8 @@ export class ProxyStream {
       assignments: shared.assignments,
     };
     try {
-      const { resources, gaps } = findGaps(state, resourcesOf(state, this.#receiver));
-      return afterWork(versioned(resources, { shared, encode }), (made) => ({ ...made, gaps }));
+      const { resources, gaps } = findGaps(state, yield* buildResources(state, this.#receiver));
+      return { ...(yield* versioned(resources, { shared, encode })), gaps };
     } catch (error) {
       if (!(error instanceof ExtensionError || error instanceof EscapeHatchError)) throw error;
       this.#logOnce("error", error.message);
@@ -185,17 +204,19 @@ export class ProxyStream {
     if (kind === "listener") this.#withdrawProviders(reason);
   }
 
-  #encode(kind: ResourceKind, name: string, resource: Resource): Uint8Array | undefined {
-    let bytes = kind === "endpoint" ? this.#deps.shared.encoded.get(resource) : undefined;
-    if (bytes !== undefined) return bytes;
-    const encodeFailure = decodeProblem(
-      () => (bytes = this.#deps.encode(resourceTypes[kind], resource.json)),
-    );
-    if (encodeFailure !== undefined) {
-      this.#logOnce("error", `the ${kind} ${JSON.stringify(name)} is ignored: ${encodeFailure}`);
+  *#encode(kind: ResourceKind, name: string, resource: Resource): SlicedWork<Uint8Array | undefined> {
+    const { encode, shared } = this.#deps;
+    const known = kind === "endpoint" ? shared.encoded.get(resource) : undefined;
+    if (known !== undefined) return known;
+    try {
+      const bytes = yield* asSliced(encodeResource(encode, resourceTypes[kind], resource.value));
+      if (kind === "endpoint") shared.encoded.set(resource, bytes);
+      return bytes;
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#logOnce("error", `the ${kind} ${JSON.stringify(name)} is ignored: ${error.message}`);
+      return undefined;
     }
-    if (kind === "endpoint" && bytes !== undefined) this.#deps.shared.encoded.set(resource, bytes);
-    return bytes;
   }
 
   #logOnce(level: "warn" | "error", text: string): void {
@@ -211,8 +232,15 @@ export class ProxyStream {
     this.#isSending = true;
     const write = this.#deps.isSotw ? writeSotw : writeDelta;
     try {
-      for (let next = this.#session.next(); next !== undefined; next = this.#session.next()) {
-        await reply(this.#deps.call, write(next));
+      for (
+        let due = this.#run(this.#session.next());
+        due !== undefined;
+        due = this.#run(this.#session.next())
+      ) {
+        // After a pause, something else may have become due.
+        const next = due instanceof Promise ? await due : due;
+        if (this.#isClosed) return;
+        if (next !== undefined) await reply(this.#deps.call, write(next));
       }
     } finally {
       this.#isSending = false;

@@ -1,14 +1,8 @@
 /** Versions xDS resources by content hash. */
 import { createHash, type Hash } from "node:crypto";
 import { SharedWork } from "../../lib/async/shared-work.ts";
-import {
-  afterWork,
-  allSliced,
-  completeWork,
-  stepsPerYield,
-  type MaybeSliced,
-  type SlicedWork,
-} from "../../lib/async/sliced-work.ts";
+import { completeWork, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { buildParts } from "../../mesh/build-pace.ts";
 import { protoMessage } from "../../wire/protobuf/message.ts";
 import { protoBytes } from "../../wire/protobuf/fields.ts";
 import { decodeProblem } from "../../lib/errors.ts";
@@ -49,19 +43,16 @@ export interface Versioned {
 
 /**
  * Attaches a version to each resource, and sums their sizes. A shared resource counts for each stream. Pauses only for
- * long load assignments, which it also encodes.
+ * many resources, and for long load assignments, which it also encodes.
  */
-export function versioned(made: EnvoyResources, deps: VersionDeps): MaybeSliced<Versioned> {
+export function* versioned(made: EnvoyResources, deps: VersionDeps): SlicedWork<Versioned> {
   const { shared } = deps;
-  const pending: SlicedWork<unknown>[] = [];
   for (const value of made.endpoint.values()) {
     if (!(value instanceof LongAssignment)) continue;
     const known = getOrCreate(shared.versioned, value, () => new SharedWork(prepareLong(value, deps)));
-    if (known instanceof SharedWork && known.now === undefined) pending.push(known.remaining());
+    if (known instanceof SharedWork && known.now === undefined) yield* known.remaining();
   }
-  return pending.length === 0
-    ? withVersions(made, shared)
-    : afterWork(allSliced(pending), () => withVersions(made, shared));
+  return yield* withVersions(made, shared);
 }
 
 interface VersionDeps {
@@ -69,7 +60,7 @@ interface VersionDeps {
   readonly encode: EncodeMessage;
 }
 
-function withVersions(made: EnvoyResources, shared: SharedResources): Versioned {
+function* withVersions(made: EnvoyResources, shared: SharedResources): SlicedWork<Versioned> {
   let bytes = 0;
   const resource = (value: ProtoJson): Resource => {
     const known =
@@ -80,14 +71,14 @@ function withVersions(made: EnvoyResources, shared: SharedResources): Versioned 
     bytes += sized.bytes;
     return sized;
   };
-  const of = (kind: ResourceKind): ReadonlyMap<string, Resource> =>
-    new Map([...made[kind]].map(([name, value]) => [name, resource(value)]));
+  const of = (kind: ResourceKind): SlicedWork<(readonly [string, Resource])[]> =>
+    buildParts(made[kind], ([name, value]) => [name, resource(value)] as const);
   const resources = {
-    cluster: of("cluster"),
-    endpoint: of("endpoint"),
-    listener: of("listener"),
-    route: of("route"),
-    secret: of("secret"),
+    cluster: new Map(yield* of("cluster")),
+    endpoint: new Map(yield* of("endpoint")),
+    listener: new Map(yield* of("listener")),
+    route: new Map(yield* of("route")),
+    secret: new Map(yield* of("secret")),
   };
   return { resources, bytes };
 }
@@ -149,9 +140,6 @@ function resourceOf(value: ProtoJson, hash: Hash, bytes: number): SizedResource 
     // 128 bits are enough to avoid collisions; proxies store and send a version for each resource.
     version: hash.digest("hex").slice(0, 32),
     bytes,
-    // Not cached: it is read once or twice, and would dominate the memory of an idle stream.
-    get json() {
-      return JSON.stringify(value);
-    },
+    value,
   };
 }

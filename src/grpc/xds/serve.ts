@@ -1,4 +1,5 @@
 /** Serves one xDS stream. */
+import { pause } from "../../lib/async/pause.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -58,7 +59,8 @@ export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): P
         deps.unserved.served(proxy.id);
       }
       isFirst = false;
-      await stream.show(state);
+      const restMs = await stream.show(state);
+      if (restMs > 0) await pause(deps.clock, restMs, ending.signal);
     }
   };
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { ResourceKind } from "../../mesh/envoy/resources.ts";
 import { type Reply, type Resources, Session } from "./session.ts";
 import type { Request, Resource } from "./subscription.ts";
@@ -8,10 +9,18 @@ const quiet: Request = { nonce: "", refusal: undefined, subscribe: [], unsubscri
 
 type Versions = Readonly<Record<string, string>>;
 
+const valueOf = (version: string): Resource["value"] =>
+  version.startsWith("{") ? (JSON.parse(version) as Resource["value"]) : version;
+
 /** Resources whose JSON is their version. */
 function resources(given: Partial<Record<ResourceKind, Versions>>): Resources {
   const of = (kind: ResourceKind): ReadonlyMap<string, Resource> =>
-    new Map(Object.entries(given[kind] ?? {}).map(([name, version]) => [name, { version, json: version }]));
+    new Map(
+      Object.entries(given[kind] ?? {}).map(([name, version]) => [
+        name,
+        { version, value: valueOf(version) },
+      ]),
+    );
   return {
     cluster: of("cluster"),
     endpoint: of("endpoint"),
@@ -58,7 +67,8 @@ class Proxy {
   }
 
   *#replies(): Generator<Reply> {
-    for (let reply = this.session.next(); reply !== undefined; reply = this.session.next()) yield reply;
+    const next = (): Reply | undefined => completeWork(this.session.next());
+    for (let reply = next(); reply !== undefined; reply = next()) yield reply;
   }
 }
 

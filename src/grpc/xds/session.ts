@@ -5,6 +5,8 @@
  * and last the removal of unreferenced resources. Source: Envoy's "xDS REST and gRPC protocol", section "Eventual
  * consistency considerations".
  */
+import { asSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { partsPerYield } from "../../mesh/build-pace.ts";
 import type { Gaps } from "../../mesh/envoy/gaps.ts";
 import type { ResourceKind } from "../../mesh/envoy/resources.ts";
 import { type Changes, type Request, type Resource, Subscription } from "./subscription.ts";
@@ -22,7 +24,11 @@ export interface Reply {
 
 export interface SessionOptions {
   /** Encodes a resource; returns `undefined` if it is invalid. */
-  readonly encode: (kind: ResourceKind, name: string, resource: Resource) => Uint8Array | undefined;
+  readonly encode: (
+    kind: ResourceKind,
+    name: string,
+    resource: Resource,
+  ) => MaybeSliced<Uint8Array | undefined>;
   /** State-of-the-world mode: every cluster or listener response lists all of them. */
   readonly isSotw: boolean;
 }
@@ -32,6 +38,12 @@ interface Step {
   readonly part: keyof Changes | "both";
   /** Kinds that must have no unacknowledged response before this step or any later one runs. */
   readonly after: readonly ResourceKind[];
+}
+
+interface Due {
+  readonly kind: ResourceKind;
+  readonly changes: Changes;
+  readonly resources: Resources;
 }
 
 const steps: readonly Step[] = [
@@ -124,45 +136,48 @@ export class Session {
     return left.length === 0 ? endpoint : new Map([...endpoint, ...left]);
   }
 
-  /** Returns the next response, if one is due. */
-  next(): Reply | undefined {
+  /** Returns the next response, if one is due. Requests and updates may arrive during a pause, but no other call. */
+  *next(): SlicedWork<Reply | undefined> {
+    for (let due = this.#findDue(); due !== undefined; due = this.#findDue()) {
+      const reply = yield* this.#buildResponse(due);
+      if (reply !== undefined) return reply;
+    }
+    return undefined;
+  }
+
+  #findDue(): Due | undefined {
     const resources = this.#resources;
     if (resources === undefined) return undefined;
     const { keeps, requiredSecret } = this.#gaps;
     if (requiredSecret !== undefined && !this.#subscriptions.secret.has(requiredSecret)) return undefined;
     for (const { kind, part, after } of steps) {
       if (after.some((other) => this.#subscriptions[other].isBusy)) return undefined;
-      for (;;) {
-        const changes = this.#subscriptions[kind].changes(
-          resources[kind],
-          part,
-          keeps?.bind(undefined, kind),
-        );
-        if (changes === undefined) break;
-        const reply = this.#buildResponse(kind, changes, resources);
-        if (reply !== undefined) return reply;
-      }
+      const changes = this.#subscriptions[kind].changes(resources[kind], part, keeps?.bind(undefined, kind));
+      if (changes !== undefined) return { kind, changes, resources };
     }
     return undefined;
   }
 
   /** Returns `undefined` if none of the changes can be encoded. */
-  #buildResponse(kind: ResourceKind, changes: Changes, resources: Resources): Reply | undefined {
+  *#buildResponse({ kind, changes, resources }: Due): SlicedWork<Reply | undefined> {
     const subscription = this.#subscriptions[kind];
     const isSotw = this.#options.isSotw && (kind === "cluster" || kind === "listener");
-    const sentNames = isSotw ? new Set([...subscription.sentNames, ...changes.put]) : new Set(changes.put);
-    if (isSotw) for (const name of changes.removed) sentNames.delete(name);
-    const put = [...sentNames].flatMap((name) => {
-      const resource = resources[kind].get(name) ?? this.#former[kind].get(name);
-      const bytes = resource === undefined ? undefined : this.#options.encode(kind, name, resource);
-      return resource === undefined || bytes === undefined
-        ? []
-        : [{ name, version: resource.version, bytes }];
-    });
-    const isEmpty = changes.put.length > 0 && put.length + changes.removed.length === 0;
-    const nonce = isEmpty ? undefined : (this.#replyCount += 1).toString(16).padStart(8, "0");
-    subscription.markSent(changes, resources[kind], nonce);
-    if (nonce === undefined) return undefined;
+    const former = this.#former[kind];
+    // Precedes any pause, so that what arrives meanwhile finds the response on its way.
+    subscription.markSent(changes, resources[kind]);
+
+    const put: Reply["put"][number][] = [];
+    for (const name of isSotw ? [...subscription.sentNames] : changes.put) {
+      const resource = resources[kind].get(name) ?? former.get(name);
+      if (resource === undefined) continue;
+      const bytes = yield* asSliced(this.#options.encode(kind, name, resource));
+      if (bytes === undefined) continue;
+      if (put.push({ name, version: resource.version, bytes }) % partsPerYield === 0) yield;
+    }
+    if (changes.put.length > 0 && put.length + changes.removed.length === 0) return undefined;
+
+    const nonce = (this.#replyCount += 1).toString(16).padStart(8, "0");
+    subscription.awaitAck(nonce, changes.put);
     this.#invalidateChildren(kind, changes.put, resources);
     return { kind, nonce, put, removed: changes.removed };
   }
@@ -171,7 +186,9 @@ export class Session {
   #invalidateChildren(kind: ResourceKind, names: readonly string[], resources: Resources): void {
     if (kind === "cluster") this.#subscriptions.endpoint.forget(names);
     if (kind !== "listener") return;
-    const routes = names.flatMap((name) => routesOf(resources.listener.get(name)?.json ?? ""));
+    const routes = names.flatMap((name) =>
+      routesOf(JSON.stringify(resources.listener.get(name)?.value ?? "")),
+    );
     this.#subscriptions.route.forget(routes);
   }
 }

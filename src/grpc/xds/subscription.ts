@@ -5,12 +5,12 @@
  * At most one response is unacknowledged at a time. Source: Envoy's "xDS REST and gRPC protocol", section "Incremental
  * xDS".
  */
+import type { ProtoJson } from "../../mesh/envoy/resources.ts";
 
 /** An xDS resource. The version changes whenever the content does. */
 export interface Resource {
   readonly version: string;
-  /** Proto-JSON. */
-  readonly json: string;
+  readonly value: ProtoJson;
 }
 
 /** A discovery request for one resource type. */
@@ -146,18 +146,17 @@ export class Subscription {
     return together.length > 0 ? together : due.slice(0, 1);
   }
 
-  /** Records changes as sent. Without a nonce nothing went out, so no ACK is awaited. */
-  markSent(
-    { put, removed }: Changes,
-    resources: ReadonlyMap<string, Resource>,
-    nonce: string | undefined,
-  ): void {
+  /** Records changes as sent, also if none of them can be encoded. */
+  markSent({ put, removed }: Changes, resources: ReadonlyMap<string, Resource>): void {
     for (const name of put) {
       this.#sentVersions.set(name, resources.get(name)?.version ?? "");
       this.#sendIndividually.delete(name);
     }
     for (const name of removed) this.#sentVersions.delete(name);
-    if (nonce === undefined) return;
+  }
+
+  /** Records that a response has gone out. */
+  awaitAck(nonce: string, put: readonly string[]): void {
     this.#hasResponded = true;
     this.#unacked = { nonce, put };
   }

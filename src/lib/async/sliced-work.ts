@@ -54,6 +54,16 @@ export function* interruptible<T>(work: SlicedWork<T>, requireWanted: () => void
   }
 }
 
+/** Abandons the work, and returns `undefined`, if it continues after its owner has ended. */
+export function* unlessEnded<T>(work: SlicedWork<T>, hasEnded: () => boolean): SlicedWork<T | undefined> {
+  while (!hasEnded()) {
+    const step = work.next();
+    if (step.done === true) return step.value;
+    yield;
+  }
+  return undefined;
+}
+
 /** Items that are computed on demand. `undefined` marks a chance to yield during a long search for the next one. */
 export type SlicedItems<T> = Generator<T | undefined, void, undefined>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { JsonObject } from "../../wire/schema/codec.ts";
-import { resourcesOf } from "./resources-of.ts";
+import { resourcesOf } from "./testing/resources.ts";
 import { entry, serviceUpstream, sidecarState } from "./testing/states.ts";
 
 function clustersOf(Outgoing: JsonObject, envoyVersion: string): string {

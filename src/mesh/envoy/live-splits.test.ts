@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { UpstreamState } from "../proxy-state.ts";
 import { Memo } from "./memo.ts";
-import { resourcesOf } from "./resources-of.ts";
+import { resourcesOf } from "./testing/resources.ts";
 import { entry, instance, protocol, serviceUpstream, sidecarState } from "./testing/states.ts";
 
 const weights = { v1: 60, v2: 30, v3: 10, v4: 0 };

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { at } from "../../lib/text/json-path.ts";
 import { gatewayBindAddresses, gatewaySettings } from "./gateways/settings.ts";
-import { resourcesOf } from "./resources-of.ts";
+import { resourcesOf } from "./testing/resources.ts";
 import { serviceUpstream, sidecarProxy, sidecarState } from "./testing/states.ts";
 
 test.each([

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { IssuedCert } from "../../wire/structs/connect-ca.ts";
 import type { ProxyState, SidecarState } from "../proxy-state.ts";
 import { Memo } from "./memo.ts";
-import { resourcesOf } from "./resources-of.ts";
+import { resourcesOf } from "./testing/resources.ts";
 import {
   check,
   entry,

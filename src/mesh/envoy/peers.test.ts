@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { resourcesOf } from "./resources-of.ts";
+import { resourcesOf } from "./testing/resources.ts";
 import { goldenTest } from "./testing/golden.ts";
 import {
   entry,

@@ -1,5 +1,7 @@
 /** Generates a proxy's Envoy resources from its state. Pure, and linear in the size of the state. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { PeeringTrustBundle } from "../../wire/peering/structs.ts";
+import { buildParts } from "../build-pace.ts";
 import { isL7Protocol } from "../chain/entries.ts";
 import type { ProxyState, UpstreamState } from "../proxy-state.ts";
 import { withCurves } from "./curves.ts";
@@ -34,12 +36,12 @@ const nobody: Omit<Receiver, "memo" | "assignments"> = {
 export type ResourceOptions = Partial<Receiver>;
 
 /** Skips invalid settings. Throws `ExtensionError` if a required extension fails, and `EscapeHatchError`. */
-export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): EnvoyResources {
+export function* buildResources(state: ProxyState, known: ResourceOptions = {}): SlicedWork<EnvoyResources> {
   const receiver = { ...nobody, memo: new Memo(), assignments: new WeakMap(), ...known };
   const mesh = receiver.memo.get("mesh", [state.mesh], () => withCurves(state.mesh, receiver));
-  const { cluster, endpoint, listener, route } = partsOf({ ...state, mesh }, receiver);
+  const { cluster, endpoint, listener, route } = yield* partsOf({ ...state, mesh }, receiver);
   const routes = mesh?.ValidateClusters === true ? route.map((one) => validated(one, receiver)) : route;
-  const secrets = secretsOf(state, receiver);
+  const secrets = yield* secretsOf(state, receiver);
   receiver.memo.endBuild();
 
   const byName = (messages: readonly Message[], member = "name"): ReadonlyMap<string, ProtoJson> => {
@@ -67,7 +69,7 @@ export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): Env
 const validated = (table: Message, { memo }: Receiver): Message =>
   memo.get(`validated ${textOf(table)}`, [table], () => ({ ...table, validateClusters: true }));
 
-function partsOf(state: ProxyState, receiver: Receiver): Parts {
+function partsOf(state: ProxyState, receiver: Receiver): SlicedWork<Parts> {
   switch (state.kind) {
     case "connect-proxy":
       return sidecarResources(state, receiver);
@@ -82,17 +84,18 @@ function partsOf(state: ProxyState, receiver: Receiver): Parts {
   }
 }
 
-function secretsOf(state: ProxyState, { memo }: Receiver): readonly Message[] {
+function* secretsOf(state: ProxyState, { memo }: Receiver): SlicedWork<readonly Message[]> {
   const leaves = state.kind === "terminating-gateway" ? state.services.map(({ leaf }) => leaf) : [state.leaf];
   const shown = leaves.filter((leaf) => leaf !== undefined);
   // A mesh gateway needs secrets only to terminate traffic from peers.
   if (state.kind === "mesh-gateway" && shown.length === 0) return [];
   const listeners = state.kind === "api-gateway" ? state.listeners : [];
   const certificateEntries = listeners.flatMap(({ certificates }) => certificates.map(({ entry }) => entry));
+  const signed = shown.filter((leaf) => leaf.CertPEM !== "");
   return [
-    ...shown
-      .filter((leaf) => leaf.CertPEM !== "")
-      .map((leaf) => memo.get(`leaf ${leaf.Service}`, [leaf], () => leafSecret(leaf))),
+    ...(yield* buildParts(signed, (leaf) =>
+      memo.get(`leaf ${leaf.Service}`, [leaf], () => leafSecret(leaf)),
+    )),
     memo.get("roots", [state.roots], () => rootsSecret(state.roots)),
     ...callerSecrets(state, memo),
     ...[...bundlesOf(state)].map(([peer, bundle]) =>

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { resourcesOf } from "./resources-of.ts";
+import { resourcesOf } from "./testing/resources.ts";
 import { chainHost } from "./routes.ts";
 import { entry, protocol, serviceUpstream, sidecarProxy, sidecarState } from "./testing/states.ts";
 import { durationOfNs } from "./proto.ts";

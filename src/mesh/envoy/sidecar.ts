@@ -1,4 +1,6 @@
 /** Envoy resources of a sidecar proxy. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { buildParts } from "../build-pace.ts";
 import type { SidecarState, UpstreamState } from "../proxy-state.ts";
 import { upstreamService } from "../service-names.ts";
 import { exposedPaths } from "./exposed-paths.ts";
@@ -20,7 +22,7 @@ import { textOf } from "./escape-hatch.ts";
 
 const nothing: Parts = { cluster: [], endpoint: [], listener: [], route: [] };
 
-export function sidecarResources(given: SidecarState, receiver: Receiver): Parts {
+export function* sidecarResources(given: SidecarState, receiver: Receiver): SlicedWork<Parts> {
   const context = proxyContextOf(given, receiver);
   const state = {
     ...given,
@@ -34,10 +36,16 @@ export function sidecarResources(given: SidecarState, receiver: Receiver): Parts
     outgoingTls({ leaf, source: context.source }, mesh?.TLS?.Outgoing),
   );
 
-  const upstreamResources = state.upstreams.map((upstream) => upstreamResourcesOf(upstream, context, tls));
+  const upstreamResources = yield* buildParts(state.upstreams, (upstream) =>
+    upstreamResourcesOf(upstream, context, tls),
+  );
   const plans = upstreamResources.map(({ plan }) => plan);
   // A chain may target the same cluster as a peer upstream. Sort peer upstreams last, so that their settings win.
   const ranked = [...upstreamResources.entries()].toSorted(([, a], [, b]) => rankOf(a) - rankOf(b));
+  const endpoints = yield* buildParts(ranked, ([at, { plan }]) => {
+    const upstream = state.upstreams[at];
+    return upstream && upstreamEndpoints(plan, upstream, context);
+  });
   const transparent =
     proxy.Mode === "transparent" ? transparentParts(state, plans, { context, tls }) : nothing;
 
@@ -55,13 +63,7 @@ export function sidecarResources(given: SidecarState, receiver: Receiver): Parts
       ...memo.get("keys", [context, jwtProviders], () => jwksClusters(jwtProviders, context)),
       ...exposed.cluster,
     ],
-    endpoint: [
-      ...ranked.flatMap(([at, { plan }]) => {
-        const upstream = state.upstreams[at];
-        return upstream === undefined ? [] : upstreamEndpoints(plan, upstream, context);
-      }),
-      ...transparent.endpoint,
-    ],
+    endpoint: [...endpoints.flat(), ...transparent.endpoint],
     listener: [
       ...open.listener,
       ...upstreamResources.flatMap(({ listener }) => listener),

@@ -1,9 +1,11 @@
 /** Builds the state of an API gateway from its config entries and the routes that the leader bound to it. */
 import type { QualifiedName } from "../../../domain/qualified-name.ts";
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { isInConflict } from "../../../mesh/api-gateway/conditions.ts";
 import { hostsOn, leafHosts } from "../../../mesh/api-gateway/hosts.ts";
 import { servicesOfRoute } from "../../../mesh/api-gateway/targets.ts";
+import { buildParts } from "../../../mesh/build-pace.ts";
 import { isL7Protocol } from "../../../mesh/chain/entries.ts";
 import type { ApiGatewayState } from "../../../mesh/proxy-state.ts";
 import { destinationFields, identityOf } from "../../../mesh/service-names.ts";
@@ -22,7 +24,7 @@ import { upstreamState } from "../upstreams.ts";
 type OpenListener = ApiGatewayState["listeners"][number];
 type BoundListener = NonNullable<BoundAPIGateway["Listeners"]>[number];
 
-export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
+export function* apiGatewayState(deps: StateDeps): SlicedWork<ApiGatewayState | undefined> {
   const { read, sources, service } = deps;
   const common = commonState(deps);
   const gateway = read(sources.entry("api-gateway", identityOf(service)));
@@ -48,7 +50,7 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
   const dnsNames = gateway?.TLS.Enabled === true ? leafNames(boundListeners, deps) : [];
   const leaf = deps.readLeaf(sources.leaf(identityOf(service), { dnsNames }), identityOf(service));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
-  const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
+  const upstreams = yield* buildParts(services, (name) => upstreamState(deps, upstreamTo(name)));
 
   if (common === undefined || leaf === undefined) return undefined;
   return {
@@ -57,7 +59,7 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
     leaf,
     entry: gateway ?? APIGateway.zero,
     listeners,
-    upstreams: upstreams.filter((one) => one !== undefined),
+    upstreams,
   };
 }
 

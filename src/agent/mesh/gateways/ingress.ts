@@ -1,7 +1,9 @@
 /** Builds the state of an ingress gateway. */
 import { namespaceOf } from "../../../domain/namespaces.ts";
 import { joinName, wildcardOf } from "../../../domain/qualified-name.ts";
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { groupBy, indexByName } from "../../../lib/collections/index-by.ts";
+import { buildParts, partsPerYield } from "../../../mesh/build-pace.ts";
 import type { IngressGatewayState, IngressServiceState } from "../../../mesh/proxy-state.ts";
 import { destinationFields, identityOf } from "../../../mesh/service-names.ts";
 import { Upstream } from "../../../wire/definitions/proxy.ts";
@@ -10,7 +12,7 @@ import type { GatewayService } from "../../../wire/structs/operator-state.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
 import { chainEndpoints } from "../upstreams.ts";
 
-export function ingressGatewayState(deps: StateDeps): IngressGatewayState | undefined {
+export function* ingressGatewayState(deps: StateDeps): SlicedWork<IngressGatewayState | undefined> {
   const { read, sources, service } = deps;
   const common = commonState(deps);
   const entry = read(sources.entry("ingress-gateway", identityOf(service)));
@@ -23,13 +25,15 @@ export function ingressGatewayState(deps: StateDeps): IngressGatewayState | unde
   );
 
   const linksByPort = groupBy(links, ({ Port }) => Port);
-  const listeners = (entry?.Listeners ?? []).map((listener) => {
+  const listeners: IngressGatewayState["listeners"][number][] = [];
+  for (const listener of entry?.Listeners ?? []) {
     const listed = indexByName(listener.Services);
-    const services = (linksByPort.get(listener.Port) ?? [])
-      .filter(({ Protocol }) => Protocol === listener.Protocol)
-      .map((link) => ingressServiceState(deps, listed, link));
-    return { listener, services: services.filter((one) => one !== undefined) };
-  });
+    const own = (linksByPort.get(listener.Port) ?? []).filter(
+      ({ Protocol }) => Protocol === listener.Protocol,
+    );
+    const services = yield* buildParts(own, (link) => ingressServiceState(deps, listed, link));
+    if (listeners.push({ listener, services }) % partsPerYield === 0) yield;
+  }
   if (common === undefined || leaf === undefined) return undefined;
   return { ...common, kind: "ingress-gateway", leaf, entry: entry ?? undefined, listeners };
 }

@@ -1,5 +1,7 @@
 /** Builds the state of a mesh gateway, for WAN federation and cluster peering. */
+import { concatSliced, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { indexByName } from "../../../lib/collections/index-by.ts";
+import { buildParts } from "../../../mesh/build-pace.ts";
 import type { MeshGatewayState, ExportedServiceState } from "../../../mesh/proxy-state.ts";
 import { identityOf } from "../../../mesh/service-names.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
@@ -9,14 +11,14 @@ import { targetEndpoints } from "../upstreams.ts";
 /** Consul's metadata key that enables WAN federation through this gateway. */
 const federationMeta = "consul-wan-federation";
 
-export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined {
+export function* meshGatewayState(deps: StateDeps): SlicedWork<MeshGatewayState | undefined> {
   const { read, readPart, sources, service, datacenter, domains } = deps;
   const common = commonState(deps);
   const names = read(sources.serviceNames());
   const resolvers = indexByName(read(sources.entries("service-resolver")));
   const defaults = read(sources.entry("service-defaults", identityOf(service)));
   const datacenters = read(sources.datacenters());
-  const services = (names ?? []).map((name) => ({
+  const services = yield* buildParts(names ?? [], (name) => ({
     name,
     resolver: resolvers.get(name),
     instances: readPart(sources.instances({ service: name, datacenter, filter: "" })) ?? [],
@@ -28,7 +30,7 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
   const isPeeringHere = common?.mesh?.Peering?.PeerThroughMeshGateways === true;
   const query = { service: "consul", datacenter, filter: "", isConnect: false };
   const servers = isFederated || isPeeringHere ? (read(sources.instances(query)) ?? []) : [];
-  const peered = exportsAndImports(deps);
+  const peered = yield* exportsAndImports(deps);
   const dialed = isPeeringHere ? (read(sources.peers.all()) ?? []) : [];
 
   if (common === undefined || names === undefined) return undefined;
@@ -63,21 +65,23 @@ function remoteGateways(
 }
 
 /** Collects the services that the gateway exports to and imports from peer clusters. */
-function exportsAndImports(deps: StateDeps): Pick<MeshGatewayState, "leaf" | "exports" | "imports"> {
+function* exportsAndImports(
+  deps: StateDeps,
+): SlicedWork<Pick<MeshGatewayState, "leaf" | "exports" | "imports">> {
   const { read, sources, service } = deps;
   const bundles = read(sources.peers.trustBundles(identityOf(service))) ?? [];
-  const exports = exportedServices(deps, bundles);
+  const exports = yield* exportedServices(deps, bundles);
   return {
     leaf: exports.length === 0 ? undefined : deps.readLeaf(sources.gatewayLeaf(), ""),
     exports,
-    imports: bundles.flatMap(({ PeerName: peer }) => importedServices(deps, peer)),
+    imports: yield* concatSliced(bundles.map(({ PeerName: peer }) => importedServices(deps, peer))),
   };
 }
 
-function exportedServices(
+function* exportedServices(
   deps: StateDeps,
   bundles: readonly PeeringTrustBundle[],
-): readonly ExportedServiceState[] {
+): SlicedWork<readonly ExportedServiceState[]> {
   const { read, readPart, sources, datacenter } = deps;
   const peersOf = new Map<string, PeeringTrustBundle[]>();
   for (const [peer, services] of read(sources.peers.exports()) ?? []) {
@@ -87,25 +91,25 @@ function exportedServices(
   }
   // Sorted, because a different order would make Envoy replace its listener.
   const named = [...peersOf].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return named.flatMap(([name, peers]) => {
+  return yield* buildParts(named, ([name, peers]) => {
     const chain = readPart(sources.chain(name, { EvaluateInDatacenter: datacenter }));
-    if (chain === undefined) return [];
+    if (chain === undefined) return undefined;
     const targets = Object.values(chain.Targets ?? {}).flatMap((target) => {
       if (target?.Datacenter !== datacenter || target.Peer !== "") return [];
       return [[target.ID, targetEndpoints(deps, target)] as const];
     });
-    return [{ name, peers: peers.toSorted(byPeer), chain, instances: new Map(targets) }];
+    return { name, peers: peers.toSorted(byPeer), chain, instances: new Map(targets) };
   });
 }
 
 const byPeer = (a: PeeringTrustBundle, b: PeeringTrustBundle): number => (a.PeerName < b.PeerName ? -1 : 1);
 
-function importedServices(
+function* importedServices(
   { read, readPart, sources, datacenter }: StateDeps,
   peer: string,
-): MeshGatewayState["imports"] {
-  return (read(sources.peers.imports(peer)) ?? []).flatMap((service) => {
+): SlicedWork<MeshGatewayState["imports"]> {
+  return yield* buildParts(read(sources.peers.imports(peer)) ?? [], (service) => {
     const nodes = readPart(sources.instances({ service, datacenter, filter: "", peer })) ?? [];
-    return nodes.length === 0 ? [] : [nodes];
+    return nodes.length === 0 ? undefined : nodes;
   });
 }

@@ -1,27 +1,24 @@
 /** Builds the state of a terminating gateway. */
 import { joinName, splitQualified, wildcardOf } from "../../../domain/qualified-name.ts";
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { indexByName } from "../../../lib/collections/index-by.ts";
+import { buildParts } from "../../../mesh/build-pace.ts";
 import type { LinkedServiceState, TerminatingGatewayState } from "../../../mesh/proxy-state.ts";
 import { identityOf } from "../../../mesh/service-names.ts";
 import type { TerminatingGateway } from "../../../wire/structs/config/gateways.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
 
-export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayState | undefined {
+export function* terminatingGatewayState(deps: StateDeps): SlicedWork<TerminatingGatewayState | undefined> {
   const { read, sources, service } = deps;
   const common = commonState(deps);
   const links = read(sources.gatewayServices(identityOf(service)));
   const entry = read(sources.entry("terminating-gateway", identityOf(service)));
   const listed = indexByName(entry?.Services);
-  const services = (links ?? [])
-    .filter(({ GatewayKind }) => GatewayKind !== "api-gateway")
-    .map((link) => linkedService(deps, link, listed));
+  const own = (links ?? []).filter(({ GatewayKind }) => GatewayKind !== "api-gateway");
+  const services = yield* buildParts(own, (link) => linkedService(deps, link, listed));
   if (common === undefined || links === undefined || entry === undefined) return undefined;
-  return {
-    ...common,
-    kind: "terminating-gateway",
-    services: services.filter((one) => one !== undefined),
-  };
+  return { ...common, kind: "terminating-gateway", services };
 }
 
 /** Returns `undefined` until the service's certificate, intentions and defaults are known. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { EnvoyExtension } from "../../../wire/definitions/proxy.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
-import { resourcesOf } from "../resources-of.ts";
+import { resourcesOf } from "../testing/resources.ts";
 import { goldenTest } from "../testing/golden.ts";
 import { entry, protocol, serviceUpstream, sidecarProxy, sidecarState } from "../testing/states.ts";
 

@@ -15,7 +15,7 @@ import type {
   ProxyState,
   TerminatingGatewayState,
 } from "../../proxy-state.ts";
-import { resourcesOf } from "../resources-of.ts";
+import { resourcesOf } from "../testing/resources.ts";
 import { goldenTest } from "../testing/golden.ts";
 import {
   entry,

@@ -1,5 +1,8 @@
 /** Envoy resources of an ingress gateway: accepts external traffic and reaches services like a sidecar. */
 import { localName, namespacePart } from "../../../domain/qualified-name.ts";
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { buildParts, partsPerYield } from "../../build-pace.ts";
 import { isL7Protocol } from "../../chain/entries.ts";
 import type { IngressGatewayState, IngressServiceState, UpstreamState } from "../../proxy-state.ts";
 import type {
@@ -33,15 +36,17 @@ interface OpenPort {
   readonly ingressUpstreams: readonly IngressUpstream[];
 }
 
-export function ingressGatewayResources(state: IngressGatewayState, receiver: Receiver): Parts {
+export function* ingressGatewayResources(state: IngressGatewayState, receiver: Receiver): SlicedWork<Parts> {
   const context = proxyContextOf(state, receiver);
   const tls = outgoingTls({ leaf: state.leaf, source: context.source }, state.mesh?.TLS?.Outgoing);
-  const ports = state.listeners.map(({ listener: port, services }) => ({
-    port,
-    ingressUpstreams: services.map((service) =>
-      ingressUpstreamOf(service, { context, defaults: state.entry?.Defaults ?? null }),
-    ),
-  }));
+  const inputs = { context, defaults: state.entry?.Defaults ?? null };
+  const ports: OpenPort[] = [];
+  const route: Message[] = [];
+  for (const { listener: port, services } of state.listeners) {
+    const ingressUpstreams = yield* buildParts(services, (service) => ingressUpstreamOf(service, inputs));
+    if (isL7Protocol(port.Protocol)) route.push(...(yield* tablesOf(port, ingressUpstreams)));
+    if (ports.push({ port, ingressUpstreams }) % partsPerYield === 0) yield;
+  }
 
   // A service may be on several listeners; the first defines its clusters.
   const byId = new Map(
@@ -54,14 +59,12 @@ export function ingressGatewayResources(state: IngressGatewayState, receiver: Re
 
   const bindAddresses = gatewayBindAddresses(state, gatewaySettings(state.proxy.Config, receiver.warn));
   return {
-    cluster: once.flatMap(({ plan }) => upstreamClusters(plan, context, tls)),
-    endpoint: once.flatMap(({ plan, ends }) => upstreamEndpoints(plan, ends, context)),
+    cluster: (yield* buildParts(once, ({ plan }) => upstreamClusters(plan, context, tls))).flat(),
+    endpoint: (yield* buildParts(once, ({ plan, ends }) => upstreamEndpoints(plan, ends, context))).flat(),
     listener: bindAddresses.flatMap((host) =>
       ports.flatMap((open) => portListener(open, { host, state, context })),
     ),
-    route: ports.flatMap(({ port, ingressUpstreams }) =>
-      isL7Protocol(port.Protocol) ? tablesOf(port, ingressUpstreams) : [],
-    ),
+    route,
   };
 }
 
@@ -178,13 +181,16 @@ function portListener(
   ];
 }
 
-function tablesOf(port: IngressListener, ingressUpstreams: readonly IngressUpstream[]): readonly Message[] {
+function* tablesOf(
+  port: IngressListener,
+  ingressUpstreams: readonly IngressUpstream[],
+): SlicedWork<readonly Message[]> {
   const tables = new Map<string, Message[]>();
   const add = (service: IngressService, host: Message): void => {
-    const table = tableOf(service, port);
-    tables.set(table, [...(tables.get(table) ?? []), { ...host, ...headerModifierFields(service) }]);
+    getOrCreate(tables, tableOf(service, port), () => []).push({ ...host, ...headerModifierFields(service) });
   };
-  for (const { service, plan, ends } of ingressUpstreams) {
+  for (const [at, { service, plan, ends }] of ingressUpstreams.entries()) {
+    if ((at + 1) % partsPerYield === 0) yield;
     if (plan.chain !== undefined) {
       add(service, chainHost(withLiveSplits(plan.chain, ends), plan.id, domainsOf(service, port)));
     }

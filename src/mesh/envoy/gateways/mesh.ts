@@ -2,7 +2,9 @@
  * Envoy resources of a mesh gateway, which connects datacenters and peers. It routes TLS connections by SNI, and
  * terminates only HTTP traffic from peers.
  */
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
+import { buildParts } from "../../build-pace.ts";
 import type { MeshGatewayState } from "../../proxy-state.ts";
 import { circuitBreakerFields, loadBalancerFields } from "../clusters/cluster-parts.ts";
 import { textOf } from "../escape-hatch.ts";
@@ -26,14 +28,14 @@ interface SniRoute extends GatewayCluster {
   readonly label: string;
 }
 
-export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver): Parts {
+export function* meshGatewayResources(state: MeshGatewayState, receiver: Receiver): SlicedWork<Parts> {
   const context = gatewayContextOf(state, receiver);
   const sniRoutes = [
     ...datacenterRoutes(state, context),
     ...serverRoutes(state),
     ...peeringServerRoutes(state, context),
   ];
-  const services = state.services.flatMap((service) =>
+  const services = yield* buildParts(state.services, (service) =>
     context.memo.get(`service ${service.name}`, [context, service.resolver, service.instances], () =>
       serviceClusters(service, context),
     ),
@@ -43,7 +45,7 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
 
   const made = [
     ...sniRoutes.map((sniRoute) => gatewayCluster(sniRoute, context)),
-    ...services,
+    ...services.flat(),
     ...importedClusters(state, context),
     ...dialed,
   ];

@@ -3,8 +3,10 @@
  * their intentions and forwards the traffic.
  */
 import { joinName } from "../../../domain/qualified-name.ts";
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { parseIp } from "../../../lib/ip.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
+import { buildParts } from "../../build-pace.ts";
 import { isL7Protocol } from "../../chain/entries.ts";
 import type { LinkedServiceState, TerminatingGatewayState } from "../../proxy-state.ts";
 import { clientDetails, stripXfccFields, type XfccConsumers } from "../client-details.ts";
@@ -48,15 +50,18 @@ interface EgressTarget {
   readonly renamesHost: boolean;
 }
 
-export function terminatingGatewayResources(state: TerminatingGatewayState, receiver: Receiver): Parts {
+export function* terminatingGatewayResources(
+  state: TerminatingGatewayState,
+  receiver: Receiver,
+): SlicedWork<Parts> {
   const context = gatewayContextOf(state, receiver);
   const { memo } = context;
-  const exits = state.services
-    .flatMap((service) => egressTargetsOf(service, context))
+  const exits = (yield* buildParts(state.services, (service) => egressTargetsOf(service, context)))
+    .flat()
     // Keep a stable order, or Envoy would replace the listener.
     .toSorted((a, b) => (a.sni < b.sni ? -1 : 1));
   const forAll = [context, state.service, state.mesh, state.jwtProviders, state.isAllowedByDefault];
-  const chains = exits.map((exit) => {
+  const chains = yield* buildParts(exits, (exit) => {
     const { link, leaf, intentions, inboundPeers, settings, extensions } = exit.service;
     const reasons = [...forAll, link, leaf.Service, intentions, inboundPeers, settings, extensions];
     return memo.get(`chain ${exit.sni}`, reasons, () => chainOf(exit, state, context));
@@ -69,7 +74,9 @@ export function terminatingGatewayResources(state: TerminatingGatewayState, rece
         gatewayListener(bindAddress, chains, context),
       ),
     ),
-    route: exits.flatMap((exit) => (isL7Protocol(exit.protocol) ? [routeOf(exit, state, context)] : [])),
+    route: yield* buildParts(exits, (exit) =>
+      isL7Protocol(exit.protocol) ? routeOf(exit, state, context) : undefined,
+    ),
   };
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import type { ProxyState } from "../../proxy-state.ts";
 import { resourceTypes, type ResourceKind } from "../resources.ts";
-import { resourcesOf } from "../resources-of.ts";
+import { resourcesOf } from "./resources.ts";
 import { readEnvoySchema } from "../../../runtime/envoy/schema.ts";
 import { EnvoyCodec } from "../../../wire/envoy/codec.ts";
 

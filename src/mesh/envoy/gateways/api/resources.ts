@@ -1,4 +1,5 @@
 /** Envoy resources of an API gateway. */
+import type { SlicedWork } from "../../../../lib/async/sliced-work.ts";
 import { groupBy } from "../../../../lib/collections/index-by.ts";
 import type { HTTPRoute } from "../../../../wire/structs/config/gateway-routes.ts";
 import type { JWTProvider } from "../../../../wire/structs/config/jwt-provider.ts";
@@ -8,6 +9,7 @@ import {
   servicesOfRoute,
   targetsOfRoute,
 } from "../../../api-gateway/targets.ts";
+import { buildParts } from "../../../build-pace.ts";
 import { isL7Protocol } from "../../../chain/entries.ts";
 import { envoyProblem } from "../../../envoy-rules/entry.ts";
 import type { ApiGatewayState, UpstreamState } from "../../../proxy-state.ts";
@@ -58,10 +60,10 @@ interface Port {
   readonly providers: readonly JWTProvider[];
 }
 
-export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver): Parts {
+export function* apiGatewayResources(state: ApiGatewayState, receiver: Receiver): SlicedWork<Parts> {
   const context = proxyContextOf(state, receiver);
   const tls = outgoingTls({ leaf: state.leaf, source: context.source }, state.mesh?.TLS?.Outgoing);
-  const backends = backendsOf(state, context);
+  const backends = yield* backendsOf(state, context);
   const ports = openPorts(state).flatMap((open) =>
     (isL7Protocol(open.listener.Protocol) ? httpPort : tcpPort)(open, { state, backends, context }),
   );
@@ -72,10 +74,12 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
   const about = { direction: "OUTBOUND", logs: context.logs } as const;
   const parts = {
     cluster: [
-      ...ordered.flatMap(({ plan }) => upstreamClusters(plan, context, tls)),
+      ...(yield* buildParts(ordered, ({ plan }) => upstreamClusters(plan, context, tls))).flat(),
       ...jwksClusters([...new Set(ports.flatMap(({ providers }) => providers))], context),
     ],
-    endpoint: ordered.flatMap(({ plan, upstream }) => upstreamEndpoints(plan, upstream, context)),
+    endpoint: (yield* buildParts(ordered, ({ plan, upstream }) =>
+      upstreamEndpoints(plan, upstream, context),
+    )).flat(),
     listener: bindAddresses.flatMap((host) =>
       ports.map(({ name, port, chainFields }) => ({
         ...listener(name, { ...host, kind: "port", port }, about),
@@ -89,10 +93,13 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
   return applyExtensions(parts, state.proxy.EnvoyExtensions, extensionScope);
 }
 
-function backendsOf(state: ApiGatewayState, context: ProxyContext): ReadonlyMap<string, Backend> {
+function* backendsOf(
+  state: ApiGatewayState,
+  context: ProxyContext,
+): SlicedWork<ReadonlyMap<string, Backend>> {
   const all = state.listeners.flatMap(({ routes }) => routes.flatMap(targetsOfRoute));
   const byName = groupBy(all, ({ Name }) => Name);
-  const pairs = state.upstreams.map((upstream) => {
+  const pairs = yield* buildParts(state.upstreams, (upstream) => {
     const name = upstreamService(upstream.upstream);
     const targets = byName.get(name) ?? [];
     const plan = planOf(upstream, context);
