@@ -4,35 +4,38 @@ import { messageOf } from "../../src/lib/errors.ts";
 import type { ClusterAgent } from "../../tools/harness/cluster.ts";
 import type { Site } from "./site.ts";
 
-export type Role = "server" | "client";
+type Role = "server" | "client";
 
 export interface Cost {
   /** The most CPU time that the main thread spent while a trivial request waited. */
   silentMs: number;
   cpuMs: number;
-  grownMib: number;
+  /** The most resident memory. */
+  peakMib: number;
 }
 
 export interface Outcome {
   readonly costs: Readonly<Record<Role, Cost>>;
-  /** An exit, or a failure of the work. */
+  /** An exit, a failure of the work, or the cap at which it was abandoned. */
   readonly failure: string | undefined;
-  /** The failure is only a cost far beyond the bounds. */
-  readonly isAbandoned: boolean;
 }
 
 /** With the default timing, followers wait at least five seconds for the leader. */
-export const bounds: Readonly<Cost> = { silentMs: 1_000, cpuMs: 30_000, grownMib: 1_000 };
+export const bounds: Readonly<Cost> = { silentMs: 1_000, cpuMs: 30_000, peakMib: 1_024 };
 /** The work is abandoned beyond these, to spare the host. */
-const hardBounds: Readonly<Cost> = { silentMs: 10_000, cpuMs: 60_000, grownMib: 4_000 };
+const caps: Readonly<Cost> = { silentMs: 5_000, cpuMs: 60_000, peakMib: 2_048 };
+/** Ends a row whose agents wait for ever, which costs nothing. */
+const elapsedMsMax = 600_000;
 
 const pollMs = 20;
 const quietPollsMin = 3;
 /** More than the probes and gossip take in one poll. */
 const quietCpuMs = 4;
 
-export const measuresBeyond = (cost: Cost, limit: Cost): readonly (keyof Cost)[] =>
-  (["silentMs", "cpuMs", "grownMib"] as const).filter((measure) => cost[measure] > limit[measure]);
+export const exceeds = (costs: Outcome["costs"], limit: Cost): boolean =>
+  Object.values(costs).some((cost) =>
+    (["silentMs", "cpuMs", "peakMib"] as const).some((measure) => cost[measure] > limit[measure]),
+  );
 
 interface Usage {
   readonly cpuMs: number;
@@ -57,18 +60,15 @@ function usageOf({ process: { pid } }: ClusterAgent): Usage | undefined {
 
 /** Follows the agent of one role, also across its restart. */
 class Gauge {
-  readonly cost: Cost = { silentMs: 0, cpuMs: 0, grownMib: 0 };
-  readonly #startMib: number;
+  readonly cost: Cost = { silentMs: 0, cpuMs: 0, peakMib: 0 };
   #agent: ClusterAgent;
   #lastCpuMs: number;
   /** CPU time at the start of the pending probe. */
   #probedAtMs: number | undefined;
 
   constructor(agent: ClusterAgent) {
-    const usage = usageOf(agent);
     this.#agent = agent;
-    this.#startMib = usage?.mib ?? 0;
-    this.#lastCpuMs = usage?.cpuMs ?? 0;
+    this.#lastCpuMs = usageOf(agent)?.cpuMs ?? 0;
   }
 
   /** Returns true if the agent has been idle since the last call. */
@@ -81,7 +81,7 @@ class Gauge {
     const spentMs = usage.cpuMs - this.#lastCpuMs;
     this.#lastCpuMs = usage.cpuMs;
     cost.cpuMs += spentMs;
-    cost.grownMib = Math.max(cost.grownMib, usage.mib - this.#startMib);
+    cost.peakMib = Math.max(cost.peakMib, usage.mib);
     if (this.#probedAtMs === undefined) void this.#probe();
     else cost.silentMs = Math.max(cost.silentMs, cost.cpuMs - this.#probedAtMs);
     return spentMs < quietCpuMs && !usage.isRunnable;
@@ -111,6 +111,7 @@ export async function monitor(
 ): Promise<Outcome> {
   const gauges = { server: new Gauge(site.server), client: new Gauge(site.client) };
   const costs = { server: gauges.server.cost, client: gauges.client.cost };
+  const deadlineMs = performance.now() + elapsedMsMax;
   let quietPolls = 0;
   let end: { readonly failure?: string } | undefined;
 
@@ -131,9 +132,8 @@ export async function monitor(
 
     const exit = exitOf(site);
     if (exit !== undefined) end = { failure: exit };
-    const isAbandoned =
-      end === undefined && Object.values(costs).some((cost) => measuresBeyond(cost, hardBounds).length > 0);
-    if (isAbandoned) end = { failure: "abandoned" };
-    if (end !== undefined) return { costs, failure: end.failure, isAbandoned };
+    if (exceeds(costs, caps)) end ??= { failure: "abandoned at a cap on its cost" };
+    if (performance.now() > deadlineMs) end ??= { failure: "abandoned at the cap on elapsed time" };
+    if (end !== undefined) return { costs, failure: end.failure };
   }
 }

@@ -18,10 +18,11 @@ const instance = (bytes: number, fields: object): Step =>
   register({ Service: { ID: "i", Service: "db", ...fields }, Checks: checks(bytes, { ServiceID: "i" }) });
 const transactions = (ops: readonly object[]): Step[] =>
   times(Math.ceil(ops.length / 128), (at) => ["PUT txn", ops.slice(128 * at, 128 * (at + 1))]);
-const instances = (count: number): Step[] =>
+const services = (count: number, fields: (name: string) => object): Step[] =>
   transactions(
-    names(count).map((ID) => ({ Service: { Verb: "set", Node: "host", Service: { ID, Service: "db" } } })),
+    names(count).map((ID) => ({ Service: { Verb: "set", Node: "host", Service: { ID, ...fields(ID) } } })),
   );
+const instances = (count: number): Step[] => services(count, () => ({ Service: "db" }));
 
 const catalog: Pairs = {
   "tags by checks": (bytes) => [instance(bytes, { Tags: names(bytes / 16) })],
@@ -45,6 +46,11 @@ const catalog: Pairs = {
   ],
   "node address by instances": (bytes) => [...instances(bytes / 250), register({ Address: half(bytes) })],
   "node checks by instances": (bytes) => [...instances(bytes / 250), register({ Checks: checks(bytes) })],
+  "instances after node checks": (bytes) => [register({ Checks: checks(60_000) }), ...instances(bytes / 250)],
+  "instances after node metadata": (bytes) => [
+    register({ NodeMeta: { a: fill("a", 37_000) } }),
+    ...instances(bytes / 250),
+  ],
   "node checks by namespaces": (bytes) => [
     ...names(bytes / 500).flatMap((Name): Step[] => [
       ["PUT namespace", { Name }],
@@ -134,6 +140,30 @@ const mesh: Pairs = {
       })),
     }),
   ],
+  "routes to distinct services": (bytes) => [
+    entry("service-router", "db", {
+      Routes: names(bytes / 101).map((Service) => ({ Destination: { Service } })),
+    }),
+  ],
+  "plain upstreams": (bytes) => [
+    [
+      "PUT agent/service/register",
+      { ...sidecar, Proxy: { DestinationServiceName: "web", Upstreams: Upstreams(bytes / 50) } },
+    ],
+  ],
+  "services of a terminating gateway": (bytes) => [
+    entry("terminating-gateway", "out", { Services: names(bytes / 167).map((Name) => ({ Name })) }),
+  ],
+  "ingress wildcard by services": (bytes) => [
+    ...services(bytes / 250, (Service) => ({ Service, Port: 1, Connect: { Native: true } })),
+    entry("ingress-gateway", "in", {
+      Listeners: [{ Port: 8080, Protocol: "http", Services: [{ Name: "*" }] }],
+    }),
+  ],
+  "terminating wildcard by services": (bytes) => [
+    ...services(bytes / 250, (Service) => ({ Service, Port: 1, Address: "192.0.2.1" })),
+    entry("terminating-gateway", "out", { Services: [{ Name: "*" }] }),
+  ],
   "splits by removed headers": (bytes) => [
     entry("service-splitter", "inner", {
       Splits: names(bytes / 100).map((Service, at) => ({
@@ -197,6 +227,17 @@ const mesh: Pairs = {
       },
     }),
     ["GET health/connect/db?merge-central-config"],
+  ],
+  "central config by proxies": (bytes) => [
+    entry("proxy-defaults", "global", { Config: { protocol: "http", free: half(bytes) } }),
+    ...services(bytes / 250, () => ({
+      Kind: "connect-proxy",
+      Service: "p",
+      Port: 1,
+      Proxy: { DestinationServiceName: "db" },
+    })),
+    ["GET health/connect/db?merge-central-config"],
+    ["GET catalog/node-services/host?merge-central-config"],
   ],
   "central config by local upstreams": (bytes) => [
     entry("service-defaults", "web", { UpstreamConfig: { Defaults: { EnvoyClusterJSON: half(bytes) } } }),

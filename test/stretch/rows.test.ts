@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import { bodyBytes, stretchesOf } from "../support/largest-requests.ts";
-import { accepted } from "./accepted.ts";
 import { rows, samples } from "./rows.ts";
 import { exemptions } from "./writes/exemptions.ts";
 
@@ -20,9 +19,8 @@ test("each write route has a sample in test/stretch/writes, or else an exemption
   expect(listed.toSorted()).toEqual(writeRoutes.toSorted());
 });
 
-test("titles are unique, and each accepted cost names a row", () => {
+test("titles are unique", () => {
   expect(titles.filter((title, at) => titles.indexOf(title) !== at)).toEqual([]);
-  expect(accepted.flatMap((one) => one.rows).filter((title) => !titles.includes(title))).toEqual([]);
 });
 
 test("each text, list and map grows in turn, within the size of a body", () => {

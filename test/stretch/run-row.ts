@@ -20,14 +20,21 @@ function requireClear([line]: Step, { status, text }: Reply): void {
     throw new Error(`${line.slice(0, 60)}: ${status} ${text.slice(0, 200)}`);
 }
 
+/** Sends a write through the client agent. A read also goes to the server, which renders its reply in another way. */
+async function send(site: Site, step: Step): Promise<Reply> {
+  const reply = await site.send(step);
+  requireClear(step, reply);
+  if (step[0].startsWith("GET ")) requireClear(step, await site.send(step, site.server));
+  return reply;
+}
+
 /** Sends the steps up to the first refusal, and returns that. */
 async function sendAll(
   site: Site,
   steps: readonly Step[],
 ): Promise<(Reply & { readonly at: number }) | undefined> {
   for (const [at, step] of steps.entries()) {
-    const reply = await site.send(step);
-    requireClear(step, reply);
+    const reply = await send(site, step);
     if (!isAccepted(reply)) return { ...reply, at };
   }
   return undefined;
@@ -65,8 +72,7 @@ export async function runRow(site: Site, row: Row): Promise<RowOutcome> {
     if (acceptedBytes > 0) {
       for (const target of row.reads ?? []) {
         stage = `GET ${target}`;
-        for (const agent of [site.client, site.server])
-          requireClear([stage], await site.send([stage], agent));
+        await send(site, [stage]);
       }
       await run("second write", () => sendAll(site, row.steps(acceptedBytes).slice(-1)));
       await run("restore", async () => site.restore(await site.save()));

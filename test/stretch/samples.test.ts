@@ -30,7 +30,7 @@ describe.if(haveLinux())("the sweep's site", () => {
   );
 
   test("is monitored for an exit", async () => {
-    const { failure, isAbandoned } = await monitor(site, async () => void (await site.server.end("SIGKILL")));
-    expect([failure?.split(":")[0], isAbandoned]).toEqual(["the server exited", false]);
+    const { failure } = await monitor(site, async () => void (await site.server.end("SIGKILL")));
+    expect(failure).toStartWith("the server exited");
   });
 });

@@ -1,16 +1,15 @@
 /**
- * Sends valid requests at their largest to a real server, through a client agent.
+ * Sends valid requests at their largest to a real server, through a client agent. Each read goes to both.
  *
  *     npx bun test/stretch/sweep.ts [--program PROGRAM] [--rows REGEX] [--list]
  *
- * Prints one line for each row. Exits with 1 if an agent exits, or exceeds a bound of `monitor.ts` for a reason that
- * `accepted.ts` does not give. Needs Linux, and 10 GB of memory.
+ * Prints one line for each row. Exits with 1 if an agent exits, or exceeds a bound of `monitor.ts`. Needs Linux, and
+ * 5 GB of memory.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { program as defaultProgram } from "../../tools/harness/program.ts";
-import { accepted } from "./accepted.ts";
-import { bounds, measuresBeyond, type Cost } from "./monitor.ts";
+import { bounds, exceeds, type Cost } from "./monitor.ts";
 import { rows } from "./rows.ts";
 import { runRow, type RowOutcome } from "./run-row.ts";
 import type { Row } from "./sample.ts";
@@ -24,21 +23,11 @@ const { values: options } = parseArgs({
   },
 });
 
-type Verdict = "ok" | "accepted" | "FAIL";
+/** Agents that have held more are replaced, since their memory would count against the next row. */
+const reusable: Cost = { ...bounds, peakMib: 350 };
 
-function judge({ title }: Row, { costs, failure, isAbandoned }: RowOutcome): Verdict {
-  if (failure !== undefined && !isAbandoned) return "FAIL";
-  const excesses = (["server", "client"] as const).flatMap((role) =>
-    measuresBeyond(costs[role], bounds).map((measure) => [role, measure] as const),
-  );
-  if (excesses.length === 0) return "ok";
-
-  const known = accepted.find((one) => one.rows.includes(title));
-  return excesses.every(([role, measure]) => known?.[role]?.includes(measure)) ? "accepted" : "FAIL";
-}
-
-const costText = ({ silentMs, cpuMs, grownMib }: Cost): string =>
-  `silent ${Math.round(silentMs)} of ${Math.round(cpuMs)} ms, +${Math.round(grownMib)} MiB`;
+const costText = ({ silentMs, cpuMs, peakMib }: Cost): string =>
+  `silent ${Math.round(silentMs)} of ${Math.round(cpuMs)} ms, ${Math.round(peakMib)} MiB`;
 
 function describe({ acceptedBytes, costs, failure, stage }: RowOutcome): string {
   const figures = `${acceptedBytes} bytes | server ${costText(costs.server)} | client ${costText(costs.client)}`;
@@ -46,7 +35,7 @@ function describe({ acceptedBytes, costs, failure, stage }: RowOutcome): string 
 }
 
 async function sweep(selected: readonly Row[]): Promise<boolean> {
-  const counts = { ok: 0, accepted: 0, FAIL: 0 };
+  const counts = { ok: 0, FAIL: 0 };
   // The harness throws when an agent logs a bug.
   const bugs: string[] = [];
   process.on("uncaughtException", (error) => void bugs.push(error.message.slice(0, 400)));
@@ -63,13 +52,12 @@ async function sweep(selected: readonly Row[]): Promise<boolean> {
       site ??= await Site.open(resolve(options.program));
       const measured = await runRow(site, row);
       const [bug] = bugs.splice(0);
-      const outcome = bug === undefined ? measured : { ...measured, failure: bug, isAbandoned: false };
-      const verdict = judge(row, outcome);
+      const outcome = bug === undefined ? measured : { ...measured, failure: bug };
+      const verdict = outcome.failure === undefined && !exceeds(outcome.costs, bounds) ? "ok" : "FAIL";
       counts[verdict] += 1;
-      console.log(`${verdict.padEnd(8)} ${row.title} | ${describe(outcome)}`);
+      console.log(`${verdict.padEnd(4)} ${row.title} | ${describe(outcome)}`);
 
-      // Memory that an agent already holds would hide the next row's.
-      if (verdict === "ok" && outcome.costs.server.grownMib < bounds.grownMib / 4) continue;
+      if (verdict === "ok" && !exceeds(outcome.costs, reusable)) continue;
       await site[Symbol.asyncDispose]();
       site = undefined;
     }
@@ -77,7 +65,7 @@ async function sweep(selected: readonly Row[]): Promise<boolean> {
     await site?.[Symbol.asyncDispose]();
   }
 
-  console.log(`${counts.ok} ok, ${counts.accepted} accepted, ${counts.FAIL} failed`);
+  console.log(`${counts.ok} ok, ${counts.FAIL} failed`);
   return counts.FAIL === 0 && selected.length > 0;
 }
 
