@@ -17,7 +17,7 @@ import { isStockFetch } from "./stock-fetch.ts";
 export class AgentLink {
   readonly address: AgentAddress;
   readonly budget: ConnectionBudget;
-  readonly names = new HostLookup();
+  readonly names: HostLookup = new HostLookup();
   readonly #options: ConsulOptions;
   readonly #fresh = new FreshConnections();
   /** The outcome of `#open`, until a request fails. */

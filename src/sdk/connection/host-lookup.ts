@@ -9,7 +9,7 @@ type Lookup = (host: string, options: object, done: (error: unknown, ...answer: 
 export class HostLookup {
   readonly #shared = new SharedLookups<Answer>(backgroundClock);
   readonly #meter = new LookupMeter(backgroundClock);
-  readonly lookupMs = this.#meter.totalMs;
+  readonly lookupMs: () => number = this.#meter.totalMs;
 
   /** Has the signature of `dns.lookup`. */
   readonly lookup: Lookup = (host, options, done) => {

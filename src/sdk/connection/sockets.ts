@@ -33,7 +33,7 @@ const tcpKeepAliveMs = 60_000;
 export function socketsOf(
   { origin, endpoint }: AgentAddress,
   settings: object = {},
-  names = new HostLookup(),
+  names: HostLookup = new HostLookup(),
 ): Sockets {
   const connector = load(endpoint.secure ? "tls" : "net");
   const isTcp = endpoint.kind === "tcp";
