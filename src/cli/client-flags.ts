@@ -119,7 +119,7 @@ export function clientOf(
     onReply?.(reply);
     return reply;
   };
-  return new HttpClient({ send, close: () => transport.close() }, settings);
+  return new HttpClient({ send, close: () => transport.close(), lookupMs: transport.lookupMs }, settings);
 }
 
 /** Switches to the file's current token when a request is denied. */

@@ -136,6 +136,11 @@ export class HttpClient {
     return this.#settings.namespace;
   }
 
+  /** See `HttpTransport.lookupMs`. */
+  get lookupMs(): HttpTransport["lookupMs"] {
+    return this.#transport.lookupMs;
+  }
+
   /** True if the client sends no token. */
   get isAnonymous(): boolean {
     return this.#settings.token === "";

@@ -68,7 +68,7 @@ export async function askAll<Value>(
   // One listener serves all sites: Node warns about more than ten on a signal.
   const calls = sites.map((site) => ({
     site,
-    timeout: new SiteTimeout(excludingLookups(clock, site.lookupMs), timeoutMs),
+    timeout: new SiteTimeout(excludingLookups(clock, site.client.lookupMs), timeoutMs),
   }));
   const endAll = (): void => calls.forEach(({ timeout }) => timeout.end());
   signal?.addEventListener("abort", endAll);

@@ -12,8 +12,6 @@ export interface Site {
   readonly uiUrl: string | undefined;
   /** Carries the site's token, TLS settings and namespace. */
   readonly client: HttpClient;
-  /** See `HttpTransport.lookupMs`. */
-  readonly lookupMs?: (() => number) | undefined;
   /** Hides the site's token in a text from the site. A proxy's error may repeat the request's headers. */
   readonly withoutToken?: (text: string) => string;
 }

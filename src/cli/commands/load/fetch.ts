@@ -4,6 +4,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { RequestTimeout } from "../../../client/http/request-timeout.ts";
 import { readLoad, type LoadReport, type LoadSelector } from "../../../client/load/load.ts";
+import { excludingLookups } from "../../../lib/async/lookups.ts";
 import type { BaseClock } from "../../../lib/clock.ts";
 
 /** Well above the time for which an agent waits for a server. */
@@ -20,7 +21,7 @@ export async function fetchLoad(
   selector: LoadSelector,
   stop: AbortSignal = new AbortController().signal,
 ): Promise<LoadReport> {
-  using timeout = new RequestTimeout(clock, stop, timeoutMs);
+  using timeout = new RequestTimeout(excludingLookups(clock, client.lookupMs), stop, timeoutMs);
   try {
     return (await readLoad(client, selector, { signal: timeout.signal })).value;
   } catch (error) {

@@ -76,8 +76,7 @@ export async function loadSites(
     const { token } = settings;
     const withoutToken = (text: string): string => (token === "" ? text : text.replaceAll(token, hidden));
     const client = new HttpClient(transport, settings);
-    const connection = { client, withoutToken, settings, transport, lookupMs: transport.lookupMs };
-    sites.push({ name, wave, labels, address, addresses, uiUrl, ...connection });
+    sites.push({ name, wave, labels, address, addresses, uiUrl, client, withoutToken, settings, transport });
   }
   return sites;
 }
