@@ -92,3 +92,8 @@ test("an extended timer can be cancelled", () => {
   clock.advance(100);
   expect(hasFired).toBe(false);
 });
+
+test("a transport that measures no lookups keeps its clock", () => {
+  const clock = new ManualClock();
+  expect(excludingLookups(clock, undefined)).toBe(clock);
+});
