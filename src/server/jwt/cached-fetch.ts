@@ -1,9 +1,16 @@
 /** Caches a provider's document. One fetch runs at a time, and only its success replaces the value. */
-import { pause } from "../../lib/async/pause.ts";
+import { JwtError } from "../../acl/jwt/jwt.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 
 /** Minimum time between the starts of two fetches. */
 const intervalMs = 1_000;
+/** Age from which a caller fetches the value again, so that what the provider has withdrawn ends. */
+const ageMsMax = 300_000;
+/** Time from the start of such a fetch until callers use the old value instead. */
+const refreshWaitMs = 3_000;
+/** Time after a failed fetch for which the old value is used at once. */
+const failureBackoffMs = 30_000;
 
 export class CachedFetch<T extends object> {
   readonly #clock: Clock;
@@ -12,6 +19,7 @@ export class CachedFetch<T extends object> {
   #running: Promise<T> | undefined;
   #next: Promise<T> | undefined;
   #startedMs = -Infinity;
+  #refreshAtMs = -Infinity;
 
   constructor(clock: Clock, load: () => Promise<T>) {
     this.#clock = clock;
@@ -23,9 +31,18 @@ export class CachedFetch<T extends object> {
     return this.#running;
   }
 
-  /** Returns the last fetched value, and fetches only if there is none. */
-  current(): Promise<T> {
-    return this.#value === undefined ? this.refetch() : Promise.resolve(this.#value);
+  /** Returns the last fetched value. Refreshes an old one first, but keeps it if the provider fails or hangs. */
+  async current(): Promise<T> {
+    const cached = this.#value;
+    if (cached === undefined) return await this.refetch();
+    if (this.#clock.monotonicMs() < this.#refreshAtMs) return cached;
+
+    const refreshed = this.refetch().catch((error: unknown) => {
+      if (!(error instanceof JwtError)) throw error;
+      return cached;
+    });
+    const leftMs = this.#startedMs + refreshWaitMs - this.#clock.monotonicMs();
+    return leftMs > 0 ? ((await within(this.#clock, leftMs, refreshed)) ?? cached) : cached;
   }
 
   /** Joins the fetch in flight, or the next one that the rate limit allows. Rejects as `load` does. */
@@ -44,10 +61,17 @@ export class CachedFetch<T extends object> {
     this.#next = undefined;
     this.#startedMs = this.#clock.monotonicMs();
     this.#running = this.#load()
-      .then((value) => {
-        this.#value = value;
-        return value;
-      })
+      .then(
+        (value) => {
+          this.#value = value;
+          this.#refreshAtMs = this.#startedMs + ageMsMax;
+          return value;
+        },
+        (error: unknown) => {
+          this.#refreshAtMs = Math.max(this.#refreshAtMs, this.#clock.monotonicMs() + failureBackoffMs);
+          throw error;
+        },
+      )
       .finally(() => {
         this.#running = undefined;
       });

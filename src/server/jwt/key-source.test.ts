@@ -51,6 +51,39 @@ test("after a failed first fetch, callers share the next one that the rate limit
   expect((await waiting).flat()).toHaveLength(2);
 });
 
+test("a withdrawn key ends after five minutes, without a token of the new one", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  await clock.pass(299_999);
+  expect([await logIn(old.token), fetches.length]).toEqual(["accepted", 0]);
+
+  await clock.pass(1);
+  const waiting = logIn(old.token);
+  fetches[0]?.resolve(rotated.keySet);
+  await clock.pass(1_000);
+  fetches[1]?.resolve(rotated.keySet);
+  expect(await waiting).toBe(unknownKey);
+});
+
+test("a refresh that hangs delays logins for three seconds, and one that fails is repeated later", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  await clock.pass(300_000);
+  const outcomes: string[] = [];
+  void logIn(old.token).then((outcome) => outcomes.push(outcome));
+  await clock.pass(2_999);
+  expect(outcomes).toEqual([]);
+  await clock.pass(1);
+  expect([outcomes, await logIn(old.token)]).toEqual([["accepted"], "accepted"]);
+
+  fetches[0]?.reject(new JwtError("down"));
+  await clock.pass(29_000);
+  expect([await logIn(old.token), fetches.length]).toEqual(["accepted", 1]);
+
+  await clock.pass(2_000);
+  const next = logIn(old.token);
+  fetches[1]?.reject(new JwtError("down"));
+  expect([await next, fetches.length]).toEqual(["accepted", 2]);
+});
+
 test("cached keys stay in use while a refetch hangs, and after it fails", async () => {
   const { clock, fetches, logIn } = await startSource();
   const waiting = logIn(rotated.token);

@@ -22,7 +22,7 @@ type Keys = readonly KeyObject[];
 export type ReadText = (url: string) => Promise<string>;
 
 export interface KeySource {
-  /** Returns the last fetched keys, and waits only if there are none. Rejects with `JwtError`. */
+  /** Returns the last fetched keys, after a refresh if they are old. Rejects with `JwtError` if there are none. */
   current(): Promise<Keys>;
   /**
    * Yields the keys of the fetch in flight, which may predate a rotation, and then those of a new fetch. Rejects with
