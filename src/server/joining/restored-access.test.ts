@@ -97,8 +97,20 @@ test("a cluster with an initial management token keeps that one, whoever restore
   expect(aclTokens.all(world.store).map(({ SecretID }) => SecretID)).toEqual([rootSecret]);
 });
 
-test("any other cluster warns, if it can be bootstrapped", async () => {
+test("a cluster that was set up by hand keeps the caller's token, or refuses", async () => {
   const world = await AclWorld.open();
+  const Policies = [{ ID: globalManagement.id, Name: "" }];
+  const { SecretID: token } = await world.token({ Policies, ExpirationTTL: 3_600e9 });
+  expect(await restore(world, {}, { token })).toContain("Nothing was restored");
+
+  expect(await restore(world, {})).toContain("kept your token");
+  expect(world.store.maxIndex(bootstrapIndex)).toBeGreaterThan(0);
+  expect(aclTokens.all(world.store).map(({ SecretID }) => SecretID)).toEqual([rootSecret]);
+});
+
+test("a cluster whose own bootstrap is open only warns", async () => {
+  const world = await AclWorld.open();
+  world.store.setIndex(bootstrapIndex, 0);
   expect(await restore(world, {})).toContain("acl bootstrap");
   expect(world.store.maxIndex(bootstrapIndex)).toBe(0);
   expect(await restore(world, { access: undefined })).toBe("");

@@ -37,9 +37,9 @@ const replicatedAclsText =
   'If you have none of its management tokens, "proconsul acl bootstrap" names the index for the reset file.';
 
 /**
- * Handles a snapshot whose ACL bootstrap is open. In a cluster from `cluster init`, adds the caller's token and closes
- * the bootstrap, so that both take effect with the restore. Throws `RpcError` if that would lock the operator out.
- * Another cluster keeps its initial management token that way, if it has one. Returns the warnings.
+ * Handles a snapshot whose ACL bootstrap is open. Adds a management token and closes the bootstrap, so that both take
+ * effect with the restore. That token is the caller's, unless a cluster that was set up by hand has an initial one.
+ * Throws `RpcError` if the caller's token cannot be kept, which would lock the operator out. Returns the warnings.
  */
 export function* closeBootstrap(
   { store, settings }: Machines,
@@ -51,11 +51,16 @@ export function* closeBootstrap(
 
   // A leader that was added by hand has no record.
   const isFromInit = call.hasSetupRecord || (yield* listMachineTokens(store, settings)).length > 0;
-  const secret = isFromInit ? call.secret : (call.initialSecret ?? "");
-  const token = aclTokens.byAlias(store, secret);
+  const initial = isFromInit ? undefined : keepableToken(store, call.initialSecret ?? "");
+  if (!isFromInit && initial === undefined) {
+    if (hasReplicatedAcls(restored)) return [replicatedAclsText];
+    // The restore opens nothing that is closed.
+    if (store.maxIndex(bootstrapIndex) === 0) return [openBootstrapText];
+  }
+
+  const token = initial ?? keepableToken(store, call.secret);
   const policy = aclPolicies.get(store, globalManagement.id);
-  if (token === undefined || policy === undefined || !mayKeep(token)) {
-    if (!isFromInit) return [hasReplicatedAcls(restored) ? replicatedAclsText : openBootstrapText];
+  if (token === undefined || policy === undefined) {
     throw new RpcError(
       "the snapshot's ACL bootstrap is open, so the restore would keep your token as the management token. " +
         "Use one that has the global-management policy and never expires, and that is not from a login or a machine, such as management.token. Nothing was restored",
@@ -68,10 +73,13 @@ export function* closeBootstrap(
   restored.setIndex(bootstrapIndex, token.CreateIndex);
 
   return [
-    `The snapshot's ACL bootstrap was open. The restore has closed it, and kept ${isFromInit ? "your" : "the initial management"} token ${token.AccessorID}.`,
+    `The snapshot's ACL bootstrap was open. The restore has closed it, and kept ${initial === undefined ? "your" : "the initial management"} token ${token.AccessorID}.`,
   ];
 }
 
 /** A login's token ends with its auth method, and a machine's with `cluster remove`. */
-const mayKeep = (token: AclToken): boolean =>
-  isPermanentManagement(token) && token.AuthMethod === "" && parseMachineLabels(token) === undefined;
+function keepableToken(store: Scope, secret: string): AclToken | undefined {
+  const token = aclTokens.byAlias(store, secret);
+  if (token === undefined || !isPermanentManagement(token)) return undefined;
+  return token.AuthMethod === "" && parseMachineLabels(token) === undefined ? token : undefined;
+}
