@@ -89,7 +89,6 @@ test(
       [...everything, "--set=acl.enabled=false,tls.enabled=false,gossip.enabled=false"],
     ];
     const texts = await Promise.all(variants.map((flags) => render(...flags)));
-    texts.push(readFileSync(join(root, "deploy/kubernetes/proconsul.yaml"), "utf8"));
     texts.push(...page.map(({ text }) => text).filter((text) => text.startsWith("apiVersion:")));
     const unique = new Set(texts.flatMap(parseManifests).map((manifest) => JSON.stringify(manifest)));
     const warnings = (await validate([...unique].join("\n---\n"))).trim().split("\n");

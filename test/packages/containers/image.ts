@@ -1,16 +1,10 @@
-/** The two images, and the plain manifests. */
+/** The two images. */
 import { beforeAll, expect, test } from "bun:test";
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "./command.ts";
 import { builtImage, type Image } from "./images.ts";
-import {
-  findManifest,
-  parseManifests,
-  type Container,
-  type Manifest,
-  type PodTemplate,
-} from "./manifests.ts";
+import type { Container, Manifest, PodTemplate } from "./manifests.ts";
 import { Pods } from "./pods.ts";
 
 const slowMs = 300_000;
@@ -43,21 +37,6 @@ test(
     await using pods = await Pods.open(minimal, [], 1);
     const readinessProbe = { exec: { command: minimal.config.Healthcheck?.Test.slice(1) ?? [] } };
     await pods.start(workload({ readinessProbe }), { name: "dev", host: 1 }).ready();
-  },
-  slowMs,
-);
-
-test(
-  "the plain manifests form a cluster in the minimal image",
-  async () => {
-    const file = join(import.meta.dirname, "../../../deploy/kubernetes/proconsul.yaml");
-    const manifests = parseManifests(readFileSync(file, "utf8"));
-    await using pods = await Pods.open(minimal, manifests, 3);
-    const servers = [0, 1, 2].map((index) =>
-      pods.start(findManifest(manifests, "StatefulSet"), { name: `proconsul-${index}`, host: index + 1 }),
-    );
-    await Promise.all(servers.map((server) => server.ready()));
-    expect((await servers[0]?.exec("proconsul", "members"))?.match(/alive +server/gu)).toHaveLength(3);
   },
   slowMs,
 );
