@@ -288,6 +288,7 @@ export class SimHost {
     let isPaused = false;
     const plain: ServerHost = {
       peersFile: this.disk.data.peersFile,
+      indexFloor: this.disk.data.indexFloor,
       stores: this.disk.storesOf(process),
       raftOptions: this.plan.raftOptions,
       archiveTools: simArchiveTools,

@@ -1,4 +1,5 @@
 /** The contents of a simulated `raft` directory, and the parts of it that are damaged. */
+import type { PrivateFile } from "../../src/agent/files.ts";
 import { unreachable } from "../../src/lib/assert.ts";
 import { logIndex, term } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
@@ -26,6 +27,14 @@ export class StoredData {
   isLogDamaged = false;
   /** A recovery that the next start applies. */
   peersFile: PlannedPeersFile | undefined;
+  #floor: string | undefined;
+  readonly indexFloor: PrivateFile = {
+    read: () => Promise.resolve(this.#floor),
+    write: (text) => {
+      this.#floor = text;
+      return Promise.resolve();
+    },
+  };
 
   /** Creates an empty directory. `repair` is the end of the log that it replaces. */
   constructor(repair?: LogEnd) {

@@ -1,6 +1,10 @@
-/** A restore may raise the index, so that fencing tokens keep rising. Source: etcd's `--bump-revision`. */
+/** A restore or a recovery may raise the index, so that fencing tokens keep rising. Source: etcd's `--bump-revision`. */
+import type { Log } from "../lib/log.ts";
 
 export const defaultIndexRaise = 100_000_000;
+/** A recovery's raises exceed what lost servers may have written unseen, so that no index is used twice. */
+export const recoveryIndexRaise = 10_000_000;
+export const recoveryTermRaise = 1_000;
 /** Highest index to which a restore raises. Leaves room below 10^13, the limit of sequence keys. */
 export const raisedIndexMax = 9_900_000_000_000;
 
@@ -23,4 +27,10 @@ export function overflowWarning({ from, to }: IndexRaise): string | undefined {
   return from < 2 ** 31 && to + 1 >= 2 ** 31
     ? "indexes now exceed 2^31 - 1, so clients that read them as 32-bit integers will fail"
     : undefined;
+}
+
+export function logRaise(log: Log, raise: IndexRaise): void {
+  log.info("raised the index, so that fencing tokens keep rising", { ...raise });
+  const overflow = overflowWarning(raise);
+  if (overflow !== undefined) log.warn(overflow);
 }

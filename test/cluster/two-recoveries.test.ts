@@ -1,28 +1,16 @@
-/** A recovered survivor with a raised index meets the servers that it has lost. */
+/** A recovery by `peers.json` raises the index, and its survivor meets the servers that it has lost. */
 import { expect, test } from "bun:test";
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import type { OperatorHealthReply } from "../../src/wire/structs/operator-state.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
-import {
-  fast,
-  get,
-  leaderOf,
-  network,
-  outputs,
-  startServers,
-  write,
-} from "../../tools/harness/server-cluster.ts";
+import { fast, get, network, outputs, startServers, write } from "../../tools/harness/server-cluster.ts";
 
 const settings = ["-hcl=autopilot { cleanup_dead_servers = false }", '-hcl=quorum_wait_time = "0s"'];
 
 const isReady = async (agent: ClusterAgent): Promise<boolean> =>
   (await agent.send("/v1/agent/ready")).status === 200;
-
-const termOf = async (agent: ClusterAgent): Promise<string> =>
-  (await agent.json<{ Stats: { raft: { term: string } } }>("/v1/agent/self")).Stats.raft.term;
 
 function writePeers(servers: readonly ClusterAgent[]): void {
   const peers = servers.map(({ dataDir, address }) => ({
@@ -47,72 +35,86 @@ async function recoverSurvivor(cluster: Cluster) {
   writePeers([first]);
   const survivor = restart(first);
   await write(survivor, "color", "survivor");
-  const file = join(cluster.folder, "recovered.snap");
-  expect((await survivor.cli("snapshot", "save", file)).code).toBe(0);
-  expect((await survivor.cli("snapshot", "restore", "-raise-index", file)).code).toBe(0);
   return { survivor, lost, restart };
 }
 
-/** Returns `undefined` if a split vote has given the two histories different terms. */
-async function reunite(cluster: Cluster) {
+test("a survivor in a later term replaces the others' history, whose writes are saved", async () => {
+  await using cluster = new Cluster(network(3));
   const { survivor, lost, restart } = await recoverSurvivor(cluster);
-  const term = await termOf(survivor);
+  // Takes the survivor's log past the index to which the others raise theirs.
+  const backup = join(cluster.folder, "recovered.snap");
+  expect((await survivor.cli("snapshot", "save", backup)).code).toBe(0);
+  expect((await survivor.cli("snapshot", "restore", "-raise-index", backup)).code).toBe(0);
   await survivor.end("SIGKILL");
 
   writePeers([survivor, ...lost]);
-  const others = lost.map(restart) as [ClusterAgent, ClusterAgent];
-  await write(others[0], "color", "reunited");
-  return (await termOf(others[0])) === term ? { odd: restart(survivor), others, term } : undefined;
-}
+  const [first, second] = lost.map(restart) as [ClusterAgent, ClusterAgent];
+  await write(first, "color", "reunited");
+  for (const one of [first, second]) {
+    await until("the write", async () => (await get(one, "color", "&stale")) === "reunited");
+  }
 
-async function checkReunion(cluster: Cluster): Promise<boolean> {
-  const scene = await reunite(cluster);
-  if (scene === undefined) return false;
-  const { odd, others, term } = scene;
-  const [other] = others;
-  const explain = outputs([odd, ...others]);
-
-  const health = await until("the survivor's statistics", async () => {
-    const reply = JSON.parse((await other.send("/v1/operator/autopilot/health")).text) as OperatorHealthReply;
-    return reply.Servers?.some(({ LastIndex }) => LastIndex > 100_000_000) === true && reply;
-  });
-  expect(health).toMatchObject({ Healthy: false, FailureTolerance: 0 });
-  expect(health.Servers?.find(({ Name }) => Name === odd.name)).toMatchObject({
-    Healthy: false,
-    Voter: true,
-  });
-  await until("an alarm", async () => (await other.cli("operator", "diagnose")).code === 3, { explain });
-  expect(await isReady(odd)).toBe(false);
-
-  await write(other, "late", "1");
-  const address = await leaderOf(other);
-  const follower = others.find((one) => !address.startsWith(`${one.address}:`))!;
-  await until("the write at the follower", () => get(follower, "late", "&stale"));
-  if ((await termOf(follower)) !== term) return false;
-
-  await others.find((one) => one !== follower)!.end("SIGKILL");
+  // The survivor is then needed for a quorum, and has the newest log.
+  await second.end("SIGKILL");
+  const odd = restart(survivor);
   const file = await until(
     "the saved writes",
     async () => {
-      const { Findings } = await follower.json<QuorumDiagnosis>("/v1/agent/diagnose");
+      const { Findings } = await first.json<QuorumDiagnosis>("/v1/agent/diagnose");
       return Findings?.find(({ Kind }) => Kind === "lost-writes")?.Fact.match(/\S+\.snap/u)?.[0];
     },
-    { explain },
+    { explain: outputs([odd, first]) },
   );
   await until(
     "a restore",
     async () => (await odd.cli("snapshot", "restore", "-kind=kv", "-yes", file)).code === 0,
   );
-  expect([await get(odd, "color"), await get(odd, "late")]).toEqual(["reunited", "1"]);
-  return true;
-}
-
-test("a survivor in the others' term is unhealthy, and the writes that its election replaces are saved", async () => {
-  for (let isChecked = false; !isChecked;) {
-    await using cluster = new Cluster(network(3));
-    isChecked = await checkReunion(cluster);
-  }
+  expect(await get(odd, "color")).toBe("reunited");
 }, 240_000);
+
+test.each([1, 2])(
+  "fencing tokens keep rising after a recovery of %d lagging servers",
+  async (count) => {
+    await using cluster = new Cluster(network(3));
+    const all = await startServers(cluster, 3, settings);
+    const joins = all.map(({ address }) => `-retry-join=${address}`);
+    const restart = ({ name, host }: ClusterAgent): ClusterAgent =>
+      cluster.start({ name, host, args: ["-server", ...joins, ...fast(cluster), ...settings] });
+    const tokenAt = async (agent: ClusterAgent): Promise<number> =>
+      Number((await agent.cli("lock", "jobs/report", "echo $PROCONSUL_LOCK_TOKEN")).stdout);
+
+    // The survivors return with copies of their logs from before the last writes.
+    const survivors = all.slice(0, count);
+    for (const one of all) await until("a complete log", () => isReady(one));
+    await Promise.all(all.map((one) => one.end("SIGKILL")));
+    for (const { dataDir } of survivors)
+      cpSync(join(dataDir, "raft"), join(dataDir, "old"), { recursive: true });
+
+    const running = all.map(restart);
+    for (let at = 0; at < 50; at += 1) await write(running[0]!, "busy", String(at));
+    const before = await tokenAt(running[0]!);
+    await Promise.all(running.map((one) => one.end("SIGKILL")));
+    for (const { dataDir } of survivors) {
+      rmSync(join(dataDir, "raft"), { recursive: true });
+      renameSync(join(dataDir, "old"), join(dataDir, "raft"));
+    }
+
+    writePeers(survivors);
+    // The floor outlasts a restart before the election.
+    const early = restart(survivors[0]!);
+    await until("the recovery", () => !existsSync(join(early.dataDir, "raft/peers.json")));
+    await early.end("SIGKILL");
+    const recovered = survivors.map(restart);
+    await write(recovered[0]!, "again", "1");
+
+    expect(before).toBeGreaterThan(50);
+    expect(await tokenAt(recovered[0]!)).toBeGreaterThan(10_000_000);
+    // A client that holds a lost index gets the present state, instead of waiting.
+    expect((await recovered[0]!.send(`/v1/kv/busy?index=${before}&wait=10m`)).status).toBe(404);
+    await until("equal data", async () => (await recovered[0]!.cli("operator", "verify")).code === 0);
+  },
+  120_000,
+);
 
 test("the lost servers join a recovered survivor without their logs", async () => {
   await using cluster = new Cluster(network(3));

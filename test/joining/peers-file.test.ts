@@ -1,9 +1,10 @@
 /** Runs the steps of "Write peers.json by hand" in the manual, after a power cut that has left unequal logs. */
 import { expect, setDefaultTimeout, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { readFileSync, renameSync } from "node:fs";
 import { must } from "../../src/lib/assert.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import type { LocalMachine } from "../../tools/harness/local-machine.ts";
-import { AdvisedCluster, diagnosisOf, firstRemedy, moveRaftAside, untilPassing } from "./advised-cluster.ts";
+import { AdvisedCluster, diagnosisOf, untilPassing } from "./advised-cluster.ts";
 
 setDefaultTimeout(240_000);
 
@@ -75,23 +76,21 @@ test("the longest log prevails if its server starts first", async () => {
   await cluster.expectHealthy(former, ["early", "late"]);
 });
 
-test("a longer log that starts last is saved and replaced, and its server forwards meanwhile", async () => {
+test("a longer log that starts last is saved and replaced", async () => {
   await using cluster = new RecoveredCluster();
   const [former, ...others] = await cluster.cutPower();
 
   cluster.writePeersFiles();
   await Promise.all(others.map((one) => one.start()));
+  await cluster.write(others[0]!, "next");
   await former.start("status/peers");
-  await firstRemedy(former, `Stop ${former.name}, move its raft directory aside`);
-
-  const output = await cluster.runStep(former, "operator diagnose").catch(String);
-  expect(output.match(/\[critical\].*/gu)).toEqual([expect.stringContaining("rejects the leader's log")]);
-  await cluster.write(former, "next");
   await cluster.untilKeys(former, ["early", "next"]);
 
-  await cluster.runStep(former, "snapshot save");
-  await moveRaftAside(former);
-  await former.start();
+  const file = await until("the saved writes", async () => {
+    const { Findings } = await diagnosisOf(former);
+    return Findings?.find(({ Kind }) => Kind === "lost-writes")?.Fact.match(/\S+\.snap/u)?.[0];
+  });
+  renameSync(file, former.path("diverged.snap"));
   expect(await cluster.runStep(former, "snapshot diff").catch(String)).toContain("- kv late");
 
   await cluster.expectHealthy(former, ["early", "next"]);

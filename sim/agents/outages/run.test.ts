@@ -77,11 +77,11 @@ test.each([
 ])("%s ends with a healthy cluster", (name) => expect(run(name)).toMatchObject(healthy), timeoutMs);
 
 test(
-  "after peers.json, a late leader with an unacknowledged write adds no failure tolerance",
+  "after peers.json, the raise replaces the log of a late leader with an unacknowledged write",
   () => {
     const { writesMs, failureTolerance } = run("peers-all/leader-ahead/leader-last");
     expect(writesMs).toBeLessThan(20_000);
-    expect(failureTolerance).toBe(0);
+    expect(failureTolerance).toBe(1);
   },
   timeoutMs,
 );

@@ -10,6 +10,7 @@
  * entry came from a leader that had all of them (Leader Completeness; Ongaro 2014, §3.6).
  */
 import { listOf, number, objectOf, text, type Read } from "../../client/json/reader.ts";
+import { recoveryIndexRaise, recoveryTermRaise } from "../../domain/index-raise.ts";
 import { must } from "../../lib/assert.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
 import { toHex } from "../../lib/bytes/hex-text.ts";
@@ -17,10 +18,6 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { toDataReport, type DataReport, type NamedReport } from "./report.ts";
 import { areOtherClusters, describeLog } from "../../domain/joining/cluster-id.ts";
-
-/** Exceeds what lost servers may have written unseen, so that no index that clients hold is used twice. */
-const indexLeap = 10_000_000;
-const termLeap = 1_000;
 
 export const toRecoveryPlan = objectOf({
   /** Checksum of the rest, so the same reports give the same ID on every machine. */
@@ -61,8 +58,8 @@ export function planRecovery({ reports, lost, addresses }: PlanInput): RecoveryP
       lost,
       Survivors.toReversed().flatMap(({ Servers = [] }) => Servers),
     ),
-    Index: Math.max(...Survivors.map(({ LastIndex }) => LastIndex)) + indexLeap,
-    Term: Math.max(...Survivors.map(({ Term }) => Term)) + termLeap,
+    Index: Math.max(...Survivors.map(({ LastIndex }) => LastIndex)) + recoveryIndexRaise,
+    Term: Math.max(...Survivors.map(({ Term }) => Term)) + recoveryTermRaise,
   });
   for (const report of reports) checkPending(plan, report);
   return plan;

@@ -17,6 +17,7 @@ import { Reserve } from "../../runtime/raft-store/reserve.ts";
 import { withReserve } from "../../runtime/raft-store/reserved-stores.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
 import { withOlderCandidates } from "./older-candidates.ts";
+import { encodeRaise } from "../../server/quorum/lost-indexes.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { knownVotersOf, yieldToCluster } from "./bootstrap/former-cluster.ts";
 import { publishTermStarts, withCommitWatch } from "./lost-writes.ts";
@@ -50,9 +51,9 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   const { config, clock, host } = deps;
   const opened: { node?: RaftNode } = {};
   const start = async (stores: Stores, disk: DiskFacts = {}): Promise<RaftNode> => {
-    await applyPendingRecovery(deps, stores, machineOf);
+    const floor = await applyPendingRecovery(deps, stores, machineOf);
     const watched = withCommitWatch(deps, stores, { status: () => opened.node?.status(), machineOf });
-    opened.node = await startRaft(deps, driven, { stores: watched, ...disk });
+    opened.node = await startRaft(deps, driven, { stores: watched, floor, ...disk });
     publishTermStarts(deps, opened.node, driven.store);
     return opened.node;
   };
@@ -91,7 +92,12 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
 async function startRaft(
   deps: ServerDeps,
   { machine, store }: Driven,
-  { stores, damage, space }: DiskFacts & { readonly stores: Stores },
+  {
+    stores,
+    floor,
+    damage,
+    space,
+  }: DiskFacts & { readonly stores: Stores; readonly floor: number | undefined },
 ): Promise<RaftNode> {
   const { config, clock, log, host } = deps;
   const address = hostPort(config.addresses.rpcAdvertise);
@@ -145,6 +151,8 @@ async function startRaft(
       ...(bootstraps ? { bootstrap: [{ id: deps.nodeId, address, voter: true }] } : {}),
       wasMember: formerVoters !== undefined,
       damage,
+      indexFloor:
+        floor === undefined ? undefined : { index: floor, encodeRaise: (raise) => encodeRaise(store, raise) },
       onFailed: (error) => deps.failed(error),
     },
   );

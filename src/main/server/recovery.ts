@@ -1,18 +1,25 @@
 /** Applies a pending recovery at startup, and keeps the servers that it declared lost out of the cluster. */
 import { join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
-import { withErrorPrefix, DecodeError } from "../../lib/errors.ts";
+import { withErrorPrefix, DecodeError, messageOf } from "../../lib/errors.ts";
 import type { Consensus, StateMachine } from "../../ports/consensus.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { hostPort } from "../../lib/net.ts";
 import { fencedTransport } from "../../raft/node/fence.ts";
-import { recoverFromPeersFile, type PlannedRecovery, type RecoveryDeps } from "../../raft/node/recovery.ts";
+import {
+  recoverFromPeersFile,
+  type PlannedRecovery,
+  type RaiseDeps,
+  type RecoveryDeps,
+} from "../../raft/node/recovery.ts";
 import { RaftDataError } from "../../raft/node/refusal.ts";
 import type { Transport } from "../../raft/node/transport/transport.ts";
+import { openPrivateFile } from "../../runtime/data/private-file.ts";
 import { openPeersFile } from "../../runtime/raft-store/peers-file.ts";
 import type { RootContext } from "../../server/context.ts";
 import { serverMembers } from "../../server/known-servers.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
+import { encodeRaise } from "../../server/quorum/lost-indexes.ts";
 import {
   parseRecoveryMarker,
   predatesRecovery,
@@ -26,23 +33,42 @@ import type { ServerDeps } from "./server-deps.ts";
 const statsAttemptsMax = 5;
 const statsRetryMs = 500;
 
-/** Applies the configuration in `raft/peers.json`, if the file exists. */
+/**
+ * Applies the configuration in `raft/peers.json`, if the file exists. Returns the index floor of this or an earlier
+ * recovery. A floor that cannot be stored or read never stops the server.
+ */
 export async function applyPendingRecovery(
   { config, clock, host, log: root, nodeId: ownId }: ServerDeps,
   stores: Pick<RecoveryDeps, "store" | "snapshots">,
   machineOf: (store: StateStore) => StateMachine,
-): Promise<void> {
+): Promise<number | undefined> {
   const log = root.named("server.raft");
-  const file =
-    config.dataDir === undefined ? host?.peersFile : openPeersFile(join(config.dataDir, "raft"), log);
-  if (file === undefined) return;
+  const raft = config.dataDir === undefined ? undefined : join(config.dataDir, "raft");
+  const file = raft === undefined ? host?.peersFile : openPeersFile(raft, log);
+  const floorFile = raft === undefined ? host?.indexFloor : openPrivateFile(raft, "index-floor");
+  const warn = (error: unknown): undefined =>
+    void log.warn("failed to use raft/index-floor", { error: messageOf(error) });
+
+  const stored = Number(await floorFile?.read().catch(warn));
+  let floor = Number.isSafeInteger(stored) ? stored : undefined;
+  if (file === undefined) return floor;
 
   const store = new StateStore();
   const plan = file.readPlan();
   const planned =
     plan === undefined ? undefined : plannedRecovery(plan, { store, ownId, wallMs: clock.wallMs() });
-  const ownAddress = hostPort(config.addresses.rpcAdvertise);
-  await recoverFromPeersFile({ ...stores, machine: machineOf(store), log, planned, ownId, ownAddress }, file);
+  const raise: RaiseDeps = {
+    ownId,
+    encodeRaise: (skipped) => encodeRaise(store, skipped),
+    storeFloor: async (index) => {
+      floor = index;
+      await floorFile?.write(`${index}\n`).catch(warn);
+    },
+  };
+
+  const own = { ownId, ownAddress: hostPort(config.addresses.rpcAdvertise) };
+  await recoverFromPeersFile({ ...stores, ...own, machine: machineOf(store), log, planned, raise }, file);
+  return floor;
 }
 
 /** Converts the marker that `operator recover apply` wrote. `store` is the recovery's scratch state. */

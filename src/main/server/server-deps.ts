@@ -13,6 +13,7 @@ import type { Rng } from "../../lib/rng.ts";
 import type { Consensus, ConsensusServer, PeerPosition, StateMachine } from "../../ports/consensus.ts";
 import type { RaftOptions } from "../../raft/core/options.ts";
 import type { Rules } from "../../raft/core/rules.ts";
+import type { PrivateFile } from "../../agent/files.ts";
 import type { PlannedPeersFile } from "../../runtime/raft-store/peers-file.ts";
 import type { Reserve } from "../../runtime/raft-store/reserve.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
@@ -92,6 +93,8 @@ export interface ServerHost {
   readonly knownVoters?: readonly string[] | undefined;
   /** Replaces the files `peers.json` and `recovery.json`. */
   readonly peersFile?: PlannedPeersFile | undefined;
+  /** Replaces the file `raft/index-floor`. */
+  readonly indexFloor?: PrivateFile;
   /** Wraps Raft's transport. */
   readonly transport?: (transport: Transport) => Transport;
   /** Overrides options that the configuration cannot set. */

@@ -19,6 +19,8 @@ import {
   type RestorePlanner,
 } from "../../ports/consensus.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import { logRaise } from "../../domain/index-raise.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
@@ -30,6 +32,7 @@ import type { SnapshotSettings } from "./compaction/policy.ts";
 import { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
+import { recoveryRaise, type IndexFloor } from "./index-floor.ts";
 import type { Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareToStart } from "./restore-newest.ts";
@@ -58,6 +61,8 @@ export interface RaftNodeOptions {
   readonly wasMember?: boolean;
   /** The damage for which the stores were replaced by empty ones, if they just were. */
   readonly damage?: string | undefined;
+  /** Set after a recovery by `peers.json`. */
+  readonly indexFloor?: IndexFloor | undefined;
   /** Called when the node stops on a fatal error. */
   readonly onFailed?: (error: unknown) => void;
 }
@@ -79,6 +84,8 @@ export class RaftNode implements Consensus {
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   readonly #followListeners = new Set<() => void>();
   readonly #damageAtStart: string | undefined;
+  readonly #indexFloor: IndexFloor | undefined;
+  /** True while this leader accepts proposals. */
   #leading = false;
   #mayLackWrites = false;
   /** True from the check of a user's state until its installation. */
@@ -102,6 +109,7 @@ export class RaftNode implements Consensus {
     this.#deps = deps;
     this.#core = start.core;
     this.#damageAtStart = start.options.damage;
+    this.#indexFloor = start.options.indexFloor;
     this.#term = start.core.status().term;
     this.#settings = start.options.settings ?? defaultNodeSettings;
 
@@ -328,11 +336,13 @@ export class RaftNode implements Consensus {
   }
 
   #propose(entries: readonly Proposal[], decoded?: unknown): Promise<unknown> {
+    if (this.#driver.isStopped) return Promise.reject(new RaftShutdownError());
+    return this.#leading ? this.#append(entries, decoded) : Promise.reject(new NotLeaderError());
+  }
+
+  #append(entries: readonly Proposal[], decoded?: unknown): Promise<unknown> {
     const { clock, metrics } = this.#deps;
     const driver = this.#driver;
-    if (driver.isStopped) return Promise.reject(new RaftShutdownError());
-    if (!this.#leading) return Promise.reject(new NotLeaderError());
-
     const startMs = clock.monotonicMs();
     metrics.count("raft.apply");
     const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
@@ -491,8 +501,47 @@ export class RaftNode implements Consensus {
     metrics.count(`raft.state.${role}`);
     // Becoming a candidate counts as a heartbeat timeout.
     if (role === "candidate") metrics.count("raft.transition.heartbeat_timeout");
-    this.#report(role === "leader", newTerm);
+    const floor = role === "leader" ? this.#indexFloor : undefined;
+    const mustRaise = floor !== undefined && this.#core.status().lastIndex < floor.index;
+    this.#report(role === "leader" && !mustRaise, newTerm);
+    if (mustRaise) void this.#raiseAndLead(floor, newTerm);
     if (role === "follower" && leader !== undefined) for (const listener of this.#followListeners) listener();
+  }
+
+  /** Reports the leadership after the raise, even if that fails. Until then, no proposal changes the state. */
+  async #raiseAndLead(floor: IndexFloor, ownTerm: number): Promise<void> {
+    const isLeader = (): boolean => this.status().role === "leader" && this.#term === ownTerm;
+    try {
+      await this.#raise(floor, () => {
+        if (!isLeader()) throw new LeadershipLostError();
+      });
+    } catch (error) {
+      if (!isLeader()) return;
+      this.#mayLackWrites = true;
+      const fields = { error: messageOf(error), remedy: "proconsul operator diagnose" };
+      this.#deps.log.error("failed to raise the index after a recovery: fencing tokens may repeat", fields);
+    }
+    if (isLeader()) this.#report(true, ownTerm);
+  }
+
+  async #raise({ encodeRaise }: IndexFloor, requireLeadership: () => void): Promise<void> {
+    const { machine, log } = this.#deps;
+    // The last entry is this term's no-op.
+    const raise = recoveryRaise(this.#core.status().lastIndex - 1);
+    if (raise === undefined) return;
+
+    // The commit of the no-op appends the recovered configuration (R19).
+    await this.verifyLeader();
+    await this.#driver.applier.applied(this.#core.status().lastIndex);
+    requireLeadership();
+
+    const state = { install: () => undefined, encode: () => machine.snapshot() };
+    const { committed } = await this.#install(state, plannerOf(raise.to), requireLeadership);
+    await committed;
+    requireLeadership();
+    await this.#append([{ type: entryType.command, data: encodeRaise(raise) }]);
+    this.#mayLackWrites = false;
+    logRaise(log, raise);
   }
 
   #report(leading: boolean, newTerm: number): void {

@@ -8,7 +8,13 @@ import { Semaphore } from "../../lib/async/semaphore.ts";
 
 export function openPrivateFile(
   dataDir: string,
-  name: "acl-tokens.json" | "update-sequence" | "server-certificate.pem" | "known-servers" | "cluster-id",
+  name:
+    | "acl-tokens.json"
+    | "update-sequence"
+    | "server-certificate.pem"
+    | "known-servers"
+    | "cluster-id"
+    | "index-floor",
 ): PrivateFile {
   const path = join(dataDir, name);
   const folder = new DurableDirectory(dataDir);

@@ -7,10 +7,13 @@ import {
   type RestoreOptions,
 } from "../../domain/index-raise.ts";
 import { skippedIndexesKey } from "../../domain/well-known-names.ts";
+import { encodeCommand } from "../../fsm/propose.ts";
+import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { formatSkippedIndexes } from "../../state/cluster/skipped-indexes.ts";
 import { getSystemMetadata, systemMetadata } from "../../state/cluster/system-metadata.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
+import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { historyIdOf, originOf } from "../leader/history-id.ts";
 import { recoveryMarkerKey } from "./recovery-marker.ts";
 
@@ -48,6 +51,13 @@ export function planIndex(cluster: Cluster, backup: DecodedBackup, options: Rest
   const mark = { Key: skippedIndexesKey, Value, CreateIndex: index, ModifyIndex: index };
   systemMetadata.put(restored, index, mark);
   return { index: to, raise: { from, to } };
+}
+
+/** Encodes the command that marks the indexes that a recovery has skipped. It is one of Consul 1.16. */
+export function encodeRaise(store: Scope, { from, to }: IndexRaise): Uint8Array {
+  const Value = formatSkippedIndexes({ after: from, through: to, restoredBy: historyIdOf(store) });
+  const Entry = SystemMetadataEntry.make({ Key: skippedIndexesKey, Value });
+  return encodeCommand(systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
 }
 
 /**

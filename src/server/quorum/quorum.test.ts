@@ -124,6 +124,18 @@ describe("diagnose", () => {
       ],
     ],
     ["warning", "disk-short", [up("a"), up("b", { DiskShort: true }), up("c")]],
+    ["critical", "new-data-refused disk-short", [up("a", { DiskShort: true }), up("b"), up("c")]],
+    [
+      "critical",
+      "new-data-refused disk-short disk-short",
+      [up("a"), up("b", { DiskShort: true }), up("c", { DiskShort: true })],
+    ],
+    ["critical", "new-data-refused down disk-short", [up("a"), up("b", { DiskShort: true }), down("c")]],
+    [
+      "critical",
+      "new-data-refused disk-short disk-full",
+      [up("a"), up("b", { DiskShort: true }), up("c", { Disk: "full" })],
+    ],
     ["critical", "disks down disk-full", [idle("a"), idle("b", { Disk: "full" }), down("c")]],
     [
       "critical",

@@ -4,7 +4,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { hasCode, isTlsFailure } from "../../domain/errors/match.ts";
 import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
 import { mismatchFindings } from "../checksums/mismatch-findings.ts";
-import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
+import { quorumOf, tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
 import {
   countsOtherVoters,
   hasOtherData,
@@ -22,6 +22,7 @@ export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   return [
     ...lostEntriesFindings(facts),
     ...lostMajorityFindings(facts),
+    ...refusedDataFindings(facts),
     ...membershipFindings(facts),
     ...mismatchFindings(facts),
     ...facts.servers.flatMap((server) => (server.Report === null ? [missingFinding(facts, server)] : [])),
@@ -56,10 +57,26 @@ function lostMajorityFindings({ leader }: ClusterFacts): readonly QuorumFinding[
 
   return [
     finding("warning", "writes-may-be-missing", {
-      fact: `${leader.Name} was elected after most voters had lost their logs. Acknowledged writes may be missing, and fencing tokens may repeat.`,
+      fact: `${leader.Name} was elected after most voters had lost their logs, and has not raised the index. Acknowledged writes may be missing, and fencing tokens may repeat.`,
       remedy:
         'Raise the index: stop the applications that write, then run "proconsul snapshot save FILE" and "proconsul snapshot restore -raise-index FILE", with a management token if ACLs are on. ' +
         "That brings no write back. The next election ends this finding, but not the risk.",
+    }),
+  ];
+}
+
+/** Follows `LeaderState.lacksRoom`. Without a leader, `leaderlessFindings` reports the disks. */
+function refusedDataFindings({ leader, voters }: ClusterFacts): readonly QuorumFinding[] {
+  if (leader === undefined || leader.Report.ExternalLog !== "") return [];
+  const full = voters.filter(({ Report }) => Report?.DiskShort === true || Report?.Disk === "full");
+  const withRoom = voters.filter((one) => one.Report !== null && !full.includes(one));
+  const isRefused = full.includes(leader) || (full.length > 0 && withRoom.length < quorumOf(voters.length));
+  if (!isRefused) return [];
+
+  return [
+    finding("critical", "new-data-refused", {
+      fact: `The cluster refuses new data, because it needs ${namesOf(full)}, whose disk space has run out.`,
+      remedy: "Free some space there, or start a voter that has room. Writes then resume without a restart.",
     }),
   ];
 }

@@ -5,7 +5,7 @@
  *
  * If the leadership ends during the upload, the decoded state is packed again for the successor.
  */
-import { overflowWarning, type IndexRaise } from "../../domain/index-raise.ts";
+import { logRaise, type IndexRaise } from "../../domain/index-raise.ts";
 import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { assert } from "../../lib/assert.ts";
@@ -220,11 +220,7 @@ function report(
   log: Log | undefined,
   onReport?: RestoreListener,
 ): void {
-  if (raise !== undefined) {
-    log?.info("raised the index, so that fencing tokens keep rising", { ...raise });
-    const overflow = overflowWarning(raise);
-    if (overflow !== undefined) log?.warn(overflow);
-  }
+  if (raise !== undefined && log !== undefined) logRaise(log, raise);
   if (absent.length + warnings.length === 0) return;
 
   for (const warning of warnings) log?.warn(warning);

@@ -1,4 +1,9 @@
 /** An operator's actions, and the ordinary events between them. Each returns what it did. */
+import { stateMachine } from "../../../../src/fsm/state-machine.ts";
+import { silentLog } from "../../../../src/lib/log.ts";
+import { parsePeersJson } from "../../../../src/raft/node/peers-json.ts";
+import { recoverCluster } from "../../../../src/raft/node/recovery.ts";
+import { StateStore } from "../../../../src/state/store/store.ts";
 import { RecoveryRefusedError } from "../../../../src/cli/recovery/plan.ts";
 import { must } from "../../../../src/lib/assert.ts";
 import { pick } from "../../../agents/scenario.ts";
@@ -75,6 +80,14 @@ export function recoverByHand(world: SequenceWorld, servers: readonly SimHost[])
     world,
     world.rng.chance(2, 3) ? servers.toSorted((a, b) => isLate(a) - isLate(b)) : servers,
   );
+}
+
+/** Recovers a sole voter in its own term and at its own index, as Consul and earlier releases do. */
+export function recoverWithoutRaise(world: SequenceWorld, { id, address, disk }: SimHost): void {
+  stopAll(world);
+  const configuration = parsePeersJson(JSON.stringify([{ id, address: `${address}:8300` }]));
+  const machine = stateMachine(new StateStore());
+  world.run(() => recoverCluster({ ...disk.offlineStores(), machine, log: silentLog }, configuration));
 }
 
 export function recoverByPlan(world: SequenceWorld, servers: readonly SimHost[]): string {

@@ -2,7 +2,7 @@ import { expect, setDefaultTimeout, test } from "bun:test";
 import { runSeedsUntil } from "../../../../test/support/seed.ts";
 import { keysOf } from "../../../quorum/recovery.ts";
 import type { SimHost } from "../../host.ts";
-import { raiseIndex, recoverByHand, recoverByPlan } from "./actions.ts";
+import { raiseIndex, recoverByHand, recoverByPlan, recoverWithoutRaise } from "./actions.ts";
 import { renderVerdict } from "./report.ts";
 import { runSequence, runSequenceSeed, type Script, type SequenceVerdict } from "./run.ts";
 import type { SequenceWorld } from "./world.ts";
@@ -12,7 +12,15 @@ setDefaultTimeout(600_000);
 const first = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(0, 1);
 const others = ({ hosts }: SequenceWorld): SimHost[] => hosts.slice(1);
 // The survivor is the first server, to which a leader would hand over if all else were equal.
-const survivor: Script[number] = ["peers-some", (world) => recoverByHand(world, first(world))];
+const survivor: Script[number] = [
+  "peers-some",
+  (world) => {
+    const host = world.hosts[0]!;
+    recoverWithoutRaise(world, host);
+    host.start();
+    return "1";
+  },
+];
 const reunion: Script[number] = [
   "peers-all",
   (world) => recoverByHand(world, [...others(world), ...first(world)]),
@@ -35,6 +43,12 @@ test.each([
   runUntil("false acknowledgements", (seed) =>
     runSequence(seed, [survivor, ["raise", raiseIndex], reunion], options),
   );
+});
+
+test("a sole voter that has raised its term acknowledges nothing falsely", () => {
+  const script: Script = [["peers-some", (world) => recoverByHand(world, first(world))], reunion];
+  const verdict = runSequence(1, script, { serverCount: 3, hasAcls: false });
+  expect(verdict).toMatchObject({ failure: undefined, falseAcknowledgers: [] });
 });
 
 test("a leader's stop beside such a survivor keeps the leader's data", () => {
