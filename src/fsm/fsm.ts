@@ -47,7 +47,7 @@ export class Fsm implements StateMachine {
   readonly #restores = new Map<number, RestoreRecord<never>>();
   readonly #parts: readonly SnapshotPart[];
   readonly #gaps = new Map<number, number>();
-  #gapListener: (type: number) => void = () => undefined;
+  #gapListener: (type: number, index: number) => void = () => undefined;
   #restoreListener: () => void = () => undefined;
   #checkpointListener: CheckpointListener | undefined;
   #appliedIndex = 0;
@@ -154,8 +154,8 @@ export class Fsm implements StateMachine {
   }
 
   /**
-   * Counts of skipped or unsupported commands since startup, by type. If there are any, this server's snapshots are
-   * incomplete.
+   * Counts of skipped or unsupported commands since the last restore, by type. If there are any, this server's snapshots
+   * are incomplete.
    */
   get gaps(): ReadonlyMap<number, number> {
     return this.#gaps;
@@ -168,7 +168,7 @@ export class Fsm implements StateMachine {
   }
 
   /** Calls `listener` the first time that each command type is skipped. */
-  onGap(listener: (type: number) => void): void {
+  onGap(listener: (type: number, index: number) => void): void {
     this.#gapListener = listener;
   }
 
@@ -201,7 +201,7 @@ export class Fsm implements StateMachine {
   #addGap(type: number): void {
     const count = this.#gaps.get(type) ?? 0;
     this.#gaps.set(type, count + 1);
-    if (count === 0) this.#gapListener(type);
+    if (count === 0) this.#gapListener(type, this.#appliedIndex);
   }
 
   /** Passes the decoded state to `check` as a `StateStore`. */
@@ -229,6 +229,7 @@ export class Fsm implements StateMachine {
     for (const scope of namespaceScopes(this.#store)) resumeLockDelays(scope);
     this.#appliedIndex = lastIndex;
     this.#isRestored = true;
+    this.#gaps.clear();
 
     this.#checkpointListener?.restored();
     this.#restoreListener();

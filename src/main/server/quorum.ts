@@ -1,9 +1,12 @@
+import { join } from "node:path";
 import type { ConsensusServer, PeerPosition } from "../../ports/consensus.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import { buildInfo } from "../../runtime/build-info.ts";
+import { openPrivateFile } from "../../runtime/data/private-file.ts";
 import { DataVerifier, type DataVerifierDeps } from "../../server/checksums/data-verifier.ts";
 import type { RootContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
+import { SkippedCommands } from "../../server/quorum/skipped-commands.ts";
 import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
 import { TimeSync } from "../../server/quorum/time-sync.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -19,11 +22,18 @@ export function openTimeSync({ cluster, nodeId }: ServerDeps, context: RootConte
   return new TimeSync({ ...context, ownId: nodeId, call: cluster?.callOne ?? callNobody });
 }
 
+/** Keeps the record in memory only, unless the server has a `raft` directory. */
+export function openSkippedCommands({ config: { dataDir }, host, external, log }: ServerDeps): SkippedCommands {
+  const isStored = dataDir !== undefined && host === undefined && external === undefined;
+  const file = isStored ? openPrivateFile(join(dataDir, "raft"), "skipped-commands") : undefined;
+  return new SkippedCommands(file, log.named("server"));
+}
+
 /** Builds a server's quorum diagnosis and restart interlock. */
 export function openQuorum(
   deps: ServerDeps,
   context: RootContext,
-  { verifier, authority }: { readonly verifier: DataVerifier; readonly authority: ServerCa | undefined },
+  { verifier, authority, skipped }: { readonly verifier: DataVerifier; readonly authority: ServerCa | undefined; readonly skipped: SkippedCommands },
 ): ServerQuorum {
   const { config, nodeId } = deps;
   return new ServerQuorum({
@@ -31,6 +41,7 @@ export function openQuorum(
     ownId: nodeId,
     lostWrites: lostWritesFinder(deps),
     verifier,
+    skipped,
     certificateProblems: () => [
       ...(deps.ownCertificates?.report(context.clock.wallMs()) ?? []),
       ...(authority?.problems() ?? []),

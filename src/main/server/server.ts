@@ -43,8 +43,9 @@ import { openPeering, peerStatesOf } from "./peering.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import type { DataVerifier } from "../../server/checksums/data-verifier.ts";
 import { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
-import { callOneOf, openQuorum, openTimeSync, openVerifier } from "./quorum.ts";
+import { callOneOf, openQuorum, openSkippedCommands, openTimeSync, openVerifier } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
+import { handOverWhileIncomplete, type SkippedCommands } from "../../server/quorum/skipped-commands.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { countLegacyTokens } from "../../fsm/acl/legacy-tokens.ts";
@@ -76,14 +77,14 @@ const defaultSessionTtlMinMs = 10_000;
 const legacyTokensText =
   'the snapshot holds legacy ACL tokens, whose rules grant nothing: see "proconsul migrate tokens -help"';
 const gapText =
-  "skipping log commands that this version does not support: this server should not become leader or serve snapshots";
+  "skipping log commands that this version does not support: this server lacks their data";
 
 /** Opens the data and starts serving RPCs. Rejects if the data is unusable. */
 export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const { config, clock, log } = deps;
   const lockDelays = createLockDelays(clock);
   const store = new StateStore(lockDelays, undefined, deps.retention);
-  const { consensus, checkpoints } = await openEngine(deps, store);
+  const { consensus, checkpoints, skipped } = await openEngine(deps, store);
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
   const settings = serverSettings(deps);
   const replica = { consensus: withFeatureGate(consensus, { pool, settings, store }), store, pool };
@@ -127,7 +128,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   };
 
   const access = openAclMaintenance(deps, context);
-  const quorum: ServerQuorum = openQuorum(deps, context, { verifier, authority });
+  const quorum: ServerQuorum = openQuorum(deps, context, { verifier, authority, skipped });
   const timeSync = openTimeSync(deps, context);
   const leases = new LeaseStore(context);
   const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
@@ -135,8 +136,9 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
 
   const parts = { context, autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync };
   const leadership = runLeader(deps, parts);
-  const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
-  const tasks = [cleaner, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
+  const surveying = { ...context, skipped, survey: () => quorum.survey() };
+  const upkeep = [runLogCleaner(surveying), handOverWhileIncomplete(surveying)];
+  const tasks = [...upkeep, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
 
   return {
     server,
@@ -193,12 +195,19 @@ function hostedEndpoints(
 async function openEngine(
   deps: ServerDeps,
   store: StateStore,
-): Promise<{ readonly consensus: Engine; readonly checkpoints: StateCheckpoints }> {
+): Promise<{ readonly consensus: Engine; readonly checkpoints: StateCheckpoints; readonly skipped: SkippedCommands }> {
   const checkpoints = new StateCheckpoints(deps.clock);
   const fsm = stateMachine(store);
   if (deps.host?.pausesAtEachYield === true) fsm.pauseEvery(1);
-  fsm.onGap((type) => deps.log.named("server").error(gapText, { type }));
+
+  const skipped = openSkippedCommands(deps);
+  let isOpen = false;
+  fsm.onGap((type, index) => {
+    deps.log.named("server").error(gapText, { type, remedy: "proconsul operator diagnose" });
+    skipped.add(type, index);
+  });
   fsm.onRestore(() => {
+    if (isOpen) skipped.clear();
     const log = deps.log.named("server");
     (async () => deps.clock.slicer.run(countLegacyTokens(store)))().then(
       (count) => count > 0 && log.warn(legacyTokensText, { count }),
@@ -208,7 +217,10 @@ async function openEngine(
   fsm.onCheckpoint(checkpoints);
   const measured = instrumentFsm(fsm, deps);
   const machine = deps.host?.watch(measured, store) ?? measured;
-  return { consensus: await openConsensus(deps, { machine, store }, stateMachine), checkpoints };
+  const consensus = await openConsensus(deps, { machine, store }, stateMachine);
+  await skipped.load(consensus.status().lastSnapshotIndex);
+  isOpen = true;
+  return { consensus, checkpoints, skipped };
 }
 
 function mirrorSourcesOf({ host, clock }: ServerDeps): RootContext["mirrorSources"] {

@@ -123,6 +123,7 @@ describe("diagnose", () => {
         up("c", { SnapshotBytes: 30, MemoryBytes: 45, MemoryLimitBytes: 100 }),
       ],
     ],
+    ["critical", "skipped-commands", [up("a"), up("b", { SkippedCommands: [99] }), up("c")]],
     ["warning", "disk-short", [up("a"), up("b", { DiskShort: true }), up("c")]],
     ["critical", "new-data-refused disk-short", [up("a", { DiskShort: true }), up("b"), up("c")]],
     [

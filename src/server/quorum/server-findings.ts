@@ -23,6 +23,7 @@ export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
     ...lostEntriesFindings(facts),
     ...lostMajorityFindings(facts),
     ...refusedDataFindings(facts),
+    ...skippedCommandFindings(facts),
     ...membershipFindings(facts),
     ...mismatchFindings(facts),
     ...facts.servers.flatMap((server) => (server.Report === null ? [missingFinding(facts, server)] : [])),
@@ -77,6 +78,23 @@ function refusedDataFindings({ leader, voters }: ClusterFacts): readonly QuorumF
     finding("critical", "new-data-refused", {
       fact: `The cluster refuses new data, because it needs ${namesOf(full)}, whose disk space has run out.`,
       remedy: "Free some space there, or start a voter that has room. Writes then resume without a restart.",
+    }),
+  ];
+}
+
+function skippedCommandFindings({ responding }: ClusterFacts): readonly QuorumFinding[] {
+  const incomplete = responding.filter(({ Report }) => (Report.SkippedCommands ?? []).length > 0);
+  if (incomplete.length === 0) return [];
+
+  const types = new Set(incomplete.flatMap(({ Report }) => Report.SkippedCommands ?? []));
+  const first =
+    incomplete.length < responding.length
+      ? "Keep the other servers until you have deleted the data that only they support."
+      : "Write again what is missing.";
+  return [
+    finding("critical", "skipped-commands", {
+      fact: `The data and snapshots of ${namesOf(incomplete)} lack log commands that this version does not support, of type ${[...types].join(", ")}.`,
+      remedy: `${first} Then stop the applications that write, and run "proconsul snapshot save FILE" and "proconsul snapshot restore FILE", which gives all servers the leader's data.`,
     }),
   ];
 }

@@ -25,6 +25,7 @@ import { lastContactText } from "../telemetry/raft-stats.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
 import { checkServer, withLastVerdict } from "./readiness.ts";
 import { readRecoveryMarker } from "./recovery-marker.ts";
+import type { SkippedCommands } from "./skipped-commands.ts";
 import type { StopQuery } from "./stop-rules.ts";
 import {
   lastIndexAt,
@@ -62,6 +63,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   /** Lists the snapshots of overwritten committed entries. Never rejects. */
   readonly lostWrites?: () => Promise<readonly string[]>;
   readonly verifier?: Pick<DataVerifier, "findMismatches" | "differsFrom" | "mismatches">;
+  readonly skipped?: Pick<SkippedCommands, "types">;
   readonly certificateProblems?: () => ServerReport["Certificates"];
   /** `quorum_wait_time`. */
   readonly waitMs: number;
@@ -189,6 +191,7 @@ export class ServerQuorum implements QuorumService {
       Diverged: status.isDiverged === true,
       Mismatches: this.#deps.verifier?.mismatches ?? [],
       MayLackWrites: status.mayLackWrites === true,
+      SkippedCommands: this.#deps.skipped?.types ?? [],
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,
       HasCAKey: this.#deps.joining?.caHash() !== undefined,

@@ -45,7 +45,8 @@ Refused: Older servers that this leader does not add as Raft peers.
 Disk: 'full' or 'stalled'; empty if the disk works.
 Repairing: True while the server withholds its vote until a leader has filled its log.
 Diverged: True while the server rejects a leader whose log contradicts its snapshot, as after an interrupted restore.
-MayLackWrites: True on a leader that was elected after most voters had lost their logs, until a restore raises the index.
+MayLackWrites: True on a leader that was elected after most voters had lost their logs, until the index is raised.
+SkippedCommands: Types of the log commands that the server has skipped, because it does not support them.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
 DiskShort: True while the server lives on its reserve of disk space.
 HasCAKey: True if the server has the CA's key, and so renews its own certificate.
