@@ -1,6 +1,7 @@
 /** HTTP client for auth methods: identity providers, Kubernetes and AWS. */
 import { normalizePem } from "../../lib/tls/pem.ts";
 import type { LoginHttp } from "../../server/acl/login-http.ts";
+import { resolveWithSystem } from "../net/addresses.ts";
 import { callOutside } from "../outbound/outside-call.ts";
 
 /** Short, because a login request is waiting. */
@@ -12,7 +13,8 @@ const responseBytesMax = 4 * 1024 * 1024;
 export function createLoginHttp(env: Readonly<Record<string, string | undefined>>): LoginHttp {
   return async ({ timeoutMs = defaultTimeoutMs, ...request }, authority) => {
     const tls = authority === "" ? {} : { ca: [normalizePem(authority)] };
-    const response = await callOutside(request, { tls, env, timeoutMs, responseBytesMax });
+    const limits = { tls, env, timeoutMs, responseBytesMax, resolveHost: resolveWithSystem };
+    const response = await callOutside(request, limits);
     return { ...response, contentType: response.headers["content-type"] ?? "" };
   };
 }

@@ -11,6 +11,7 @@ import type { OutsideConnection, ExternalHost } from "../../server/authority/ext
 import { loadTlsMaterial, type TlsMaterial } from "../tls/material.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { runCredentialHelper } from "./credential-helper.ts";
+import { resolveWithSystem } from "../net/addresses.ts";
 import { callOutside } from "../outbound/outside-call.ts";
 
 /** The default of Vault's own client. */
@@ -42,6 +43,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
           env: isNear ? {} : env,
           timeoutMs,
           responseBytesMax,
+          resolveHost: resolveWithSystem,
         });
       } catch (error) {
         if (!(error instanceof NetworkError) || !URL.canParse(request.url)) throw error;

@@ -25,7 +25,8 @@ export interface CloudHostDeps extends Resolving {
   readonly env: Environment;
 }
 
-export function cloudHost({ clock, log, signal, env, resolveHost }: CloudHostDeps): CloudHost {
+/** Requests carry credentials, so names go to the system's resolver. */
+export function cloudHost({ clock, log, signal, env, resolveHost = resolveWithSystem }: CloudHostDeps): CloudHost {
   return {
     environment: (name) => environmentValue(env, name),
     readFile: (path) => outsideHost.readFile(path),
@@ -60,7 +61,6 @@ const transferMs = 300_000;
 /** A store that ignores ranges sends a whole backup in one response. */
 const objectBytesMax = 2 ** 31;
 
-/** Only commands use object stores, so names go to the system's resolver. */
 export function storageHost(deps: CloudHostDeps): StorageHost {
   const { resolveHost = resolveWithSystem } = deps;
   const limits = {
@@ -71,7 +71,7 @@ export function storageHost(deps: CloudHostDeps): StorageHost {
     responseBytesMax: objectBytesMax,
   };
   return {
-    ...cloudHost({ ...deps, resolveHost }),
+    ...cloudHost(deps),
     run: (program) => runCredentialHelper(program, { ...deps, keepsTerminal: true }),
     partBytes,
     transfer: ({ authority = "", ...call }) =>

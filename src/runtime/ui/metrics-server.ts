@@ -6,6 +6,7 @@ import type { MetricsServer } from "../../http/ui/metrics-proxy.ts";
 export const queryMetricsServer: MetricsServer = async (url, headers, signal) => {
   // Loaded on demand.
   const { exchange } = await import("../outbound/exchange.ts");
+  const { resolveWithSystem: resolveHost } = await import("../net/addresses.ts");
   const request = {
     method: "GET",
     url,
@@ -13,6 +14,7 @@ export const queryMetricsServer: MetricsServer = async (url, headers, signal) =>
     body: "",
     tlsServerName: "",
     tlsSkipVerify: false,
+    resolveHost,
   };
   const response = await exchange(request, { tls: {}, env: process.env }, signal);
 
