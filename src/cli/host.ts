@@ -139,6 +139,8 @@ export type ConfigVerdict =
       readonly warnings: readonly string[];
       /** The warnings about certificates that TLS peers would refuse. */
       readonly refusals?: readonly string[];
+      /** True if one of those certificates fails its handshakes for certain. */
+      readonly failsHandshakes?: true;
       /** Client listeners at 0.0.0.0, where only Consul also accepts IPv6. */
       readonly ipv4Wildcards?: readonly string[];
       /** True for a server in bootstrap mode. */

@@ -54,6 +54,11 @@ function describeFiles({ tls }: Config, stanzas: readonly string[]): string {
   return files.length === 0 ? "" : ` (${[...new Set(files)].join(", ")})`;
 }
 
+/** The runtime may pick the right one of several CAs with the same name, and servers may trust more CAs than a client. */
+function mayStillWork(kind: string, { server }: Config): boolean {
+  return kind === "ambiguous-issuer" || (kind === "unknown-authority" && !server);
+}
+
 export function validate(
   paths: readonly string[],
   formatName: string,
@@ -63,13 +68,15 @@ export function validate(
   const host = configHost();
 
   const refusals: string[] = [];
+  let failsHandshakes = false;
   let facts: ReturnType<typeof migrationFactsOf> = {};
   const inspect = (config: Config): readonly string[] => {
     facts = migrationFactsOf(config);
     return new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
-      // The runtime may pick the right one of several CAs with the same name.
-      const verb = Kind === "ambiguous-issuer" ? "may" : "will";
+      const isCertain = isRefused && !mayStillWork(Kind, config);
+      failsHandshakes ||= isCertain;
+      const verb = isCertain ? "will" : "may";
       const outcome = isRefused ? `TLS handshakes ${verb} fail: ` : "";
       const paths = Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? []);
       const line = `${(Stanzas ?? []).join(", ")}: ${outcome}${Fact}. ${Remedy}${paths}`;
@@ -112,6 +119,7 @@ export function validate(
         kind: "valid",
         warnings,
         ...(refusals.length > 0 ? { refusals } : {}),
+        ...(failsHandshakes ? { failsHandshakes: true } : {}),
         ...facts,
       };
     });

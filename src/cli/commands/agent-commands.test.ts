@@ -344,6 +344,17 @@ describe("validate", () => {
     expect(await run(["validate", "-quiet", "a.json"], world)).toEqual({ exit: 0, stdout: "", stderr: "" });
   });
 
+  test("fails for a certificate with which handshakes fail, also if quiet", async () => {
+    const verdict = { kind: "valid", warnings: ["expired"], failsHandshakes: true } as const;
+    expect(
+      await run(["validate", "-quiet", "a.json"], { config: { validate: async () => verdict } }),
+    ).toEqual({
+      exit: 1,
+      stdout: "",
+      stderr: "expired\nConfig validation failed: TLS peers refuse a certificate\n",
+    });
+  });
+
   test("reports an invalid configuration", async () => {
     const world: FakeWorld = { config: { validate: async () => ({ kind: "invalid", problem: "bad" }) } };
     expect(await run(["validate", "a.json"], world)).toEqual({

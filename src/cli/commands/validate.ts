@@ -10,8 +10,8 @@ export const validateCommand = defineCommand({
     $ {program} validate /etc/proconsul.d
 
 Pass all of the agent's files: a fragment alone does not pass. The exit code is 0 if the configuration is
-valid and 1 if not. Certificates that expire soon, or that TLS peers would refuse, cause warnings. So do
-settings that conflict with those from "cluster init" or "cluster join".`,
+valid and 1 if not, also if TLS peers would refuse one of its certificates. Certificates that expire soon
+cause warnings. So do settings that conflict with those from "cluster init" or "cluster join".`,
   flags: {
     "config-format": stringFlag("Read all files in this format, regardless of their extension: hcl or json."),
     quiet: boolFlag("Print nothing if the configuration is valid."),
@@ -27,9 +27,12 @@ settings that conflict with those from "cluster init" or "cluster join".`,
     const verdict = await host.config.validate(args, format);
     switch (verdict.kind) {
       case "valid":
-        if (flags.strict && verdict.warnings.length > 0) {
+        if (verdict.failsHandshakes === true || (flags.strict && verdict.warnings.length > 0)) {
           for (const warning of verdict.warnings) err(warning);
-          throw new CommandFailure("Config validation failed: -strict allows no warnings");
+          const reason = verdict.failsHandshakes
+            ? "TLS peers refuse a certificate"
+            : "-strict allows no warnings";
+          throw new CommandFailure(`Config validation failed: ${reason}`);
         }
         if (flags.quiet) return 0;
         for (const warning of verdict.warnings) err(warning);

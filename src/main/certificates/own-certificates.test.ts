@@ -69,12 +69,22 @@ test.each([
     /handshakes may fail: .*only one is tried/u,
   ],
   [{ ca_file: join(folder.path, "absent") }, /absent: no such file/u],
-])("validate only warns: %#", (files, warning) => {
+  [{ ...foreign, verify_outgoing: true }, /handshakes will fail: .*Add its CA/u],
+])("validate fails only where handshakes will: %#", (files, warning) => {
   const file = save(JSON.stringify(settingsOf(files, { data_dir: folder.path, bind_addr: "127.0.0.1" })));
-  expect(validate([file], "json")).toMatchObject({
-    kind: "valid",
-    warnings: [expect.stringMatching(warning)],
-  });
+  const verdict = validate([file], "json");
+  expect(verdict).toMatchObject({ kind: "valid", warnings: [expect.stringMatching(warning)] });
+  expect("failsHandshakes" in verdict).toBe(warning.source.includes("will fail"));
+});
+
+test("validate passes a client that lacks the CA of its own certificate", () => {
+  const more = { server: false, data_dir: folder.path, bind_addr: "127.0.0.1" };
+  const verdict = validate(
+    [save(JSON.stringify(settingsOf({ ...foreign, verify_outgoing: true }, more)))],
+    "json",
+  );
+  expect(verdict).toMatchObject({ warnings: [expect.stringContaining("handshakes may fail")] });
+  expect(verdict).not.toHaveProperty("failsHandshakes");
 });
 
 test("the metrics and the log cover the CA, and follow a reload", () => {

@@ -23,7 +23,12 @@ export function openTimeSync({ cluster, nodeId }: ServerDeps, context: RootConte
 }
 
 /** Keeps the record in memory only, unless the server has a `raft` directory. */
-export function openSkippedCommands({ config: { dataDir }, host, external, log }: ServerDeps): SkippedCommands {
+export function openSkippedCommands({
+  config: { dataDir },
+  host,
+  external,
+  log,
+}: ServerDeps): SkippedCommands {
   const isStored = dataDir !== undefined && host === undefined && external === undefined;
   const file = isStored ? openPrivateFile(join(dataDir, "raft"), "skipped-commands") : undefined;
   return new SkippedCommands(file, log.named("server"));
@@ -33,7 +38,15 @@ export function openSkippedCommands({ config: { dataDir }, host, external, log }
 export function openQuorum(
   deps: ServerDeps,
   context: RootContext,
-  { verifier, authority, skipped }: { readonly verifier: DataVerifier; readonly authority: ServerCa | undefined; readonly skipped: SkippedCommands },
+  {
+    verifier,
+    authority,
+    skipped,
+  }: {
+    readonly verifier: DataVerifier;
+    readonly authority: ServerCa | undefined;
+    readonly skipped: SkippedCommands;
+  },
 ): ServerQuorum {
   const { config, nodeId } = deps;
   return new ServerQuorum({

@@ -57,7 +57,9 @@ test("a starting server refuses RPC connections, so that callers can retry their
 
 test("a skipped command is critical, also after a snapshot and a restart, until a restore", async () => {
   using folder = openTempDirectory("proconsul-gap-");
-  const { config } = testLoad(`-server -bootstrap -bind=127.0.0.1 -data-dir=${folder.path} ${await portFlags()}`);
+  const { config } = testLoad(
+    `-server -bootstrap -bind=127.0.0.1 -data-dir=${folder.path} ${await portFlags()}`,
+  );
   const deps = { config, net: systemNet, nodeId: systemUuid() };
   const start = async () => {
     const core = await startCore(deps);

@@ -76,8 +76,7 @@ export interface RunningServer {
 const defaultSessionTtlMinMs = 10_000;
 const legacyTokensText =
   'the snapshot holds legacy ACL tokens, whose rules grant nothing: see "proconsul migrate tokens -help"';
-const gapText =
-  "skipping log commands that this version does not support: this server lacks their data";
+const gapText = "skipping log commands that this version does not support: this server lacks their data";
 
 /** Opens the data and starts serving RPCs. Rejects if the data is unusable. */
 export async function startServer(deps: ServerDeps): Promise<RunningServer> {
@@ -195,7 +194,11 @@ function hostedEndpoints(
 async function openEngine(
   deps: ServerDeps,
   store: StateStore,
-): Promise<{ readonly consensus: Engine; readonly checkpoints: StateCheckpoints; readonly skipped: SkippedCommands }> {
+): Promise<{
+  readonly consensus: Engine;
+  readonly checkpoints: StateCheckpoints;
+  readonly skipped: SkippedCommands;
+}> {
   const checkpoints = new StateCheckpoints(deps.clock);
   const fsm = stateMachine(store);
   if (deps.host?.pausesAtEachYield === true) fsm.pauseEvery(1);
