@@ -68,7 +68,7 @@ export const nameRows: readonly Row[] = [
     want: "0",
   },
   {
-    name: "commands, peering, mirrors and backups wait for a slow first name server, as other programs do",
+    name: "all that sends credentials waits for a slow first name server, as other programs do",
     needs: "namespaces",
     observe: async (scene) => {
       scene.write("resolv.conf", `nameserver ${nameServers.slow}\nnameserver ${nameServers.public}\n`);

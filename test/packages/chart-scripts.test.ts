@@ -2,8 +2,13 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { historyIdKey } from "../../src/domain/well-known-names.ts";
 import { openTempDirectory } from "../../src/runtime/data/scratch-folder.ts";
+import { AclWorld } from "../../src/server/acl/testing/kit.ts";
+import { asRoot, snapshotsOf } from "../../src/server/snapshot/testing/kit.ts";
+import { setSystemMetadata } from "../../src/state/cluster/system-metadata.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const hasTools = process.platform === "linux" && haveProgram("curl", ["-V"]);
 
@@ -52,6 +57,34 @@ test.skipIf(!hasTools)("the backup job counts and deletes only its own earlier b
   expect(left).toEqual(expect.arrayContaining(kept));
   expect(left).toHaveLength(kept.length + 1);
 });
+
+async function archiveOf(historyId: string): Promise<Uint8Array> {
+  const world = await AclWorld.open();
+  setSystemMetadata(world.store, 1, { Key: historyIdKey, Value: historyId });
+  world.store.commit();
+  return Buffer.concat(await Array.fromAsync((await snapshotsOf(world).save(asRoot)).archive));
+}
+
+test.skipIf(!hasTools)(
+  "the backup job keeps the backups of an earlier cluster, and those that it cannot read",
+  async () => {
+    using folder = openTempDirectory("proconsul-chart-");
+    createVolumes(folder.path);
+    const consul = `#!/bin/sh
+      case $2$3 in save*) cp ../new.snap "$3" ;; decode*0102T*) kill -9 $$ ;; *) exec '${program}' "$@" ;; esac`;
+    writeFileSync(join(folder.path, "bin/consul"), consul, { mode: 0o700 });
+    writeFileSync(join(folder.path, "new.snap"), await archiveOf("present/restored"));
+
+    const nameOf = (day: number): string => `proconsul-2020010${day}T000000Z.snap`;
+    for (const [at, historyId] of ["lost", "present", "present", "present", "lost/again"].entries()) {
+      writeFileSync(join(folder.path, "backups", nameOf(at + 1)), await archiveOf(historyId));
+    }
+
+    expect(await runScript("backup.sh", folder.path, () => new Response("true"))).toBe(0);
+    expect(readdirSync(join(folder.path, "backups")).sort().slice(0, -1)).toEqual([1, 2, 4, 5].map(nameOf));
+  },
+  60_000,
+);
 
 test.skipIf(!hasTools).each([
   { status: 201, reason: "", exit: 0 },

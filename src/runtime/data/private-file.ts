@@ -14,7 +14,8 @@ export function openPrivateFile(
     | "server-certificate.pem"
     | "known-servers"
     | "cluster-id"
-    | "index-floor" | "skipped-commands",
+    | "index-floor"
+    | "skipped-commands",
 ): PrivateFile {
   const path = join(dataDir, name);
   const folder = new DurableDirectory(dataDir);

@@ -26,7 +26,13 @@ export interface CloudHostDeps extends Resolving {
 }
 
 /** Requests carry credentials, so names go to the system's resolver. */
-export function cloudHost({ clock, log, signal, env, resolveHost = resolveWithSystem }: CloudHostDeps): CloudHost {
+export function cloudHost({
+  clock,
+  log,
+  signal,
+  env,
+  resolveHost = resolveWithSystem,
+}: CloudHostDeps): CloudHost {
   return {
     environment: (name) => environmentValue(env, name),
     readFile: (path) => outsideHost.readFile(path),

@@ -9,7 +9,10 @@ import { down, up } from "./testing/surveyed.ts";
 
 const gap = { SkippedCommands: [99] };
 
-function startHandOver(servers: readonly SurveyedServer[], { types = [99], role = "leader", fails = false } = {}) {
+function startHandOver(
+  servers: readonly SurveyedServer[],
+  { types = [99], role = "leader", fails = false } = {},
+) {
   const clock = new ManualClock();
   const targets: (string | undefined)[] = [];
   const consensus = {
@@ -19,7 +22,13 @@ function startHandOver(servers: readonly SurveyedServer[], { types = [99], role 
       if (fails) throw new Error("timed out");
     },
   };
-  handOverWhileIncomplete({ consensus, skipped: { types }, clock, log: silentLog, survey: async () => servers });
+  handOverWhileIncomplete({
+    consensus,
+    skipped: { types },
+    clock,
+    log: silentLog,
+    survey: async () => servers,
+  });
   return { clock, targets };
 }
 
@@ -73,7 +82,8 @@ test("a gap outlasts a restart only inside the snapshot, and ends with a restore
 });
 
 test("the remedy keeps the servers that have the data", () => {
-  const remedyOf = (servers: readonly SurveyedServer[]): string => diagnose(servers).Findings?.[0]?.Remedy ?? "";
+  const remedyOf = (servers: readonly SurveyedServer[]): string =>
+    diagnose(servers).Findings?.[0]?.Remedy ?? "";
   expect(remedyOf([up("a"), up("b", gap), up("c", gap)])).toContain("Keep the other servers");
   expect(remedyOf([up("a", gap), up("b", gap), up("c", gap)])).toContain("Write again");
 });

@@ -77,7 +77,13 @@ export interface HandOverDeps {
 }
 
 /** Runs until disposed. Without such a successor, this server keeps leading. */
-export function handOverWhileIncomplete({ consensus, skipped, clock, log, survey }: HandOverDeps): Disposable {
+export function handOverWhileIncomplete({
+  consensus,
+  skipped,
+  clock,
+  log,
+  survey,
+}: HandOverDeps): Disposable {
   let attempt = 0;
   let nextMs = -Infinity;
   const handOver = async (): Promise<void> => {
