@@ -1,4 +1,4 @@
-/** A restore or a recovery may raise the index, so that fencing tokens keep rising. Source: etcd's `--bump-revision`. */
+/** Restores and recoveries raise the index, so that fencing tokens keep rising. Source: etcd's `--bump-revision`. */
 import type { Log } from "../lib/log.ts";
 
 export const defaultIndexRaise = 100_000_000;
@@ -20,6 +20,24 @@ export interface RestoreOptions {
   readonly raisesIndex?: boolean;
   /** Raises the index by this amount, whatever the snapshot and `raisesIndex`. 0 never raises it. */
   readonly raiseIndexBy?: number | undefined;
+}
+
+/** Encodes the command that marks the skipped indexes in the state. */
+export type EncodeRaise = (raise: IndexRaise) => Uint8Array;
+
+/**
+ * Stored by each of several survivors, whose logs must stay comparable for the election. A leader whose log ends below
+ * its floor raises it before it accepts proposals. A raised log has passed the floor, so nothing needs to be cleared.
+ */
+export interface IndexFloor {
+  readonly index: number;
+  readonly encodeRaise: EncodeRaise;
+}
+
+/** Returns the raise of a recovered log, or `undefined` if it would exceed the highest index. */
+export function recoveryRaise(from: number): IndexRaise | undefined {
+  const to = from + recoveryIndexRaise;
+  return to > raisedIndexMax ? undefined : { from, to };
 }
 
 /** Returns a warning if the raise crosses 2^31. */

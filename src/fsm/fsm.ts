@@ -154,8 +154,8 @@ export class Fsm implements StateMachine {
   }
 
   /**
-   * Counts of skipped or unsupported commands since the last restore, by type. If there are any, this server's snapshots
-   * are incomplete.
+   * Counts of skipped or unsupported commands since the last restore, by type. If there are any, this server's
+   * snapshots are incomplete.
    */
   get gaps(): ReadonlyMap<number, number> {
     return this.#gaps;

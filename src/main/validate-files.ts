@@ -54,7 +54,7 @@ function describeFiles({ tls }: Config, stanzas: readonly string[]): string {
   return files.length === 0 ? "" : ` (${[...new Set(files)].join(", ")})`;
 }
 
-/** The runtime may pick the right one of several CAs with the same name, and servers may trust more CAs than a client. */
+/** The runtime may pick the right one of several CAs with one name, and servers may trust more CAs than a client. */
 function mayStillWork(kind: string, { server }: Config): boolean {
   return kind === "ambiguous-issuer" || (kind === "unknown-authority" && !server);
 }

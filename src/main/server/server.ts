@@ -45,7 +45,11 @@ import type { DataVerifier } from "../../server/checksums/data-verifier.ts";
 import { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
 import { callOneOf, openQuorum, openSkippedCommands, openTimeSync, openVerifier } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
-import { handOverWhileIncomplete, type SkippedCommands } from "../../server/quorum/skipped-commands.ts";
+import {
+  handOverWhileIncomplete,
+  type HandOverDeps,
+  type SkippedCommands,
+} from "../../server/quorum/skipped-commands.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { countLegacyTokens } from "../../fsm/acl/legacy-tokens.ts";
@@ -135,8 +139,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
 
   const parts = { context, autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync };
   const leadership = runLeader(deps, parts);
-  const surveying = { ...context, skipped, survey: () => quorum.survey() };
-  const upkeep = [runLogCleaner(surveying), handOverWhileIncomplete(surveying)];
+  const upkeep = startUpkeep({ ...context, skipped, survey: () => quorum.survey() });
   const tasks = [...upkeep, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
 
   return {
@@ -155,6 +158,10 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
       await consensus.close();
     },
   };
+}
+
+function startUpkeep(deps: Parameters<typeof runLogCleaner>[0] & HandOverDeps): readonly Disposable[] {
+  return [runLogCleaner(deps), handOverWhileIncomplete(deps)];
 }
 
 /** Creates the state that requests share, and wraps the engine for them. */

@@ -1,10 +1,14 @@
 import { expect, test } from "bun:test";
-import { raisedIndexMax, recoveryIndexRaise, type IndexRaise } from "../../domain/index-raise.ts";
+import {
+  raisedIndexMax,
+  recoveryIndexRaise,
+  recoveryRaise,
+  type IndexRaise,
+} from "../../domain/index-raise.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { NotLeaderError } from "../../ports/consensus.ts";
-import { recoveryRaise } from "./index-floor.ts";
 import { parsePeersJson } from "./peers-json.ts";
 import type { RaftNode } from "./raft-node.ts";
 import { recoverCluster } from "./recovery.ts";

@@ -19,7 +19,7 @@ import {
   type RestorePlanner,
 } from "../../ports/consensus.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
-import { logRaise } from "../../domain/index-raise.ts";
+import { logRaise, recoveryRaise, type IndexFloor } from "../../domain/index-raise.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { RaftCore } from "../core/core.ts";
@@ -32,7 +32,6 @@ import type { SnapshotSettings } from "./compaction/policy.ts";
 import { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
-import { recoveryRaise, type IndexFloor } from "./index-floor.ts";
 import type { Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareToStart } from "./restore-newest.ts";

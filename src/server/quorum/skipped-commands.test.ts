@@ -11,7 +11,7 @@ const gap = { SkippedCommands: [99] };
 
 function startHandOver(
   servers: readonly SurveyedServer[],
-  { types = [99], role = "leader", fails = false } = {},
+  { types = [99] as readonly number[], role = "leader", fails = false } = {},
 ) {
   const clock = new ManualClock();
   const targets: (string | undefined)[] = [];

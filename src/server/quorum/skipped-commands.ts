@@ -103,7 +103,9 @@ export function handOverWhileIncomplete({
 
     nextMs = Infinity;
     handOver().then(
-      () => void (nextMs = -Infinity),
+      () => {
+        nextMs = -Infinity;
+      },
       (error: unknown) => {
         nextMs = clock.monotonicMs() + failureBackoffMs;
         log.warn("failed to transfer leadership", { error: messageOf(error) });
