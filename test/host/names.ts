@@ -61,7 +61,7 @@ export const nameRows: readonly Row[] = [
       ];
       const script = '"$@" >&2; echo $? >>exit';
       const watches = [{ type: "key", key: "absent", args: ["sh", "-c", script, "sh", ...cli] }];
-      await scene.agent({ watches }, scene.isolated(setup));
+      await scene.agent({ ports: { http: 8500 }, watches }, scene.isolated(setup));
       await happens(() => scene.read("exit").includes("\n"));
       return scene.read("exit").split("\n")[0];
     },
