@@ -6,6 +6,7 @@ import { must } from "../../lib/assert.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
+import { requireProconsul } from "../agent/consul-agent.ts";
 import { kvChange, type KvChange, type KvStep } from "../kv/changes.ts";
 import type { KvPair, WithheldItem } from "../kv/kv.ts";
 import { isUtf8Key, kvEntryOf, type StateItems } from "./items.ts";
@@ -62,6 +63,10 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
     steps.push(step);
     isIncomplete ||= planned.isOmission === true;
     if (planned.change !== undefined) changes.set([planned.change], step);
+  }
+
+  if ([...changes.keys()].some(([change]) => change.kind === "put" && change.ttlMs !== undefined)) {
+    await requireProconsul(client, "the TTLs of the keys");
   }
 
   const warning = [isFiltered ? filteredText : "", items.warning()].filter((text) => text !== "").join(" ");

@@ -2,6 +2,7 @@
 import { StatusError } from "../../../client/http/errors.ts";
 import { snapshotRestore } from "../../../client/operator/snapshot.ts";
 import { withoutUnknownRecords } from "../../../client/operator/snapshot-records.ts";
+import { requireProconsul } from "../../../client/agent/consul-agent.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode, isIndefinite } from "../../../domain/errors/match.ts";
 import { overflowWarning, type IndexRaise } from "../../../domain/index-raise.ts";
@@ -136,6 +137,10 @@ partition.`,
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
     }
     requireNoNamespace(client.namespace);
+    if (flags["raise-index"] || (raiseIndexBy ?? 0) > 0) {
+      const name = flags["raise-index"] ? "-raise-index" : "-raise-index-by";
+      await orFail(requireProconsul(client, name), (reason) => `Nothing was restored: ${reason}`);
+    }
 
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;

@@ -144,7 +144,11 @@ describe("snapshot restore", () => {
         files: { f: "bytes" },
       });
     const raised = await run({ "x-proconsul-raised-from": "7", "x-proconsul-raised-to": "3000000007" });
-    expect(raised.sent).toMatchObject([{ target: "/v1/snapshot?raise-index-by=3000000000" }]);
+    expect(raised.sent.at(-1)).toMatchObject({ target: "/v1/snapshot?raise-index-by=3000000000" });
+    const atConsul = await runFake(["snapshot", "restore", "-raise-index", "f"], {
+      respond: () => ({ status: 404, body: "" }),
+    });
+    expect(atConsul.stderr).toStartWith("Nothing was restored: a Consul agent would ignore -raise-index");
     expect(raised.stdout).toContain("Raised the index by 3000000000, from 7 to 3000000007");
     expect(raised.stderr).toContain("Warning: indexes now exceed 2^31");
     expect(await run({})).toMatchObject({
