@@ -30,6 +30,7 @@ export const sizeLimits = {
     max: 16 * kibibyte * kibibyte,
     unit: "characters",
   },
+  upstreams: { subject: "a proxy", max: 5_000, unit: "upstreams" },
   repeatedNode: {
     subject: "a node's fields and checks, times its number of instances,",
     max: 64 * kibibyte * kibibyte,

@@ -5,6 +5,7 @@ import { restoreRegistration } from "../../state/catalog/nodes.ts";
 import { checksOfService, getService } from "../../state/catalog/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { register } from "../../state/testing/at-once.ts";
+import { ConnectProxyConfig, Upstream } from "../../wire/definitions/proxy.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { catalogDeregister, txnApply } from "../../wire/rpc/methods.ts";
@@ -32,6 +33,16 @@ function instance({
       HealthCheck.make({ Node: node, CheckID, ServiceID: ID, Status: "passing" }),
     ),
   });
+}
+
+/** Has one more upstream from the central defaults. */
+function proxy(count: number): RegisterRequest {
+  const Upstreams = ids(count + 1).map((DestinationName, at) =>
+    Upstream.make({ DestinationName, LocalBindPort: at, CentrallyConfigured: at === 0 }),
+  );
+  const Proxy = ConnectProxyConfig.make({ DestinationServiceName: "db", Upstreams });
+  const Service = NodeService.make({ Kind: "connect-proxy", ID: "web", Service: "web", Port: 1, Proxy });
+  return { ...instance({}), Service };
 }
 
 const ids = (count: number): string[] => Array.from({ length: count }, (_, at) => `c${at}`);
@@ -82,6 +93,7 @@ describe.each([
     ["a node's name may have at most 1024", (extra) => instance({ node: long(1024 + extra) })],
     ["a service's name may have at most 1024", (extra) => instance({ name: long(1024 + extra) })],
     ["a service's ID may have at most 2048", (extra) => instance({ ID: long(2048 + extra) })],
+    ["a proxy may have at most 5000 upstreams", (extra) => proxy(5000 + extra)],
     ["a check's ID may have at most 4096", (extra) => instance({ checkIds: [long(4096 + extra)] })],
     ["checks, may have at most 16777216", (extra) => instance({ Tags: [tag], checkIds: ids(64 + extra) })],
     [

@@ -12,6 +12,7 @@ import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { NodeService } from "./service.ts";
 
 type Labels = Pick<NodeService, "ID" | "Service" | "Tags">;
+type Sized = Labels & Pick<NodeService, "Proxy">;
 
 interface CheckIds {
   readonly CheckID: string;
@@ -20,7 +21,7 @@ interface CheckIds {
 
 /** The rows before the request. The service ID "" stands for the node. */
 export interface StoredRows {
-  service(id: string): Labels | undefined;
+  service(id: string): Sized | undefined;
   check(id: string, serviceId: string): CheckIds | undefined;
   countChecks(serviceId: string): number;
   /** Lists the growth of other requests that may still be stored. */
@@ -70,13 +71,14 @@ export class InstanceGrowth {
     this.#stored = stored;
   }
 
-  addService(service: Labels): string | undefined {
+  addService(service: Sized): string | undefined {
     const stored = this.#stored.service(service.ID);
     const owner = this.#ownerOf(service.ID);
     const size = repeatedSize(this.#node, service);
     const problem =
       sizeProblem(sizeLimits.serviceId, ownLength(service.ID), ownLength(stored?.ID ?? "")) ??
       sizeProblem(sizeLimits.serviceName, ownLength(service.Service), ownLength(stored?.Service ?? "")) ??
+      sizeProblem(sizeLimits.upstreams, countUpstreams(service), countUpstreams(stored)) ??
       this.#productProblem(owner, size, owner.newChecks.size);
     if (problem === undefined) owner.size = size;
     return problem;
@@ -137,6 +139,12 @@ export class InstanceGrowth {
       storedSize * storedCount,
     );
   }
+}
+
+/** Leaves out those that an agent adds from the central defaults. */
+function countUpstreams(service: Sized | undefined): number {
+  const upstreams = service?.Proxy.Upstreams ?? [];
+  return upstreams.reduce((count, { CentrallyConfigured }) => count + Number(!CentrallyConfigured), 0);
 }
 
 function isCheckOf(check: CheckIds | undefined, serviceId: string): boolean {
