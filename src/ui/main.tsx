@@ -1,6 +1,7 @@
 /** Entry point of one language, loaded by `start.ts`: creates the shared context and renders the app. */
 import { computed, effect, signal } from "@preact/signals";
 import { render } from "preact";
+import type { Problem } from "../client/http/problem.ts";
 import { browserEnvironment } from "./data/browser.ts";
 import { createLiveData } from "./data/live-data.ts";
 import { TokenStore } from "./data/token.ts";
@@ -45,6 +46,7 @@ function createUi(): Ui {
     access,
     isLoginShown,
     hiddenSections: signal<readonly string[]>([]),
+    explainedProblems: signal<readonly Problem[]>([]),
     language: signal(language),
     nowMs,
     notices: createNotices(),

@@ -2,7 +2,7 @@
 import * as wireAclLogin from "../../wire/structs/acl-login.ts";
 import { call, send } from "../http/api.ts";
 import { toAclToken, type AclToken } from "./rows.ts";
-import type { HttpClient } from "../http/http-client.ts";
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { listOf, type Read } from "../json/reader.ts";
 import { readerOf } from "../json/derive.ts";
 
@@ -20,8 +20,8 @@ export function logIn(client: HttpClient, login: AclLogin): Promise<AclToken> {
 }
 
 /** Destroys the client's token. Rejects with status 403 if it did not come from a login. */
-export function logOut(client: HttpClient): Promise<void> {
-  return send(client, "POST /v1/acl/logout", {});
+export function logOut(client: HttpClient, options: ReadOptions = {}): Promise<void> {
+  return send(client, "POST /v1/acl/logout", options);
 }
 
 /** Fields common to both steps of an OIDC login. */

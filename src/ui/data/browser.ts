@@ -68,6 +68,7 @@ const workerReplyTimeoutMs = 3_000;
 /** Connects to the shared worker, and falls back to an in-tab hub if it does not reply. */
 function joinSharedHub(workerUrl: string, receive: (message: HubMessage) => void): HubConnection {
   let last: SubscriptionRequest | undefined;
+  let hasReplied = false;
   let own: HubConnection | undefined;
   let timer: Disposable | undefined;
 
@@ -81,6 +82,9 @@ function joinSharedHub(workerUrl: string, receive: (message: HubMessage) => void
   worker.onerror = fallBack;
   worker.port.onmessage = ({ data }: MessageEvent<HubMessage>) => {
     timer?.[Symbol.dispose]();
+    hasReplied = true;
+    // The port outlives a logout, and the request holds the token.
+    last = undefined;
     if (own === undefined) receive(data);
   };
 
@@ -91,6 +95,7 @@ function joinSharedHub(workerUrl: string, receive: (message: HubMessage) => void
     request: (request) => {
       if (own !== undefined) return own.request(request);
       worker.port.postMessage(request);
+      if (hasReplied) return;
       if (last === undefined && request.isHere) timer = webClock.after(workerReplyTimeoutMs, fallBack);
       last = request;
     },

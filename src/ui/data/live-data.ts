@@ -38,6 +38,14 @@ export function createLiveData({ base, environment, ...client }: LiveDataOptions
 
 class Sources implements LiveData {
   readonly connection: ReadonlySignal<Freshness>;
+  readonly problems = computed(() => {
+    void this.#useChanges.value;
+    return [...this.#open.values()].flatMap(
+      ({ live, userCount }) => (userCount > 0 ? live.store.freshness.value.problem : undefined) ?? [],
+    );
+  });
+  /** Counts the changes of any entry's `userCount`. */
+  readonly #useChanges = signal(0);
   readonly #parts: LiveSourceParts;
   readonly #open = new Map<string, Entry>();
   /** Cache of last values, oldest first. */
@@ -71,7 +79,7 @@ class Sources implements LiveData {
 
   open<T>(source: Source<T>): Live<T> {
     const entry = this.#open.get(source.key) ?? this.#start(source);
-    entry.userCount += 1;
+    this.#countUser(entry, 1);
     entry.leaving?.[Symbol.dispose]();
     let isOpen = true;
     const close = (): void => {
@@ -110,8 +118,13 @@ class Sources implements LiveData {
     return entry;
   }
 
+  #countUser(entry: Entry, step: number): void {
+    entry.userCount += step;
+    this.#useChanges.value = this.#useChanges.peek() + 1;
+  }
+
   #leave(key: string, entry: Entry): void {
-    entry.userCount -= 1;
+    this.#countUser(entry, -1);
     if (entry.userCount > 0) return;
     entry.leaving = this.#parts.environment.clock.after(lingerMs, () => {
       entry.live.stop();

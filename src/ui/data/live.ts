@@ -100,6 +100,8 @@ export interface LiveData {
   move(to: { readonly token: string; readonly datacenter: string | undefined }): void;
   /** Overall connection state. */
   readonly connection: ReadonlySignal<Freshness>;
+  /** Failed reads of the sources that are in use. */
+  readonly problems: ReadonlySignal<readonly Problem[]>;
   open<T>(source: Source<T>): Live<T>;
   /** Rereads the polled and the refetched sources now, so that a page shows its own write. */
   refreshPolled(): void;

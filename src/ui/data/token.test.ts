@@ -1,26 +1,70 @@
 import { expect, test } from "bun:test";
 import { TokenStore, type TextStore } from "./token.ts";
 
-function openStore(): TextStore {
-  const texts = new Map<string, string>();
-  return {
-    getItem: (name) => texts.get(name) ?? null,
-    setItem: (name, text) => void texts.set(name, text),
-    removeItem: (name) => void texts.delete(name),
+const forTab = { isPersistent: false, datacenter: "dc2" };
+const forBrowser = { isPersistent: true, datacenter: "dc2" };
+
+function openStore(contents: object = {}): TextStore {
+  const texts: Record<string, string> = { ...contents };
+  const methods: TextStore = {
+    getItem: (name) => texts[name] ?? null,
+    setItem: (name, text) => void (texts[name] = text),
+    removeItem: (name) => void Reflect.deleteProperty(texts, name),
   };
+  return Object.setPrototypeOf(texts, methods) as TextStore;
+}
+
+/** Returns a function that loads the page in a tab of one browser. */
+function openBrowser(browser = openStore()): (tab?: TextStore) => TokenStore {
+  return (tab = openStore()) => new TokenStore({ tab: () => tab, browser: () => browser });
 }
 
 test("a token is scoped to the tab unless the user stays logged in", () => {
-  const browser = openStore();
-  const openTab = (tab = openStore()): TokenStore =>
-    new TokenStore({ tab: () => tab, browser: () => browser });
+  const load = openBrowser();
   const first = openStore();
-  openTab(first).logIn("a", { isPersistent: false });
-  expect([openTab(first).token.value, openTab().token.value]).toEqual(["a", ""]);
-  openTab(first).logIn("b", { isPersistent: true });
-  expect([openTab(first).token.value, openTab().token.value]).toEqual(["b", "b"]);
-  openTab(first).logOut();
-  expect([openTab(first).token.value, openTab().token.value]).toEqual(["", ""]);
+  load(first).logIn("a", forTab);
+  expect([load(first).token.value, load().token.value]).toEqual(["a", ""]);
+  load(first).logIn("b", forBrowser);
+  expect([load(first).token.value, load().token.value, load().datacenter]).toEqual(["b", "b", "dc2"]);
+  load(first).logOut();
+  expect([load(first).token.value, load().token.value]).toEqual(["", ""]);
+});
+
+test.each([forTab, forBrowser])("a logout reaches the tabs that share the login: %j", (options) => {
+  const load = openBrowser();
+  const [first, separate] = [openStore(), openStore()];
+  load(separate).logIn("other", forTab);
+  load(first).logIn("a", options);
+  const running = load(openStore(first));
+  const discarded = openStore({ ...first, "proconsul-draft dc1 key": "secret", foreign: "kept" });
+
+  // A replaced token continues the session.
+  load(first).logIn("b", options);
+  expect(running.isEnded()).toBe(false);
+  load(first).logOut();
+
+  expect([running.isEnded(), load(discarded).token.value]).toEqual([true, ""]);
+  expect([Object.keys(first), Object.keys(discarded)]).toEqual([[], ["foreign"]]);
+  expect(load(separate).token.value).toBe("other");
+  load(first).logIn("a", options);
+  expect(load(first).token.value).toBe("a");
+});
+
+test("a logout also ends the login that a reload would resume", () => {
+  const load = openBrowser();
+  const [own, persistent] = [load(), load()];
+  own.logIn("a", forTab);
+  persistent.logIn("b", forBrowser);
+  own.logOut();
+  expect([persistent.isEnded(), load().token.value]).toEqual([true, ""]);
+});
+
+test("tabs share a token that an earlier release stored", () => {
+  const load = openBrowser(openStore({ "proconsul-token": "a" }));
+  const [first, second] = [load(), load()];
+  expect(second.token.value).toBe("a");
+  first.logOut();
+  expect(second.isEnded()).toBe(true);
 });
 
 test("without storage, a login lasts as long as the page", () => {
@@ -28,7 +72,7 @@ test("without storage, a login lasts as long as the page", () => {
     throw new DOMException("denied", "SecurityError");
   };
   const keeper = new TokenStore({ tab: refuse, browser: refuse });
-  keeper.logIn("a", { isPersistent: true });
+  keeper.logIn("a", forBrowser);
   expect(keeper.token.value).toBe("a");
   keeper.logOut();
   expect(keeper.token.value).toBe("");

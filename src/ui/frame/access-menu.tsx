@@ -1,27 +1,34 @@
 /** Login state in the header, shown only if ACLs are enabled. */
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import { logOut } from "../../client/acl/login.ts";
 import { catalogServices } from "../../client/catalog/catalog.ts";
 import { login } from "../data/sources/login.ts";
 import { isTokenRejection } from "../data/token.ts";
+import { hasLoginFailure } from "../parts/browser-login.ts";
 import { useLive } from "../parts/hooks/use-live.ts";
 import { Icon } from "../parts/icon.tsx";
 import { useText, useUi } from "../parts/ui.ts";
 import { renderSpan } from "../text/age.ts";
 import { text } from "./access-text.ts";
 import { LoginForm } from "./login-form.tsx";
+import { endLogin, watchLogin } from "./logout.tsx";
 import { itemOf } from "./navigation-items.ts";
 import { SectionFilter } from "./section-filter.ts";
 
 export function AccessMenu(): JSX.Element {
-  const token = useUi().access.token.value;
+  const ui = useUi();
+  const token = ui.access.token.value;
+  useEffect(() => watchLogin(ui), []);
   return token === "" ? <LoggedOut /> : <LoggedIn key={token} />;
 }
 
-/** Shows the login form while it is open, and otherwise the warning before the token expires. */
+/** Shows the login form while it is open or has a failure to report, and otherwise the warning before an expiry. */
 export function AccessNotice(): JSX.Element | null {
-  const { access, isLoginShown } = useUi();
+  const { access, router, isLoginShown } = useUi();
+  useEffect(() => {
+    // The callback page leaves its failure to the next one.
+    if (hasLoginFailure() && router.address.peek().route.page !== "loginEnd") isLoginShown.value = true;
+  }, []);
   if (isLoginShown.value) return <LoginForm />;
   return access.token.value === "" ? null : <ExpiryWarning />;
 }
@@ -50,8 +57,9 @@ function LoggedOut(): JSX.Element {
   const { access, live, router, isLoginShown } = useUi();
   const words = useText(text);
   useEffect(() => {
+    const { route } = router.address.peek();
     // Keys may be readable without any service.
-    if (itemOf(router.address.peek().route) === "keys") return;
+    if (itemOf(route) === "keys" || route.page === "loginEnd") return;
     // The catalog is never empty: it contains the servers' own service.
     const check = (names: ReadonlyMap<string, unknown>): void => {
       if (access.token.peek() === "" && names.size === 0) isLoginShown.value = true;
@@ -72,22 +80,16 @@ function LoggedOut(): JSX.Element {
 }
 
 function LoggedIn(): JSX.Element {
-  const { access, dialogs, drafts, live, router, isLoginShown } = useUi();
+  const ui = useUi();
+  const { live, router, isLoginShown } = ui;
   const words = useText(text);
-  const self = useLive(login).value.value ?? undefined;
+  const described = useLive(login).value.value;
+  const self = described ?? undefined;
   const isRejected = isTokenRejection(live.connection.value.problem);
 
   useEffect(() => {
     if (isRejected) isLoginShown.value = true;
   }, [isRejected]);
-
-  const leave = (): void => {
-    // Only tokens from an auth method are destroyed on logout. Others may be in use elsewhere.
-    if (self !== undefined && self.AuthMethod !== "") logOut(live.agent).catch(() => undefined);
-    access.logOut();
-    dialogs.close();
-    drafts.discardAll();
-  };
 
   return (
     <details class="menu account-menu">
@@ -104,7 +106,7 @@ function LoggedIn(): JSX.Element {
             </a>
           </p>
         )}
-        <button type="button" onClick={leave}>
+        <button type="button" onClick={() => endLogin(ui, described)}>
           {words.logOut}
         </button>
       </div>

@@ -1,4 +1,8 @@
 /** Parts of the frame that every page loads after its first render. One entry module saves a request. */
 export { ClusterBanner } from "./cluster-banner.tsx";
+export { DatacenterList } from "./datacenter-list.tsx";
+export { DisconnectedBanner } from "./disconnected-banner.tsx";
+export { IncompleteBanner } from "./incomplete-banner.tsx";
 export { NamespaceMenu } from "./namespace-menu.tsx";
 export { NoticeList } from "./notice-list.tsx";
+export { Settings } from "./settings.tsx";

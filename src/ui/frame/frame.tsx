@@ -1,15 +1,13 @@
 /** Application shell: header and navigation bar. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { catalogDatacenters } from "../../client/catalog/catalog.ts";
 import { EnvironmentLabel } from "../parts/environment-label.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.ts";
 import { usePageStyle } from "../parts/page-style.ts";
 import { useText, useUi } from "../parts/ui.ts";
 import style from "../style/main.css" with { type: "text" };
-import { ConnectionState, DisconnectedBanner } from "./connection.tsx";
-import { itemOf, items } from "./navigation-items.ts";
+import { ConnectionState } from "./connection.tsx";
 import { Navigation } from "./navigation.tsx";
 import { Overlays } from "./overlays.tsx";
 import { PageOutlet } from "./page-outlet.tsx";
@@ -22,6 +20,10 @@ const AccessNotice = lazy(async () => (await import("./access-menu.tsx")).Access
 const NamespaceMenu = lazy(async () => (await import("./deferred.ts")).NamespaceMenu);
 const NoticeList = lazy(async () => (await import("./deferred.ts")).NoticeList);
 const ClusterBanner = lazy(async () => (await import("./deferred.ts")).ClusterBanner);
+const DisconnectedBanner = lazy(async () => (await import("./deferred.ts")).DisconnectedBanner);
+const IncompleteBanner = lazy(async () => (await import("./deferred.ts")).IncompleteBanner);
+const DatacenterList = lazy(async () => (await import("./deferred.ts")).DatacenterList);
+const Settings = lazy(async () => (await import("./deferred.ts")).Settings);
 
 /** Root component. */
 export function Frame(): JSX.Element {
@@ -48,12 +50,15 @@ export function Frame(): JSX.Element {
         <Overlays />
         <ConnectionState />
         {config.aclsEnabled ? <AccessMenu /> : null}
-        <SettingsMenu language={language.value} />
+        <SettingsMenu language={language.value}>
+          <Settings language={language.value} />
+        </SettingsMenu>
       </header>
       <Navigation route={route} />
       <main id="page" class={live.connection.value.isStale ? "is-leaderless" : undefined}>
         <DisconnectedBanner />
         <ClusterBanner />
+        <IncompleteBanner />
         {config.aclsEnabled ? <AccessNotice /> : null}
         <PageOutlet />
         <DialogOutlet />
@@ -73,35 +78,18 @@ function Logo(): JSX.Element {
   return <img src={src} alt="" width={26} height={26} />;
 }
 
-/** Fetches the datacenters only when toggled, since most clusters have just one. */
 function DatacenterMenu(): JSX.Element {
-  const { router, live } = useUi();
   const words = useText(text);
-  const { datacenter, route } = router.address.value;
-  // Stays in the section, but leaves a page of one item, which the other datacenter may not have.
-  const section = items[itemOf(route) ?? "overview"].route;
-
-  const [known, setKnown] = useState<readonly string[]>([datacenter]);
-  const load = (): void => {
-    catalogDatacenters(live.agent).then(setKnown, () => setKnown([datacenter]));
-  };
+  const { datacenter } = useUi().router.address.value;
+  const [isOpen, setOpen] = useState(false);
 
   return (
-    <details class="menu datacenter" onToggle={load}>
+    <details class="menu datacenter" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary aria-label={`${words.datacenter}: ${datacenter}`}>
         <Icon name="datacenter" />
         <span>{datacenter}</span>
       </summary>
-      <ul class="menu-body from-left">
-        {known.map((name) => (
-          <li key={name}>
-            <a href={router.hrefIn(name, section)} aria-current={name === datacenter}>
-              {name}
-              {name === datacenter ? <Icon name="check" /> : null}
-            </a>
-          </li>
-        ))}
-      </ul>
+      <DatacenterList isOpen={isOpen} />
     </details>
   );
 }

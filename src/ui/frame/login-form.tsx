@@ -6,7 +6,7 @@ import { problemOf } from "../../client/http/problem.ts";
 import { openWebClient } from "../../client/http/web-client.ts";
 import { readLogin } from "../data/sources/login.ts";
 import { isTokenRejection } from "../data/token.ts";
-import { startOidcLogin } from "../parts/browser-login.ts";
+import { openLoginClient, startOidcLogin, takeLoginFailure } from "../parts/browser-login.ts";
 import { ErrorMessage } from "../parts/error-message.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { useProblemText } from "../parts/loaded.tsx";
@@ -23,7 +23,7 @@ export function LoginForm(): JSX.Element {
   const problemText = useProblemText();
   const [token, setToken] = useState("");
   const [isPersistent, setPersistent] = useState(false);
-  const [fault, setFault] = useState("");
+  const [fault, setFault] = useState(takeLoginFailure);
   const isPage = access.token.value === "";
   const { datacenter } = router.address.value;
 
@@ -36,12 +36,12 @@ export function LoginForm(): JSX.Element {
     } catch (error) {
       return setFault(isTokenRejection(problemOf(error)) ? words.wrongToken : problemText(error));
     }
-    access.logIn(secret, { isPersistent });
+    access.logIn(secret, { isPersistent, datacenter });
     close();
   };
 
-  const logInBy = (method: string): void => {
-    const login = { method, datacenter, isPersistent, from: location.href };
+  const logInBy = ({ Name: method, namespace }: OfferedMethod): void => {
+    const login = { method, namespace, datacenter, isPersistent, from: location.href };
     const backTo = router.href({ page: "loginEnd" });
     startOidcLogin(login, backTo).catch((error: unknown) => setFault(problemText(error)));
   };
@@ -131,21 +131,44 @@ function TokenField({
   );
 }
 
-/** Offers the auth methods for browser login. Ignores errors from agents that lack the endpoint. */
-function ProviderButtons({ onChoose }: { readonly onChoose: (method: string) => void }): JSX.Element {
-  const { live } = useUi();
+interface OfferedMethod extends BrowserMethod {
+  /** "" for the default namespace. */
+  readonly namespace: string;
+}
+
+/** Offers the OIDC methods of the page's namespace, and those of the default one, whose rules may lead into it. */
+function ProviderButtons({ onChoose }: { readonly onChoose: (method: OfferedMethod) => void }): JSX.Element {
+  const { router } = useUi();
   const words = useText(text);
-  const [methods, setMethods] = useState<readonly BrowserMethod[]>([]);
+  const [methods, setMethods] = useState<readonly OfferedMethod[]>([]);
+  const [hasFailed, setFailed] = useState(false);
+
+  const load = async (namespace: string): Promise<readonly OfferedMethod[]> => {
+    try {
+      const client = openLoginClient({ datacenter: router.address.peek().datacenter, namespace });
+      return (await browserMethods(client)).map((method) => ({ ...method, namespace }));
+    } catch (error) {
+      // A Consul agent lacks the endpoint.
+      const kind = problemOf(error)?.kind;
+      if (kind !== "absent" && kind !== "missing") setFailed(true);
+      return [];
+    }
+  };
   useEffect(() => {
-    browserMethods(live.agent).then(setMethods, () => undefined);
+    const namespaces = new Set([router.namespace === "default" ? "" : router.namespace, ""]);
+    void Promise.all([...namespaces].map(load)).then((lists) => setMethods(lists.flat()));
   }, []);
+
   return (
     <>
-      {methods.map(({ Name, DisplayName }) => (
-        <button key={Name} type="button" onClick={() => onChoose(Name)}>
-          {words.logInBy(DisplayName || Name)}
+      {methods.map((method) => (
+        <button key={`${method.namespace}/${method.Name}`} type="button" onClick={() => onChoose(method)}>
+          {words.logInBy(
+            `${method.DisplayName || method.Name}${method.namespace && ` (${method.namespace})`}`,
+          )}
         </button>
       ))}
+      {hasFailed ? <p class="quiet">{words.noMethods}</p> : null}
     </>
   );
 }

@@ -30,7 +30,7 @@ export function createDrafts(question: string): Drafts {
   const discardPage = (): void => void (stored.value = stored.value.filter(isElsewhere));
   const discardAll = (): void => void (stored.value = []);
 
-  // The browser may keep this document for Back, also past a logout in the next one.
+  // The user has agreed to discard them, but the browser may keep this document for Back.
   addEventListener("pagehide", discardAll);
   addEventListener("beforeunload", (event) => {
     if (stored.value.length > 0) event.preventDefault();

@@ -1,6 +1,6 @@
 /** Loading, not-found, permission-denied and stale states of a source. */
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { problemOf, type Problem } from "../../client/http/problem.ts";
 import type { Live } from "../data/live.ts";
 import { messages, type Language } from "../text/language.ts";
@@ -66,6 +66,7 @@ export function Loaded<T>({
   const value = live.value.value;
   const { problem, isLive, isFiltered, asOfMs } = live.freshness.value;
   const shared = useUi().live.connection.value.problem;
+  useExplained(problem);
 
   if (value !== undefined) {
     // The frame reports the problems of the connection, and pages report a deleted resource.
@@ -82,6 +83,16 @@ export function Loaded<T>({
   if (problem === undefined) return <Waiting />;
   if (problem.kind === "missing" && missing !== undefined) return <div class="panel">{missing}</div>;
   return <ProblemPanel problem={problem} />;
+}
+
+/** Keeps the frame from reporting a problem that the caller shows. */
+export function useExplained(problem: Problem | undefined): void {
+  const { explainedProblems: all } = useUi();
+  useLayoutEffect(() => {
+    if (problem === undefined) return undefined;
+    all.value = [...all.peek(), problem];
+    return () => void (all.value = all.peek().filter((one) => one !== problem));
+  }, [problem]);
 }
 
 /** Explains why the value below is not updated. */

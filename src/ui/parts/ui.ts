@@ -2,6 +2,7 @@
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { ReadonlySignal, Signal } from "@preact/signals";
+import type { Problem } from "../../client/http/problem.ts";
 import { assert } from "../../lib/assert.ts";
 import type { UiPageConfig } from "../../domain/ui/page-config.ts";
 import type { LiveData } from "../data/live.ts";
@@ -21,6 +22,8 @@ export interface Ui {
   readonly isLoginShown: Signal<boolean>;
   /** Names of the sections that the token cannot use, to which menus do not link. */
   readonly hiddenSections: Signal<readonly string[]>;
+  /** Failed reads that the page explains in place. The frame reports the others. */
+  readonly explainedProblems: Signal<readonly Problem[]>;
   readonly router: Router;
   /** Language of the loaded bundle. Message tables contain no other. */
   readonly language: ReadonlySignal<Language>;

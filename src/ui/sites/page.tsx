@@ -2,6 +2,7 @@
 import type { ReadonlySignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
+import { Settings } from "../frame/settings.tsx";
 import { SettingsMenu } from "../frame/settings-menu.tsx";
 import { text as frameText } from "../frame/text.ts";
 import { Icon } from "../parts/icon.tsx";
@@ -52,7 +53,9 @@ export function SitesPage({ feed }: { readonly feed: ReadonlySignal<Feed> }): JS
         <strong>{words.sites}</strong>
         <span class="gap" />
         <span class={`connection${isLive ? " is-live" : isLost ? " is-lost" : ""}`}>{status}</span>
-        <SettingsMenu language={language} />
+        <SettingsMenu language={language}>
+          <Settings language={language} />
+        </SettingsMenu>
       </header>
       <main>
         {banner}

@@ -1,7 +1,15 @@
-/** OIDC callback page: completes the login and returns to the page where it started. */
+/** OIDC callback page: completes the login and returns to the page where it started, which also shows a failure. */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { finishLogin, takePendingLogin } from "../../parts/browser-login.ts";
+import { useEffect } from "preact/hooks";
+import { problemOf } from "../../../client/http/problem.ts";
+import { permissionDenied } from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
+import {
+  finishLogin,
+  storeLoginFailure,
+  takePendingLogin,
+  type PendingLogin,
+} from "../../parts/browser-login.ts";
 import { useProblemText } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -10,17 +18,19 @@ import { messages } from "../../text/language.ts";
 const text = messages({
   en: {
     title: "Logging in",
-    failed: "Login failed",
-    unknown: "No login was started in this tab. Use “Log in” at the top of the page.",
+    failed: (why: string) => `Login failed. ${why}`,
+    unknown: "No login was started in this tab.",
     refused: (why: string) => `Identity provider error: ${why}`,
-    overview: "Go to overview",
+    unbound: "No binding rule of this auth method gives your account any permission.",
+    silent: "The agent did not respond.",
   },
   zh: {
     title: "正在登录",
-    failed: "登录失败",
-    unknown: "此标签页没有发起登录。请使用页面顶部的“登录”。",
+    failed: (why: string) => `登录失败。${why}`,
+    unknown: "此标签页没有发起登录。",
     refused: (why: string) => `身份提供方返回错误：${why}`,
-    overview: "前往概览",
+    unbound: "此认证方法没有任何绑定规则向您的账户授予权限。",
+    silent: "Agent 没有响应。",
   },
 });
 
@@ -28,32 +38,34 @@ export function Page(): JSX.Element {
   const words = useText(text);
   const { access, router } = useUi();
   const problemText = useProblemText();
-  const [fault, setFault] = useState("");
 
-  const end = async (): Promise<string> => {
-    const login = takePendingLogin();
+  /** Returns the reason of a failure, or "". */
+  const complete = async (login: PendingLogin | undefined): Promise<string> => {
+    // Back from a completed login leads here again, through the provider.
+    if (login === undefined) return access.token.peek() === "" ? words.unknown : "";
     const brought = new URLSearchParams(location.search);
     const refusal = brought.get("error_description") ?? brought.get("error");
     if (refusal !== null) return words.refused(refusal);
-    if (login === undefined) return words.unknown;
 
-    access.logIn(await finishLogin(login, brought), { isPersistent: login.isPersistent });
-    // Replaces the history entry, because the authorization code in this URL is single-use.
-    location.replace(login.from);
-    return "";
+    try {
+      access.logIn(await finishLogin(login, brought), login);
+      return "";
+    } catch (error) {
+      const problem = problemOf(error);
+      if (problem?.kind === "silent") return words.silent;
+      const isUnbound = problem?.kind === "denied" && hasCode(problem.text, permissionDenied);
+      return isUnbound ? words.unbound : problemText(error);
+    }
   };
-  useEffect(() => void end().catch(problemText).then(setFault), []);
 
-  if (fault === "") return <PageTitle title={words.title} />;
-  return (
-    <>
-      <PageTitle title={words.failed} />
-      <div class="panel" role="alert">
-        <p>{fault}</p>
-        <p>
-          <a href={router.href({ page: "overview" })}>{words.overview}</a>
-        </p>
-      </div>
-    </>
-  );
+  const end = async (): Promise<void> => {
+    const login = takePendingLogin();
+    const failure = await complete(login);
+    if (failure !== "") storeLoginFailure(words.failed(failure));
+    // Replaces the history entry, because the authorization code in this URL is single-use.
+    location.replace(login?.from ?? router.href({ page: "overview" }));
+  };
+  useEffect(() => void end(), []);
+
+  return <PageTitle title={words.title} />;
 }

@@ -1,6 +1,6 @@
 /** Value editor shared by existing and new keys. */
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { rewrite } from "../../../model/kv/draft.ts";
 import { formatJson } from "../../../model/kv/format-json.ts";
@@ -108,11 +108,12 @@ export function useEditing(slot: string, pair: KvPair | undefined): Editing {
   useEffect(() => editing.receive(pair), [editing, pair]);
   const { value: writing } = editing.writing;
   const { value: flags } = editing.flags;
-  useEffect(() => {
+  // Layout effects end at once on unmount, so nothing stores the draft after a logout has removed it.
+  useLayoutEffect(() => {
     const timer = setTimeout(editing.keep, keepEveryMs);
     return () => clearTimeout(timer);
   }, [editing, writing, flags]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     window.addEventListener("pagehide", editing.keep);
     return () => {
       window.removeEventListener("pagehide", editing.keep);
