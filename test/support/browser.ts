@@ -118,7 +118,9 @@ export async function openPage(
   { token }: { readonly token?: string } = {},
 ): Promise<WatchedPage> {
   const page = await openTab(url);
-  if (token !== undefined) await page.addInitScript(`sessionStorage["proconsul-token"] ??= "${token}"`);
+  // Stores the token only once, since a logout reloads the page.
+  const script = `sessionStorage.seeded ??= Boolean(sessionStorage["proconsul-token"] = "${token}")`;
+  if (token !== undefined) await page.addInitScript(script);
   opened.push(page);
   return load(page, url);
 }
@@ -153,13 +155,21 @@ export async function followLink(page: Page, url: string): Promise<void> {
 }
 
 /** Logs in unless already logged in. Tests that share a tab use the same token. */
-export async function logIn(page: Page, token: string): Promise<void> {
+export async function logIn(page: Page, token: string, { isPersistent = false } = {}): Promise<void> {
   const account = page.getByText("Logged in", { exact: true });
   if (await account.isVisible()) return;
   await page.getByText("Log in", { exact: true }).first().click();
+  if (isPersistent) await page.getByLabel("Stay logged in").check();
   await page.getByLabel("Token", { exact: true }).fill(token);
   await page.getByRole("button", { name: "Log in", exact: true }).click();
   await account.waitFor();
+}
+
+/** Logs out, and waits for the reload that follows. */
+export async function logOut(page: Page): Promise<void> {
+  await page.getByText("Logged in", { exact: true }).click();
+  await page.getByRole("button", { name: "Log out" }).click();
+  await page.getByRole("link", { name: "Log in", exact: true }).waitFor();
 }
 
 async function openTab(url: string): Promise<Page> {

@@ -1,27 +1,23 @@
 /** Browser tests for ACLs: policies, tokens, login and permission errors. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
   followLink,
   logIn,
+  logOut,
   openPage,
   showPage,
 } from "../support/browser.ts";
 import { MockOidcProvider } from "../support/mocks/mock-oidc-provider.ts";
 import { ApiCaller } from "../support/api-caller.ts";
+import { managementToken as secret, startUiCluster, type UiCluster } from "../support/ui-cluster.ts";
 
-const secret = "f0f0f0f0-1111-4222-8333-444444444444";
 const markup = "<img src=x onerror=alert(1)>";
 const timeoutMs = 240_000;
 
 describeInBrowser("access control", () => {
-  const folder = mkdtempSync(join(tmpdir(), "access-ui-"));
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const put = async <T>(path: string, body: unknown): Promise<T> => {
     const reply = await fetch(`${agent.httpUrl}/v1/acl/${path}`, {
       method: "PUT",
@@ -33,21 +29,10 @@ describeInBrowser("access control", () => {
     return JSON.parse(text) as T;
   };
   beforeAll(async () => {
-    const acl = {
-      enabled: true,
-      default_policy: "deny",
-      tokens: { initial_management: secret, agent: secret },
-    };
-    writeFileSync(
-      join(folder, "acl.json"),
-      JSON.stringify({ acl, ui_config: { label: { text: "staging", color: "yellow" } } }),
-    );
-    const extra = [`-config-file=${join(folder, "acl.json")}`];
-    agent = await startAgent(undefined, { extra });
+    agent = await startUiCluster({ hasAcls: true, ui: { label: { text: "staging", color: "yellow" } } });
   }, timeoutMs);
   afterAll(async () => {
     await agent[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true });
   });
 
   test(
@@ -345,8 +330,7 @@ describeInBrowser("access control", () => {
       await page.getByRole("dialog").getByRole("button", { name: "Save" }).click();
       await page.getByRole("cell", { name: "templated-policy builtin/service (web)" }).waitFor();
       expect(await definition.inputValue()).not.toContain(provider.clientSecret);
-      await page.getByText("Logged in", { exact: true }).click();
-      await page.getByRole("button", { name: "Log out" }).click();
+      await logOut(page);
 
       await followLink(page, `${agent.httpUrl}/ui/dc1/services`);
       await page.getByText("Log in", { exact: true }).first().click();
@@ -407,8 +391,7 @@ describeInBrowser("access control", () => {
         const links = await page.locator("nav.bar a").all();
         const paths = await Promise.all(links.map((link) => link.getAttribute("href")));
         expect(paths.map((path) => path?.split("/").findLast(Boolean)).join(" ")).toBe(expected);
-        await page.getByText("Logged in", { exact: true }).click();
-        await page.getByRole("button", { name: "Log out" }).click();
+        await logOut(page);
         await logs.waitFor({ state: "attached" });
       }
     },

@@ -1,7 +1,6 @@
 /** Browser tests for the Activity page, the strips in the lists, the metrics, locks and namespaces, with ACLs. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import {
   accessibilityViolations,
@@ -13,12 +12,11 @@ import {
   showPage,
 } from "../support/browser.ts";
 import { until } from "../../src/runtime/testing/until.ts";
+import { managementToken as secret, startUiCluster, type UiCluster } from "../support/ui-cluster.ts";
 
-const secret = "f0f0f0f0-1111-4222-8333-444444444444";
-const acl = `acl { enabled = true, default_policy = "deny", tokens { initial_management = "${secret}", agent = "${secret}" } }`;
 const markup = "<img src=x onerror=alert(1)>";
 
-let agent: AgentProcess;
+let agent: UiCluster;
 let root: ApiCaller;
 let problems: readonly string[] = [];
 const waits: Promise<unknown>[] = [];
@@ -66,7 +64,7 @@ async function contend(): Promise<void> {
 
 describeInBrowser("an agent with a past", () => {
   beforeAll(async () => {
-    agent = await startAgent(undefined, { extra: [`-hcl=${acl}`] });
+    agent = await startUiCluster({ hasAcls: true });
     root = new ApiCaller(agent, secret);
     await root.until("GET catalog/nodes", /Address/u);
     await fill();

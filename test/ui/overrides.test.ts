@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Locator, Page } from "playwright-core";
 import { olderServer } from "../../src/domain/errors/codes.ts";
-import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import {
   accessibilityViolations,
@@ -12,8 +11,8 @@ import {
   openPage,
   showPage,
 } from "../support/browser.ts";
+import { managementToken as secret, startUiCluster, type UiCluster } from "../support/ui-cluster.ts";
 
-const secret = "f0f0f0f0-1111-4222-8333-444444444444";
 const markup = "<img src=x onerror=alert(1)>";
 const timeoutMs = 240_000;
 
@@ -26,7 +25,7 @@ async function confirm(page: Page, name: string): Promise<void> {
 }
 
 describeInBrowser("drains and weights", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   let api: ApiCaller;
   let problems: readonly string[] = [];
   const urlOf = (path: string): string => `${agent.httpUrl}/ui/dc1/${path}`;
@@ -43,10 +42,7 @@ describeInBrowser("drains and weights", () => {
     return rows.map(({ Service }) => Service.ID).toSorted();
   };
   beforeAll(async () => {
-    const tokens = `tokens { initial_management = "${secret}", agent = "${secret}" }`;
-    agent = await startAgent(undefined, {
-      extra: [`-hcl=acl { enabled = true, default_policy = "deny", ${tokens} }`],
-    });
+    agent = await startUiCluster({ hasAcls: true });
     const root = new ApiCaller(agent, secret);
     await root.until("GET acl/token/self", /^200/u);
     api = await root.withNewToken({ Description: "on-call", Policies: [{ Name: "global-management" }] });

@@ -31,10 +31,14 @@ export async function openChromium(switches: readonly string[] = []): Promise<Br
     "--disable-gpu",
     "--disable-quic",
     "--disable-sync",
+    // The headless shell has no back/forward cache without this.
+    "--enable-bfcache",
     "--no-first-run",
     ...switches,
   ];
   // Chromium does not start as root with its sandbox.
   if (process.getuid?.() === 0) args.push("--no-sandbox");
-  return chromium.launch({ executablePath: program, args, timeout: 120_000 });
+  // Playwright turns off the back/forward cache, which users have.
+  const ignoreDefaultArgs = ["--disable-back-forward-cache"];
+  return chromium.launch({ executablePath: program, args, ignoreDefaultArgs, timeout: 120_000 });
 }

@@ -1,5 +1,5 @@
 /**
- * Mock OIDC provider (authorization code flow with PKCE) whose single user always consents.
+ * Mock OIDC provider (authorization code flow with PKCE) with a single user.
  *
  * As with real providers, a code is single-use and bound to its client, redirect URI and verifier.
  */
@@ -22,6 +22,8 @@ export class MockOidcProvider implements Disposable {
   readonly clientSecret = "a secret: with + and %";
   /** Claims that extend or override the defaults. */
   claims: JsonObject = {};
+  /** If set, the user does not consent, for this reason. */
+  refusal: string | undefined;
   /** Response of the userinfo endpoint. */
   userInfo: JsonObject = { sub: "ann" };
   /** If set, the client authenticates with a JWT that this key verifies, and not with its secret. */
@@ -103,7 +105,11 @@ export class MockOidcProvider implements Disposable {
     const [challenge, nonce] = [query.get("code_challenge") ?? "", query.get("nonce") ?? ""];
     this.#granted.set(code, { redirectUri, challenge, nonce });
     const back = new URL(redirectUri);
-    back.searchParams.set("code", code);
+    if (this.refusal === undefined) back.searchParams.set("code", code);
+    else {
+      back.searchParams.set("error", "access_denied");
+      back.searchParams.set("error_description", this.refusal);
+    }
     back.searchParams.set("state", query.get("state") ?? "");
     return new Response(null, { status: 302, headers: { Location: back.href } });
   }

@@ -1,11 +1,10 @@
 /** Browser tests for a service with many failing instances, their nodes and their sidecars. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 describeInBrowser("a service whose new version fails", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const node = { Node: "rollout", Address: "127.30.100.21" };
   const put = async (path: string, body: unknown): Promise<void> => {
     const reply = await fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
@@ -19,7 +18,7 @@ describeInBrowser("a service whose new version fails", () => {
     );
   };
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     for (const [at, version] of ["41", "42", "42"].entries()) {
       const ID = `till-${at}`;
       await register({

@@ -1,6 +1,5 @@
 /** Browser tests for the application shell: navigation, search, shortcuts and languages. */
 import { beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
@@ -10,12 +9,12 @@ import {
   showPage,
   takeClippedClicks,
 } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 describeInBrowser("application shell", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     // Populated pages expose more layout and accessibility errors.
     const Check = { Name: "reports", TTL: "1h", Status: "passing" };
     const body = JSON.stringify({ Name: "framed", Port: 80, Check });

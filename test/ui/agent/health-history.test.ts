@@ -1,13 +1,12 @@
 /** Browser tests for the health history, the hold of a flapping check and the minimum healthy share. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, followLink, showPage } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 const hostile = "<img src=x onerror=alert(1)>";
 
 describeInBrowser("health history", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const put = async (path: string, body: unknown): Promise<string> => {
     const reply = await fetch(`${agent.httpUrl}/v1/${path}`, { method: "PUT", body: JSON.stringify(body) });
     expect([path, reply.status]).toEqual([path, 200]);
@@ -17,7 +16,7 @@ describeInBrowser("health history", () => {
     for (const Status of statuses) await put("agent/check/update/shaky", { Status, Output: hostile });
   };
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     const Check = { CheckID: "shaky", TTL: "1h", Status: "passing", Damping: { SuppressThreshold: 2500 } };
     await put("agent/service/register", { Name: "shaky", Check });
     await put("health/floor/shaky", { MinHealthyPercent: 50 });

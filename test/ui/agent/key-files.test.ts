@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { readFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { describeInBrowser, followLink, openPage } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster } from "../../support/ui-cluster.ts";
 
 const click = (page: Page, name: string): Promise<void> =>
   page.getByRole("button", { name, exact: true }).first().click();
@@ -15,7 +15,7 @@ async function chooseAction(page: Page, name: string): Promise<void> {
 
 describeInBrowser("files of keys", () => {
   test("a save, an export and an import keep the expiry time, although the browser's clock is past it", async () => {
-    const { httpUrl } = await sharedAgent();
+    const { httpUrl } = await sharedUiCluster();
     const url = `${httpUrl}/v1/kv/skew/a`;
     const readExpiry = async (): Promise<number> =>
       Date.parse(JSON.parse(await (await fetch(url)).text())[0].ExpiresAt);
@@ -46,7 +46,7 @@ describeInBrowser("files of keys", () => {
   });
 
   test("an export and a rename name the folder in which ACLs hide keys", async () => {
-    const { httpUrl } = await sharedAgent();
+    const { httpUrl } = await sharedUiCluster();
     await fetch(`${httpUrl}/v1/kv/partly/a`, { method: "PUT", body: "a" });
     const { page, problems } = await openPage(`${httpUrl}/ui/dc1/kv/partly/`);
     await page.route(/[?&]items/u, async (route) =>

@@ -1,7 +1,6 @@
 /** Browser tests for the Key/Value page. */
 import { beforeAll, expect, test } from "bun:test";
 import type { Locator, Page } from "playwright-core";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
@@ -11,7 +10,7 @@ import {
 } from "../../support/browser.ts";
 import { eventually } from "../../../tools/harness/programs.ts";
 import { realClick } from "../../support/real-click.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole("button", { name, exact: true });
@@ -25,7 +24,7 @@ async function retype(page: Page, name: string, text: string): Promise<void> {
 }
 
 describeInBrowser("keys", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const put = async (path: string, body: string | Uint8Array<ArrayBuffer>): Promise<void> => {
     const reply = await fetch(`${agent.httpUrl}/v1/kv/${path}`, { method: "PUT", body });
     expect((await reply.text()).trim()).toBe("true");
@@ -33,14 +32,14 @@ describeInBrowser("keys", () => {
   /** Reads flags as a string, because a double cannot hold them. */
   const stored = async (key: string): Promise<{ readonly Value: string; readonly Flags: string }> => {
     const reply = await (await fetch(`${agent.httpUrl}/v1/kv/${key}`)).text();
-    const value = /"Value": "([^"]*)"/u.exec(reply)?.[1] ?? "";
+    const value = /"Value":"([^"]*)"/u.exec(reply)?.[1] ?? "";
     return {
       Value: Buffer.from(value, "base64").toString(),
-      Flags: /"Flags": (\d+)/u.exec(reply)?.[1] ?? "",
+      Flags: /"Flags":(\d+)/u.exec(reply)?.[1] ?? "",
     };
   };
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     await put("app/web/color", "blue");
     await put("app/%3Cimg%20src=x%20onerror=alert(1)%3E", "<img src=x onerror=alert(2)>");
     await put("bytes", Uint8Array.of(0, 255, 65));

@@ -1,11 +1,10 @@
 /** Browser tests for the service and node lists, and for the tasks that start there. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
 import { eventually } from "../../../tools/harness/programs.ts";
 import { realClick } from "../../support/real-click.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 /** Waits until the list shows exactly these rows. */
 async function expectRows(page: Page, names: readonly string[]): Promise<void> {
@@ -14,7 +13,7 @@ async function expectRows(page: Page, names: readonly string[]): Promise<void> {
 }
 
 describeInBrowser("lists", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   let problems: readonly string[] = [];
   const put = async (path: string, body: unknown = {}): Promise<void> => {
     const reply = await fetch(`${agent.httpUrl}/v1/${path}`, { method: "PUT", body: JSON.stringify(body) });
@@ -47,7 +46,7 @@ describeInBrowser("lists", () => {
   };
   const longTags = Array.from({ length: 12 }, (_, at) => `zone-eu-west-${at}`);
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     await Promise.all([
       register("ls-a", { Service: "ls-half", Tags: ["v1"] }, "critical"),
       register("ls-b", { Service: "ls-half", Tags: ["v1"] }),

@@ -1,14 +1,13 @@
 /** Browser tests for live updates. */
 import { beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { describeInBrowser, openPage } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 describeInBrowser("an API change appears", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
   });
 
   const address = (): string => `${agent.httpUrl}/ui/dc1/services`;

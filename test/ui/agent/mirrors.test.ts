@@ -1,11 +1,11 @@
 /** Browser test for the mirrors on the Cluster page. The shared agent is its own source. */
 import { expect, test } from "bun:test";
 import { accessibilityViolations, describeInBrowser, followLink, showPage } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster } from "../../support/ui-cluster.ts";
 
 describeInBrowser("mirrors", () => {
   test("their state, errors and pending deletion update live, and the history names them", async () => {
-    const { httpUrl } = await sharedAgent();
+    const { httpUrl } = await sharedUiCluster();
     const send = async (method: string, path: string, body?: unknown): Promise<void> => {
       const reply = await fetch(`${httpUrl}/v1/${path}`, { method, body: JSON.stringify(body) ?? null });
       expect([path, reply.status]).toEqual([path, 200]);

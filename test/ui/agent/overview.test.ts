@@ -1,18 +1,17 @@
 /** Browser tests for the overview's totals, and for the way from there through a long list and back. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
 import { eventually } from "../../../tools/harness/programs.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 describeInBrowser("a failing node with 40 services", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const put = async (path: string, body: unknown): Promise<void> => {
     const reply = await fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
     expect([path, reply.status]).toEqual([path, 200]);
   };
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     const Check = { CheckID: "disk", Name: "Disk", Status: "critical", Output: "no space left" };
     await put("/v1/catalog/register", { Node: "full", Address: "10.0.0.3", Check });
     await put("/v1/catalog/register", { Node: "sound", Address: "10.0.0.4" });

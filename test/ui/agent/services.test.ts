@@ -1,20 +1,19 @@
 /** Browser tests for the overview, service and instance pages. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
 import { eventually } from "../../../tools/harness/programs.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 const hostile = "<img src=x onerror=alert(1)>";
 
-async function put(agent: AgentProcess, path: string, body: unknown = {}): Promise<void> {
+async function put(agent: UiCluster, path: string, body: unknown = {}): Promise<void> {
   const reply = await fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
   expect([path, reply.status, reply.status === 200 ? "" : await reply.text()]).toEqual([path, 200, ""]);
 }
 
 /** Registers a service with a TTL check that the test updates. */
-async function register(agent: AgentProcess, id: string, name = id): Promise<void> {
+async function register(agent: UiCluster, id: string, name = id): Promise<void> {
   const Check = { CheckID: `check:${id}`, Name: "reports", TTL: "1h", Status: "passing" };
   await put(agent, "/v1/agent/service/register", { Name: name, ID: id, Port: 80, Check });
 }
@@ -24,12 +23,12 @@ interface Report {
   readonly Output?: string;
 }
 
-async function report(agent: AgentProcess, id: string, output: Report): Promise<void> {
+async function report(agent: UiCluster, id: string, output: Report): Promise<void> {
   await put(agent, `/v1/agent/check/update/check:${id}`, output);
 }
 
 describeInBrowser("service pages", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const problemsOf = new Map<string, readonly string[]>();
   const open = async (path: string): Promise<Page> => {
     const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/${path}`);
@@ -37,7 +36,7 @@ describeInBrowser("service pages", () => {
     return page;
   };
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     await register(agent, "web");
     await register(agent, "bad", hostile);
     await report(agent, "bad", {
@@ -169,6 +168,14 @@ describeInBrowser("service pages", () => {
     );
     await page.evaluate(`scrollTo({ top: 5000 })`);
     const middle = await rowsWhenInPlace(page);
+    // Halves the first row. At an edge, a pixel would decide which row is the first.
+    const box = await page
+      .locator(".table-row", { has: page.getByText(middle, { exact: true }) })
+      .boundingBox();
+    await page.evaluate(`new Promise((resolve) => {
+      scrollBy({ top: ${(box?.y ?? 0) + (box?.height ?? 0) / 2} });
+      requestAnimationFrame(() => requestAnimationFrame(resolve));
+    })`);
     // A pending scroll event can arrive before the resize event, and already see the new layout.
     await page.evaluate(`(() => {
       const { style } = document.querySelector(".table-body");

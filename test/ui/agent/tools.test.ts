@@ -1,11 +1,10 @@
 /** Browser tests for nodes, sessions and the tool pages. */
 import { beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { describeInBrowser, followLink, showPage } from "../../support/browser.ts";
-import { sharedAgent } from "../../support/shared-agent.ts";
+import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 describeInBrowser("node, session and tool pages", () => {
-  let agent: AgentProcess;
+  let agent: UiCluster;
   const put = async (path: string, body: unknown): Promise<string> => {
     const text = typeof body === "string" ? body : JSON.stringify(body);
     const reply = await fetch(`${agent.httpUrl}/v1/${path}`, { method: "PUT", body: text });
@@ -13,7 +12,7 @@ describeInBrowser("node, session and tool pages", () => {
     return reply.text();
   };
   beforeAll(async () => {
-    agent = await sharedAgent();
+    agent = await sharedUiCluster();
     // Sessions and checks need the node, which the agent registers once it has a leader.
     while ((await (await fetch(`${agent.httpUrl}/v1/catalog/nodes`)).text()).trim() === "[]") await pause();
   });
@@ -71,7 +70,7 @@ describeInBrowser("node, session and tool pages", () => {
     await page.getByRole("button", { name: "Create" }).click();
     await page.getByRole("heading", { name: "all" }).waitFor();
     await page.getByRole("button", { name: "Run" }).click();
-    await page.getByText("1 healthy instance in dc1").waitFor();
+    await page.getByText("2 healthy instances in dc1").waitFor();
     expect(problems).toEqual([]);
   });
 

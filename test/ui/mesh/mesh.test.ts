@@ -1,19 +1,16 @@
 /** Browser tests for intentions, the map, routing, gateways and config entries. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Page, Request } from "playwright-core";
-import { startAgent, type AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, openPage, showPage } from "../../support/browser.ts";
 import { realClick } from "../../support/real-click.ts";
+import { startUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
 const hostile = "<img src=x onerror=alert(1)>";
 
-async function put(agent: AgentProcess, path: string, body: unknown): Promise<void> {
+async function put(agent: UiCluster, path: string, body: unknown): Promise<void> {
   const reply = await fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
   expect([path, reply.status, reply.status === 200 ? "" : await reply.text()]).toEqual([path, 200, ""]);
 }
@@ -56,8 +53,7 @@ function meshSamples(query: string): readonly object[] {
 }
 
 describeInBrowser("service mesh pages", () => {
-  let agent: AgentProcess;
-  const folder = mkdtempSync(join(tmpdir(), "mesh-ui-"));
+  let agent: UiCluster;
   /** Mock Prometheus that reports a request rate for the service `api`, and the traffic of the mesh. */
   const prometheus = createServer((request, response) => {
     const { searchParams } = new URL(request.url ?? "", "http://prometheus");
@@ -82,9 +78,7 @@ describeInBrowser("service mesh pages", () => {
       metrics_provider: "prometheus",
       metrics_proxy: { base_url },
     };
-    writeFileSync(join(folder, "ui.json"), JSON.stringify({ ui_config }));
-    const extra = [`-config-file=${join(folder, "ui.json")}`];
-    agent = await startAgent(undefined, { extra });
+    agent = await startUiCluster({ ui: ui_config });
     for (const entry of entries) await put(agent, "/v1/config", entry);
     for (const Name of ["web", "api", hostile])
       await put(agent, "/v1/agent/service/register", { Name, Port: 80 });
@@ -103,7 +97,6 @@ describeInBrowser("service mesh pages", () => {
     const faults = [...problemsOf].filter(([, problems]) => problems.length > 0);
     await agent[Symbol.asyncDispose]();
     prometheus.close();
-    rmSync(folder, { recursive: true });
     expect(Object.fromEntries(faults)).toEqual({});
   });
 
