@@ -492,6 +492,17 @@ describe("in an outage", () => {
     });
   });
 
+  test("a waiter finds that it has the last slot, although the response was lost", async () => {
+    const world = new World();
+    world.agent.deliver = (reply) => {
+      if (world.agent.requests.at(-1)?.includes("cas=") !== true) return Promise.resolve(reply);
+      return new Promise(() => undefined);
+    };
+    const acquiring = world.semaphore(1, patient).acquire(never);
+    await world.clock.pass(30_000);
+    expect(await stateOf(acquiring)).toBeInstanceOf(AbortSignal);
+  });
+
   test("a release is retried", async () => {
     const world = new World();
     const lock = world.lock(patient);

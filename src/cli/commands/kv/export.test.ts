@@ -36,3 +36,11 @@ test.each<{ situation: string; policy: string; replies: readonly FakeReply[]; co
     expect([exit, stdout, sent.length]).toEqual([code, "[]\n", replies.length + 1]);
   },
 );
+
+test("an export with a token relies on the agent's report", async () => {
+  const headers = { "x-consul-index": "1", "x-consul-default-acl-policy": "deny" };
+  const { exit, sent } = await runFake(["kv", "export", "-token=t"], {
+    respond: () => ({ status: 404, headers }),
+  });
+  expect([exit, sent.length]).toEqual([0, 1]);
+});
