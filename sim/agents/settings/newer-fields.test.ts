@@ -90,3 +90,10 @@ test("a registration in a namespace changes the node's locality, and nothing els
     { Node: { Datacenter: "dc1", Locality: { Zone: "b" } } },
   ]);
 });
+
+test("a key with a .. segment is stored only if key validation is disabled", () => {
+  const statuses = [{}, { disable_kv_key_validation: true }].map(
+    (config) => start(config).send("PUT /v1/kv/a/../b").status,
+  );
+  expect(statuses).toEqual([400, 200]);
+});

@@ -38,6 +38,7 @@ test("the DNS token, key validation and the default for hostname verification ta
   expect(config.tls.https).toMatchObject({ verifyServerHostname: false, verifyOutgoing: false });
   const overridden = load({ tls: { defaults, internal_rpc: { verify_server_hostname: false } } });
   expect(overridden.config.tls.internalRpc.verifyServerHostname).toBe(false);
+  expect(load({}).config.http.rejectsKeyTraversal).toBe(true);
   expect(load({ disable_kv_key_validation: true }).config.http.rejectsKeyTraversal).toBe(false);
 });
 

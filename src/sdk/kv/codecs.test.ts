@@ -64,6 +64,7 @@ test.each<[string, (list: Row[]) => Row[], string]>([
 test.each<[string, string, (list: Row[]) => Row[]]>([
   ["several elements change", `${a},${b}`, (list) => list.map((row) => ({ ...row, n: 9 }))],
   ["a changed element moves", `${a},${b}`, (list) => [...list.slice(1), { ...list[0], n: 9 }]],
+  ["elements with such a number in a list change", `{"list":[${first}]},{"n":1}`, () => [{ n: 3 }, { n: 4 }]],
   ["one of two that look the same is removed", `${first},${second}`, (list) => list.slice(1)],
   ["elements with unknown fields change", '{"n":1,"extra":1},{"n":2}', () => [{ n: 3 }, { n: 4 }]],
 ])("an update is refused if %s", (_, list, change) => {
