@@ -147,8 +147,6 @@ export type ConfigVerdict =
       readonly bootstraps?: true;
       /** Absent unless the agent requests its certificate from the servers. */
       readonly requestedNames?: RequestedNames;
-      /** State of `default_intention_policy`. It is `needed` if only Consul would deny by default without it. */
-      readonly intentionPolicy?: "set" | "needed";
     }
   | { readonly kind: "invalid"; readonly problem: string };
 

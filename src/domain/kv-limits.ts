@@ -10,6 +10,9 @@ export const txnOpsCeiling = 4096;
 /** Size of a transaction's body in Consul, and the default of `limits.txn_max_req_len`. */
 export const defaultTxnBytesMax = 512 * 1024;
 
+/** Matches a key with a `.` or `..` segment, which agents refuse to create by default. */
+export const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/u;
+
 /** Enough to rename 10,000 keys. Other writes wait for a batch. */
 export const batchOpsMax = 25_000;
 /** Keys and values of a batch. With the other fields, they must fit an RPC request of 64 MiB. */

@@ -6,6 +6,7 @@ import type { ConfigVerdict } from "../cli/host.ts";
 import { runFake, type FakeReply } from "../cli/testing/fake-host.ts";
 import type { Assessment } from "../client/migrate/assessment.ts";
 import { encodeState, packArchive } from "../client/snapshot/testing/archives.ts";
+import { semaphoreFlags } from "../domain/well-known-names.ts";
 import { openTempDirectory } from "../runtime/data/scratch-folder.ts";
 import { snapshotTools } from "./snapshot-tools.ts";
 import { validate } from "./validate-files.ts";
@@ -56,6 +57,11 @@ const proxy = (Config = {}): Records => [
     },
   ],
 ];
+const lockSession = [
+  3,
+  { ID: crypto.randomUUID(), Node: "s1", Name: "Consul lock for 'SECRET' at 'a'" },
+] as const;
+const semaphore = ["jobs/.lock", "jobs/holder"].map((name) => key(name, "", { Flags: semaphoreFlags }));
 const legacyToken = [
   17,
   { AccessorID: "accessor", SecretID: "SECRET", Type: "client", Rules: "SECRET" },
@@ -234,20 +240,12 @@ test.each<[code: string, exit: number, items: readonly string[], cluster: Cluste
     },
   ],
   ["circonus", 2, [], { settings: { Telemetry: { CirconusAPIApp: "consul" } } }],
-  [
-    "secrets-in-history",
-    2,
-    ["other/", "tf", "vault/"],
-    {
-      records: [
-        key("other/core/keyring", "SECRET"),
-        key("other/pem", "-----BEGIN PRIVATE KEY-----"),
-        key("plain", ""),
-        key("tf", '{"terraform_version":"SECRET"}'),
-        key("vault/a", "SECRET"),
-      ],
-    },
-  ],
+  ["climbing-keys", 2, ["a/../b"], { records: [key("a/../b", "SECRET"), key("a/..b", "")] }],
+  ["lock-exit-code", 0, [], { records: [[0, node], lockSession] }],
+  ["semaphore-delay", 0, ["jobs/.lock"], { records: semaphore }],
+  ["escape-hatch-errors", 0, ["s1/p"], { records: proxy({ envoy_public_listener_json: "SECRET" }) }],
+  ["check-tokens", 0, [], { settings: { ACLsEnabled: true } }],
+  ["blocked-keys", 0, ["/v1/kv/a"], { settings: { HTTPBlockEndpoints: ["/v1/kv/a", "/v1/event"] } }],
 ])("%s exits with %d and lists %j", async (...[code, exit, items, cluster]) => {
   const report = await assess(cluster);
   expect([report.exit, report.Findings.find(({ Code }) => Code === code)?.Items]).toEqual([exit, items]);
@@ -418,47 +416,6 @@ test("warns about services with 500 or more instances", async () => {
   const records: Records = [[0, node], ...instances("web", 500), ...instances("db", 499)];
   const { Findings } = await assess({ records });
   expect(Findings.find(({ Code }) => Code === "large-services")?.Items).toEqual(["web: 500 instances"]);
-});
-
-const denying = { ACLResolverSettings: { ACLDefaultPolicy: "deny" } };
-
-test.each<[Cluster, boolean]>([
-  [{ settings: denying }, true],
-  [{ settings: { ACLDefaultPolicy: "deny" } }, true],
-  [{ settings: denying, config: {} }, true],
-  [{ settings: denying, config: { default_intention_policy: "deny" } }, false],
-  [{ settings: denying, config: { default_intention_policy: "allow" } }, false],
-  [{ settings: { ...denying, DefaultIntentionPolicy: "deny" } }, false],
-  [{ settings: { ...denying, ACLsEnabled: true } }, false],
-  [{ settings: denying, records: [] }, false],
-  [{ config: {} }, false],
-])("the mesh of %j would lose its default deny: %p", async (cluster, isBlocked) => {
-  const flags = cluster.config === undefined ? [] : ["-config-dir=d"];
-  const { Findings, exit } = await assess({ records: proxy(), ...cluster }, ...flags);
-  expect([Findings.some(({ Code }) => Code === "mesh-default-deny"), exit === 3]).toEqual([
-    isBlocked,
-    isBlocked,
-  ]);
-});
-
-test.each<[Cluster, boolean]>([
-  [{}, true],
-  [{ settings: { ACLsEnabled: true } }, false],
-  [{ records: [] }, false],
-])("other agents of %j may have a default deny of their own: %p", async (cluster, isNoted) => {
-  const { Findings } = await assess({ records: proxy(), ...cluster });
-  expect(Findings.some(({ Code }) => Code === "mesh-default-unchecked")).toBe(isNoted);
-});
-
-test.each<[Cluster, boolean]>([
-  [{ settings: denying }, true],
-  [{ settings: denying, records: [] }, false],
-  [{ settings: denying, config: {} }, false],
-  [{}, false],
-])("the start command of %j needs the file with the mesh's default: %p", async (cluster, isNoted) => {
-  const config = { default_intention_policy: "deny" };
-  const { Findings } = await assess({ records: proxy(), config, ...cluster }, "-config-dir=d");
-  expect(Findings.some(({ Code }) => Code === "mesh-default-file")).toBe(isNoted);
 });
 
 async function itemsOf(code: string, cluster: Cluster): Promise<readonly string[] | undefined> {

@@ -36,7 +36,6 @@ function migrationFactsOf(config: Config): Omit<ValidVerdict, "kind" | "warnings
   const requestedNames = requestedNamesOf(config);
   return {
     ...(ipv4Wildcards.length > 0 && { ipv4Wildcards }),
-    ...(config.intentionPolicy !== undefined && { intentionPolicy: "set" }),
     ...(config.bootstrap && { bootstraps: true }),
     ...(requestedNames !== undefined && { requestedNames }),
   };

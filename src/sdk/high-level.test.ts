@@ -126,6 +126,7 @@ describe("kv", () => {
 
   test("history lists versions, and revert restores a deleted key", async () => {
     const kv = consul.kv.json();
+    await fetch(`${agent.address}/v1/kv-history/rule`, { method: "PUT", body: '{"Prefix":"versioned"}' });
     await kv.put("versioned", 1);
     await consul.kv.put("versioned", "{");
     await kv.delete("versioned");

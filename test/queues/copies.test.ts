@@ -40,6 +40,7 @@ beforeAll(async () => {
   address = (await sharedAgent()).httpUrl;
   await api("PUT", "catalog/register", JSON.stringify({ Node: "copier", Address: "127.0.0.1" }));
   const { ID } = await api("PUT", "session/create", JSON.stringify({ Node: "copier", NodeChecks: [] }));
+  await api("PUT", "kv-history/rule", JSON.stringify({ Prefix: "copied/" }));
   await api("PUT", "queue/settings/copied/?max-attempts=1");
   for (const query of ["", "", "&delay=720h&ttl=900h"]) await api("PUT", `kv/copied/?sequence${query}`);
   const [{ Key }] = await api("PUT", `queue/claim/copied/?session=${ID}`);

@@ -82,7 +82,7 @@ export const withoutSecret = words(`
   GET /v1/kv-history/limits, GET /v1/openapi.json, GET /v1/operator/autopilot/configuration,
   GET /v1/operator/autopilot/health, GET /v1/operator/autopilot/state,
   GET /v1/operator/backup, GET /v1/activity/counts, GET /v1/agent/metrics/history, GET /v1/health/timelines,
-  GET /v1/mirrors/feeds, GET /v1/queue/status/{key}, queue status, sites find, sites status,
+  GET /v1/mirrors/feeds, GET /v1/queue/status/{key}, queue status, kv keep, sites find, sites status,
   GET /v1/leases, GET /v1/operator/rollback, PUT /v1/operator/verify, GET /v1/operator/replication,
   GET /v1/operator/invitations,
   GET /v1/operator/external-checks, GET /v1/operator/feature/{name}, GET /v1/operator/features,

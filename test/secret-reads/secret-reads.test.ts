@@ -84,6 +84,7 @@ beforeAll(async () => {
   });
   // A peering token names the servers of the catalog.
   await until("the server is registered", async () => "Node" in (await send("GET catalog/node/server")));
+  await send("PUT kv-history/rule", { Prefix: "" });
   ids = await createRows(send);
   await rotate();
 });
@@ -126,7 +127,11 @@ test("with permission, every read reveals the secret or is known to show no such
 
 test.each([
   ["a purge", "PUT kv-history/purge?key=vault/&recurse", undefined],
-  ["turning the history off", "PUT kv-history/limits", { Rules: [{ Prefix: "vault/", MaxVersions: 0 }] }],
+  [
+    "turning the history off",
+    "PUT kv-history/limits",
+    { Rules: [{ Prefix: "" }, { Prefix: "vault/", MaxVersions: 0 }] },
+  ],
 ])("no earlier value is readable after %s", async (_, line, body) => {
   const [earlier, unrecorded] = ["purged-value", "replaced-val"];
   const writeAndReplace = async (value: string): Promise<Reader> => {
@@ -147,7 +152,7 @@ test.each([
   if (body === undefined) return;
   const later = await writeAndReplace(unrecorded);
   expect(revealing(await later.topics(client), unrecorded)).toEqual([]);
-  await send(line, { Rules: [] });
+  await send(line, { Rules: [{ Prefix: "" }] });
   expect(revealing(await later.topics(client), unrecorded)).toEqual([]);
 });
 

@@ -10,6 +10,7 @@ const proxy = '"Kind":"connect-proxy","Port":80,"Proxy":{"DestinationServiceName
 const id = (last: number): string => `cccccccc-0000-4000-8000-00000000000${last}`;
 
 const keys = `
+  PUT kv-history/rule {"Prefix":"new/"}
   PUT kv/new/key?idempotency-key=$ROUND a | PUT kv/new/key b | PUT kv-history/revert?key=new/key&version=$INDEX
   PUT txn [{"KV":{"Verb":"set","Key":"new/txn"}},{"KV":{"Verb":"delete-tree","Key":"new/txn"}}]
   PUT kv-batch {"Verb":"set","Key":"new/batch"} | PUT kv/new/ttl?ttl=1s a | WAIT 1100

@@ -77,6 +77,7 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
     "versions",
     "version=40",
     "deleted",
+    "deleted&all",
     "locked",
     "summary",
     "match=a&values",

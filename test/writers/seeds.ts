@@ -16,6 +16,7 @@ export async function globally(world: World, request: string, body?: unknown): P
 
 /** Returns the version of `NAME/a` that had the value 1. */
 export const keys: Seed = async (world) => {
+  await world.call(target, "PUT /v1/kv-history/rule", { Prefix: "" });
   await everywhere(world, "PUT /v1/kv/NAME/a?flags=3", "1");
   const [{ ModifyIndex }] = await world.call(target, "GET /v1/kv/NAME/a");
 

@@ -382,6 +382,10 @@ test("operator security lists insecure settings and their remedies", async () =>
   ];
   const world = routes({ "/v1/agent/security": points });
   const text = 'ok       ACLs    only tokens may\nwarning  gossip  everybody can join: encrypt = "…"\n';
-  expect(await run(["operator", "security"], world)).toEqual({ exit: 0, stdout: text, stderr: "" });
+  expect(await run(["operator", "security"], world)).toEqual({
+    exit: 0,
+    stdout: text,
+    stderr: expect.stringContaining("Did not list the prefixes that keep earlier values"),
+  });
   expect((await run(["operator", "security", "-strict"], world)).exit).toBe(2);
 });

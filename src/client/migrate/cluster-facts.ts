@@ -31,8 +31,6 @@ export interface AgentFacts {
   readonly primaryDatacenter: string;
   readonly isServer: boolean;
   readonly hasAcls: boolean;
-  /** The default ACL policy is deny, ACLs are disabled, and `default_intention_policy` is unset. */
-  readonly needsIntentionPolicy: boolean;
   readonly isMeshDisabled: boolean;
   readonly skipsVersion8Acls: boolean;
   readonly hasGrpcPort: boolean;
@@ -45,6 +43,8 @@ export interface AgentFacts {
   readonly certifiesClients: boolean;
   readonly requestedNames: RequestedNames;
   readonly usesCirconus: boolean;
+  /** Entries of `block_endpoints` for keys. */
+  readonly blockedKeys: readonly string[];
   readonly unsupportedProviders: readonly string[];
   readonly flagSettings: readonly FlagSetting[];
   /** Sizes of the gossip pools, which ACLs do not filter. They include the members that have left. */
@@ -156,14 +156,6 @@ function requestedNamesOf(self: unknown): RequestedNames {
   };
 }
 
-function needsIntentionPolicy(config: unknown): boolean {
-  // Older versions report the policy at the top level.
-  const policy = textAt(at(config, "ACLResolverSettings") ?? config, "ACLDefaultPolicy");
-  return (
-    policy === "deny" && at(config, "ACLsEnabled") !== true && textAt(config, "DefaultIntentionPolicy") === ""
-  );
-}
-
 /** Reads the response of `/v1/agent/self`. */
 export function agentFactsOf(self: unknown): AgentFacts {
   const config = at(self, "DebugConfig");
@@ -176,7 +168,6 @@ export function agentFactsOf(self: unknown): AgentFacts {
     primaryDatacenter: textAt(config, "PrimaryDatacenter"),
     isServer: at(self, "Config", "Server") === true,
     hasAcls: at(config, "ACLsEnabled") === true,
-    needsIntentionPolicy: needsIntentionPolicy(config),
     isMeshDisabled: at(config, "ConnectEnabled") === false,
     skipsVersion8Acls: at(config, "ACLEnforceVersion8") === false,
     hasGrpcPort: Number(at(config, "GRPCPort")) > 0,
@@ -187,6 +178,9 @@ export function agentFactsOf(self: unknown): AgentFacts {
       at(config, "AutoEncryptAllowTLS") === true ||
       at(config, "AutoConfig", "Authorizer", "Enabled") === true,
     requestedNames: requestedNamesOf(self),
+    blockedKeys: listAt(config, "HTTPBlockEndpoints")
+      .map(String)
+      .filter((path) => path.startsWith("/v1/kv")),
     // The API token reads "hidden" even if it is unset.
     usesCirconus: ["APIApp", "APIURL", "SubmissionURL", "CheckID", "BrokerID"].some(
       (name) => textAt(config, "Telemetry", `Circonus${name}`) !== "",

@@ -93,16 +93,6 @@ const blockers: readonly Omit<Rule, "Severity">[] = [
     find: ({ data }) => data.enterpriseEntries,
   },
   {
-    Code: "mesh-default-deny",
-    Fact: 'ACLs are disabled, and acl.default_policy is "deny". Proxies would allow connections that match no intention, which they deny under Consul.',
-    Remedy:
-      'Set default_intention_policy = "deny" for every Proconsul agent, and pass its configuration to this check. Use a file that Consul does not read: 1.16 rejects that key.',
-    find: ({ agent, config, data }) => {
-      if (data.proxies.length === 0 || config?.intentionPolicy === "set") return false;
-      return agent.needsIntentionPolicy || config?.intentionPolicy === "needed";
-    },
-  },
-  {
     Code: "vault-login",
     Fact: "The CA logs in to Vault with alicloud, or gcp of type iam. Proconsul cannot sign that proof.",
     Remedy: "Use another auth method, or put the signed proof in Params.",
@@ -171,6 +161,12 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
       "Replace the servers before the agents that watch them. If the clients must go first, keep that phase short, or migrate by snapshot.",
     find: ({ lan, data }) =>
       lan.some(({ isServer, isProconsul }) => isServer && !isProconsul) && data.largeServices,
+  },
+  {
+    Code: "climbing-keys",
+    Fact: 'These keys have a segment "." or "..". They stay usable, but Proconsul refuses to create such keys.',
+    Remedy: "If their writer needs that, set http_config.reject_kv_path_traversal = false.",
+    find: ({ data }) => data.climbingKeys,
   },
   {
     Code: "auto-join-unsupported",
@@ -248,25 +244,40 @@ const notes: readonly Omit<Rule, "Severity">[] = [
     find: ({ replay }) => "acl-binding-rule" in replay.counts || "service-resolver" in replay.counts,
   },
   {
+    Code: "lock-exit-code",
+    Fact: 'A job runs under "consul lock". In Proconsul, that command fails if its job fails or the lock is lost.',
+    Remedy: "Pass -child-exit-code=false where a script must go on.",
+    find: ({ data }) => data.hasLockCommand,
+  },
+  {
+    Code: "semaphore-delay",
+    Fact: 'With "proconsul lock -n", the slot of a lost holder of these semaphores stays empty for its lock delay.',
+    Remedy: "",
+    find: ({ data }) => data.semaphores,
+  },
+  {
+    Code: "escape-hatch-errors",
+    Fact: "These have raw Envoy configuration. A proxy gets no updates while a listener or cluster in it is invalid.",
+    Remedy: "Look for errors in the log of the first Proconsul client.",
+    find: ({ data }) => data.escapeHatches,
+  },
+  {
+    Code: "check-tokens",
+    Fact: "A check without a token falls back to its service's. A new instance stays out of the catalog while a check's token is refused.",
+    Remedy: 'Repair the checks that your agents log as "blocked by ACLs".',
+    find: ({ agent }) => agent.hasAcls,
+  },
+  {
+    Code: "blocked-keys",
+    Fact: "These entries of block_endpoints also block Proconsul's own routes to those keys, such as locks and queues.",
+    Remedy: "",
+    find: ({ agent }) => agent.blockedKeys,
+  },
+  {
     Code: "catalog-permissions",
     Fact: "Catalog writes also need permission on the service, check or node that they replace.",
     Remedy: "",
     find: ({ agent }) => agent.hasAcls,
-  },
-  {
-    Code: "mesh-default-file",
-    Fact: "The mesh keeps its default only at agents that read default_intention_policy.",
-    Remedy:
-      'Add the file with that key to the start command of every Proconsul agent. Then verify it with "proconsul intention check".',
-    find: ({ agent, config, data }) =>
-      agent.needsIntentionPolicy && config?.intentionPolicy === "set" && data.proxies.length > 0,
-  },
-  {
-    Code: "mesh-default-unchecked",
-    Fact: "Without ACLs, each Consul agent applies its own acl.default_policy to its proxies. This check reads only one agent.",
-    Remedy:
-      'Set default_intention_policy = "deny" for every Proconsul agent whose acl.default_policy is "deny".',
-    find: ({ agent, data }) => !agent.hasAcls && data.proxies.length > 0,
   },
   {
     Code: "dns-san-unchecked",

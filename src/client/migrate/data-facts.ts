@@ -1,9 +1,11 @@
 /** Facts about a snapshot's data that matter for a migration. They hold names and counts, but no values. */
+import { dotSegment } from "../../domain/kv-limits.ts";
+import { semaphoreFlags } from "../../domain/well-known-names.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
 import type { JsonRecord } from "../json/shape.ts";
 import { leavesOf } from "../snapshot/fields.ts";
-import { countUnreadable, fieldsOf, type StateItems } from "../snapshot/items.ts";
+import { countUnreadable, fieldsOf, kvEntryOf, type StateItems } from "../snapshot/items.ts";
 
 /** A health list of this many instances has about 250 kB. */
 export const largeServiceInstances = 500;
@@ -22,6 +24,12 @@ export interface DataFacts {
   readonly enterpriseEntries: readonly string[];
   readonly lambdaEntries: readonly string[];
   readonly overridesWithoutPeer: readonly string[];
+  /** Keys with a segment `.` or `..`. */
+  readonly climbingKeys: readonly string[];
+  /** The keys that list a semaphore's holders. */
+  readonly semaphores: readonly string[];
+  /** A session belongs to `consul lock`. Its name is not shown, since it holds a command line. */
+  readonly hasLockCommand: boolean;
   readonly hasDefaults: boolean;
   readonly hasNomad: boolean;
   readonly peerings: readonly string[];
@@ -61,6 +69,7 @@ export function dataFactsOf(items: StateItems): DataFacts {
     rowsOf(items, kind).map(([name, fields]): Row => [`${kind} ${name}`, fields]),
   );
   const intentions = rowsOf(items, "legacy-intention");
+  const keys = [...(items.get("kv") ?? [])];
   const [[, ca] = []] = rowsOf(items, "ca-config");
 
   return {
@@ -82,6 +91,13 @@ export function dataFactsOf(items: StateItems): DataFacts {
     lambdaEntries: namesOf(entries, hasPath(/^Meta\.serverless\.consul\.hashicorp\.com\//u)),
     overridesWithoutPeer: namesOf(entries, (entry) =>
       listAt(entry, "UpstreamConfig", "Overrides").some((one) => textAt(one, "Peer") === ""),
+    ),
+    climbingKeys: keys.flatMap(([key]) => (dotSegment.test(key) ? key : [])),
+    semaphores: keys.flatMap(([key, record]) =>
+      key.endsWith("/.lock") && kvEntryOf(record).Flags === semaphoreFlags ? key : [],
+    ),
+    hasLockCommand: rowsOf(items, "session").some(([, one]) =>
+      textAt(one, "Name").startsWith("Consul lock for "),
     ),
     hasDefaults: items.has("proxy-defaults") || items.has("service-defaults"),
     hasNomad: services.some(([, { Service }]) => Service === "nomad" || Service === "nomad-client"),

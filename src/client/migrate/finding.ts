@@ -26,7 +26,6 @@ export interface MigrationFacts {
         /** Certificates that TLS peers would refuse. */
         readonly refusals: readonly string[];
         readonly ipv4Wildcards?: readonly string[];
-        readonly intentionPolicy?: "set" | "needed" | undefined;
         readonly bootstraps?: boolean;
         readonly requestedNames?: RequestedNames | undefined;
         /** Agent flags without which the files are invalid. */

@@ -1,5 +1,6 @@
 /** Keeps new keys with a `.` or `..` segment out of the store: a tool that maps keys to files would follow them. */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { dotSegment } from "../../domain/kv-limits.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { kvsGet } from "../../wire/rpc/methods.ts";
 import { selectNamespace } from "../namespaces/tenancy.ts";
@@ -11,8 +12,6 @@ interface KeyOperation {
   readonly Key: ByteString;
   readonly Namespace?: string | undefined;
 }
-
-const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/u;
 
 /**
  * Rejects with `HttpError` 400 if an operation would create such a key. Returns `undefined` if none names one, so that

@@ -26,6 +26,7 @@ export const testedElsewhere: Readonly<Record<string, readonly string[]>> = {
   "src/cli/commands/operator/operator-lists.test.ts": ["operator feature set"],
   "test/agent/reload.test.ts": ["agent", "reload"],
   "test/agent/remote-exec.test.ts": ["exec"],
+  "test/kv/erased-values.test.ts": ["kv keep"],
   "test/cli/sites-each.test.ts": ["sites each"],
   "test/cli/sites-rollout.test.ts": ["sites rollout"],
   "test/cluster/damage.test.ts": ["operator recover salvage"],

@@ -35,7 +35,6 @@ export async function validateConfig(
     warnings: warnings.filter((line) => !separate.includes(line)),
     refusals,
     ipv4Wildcards,
-    intentionPolicy: verdict.intentionPolicy,
     bootstraps: verdict.bootstraps === true,
     requestedNames,
     flags,

@@ -54,6 +54,9 @@ Time: Time of the change.
 AccessorID: Accessor ID of the writer's token.
 Author: Name of the writer's token, or else its description.
 Deleted: True if the change deleted the key.
+ValueOmitted: True if the value, its size and the flags were not kept.
+Missing: Number of further keys that the same deletion removed, and that the history does not list.
+MayBeIncomplete: True if the server cannot count those keys.
 Verb: Operation, such as 'set', 'cas', 'get', 'lock', 'delete' or 'check-index'.
 Index: Expected 'ModifyIndex', for the verbs that compare it.
 
@@ -87,10 +90,11 @@ Statuses: First letter of the worst status in each two minutes, oldest first.
 RecentChanges: Most status changes of one check in the last ten minutes.
 
 [KeyHistoryLimits KeyHistoryRule]
-MaxTotalBytes: Size limit of the whole history.
+MaxTotalBytes: Size limit of the kept values, and separately of the listed changes.
 Rules: Limits by key prefix.
 Prefix: Prefix of the keys to which the rule applies.
-MaxVersions: Earlier versions kept per key; 0 turns the history off.
+MaxVersions: Earlier values kept per key.
+ListsChanges: With 'MaxVersions' 0, lists the changes without their values. Otherwise 0 turns the history off.
 MaxAge: Age at which versions are dropped; 0 for no limit.
 MaxBytes: Size limit shared by all keys of the rule; 0 for none but the total.
 
