@@ -174,7 +174,6 @@ export const meshRows: readonly CommandRow[] = [
       "dc1 service-intentions team/NAME": {
         "Sources.2.Permissions.0.Action": null,
         "Sources.2.Permissions.0.HTTP.PathPrefix": null,
-        "Sources.2.Description": null,
         "Sources.2.Action": "allow",
       },
     },

@@ -12,7 +12,7 @@ export const keyRows: readonly LibraryRow[] = [
     writer: "Kv.update",
     seed: keys,
     run: ({ consul, name }) => consul.kv.update(`${name}/a`, (value) => `${value}0`),
-    changes: { "dc2 key team/NAME/a": { Value: "20", ExpiresAt: null } },
+    changes: { "dc2 key team/NAME/a": { Value: "20" } },
   },
   {
     writer: "Kv.sequence",
