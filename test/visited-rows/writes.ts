@@ -128,9 +128,16 @@ export const exceptions: readonly Exception[] = [
     tables: "KvHistoryLog MetadataLog",
   },
   {
-    reason: "The limits of the key history apply to each namespace.",
-    writes: /kv-history\/limits/u,
-    tables: "namespaces scopes system-metadata",
+    reason:
+      "The limits of the key history apply to each namespace, and to the keys in the bounded change log.",
+    writes: /kv-history\/(?:limits|rule)/u,
+    tables: "namespaces scopes system-metadata kvs",
+  },
+  {
+    reason:
+      "A removed node's outputs leave the health history of each namespace that once had an instance there.",
+    writes: /\{"Node":"renamed"(?:\}|,"ID")|lease\/revoke/u,
+    tables: "namespaces scopes",
   },
   {
     reason:
@@ -193,7 +200,8 @@ export const unmeasured: Readonly<Record<string, string>> = {
 export const routines: Readonly<Record<string, string>> = {
   "": `
     catalog/floor-monitor | catalog/health-recording | federation/federation-maintenance | joining/reaper
-    kv/kv-history-trim | leader/clock-steps | leader/cluster-id | leases/expiry | locks/timeouts
+    kv/history-listing | kv/kv-history-trim | leader/clock-steps
+    leader/cluster-id | leases/expiry | locks/timeouts
     mesh/gateway-binding | mesh/virtual-ip-release | namespaces/history-shrinking | namespaces/removal
     overrides/expiry | peering/peering-removal | queues/delays`,
   "Compares a whole table with the primary datacenter's, as Consul's RPCs require.":

@@ -13,6 +13,7 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/o
 import { encodeCommand } from "../propose.ts";
 import { stateMachine } from "../state-machine.ts";
 import { systemMetadataCommand } from "../system-commands.ts";
+import { catalogTxn, catalogTxnCommand } from "../txn/commands.ts";
 import { kvsCommand } from "./commands.ts";
 import { kvHistoryCommand } from "./history-commands.ts";
 
@@ -172,6 +173,14 @@ test("a write of a leader that lists nothing drops the listed changes, and leave
   replica.write("set", "plain", { Lists: false });
   expect(replica.history.toArray().map(({ Key }): string => Key)).toEqual(["kept/a", "kept/a"]);
   expect(replica.history.toArray().some(({ Stamp }) => "Lists" in Stamp)).toBe(false);
+});
+
+test("the leader's catalog transaction has no stamp, and drops no listed change", () => {
+  const replica = new Replica();
+  replica.limit([listing]);
+  replica.write("set", "plain");
+  replica.apply(encodeCommand(catalogTxnCommand, catalogTxn([])));
+  expect(replica.history.length).toBe(1);
 });
 
 function deleting(count: number, rules: readonly object[]): Replica {

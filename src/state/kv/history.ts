@@ -56,7 +56,7 @@ export function recordingKeys<T>(
   }
 
   const history = kvHistoryLog.read(scope);
-  const skipsListed = history.limits.isListing && stamp?.Lists !== true;
+  const skipsListed = history.limits.isListing && keysOf.length > 0 && stamp?.Lists !== true;
   if (skipsListed) completeWork(dropListedChanges(scope));
   return scope.withStamp({ stamp: stamp && history.shared(stamp), keysOf, skipsListed }, run);
 }
