@@ -47,6 +47,7 @@ async function fill(): Promise<void> {
   const alice = await root.withNewToken({ Description: "alice", Policies: [{ Name: "global-management" }] });
   await report("mail", "passing", "warning", "passing", "warning", "passing");
   await report("payments", "passing");
+  await root.json("PUT kv-history/rule", { Prefix: "payments/" });
   await root.json("PUT kv/payments/password", "hunter2");
   await root.json("PUT kv/payments/pool", "fifty");
   await alice.json("PUT kv/payments/pool", "two");

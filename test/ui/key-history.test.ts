@@ -1,14 +1,11 @@
 /** Browser tests for a key history that keeps values only where an operator has asked, with ACLs. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Locator, Page } from "playwright-core";
-import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { accessibilityViolations, describeInBrowser, followLink, openPage } from "../support/browser.ts";
+import { managementToken, startUiCluster, type UiCluster } from "../support/ui-cluster.ts";
 
-const secret = "f0f0f0f0-1111-4222-8333-444444444444";
-const acl = `acl { enabled = true, default_policy = "deny", tokens { initial_management = "${secret}", agent = "${secret}" } }`;
-
-let agent: AgentProcess;
+let agent: UiCluster;
 let root: ApiCaller;
 /** May write all keys, and is no operator. */
 let developer: ApiCaller;
@@ -36,9 +33,8 @@ async function askToDelete(page: Page, path: string): Promise<Locator> {
 
 describeInBrowser("a key history without values", () => {
   beforeAll(async () => {
-    agent = await startAgent(undefined, { extra: [`-hcl=${acl}`] });
-    root = new ApiCaller(agent, secret);
-    await root.until("GET catalog/nodes", /Address/u);
+    agent = await startUiCluster({ hasAcls: true });
+    root = new ApiCaller(agent, managementToken);
     await root.json("PUT acl/policy", { Name: "keys", Rules: 'key_prefix "" { policy = "write" }' });
     developer = await root.withNewToken({ Policies: [{ Name: "keys" }] });
   });

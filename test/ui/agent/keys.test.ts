@@ -323,6 +323,7 @@ describeInBrowser("keys", () => {
   });
 
   test("versions are compared, restored after a review, and purged", async () => {
+    await call("PUT", "kv-history/rule", { Prefix: "past/" });
     for (const value of ["red", "green", "blue"]) await put("past/color", value);
     const { page, problems } = await show("past/color/edit");
     await realClick(page.getByRole("link", { name: "History" }));
@@ -378,11 +379,13 @@ describeInBrowser("keys", () => {
   });
 
   test("deleting asks first, and the folder restores the deleted key", async () => {
+    await call("PUT", "kv-history/rule", { Prefix: "gone/" });
     await put("gone/color", "blue");
     const { page, problems } = await show("gone/color/edit");
     await realClick(button(page, "Delete…"));
     await page.getByText("Delete this key?").waitFor();
     expect((await stored("gone/color")).Value).toBe("blue");
+    expect(await page.getByRole("dialog").innerText()).not.toContain("no copy");
     await realClick(button(page, "Delete"));
     await page.getByText("Removed at").waitFor();
     await realClick(page.locator(".crumbs").getByRole("link", { name: "gone" }));
