@@ -12,6 +12,7 @@ import { NotLeaderError } from "../../ports/consensus.ts";
 import { parsePeersJson } from "./peers-json.ts";
 import type { RaftNode } from "./raft-node.ts";
 import { recoverCluster } from "./recovery.ts";
+import { RaftShutdownError } from "./refusal.ts";
 import { beforeCommit, ListMachine, TestCluster, text, until, type Member } from "./testing/kit.ts";
 
 const encodeRaise = ({ from, to }: IndexRaise): Uint8Array => text(`raised by ${to - from}`);
@@ -141,6 +142,19 @@ test("a leader that is deposed during its raise accepts no proposal", async () =
   using _listening = deposed!.onLeadership((isLeading) => reports.push(isLeading));
   expect(await rejection(deposed!.propose(text("b")))).toThrow(NotLeaderError);
   expect([reports, deposed!.status().mayLackWrites]).toEqual([[false], false]);
+});
+
+test("a leader near the highest index leads without a raise, and a closed one refuses proposals", async () => {
+  await using cluster = new RecoveredCluster(1);
+  const first = await cluster.start();
+  await cluster.settled(first.restore([text("[]")], raisedIndexMax - 100));
+  await cluster.stopMember(cluster.member(first));
+  expect(await rejection(first.propose(text("a")))).toThrow(RaftShutdownError);
+
+  cluster.floors.set(cluster.members[0]!, raisedIndexMax);
+  await cluster.reopen(cluster.members);
+  const { lastIndex, mayLackWrites } = (await cluster.servingLeader()).status();
+  expect([lastIndex < raisedIndexMax, mayLackWrites]).toEqual([true, false]);
 });
 
 test("no raise exceeds the highest index", () => {

@@ -84,6 +84,14 @@ test("a refresh that hangs delays logins for three seconds, and one that fails i
   expect([await next, fetches.length]).toEqual(["accepted", 2]);
 });
 
+test("a refresh hides no bug behind the old keys", async () => {
+  const { clock, fetches, logIn } = await startSource();
+  await clock.pass(300_000);
+  const waiting = logIn(old.token);
+  fetches[0]?.reject(new TypeError("a bug"));
+  expect(await waiting).toBe("a bug");
+});
+
 test("cached keys stay in use while a refetch hangs, and after it fails", async () => {
   const { clock, fetches, logIn } = await startSource();
   const waiting = logIn(rotated.token);

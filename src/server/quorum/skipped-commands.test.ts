@@ -69,6 +69,9 @@ test("a gap outlasts a restart only inside the snapshot, and ends with a restore
   };
 
   const first = await restart(0);
+  first.clear();
+  expect(stored).toBeUndefined();
+
   first.add(99, 10);
   first.add(17, 20);
   first.add(99, 30);
