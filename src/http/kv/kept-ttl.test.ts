@@ -29,6 +29,18 @@ test("?ttl=keep needs ?cas and write permission, and creates a permanent key", a
   expect(await world.entry()).not.toHaveProperty("ExpiresAt");
 });
 
+test.each(["", "&add=1"])("a revert to the version of ?ttl=1h%s keeps the key's expiry", async (verb) => {
+  const world = await World.open();
+  await world.text("PUT kv-history/rule", { Prefix: "" });
+  const version = indexOf(await world.send(`PUT kv/k?ttl=1h${verb}`));
+  await world.text("PUT kv/k?ttl=2h", "later");
+  const { ExpiresAt = "none", Value } = { ...(await world.entry()) };
+
+  expect(await world.text(`PUT kv-history/revert?key=k&version=${version}`)).toBe("true");
+  expect(await world.entry()).toMatchObject({ ExpiresAt });
+  expect(await world.entry()).not.toMatchObject({ Value });
+});
+
 test("the agent and the leader refuse ?ttl=keep beside an older server", async () => {
   const world = await World.open();
   const own = testPool.localMember();

@@ -102,9 +102,10 @@ function logWrite<Body extends LeaderFields, Result>(
     throw error;
   }
 
-  // The leader's own expiry times are on its clock already, and a batch has none.
+  // The leader's own expiry times, and those that a revert keeps, are on its clock already. A batch has none.
+  const hasTtls = write.author.kind === "caller" && write.cause !== "revert" && capacity === undefined;
   const expiring =
-    write.author.kind === "caller" && capacity === undefined && keys.withExpiries !== undefined
+    hasTtls && keys.withExpiries !== undefined
       ? keys.withExpiries(given, (ttlNs) => expiryClock.expiryAfter(clock, ttlNs / millisecondNs))
       : given;
   const Stamp = keys.isKeyless?.(given) === true ? null : keyStamp(leader, write);

@@ -131,6 +131,8 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const { Deleted, Value, Flags } = wanted;
   requireDiskSpace(server.consensus, () => !Deleted);
 
+  // Read in the tick of the proposal, since a renewal or a step of the clock moves it.
+  const storedExpiry = (): number => kvGet(caller.scope, Key).entry?.ExpiresAt ?? 0;
   const isItem = !Deleted && parentOfSequenceKey(Key) !== undefined;
   const last = isItem ? await caller.job.run(kvDeletedEntry(caller.scope, Key)) : undefined;
   if (last?.Item !== undefined && last.Item.State !== "") {
@@ -141,6 +143,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
       ModifyIndex,
       LockIndex: last.LockIndex,
       Item: last.Item,
+      ExpiresAt: storedExpiry(),
     });
     const KV = TxnKVOp.make({ Verb: CAS ? "restore-cas" : "restore", DirEnt });
     const body = TxnRequest.make({ Ops: [TxnOp.make({ KV })] });
@@ -151,9 +154,11 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const setOp = CAS ? "cas" : "set";
   const Op: KvOp = Deleted ? deleteOp : setOp;
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
-  const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
+  const wasCounter = !Deleted && (await caller.job.run(kvWasCounter(caller.scope, Key, Version)));
+  const ExpiresAt = Deleted ? 0 : storedExpiry();
+  const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex, ExpiresAt });
 
-  if (!Deleted && (await caller.job.run(kvWasCounter(caller.scope, Key, Version)))) {
+  if (wasCounter) {
     const mark = TxnKVOp.make({
       Verb: "add",
       DirEnt: DirEntry.make({ Key, Value: encodeCounter(0n), LockIndex }),

@@ -22,7 +22,7 @@ export const keyRows: readonly CommandRow[] = [
   {
     run: `kv revert ${there} -version=ID NAME/a`,
     seed: keys,
-    changes: { "dc2 key team/NAME/a": { Flags: 3, Value: "1", ExpiresAt: null } },
+    changes: { "dc2 key team/NAME/a": { Flags: 3, Value: "1" } },
   },
   { run: `kv delete ${there} NAME/a`, seed: keys, changes: { "dc2 key team/NAME/a": "deleted" } },
   {

@@ -30,7 +30,7 @@ export const keyRows: readonly LibraryRow[] = [
     writer: "Kv.revert",
     seed: keys,
     run: ({ consul, name, id }) => consul.kv.revert(`${name}/a`, Number(id)),
-    changes: { "dc2 key team/NAME/a": { Flags: 3, Value: "1", ExpiresAt: null } },
+    changes: { "dc2 key team/NAME/a": { Flags: 3, Value: "1" } },
   },
   {
     writer: "Kv.delete",

@@ -1,7 +1,6 @@
 /** History tab of a key. The compared versions are in the URL, as `from` and `to`. */
 import type { JSX } from "preact";
 import type { KvVersion } from "../../../../client/kv/history.ts";
-import type { KvPair } from "../../../../client/kv/kv.ts";
 import { versionsOf, versionValues } from "../../../data/sources/key-history.ts";
 import { listsChanges } from "../../../model/kv/history.ts";
 import { parentOf } from "../../../model/kv/paths.ts";
@@ -20,8 +19,6 @@ import { text } from "./text.ts";
 
 interface HistoryProps {
   readonly name: string;
-  /** Current entry; `undefined` if the key does not exist. */
-  readonly pair: KvPair | undefined;
   readonly disabledReason: string | undefined;
 }
 
@@ -33,7 +30,7 @@ interface Compared {
 
 export function KeyHistory(props: HistoryProps): JSX.Element {
   usePageStyle(style);
-  const { name, pair, disabledReason } = props;
+  const { name, disabledReason } = props;
   const words = useText(text);
   const { value: query } = useUi().router.query;
 
@@ -49,11 +46,9 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
 
         const compared = { to, from: requested("from") ?? found[found.indexOf(to) + 1] };
         const omitted = [to, compared.from].find((one) => one?.ValueOmitted === true);
-        const canRestore = found.slice(1).some(isRestorable);
         return (
           <>
             <KeepOffer prefix={parentOf(name) || name} recording={recording} />
-            {pair?.ExpiresAt !== undefined && canRestore ? <p class="banner">{words.losesTtl}</p> : null}
             <VersionTable {...props} versions={found} compared={compared} />
             {omitted === undefined ? (
               <Masked name={name}>

@@ -81,7 +81,6 @@ function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element
         </Masked>
       )}
       <p class="quiet">{words.restoreWhy}</p>
-      {pair?.ExpiresAt === undefined ? null : <p class="page-alert">{words.losesTtl}</p>}
       {isDeleted ? <p>{words.isPermanent}</p> : null}
       {isDeleted && parentOfSequenceKey(key) !== undefined ? <p class="quiet">{words.keepsState}</p> : null}
     </WriteDialog>

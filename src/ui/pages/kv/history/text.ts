@@ -58,7 +58,6 @@ export const text = messages({
     restored: (key: string) => `Restored ${key}.`,
     keepsState: "A delayed queue item or a dead letter keeps its state. Version 0.3 restores it as ready.",
     isPermanent: "The restored key is permanent, even if it had a TTL.",
-    losesTtl: "Restoring a version removes this key's TTL.",
     noVersions: "This key has no recorded versions.",
     noDeleted: "No recently deleted keys in this folder or its subfolders.",
     deletedWhy:
@@ -135,7 +134,6 @@ export const text = messages({
     restored: (key: string) => `${key} 已恢复。`,
     keepsState: "延迟的队列项和死信会保留其状态。0.3 版本会将其恢复为就绪状态。",
     isPermanent: "恢复后的键永不过期，即使它原来有 TTL。",
-    losesTtl: "恢复版本会移除此键的 TTL。",
     noVersions: "此键没有历史版本。",
     noDeleted: "此文件夹及其子文件夹中没有最近删除的键。",
     deletedWhy: "含子文件夹。保留了值的键，在超出历史记录的限额之前都可以恢复。",

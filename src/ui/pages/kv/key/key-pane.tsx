@@ -80,7 +80,7 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
         {(state) => {
           if (isWriting) return <EditPane name={name} pair={state.pair} onClose={() => write(false)} />;
           if (showsHistory) {
-            return <KeyHistory name={name} pair={state.pair} disabledReason={disabledReason} />;
+            return <KeyHistory name={name} disabledReason={disabledReason} />;
           }
           return <Known state={state} name={name} onWrite={() => write(true)} />;
         }}
