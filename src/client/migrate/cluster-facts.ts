@@ -180,7 +180,7 @@ export function agentFactsOf(self: unknown): AgentFacts {
     requestedNames: requestedNamesOf(self),
     blockedKeys: listAt(config, "HTTPBlockEndpoints")
       .map(String)
-      .filter((path) => path.startsWith("/v1/kv")),
+      .filter((path) => /^\/v1\/kv\b/u.test(path)),
     // The API token reads "hidden" even if it is unset.
     usesCirconus: ["APIApp", "APIURL", "SubmissionURL", "CheckID", "BrokerID"].some(
       (name) => textAt(config, "Telemetry", `Circonus${name}`) !== "",

@@ -7,9 +7,9 @@ import { testPool, testServer } from "../../server/testing/kit.ts";
 import { ensureNode } from "../../state/testing/at-once.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import type { KeyHistoryRule } from "../../wire/kv/history.ts";
-import { streamRead } from "../../wire/rpc/stream-methods.ts";
+import { streamRead, streamSnapshot } from "../../wire/rpc/stream-methods.ts";
 import { Node } from "../../wire/structs/catalog.ts";
-import { StreamRequest } from "../../wire/structs/stream.ts";
+import { StreamChunkRequest, StreamRequest } from "../../wire/structs/stream.ts";
 import { HttpWorld } from "../testing/world.ts";
 
 interface Row {
@@ -126,7 +126,7 @@ describe("by default", () => {
 
   test("a subscriber gets a replaced value only while it follows closely", async () => {
     const world = new World();
-    const read = (MinQueryIndex: number) => {
+    const read = (MinQueryIndex: number, Token = "") => {
       const request = {
         Topics: [utf8ByteString("kv:")],
         Resume: true,
@@ -134,16 +134,38 @@ describe("by default", () => {
         MinQueryIndex,
         MaxQueryTime: 1,
       };
-      return world.rpc.call(streamRead, StreamRequest.make({ Datacenter: "dc1", ...request }));
+      return world.rpc.call(streamRead, StreamRequest.make({ Datacenter: "dc1", Token, ...request }));
     };
     await world.put("a", "0");
     const { Index } = await read(world.store.changes.lastIndex);
     await world.put("a", "secret", "new");
-    world.clock.advance(9_000);
+    world.clock.advance(59_000);
     expect(await read(Index)).toMatchObject({ Snapshot: false, Events: [{}, {}] });
+    expect(await read(Index, 'key_prefix "" { policy = "list" }')).toMatchObject({
+      Snapshot: true,
+      Events: [{}],
+    });
     expect(await read(Index - 1)).toMatchObject({ Snapshot: true, Events: [{}] });
     world.clock.advance(2_000);
     expect(await read(Index)).toMatchObject({ Snapshot: true, Events: [{}] });
+  });
+
+  test("a subscriber gets the changes during a snapshot, also if that takes minutes", async () => {
+    const world = new World();
+    for (let at = 0; at < 12; at += 1) await world.put(`large/${at}`, "x".repeat(400_000));
+    const request = { Datacenter: "dc1", Topics: [utf8ByteString("kv:")] };
+    let chunk = await world.rpc.call(streamSnapshot, StreamChunkRequest.make(request));
+    await world.put("a", "1", "2");
+    let count = 0;
+    for (; chunk.Transfer !== ""; count += 1) {
+      world.clock.advance(25_000);
+      const next = { ...request, Transfer: chunk.Transfer, Chunk: count + 1 };
+      chunk = await world.rpc.call(streamSnapshot, StreamChunkRequest.make(next));
+    }
+
+    const resumed = { ...request, Resume: true, IsConnected: true, MinQueryIndex: chunk.Index };
+    const { Snapshot, Events } = await world.rpc.call(streamRead, StreamRequest.make(resumed));
+    expect([count > 2, Snapshot, Events?.length]).toEqual([true, false, 2]);
   });
 
   test("limits without a rule for all keys turn no values on", async () => {

@@ -1,21 +1,36 @@
-/** The indexes that were the latest a moment ago. A subscriber that is further behind counts as disconnected. */
+/** The positions that this server has given each subscriber a moment ago. One that is further behind is not connected. */
 
 /** Covers a subscriber's pause between two requests, in which it writes to its own client. */
-const recentMs = 10_000;
+const recentMs = 60_000;
 const sampleMs = 1_000;
 
-export class RecentIndexes {
-  /** Oldest first, at most one for each `sampleMs`. */
-  #samples: { readonly index: number; readonly atMs: number }[] = [];
+interface Sample {
+  readonly index: number;
+  readonly atMs: number;
+}
 
-  /** Records the latest index. Call it for each reply, since the next request resumes from there. */
-  record(index: number, nowMs: number): void {
-    if (nowMs - (this.#samples.at(-1)?.atMs ?? -Infinity) < sampleMs) return;
-    this.#samples = [...this.#samples.filter(({ atMs }) => nowMs - atMs <= recentMs), { index, atMs: nowMs }];
+export class RecentIndexes {
+  /** By subscriber, oldest first. The subscriber with the oldest last sample comes first. */
+  readonly #samples = new Map<string, readonly Sample[]>();
+
+  /** Records an index from which a subscriber may resume. */
+  record(subscriber: string, index: number, nowMs: number): void {
+    const samples = this.#samples.get(subscriber) ?? [];
+    const isCovered = (sample: Sample): boolean => sample.index <= index && nowMs - sample.atMs < sampleMs;
+    if (samples.findLast(isCovered) !== undefined) return;
+
+    const isRecent = ({ atMs }: Sample): boolean => nowMs - atMs <= recentMs;
+    this.#samples.delete(subscriber);
+    this.#samples.set(subscriber, [...samples.filter(isRecent), { index, atMs: nowMs }]);
+    for (const [other, own] of this.#samples) {
+      if (own.some(isRecent)) break;
+      this.#samples.delete(other);
+    }
   }
 
-  /** Tests if all commits after `index` are known to be recent. */
-  covers(index: number, nowMs: number): boolean {
-    return this.#samples.some((sample) => sample.index <= index && nowMs - sample.atMs <= recentMs);
+  /** Tests if the subscriber has followed all commits after `index`. */
+  covers(subscriber: string, index: number, nowMs: number): boolean {
+    const samples = this.#samples.get(subscriber) ?? [];
+    return samples.some((sample) => sample.index <= index && nowMs - sample.atMs <= recentMs);
   }
 }

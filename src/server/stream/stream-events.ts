@@ -25,6 +25,7 @@ import {
   type TopicEvent,
 } from "../../state/events/change-events.ts";
 import type { StreamEvent } from "../../wire/structs/stream.ts";
+import { hasWithheldOutput } from "./withheld-outputs.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -154,6 +155,7 @@ export function changeEvents(
   if (from >= scope.changes.lastIndex) return [];
   const commits = scope.commitsSince(from);
   if (commits === undefined || hasWithheldValue(scope, commits, resumption)) return undefined;
+  if (!resumption.isConnected && hasWithheldOutput(commits, resumption)) return undefined;
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
   if (isByNode && respelledNodes(scope, commits).some((node) => probing(authorizer).may("node:read", node))) {
     return undefined;

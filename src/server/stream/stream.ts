@@ -69,11 +69,11 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
   // The caller has seen everything up to this index.
   let from = request.MinQueryIndex;
   let knownEpoch = request.Epoch;
-  const isConnected = isFollowing(context, request);
+  const isConnected = isFollowing(context, request, caller);
 
   for (;;) {
-    streams.recent.record(scope.changes.lastIndex, clock.monotonicMs());
     const { authorizer } = caller;
+    streams.recent.record(subscriberOf(context, authorizer), scope.changes.lastIndex, clock.monotonicMs());
     const subscription = { topics: authorizeTopics(authorizer, topics), authorizer, cache: streams.events };
     const Epoch = epochOf(context, authorizer);
     knownEpoch ||= Epoch;
@@ -117,13 +117,18 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
   }
 }
 
-/** Accepts a subscriber's claim to be connected only for recent commits, since the change log has no age limit. */
-function isFollowing({ server, scope, streams }: StreamContext, request: StreamRequest): boolean {
+/** Checks a subscriber's claim to be connected, since the change log has no age limit. */
+function isFollowing(context: StreamContext, request: StreamRequest, { authorizer }: Caller): boolean {
+  const { server, scope, streams } = context;
   const { IsConnected, MinQueryIndex: from } = request;
-  return (
-    IsConnected &&
-    (from >= scope.changes.lastIndex || streams.recent.covers(from, server.clock.monotonicMs()))
-  );
+  if (!IsConnected) return false;
+  if (from >= scope.changes.lastIndex) return true;
+  return streams.recent.covers(subscriberOf(context, authorizer), from, server.clock.monotonicMs());
+}
+
+/** Identifies a token with its present permissions. */
+function subscriberOf(context: StreamContext, authorizer: Authorizer): string {
+  return `${authorizer.accessor} ${epochOf(context, authorizer)}`;
 }
 
 /** Routes the request again, so that the leader replaces the rows that the subscriber has from a diverged state. */
@@ -177,7 +182,6 @@ async function readChunk(
   const { server, streams } = context;
   const topics = parseTopics(request.Topics ?? []);
   const isFirst = request.Transfer === "";
-  streams.recent.record(context.scope.changes.lastIndex, server.clock.monotonicMs());
   if (isFirst && request.RequireConsistent) {
     await server.consensus.verifyLeader();
     await caller.refresh?.();
@@ -188,6 +192,15 @@ async function readChunk(
   };
   const call = { server, caller, authorize };
   const content = await (isFirst ? streams.transfers.start(call) : streams.transfers.continue(call, request));
+  // The changes during a long transfer follow it, however old they are by then.
+  if (content !== undefined) {
+    streams.recent.record(
+      subscriberOf(context, caller.authorizer),
+      content.Index,
+      server.clock.monotonicMs(),
+    );
+  }
+
   const meta = readMeta(server, request, content?.Index ?? 1);
   return { Events: [], Transfer: "", Epoch: "", ...content, IsLost: content === undefined, ...meta };
 }

@@ -29,5 +29,6 @@ A stream resets if:
 * A snapshot was restored, or the position is from another cluster.
 * Your token's policies have changed.
 * The changes include a value that was purged, or that was replaced under a prefix that keeps no values while you were
-  disconnected, or more than 10 seconds behind.
+  disconnected, or more than a minute behind.
+* A check was deregistered meanwhile, after another change on its node, whose event would repeat the check's output.
 * A node's name has changed its letter case.`;
