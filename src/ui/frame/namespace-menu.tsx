@@ -34,7 +34,7 @@ const listedMax = 12;
 export function NamespaceMenu(): JSX.Element | null {
   usePageStyle(style);
   const words = useText(text);
-  const { router, access } = useUi();
+  const { router, access, config } = useUi();
   const [typed, setTyped] = useState("");
   const known = useLive(namespaces({ withUsage: false })).value.value;
   const names = (known ?? []).map(({ Name }) => Name);
@@ -42,7 +42,9 @@ export function NamespaceMenu(): JSX.Element | null {
 
   const current = router.namespace || "default";
   const row = known?.find(({ Name }) => Name === current);
-  const isUnknown = router.namespace !== "" && known !== undefined && row === undefined;
+  // The anonymous token sees no namespace, which says nothing about the one that the user is about to log in to.
+  const isAnonymous = config.aclsEnabled && access.token.value === "";
+  const isUnknown = router.namespace !== "" && !isAnonymous && known !== undefined && row === undefined;
   const problem = isUnknown ? words.unknown : row?.DeletedAt === undefined ? "" : words.deleting;
   const { datacenter, route } = router.address.value;
   const section = items[itemOf(route) ?? "overview"].route;

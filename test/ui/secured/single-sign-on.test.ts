@@ -92,6 +92,8 @@ describeInBrowser("single sign-on", () => {
     const tokens = (): Promise<readonly object[]> => root.json("GET acl/tokens?ns=team");
     const { page } = await openPage(start);
     await page.getByRole("link", { name: "Log in" }).click();
+    await page.waitForResponse(/\/v1\/namespaces/u);
+    await page.getByLabel("Namespace: team", { exact: true }).waitFor();
     await choose(page, name);
     await servicesShown(page);
     expect(page.url()).toBe(start);

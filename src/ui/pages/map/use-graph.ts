@@ -14,6 +14,7 @@ import {
 } from "../../model/map/graph.ts";
 import { hasPrometheus } from "../../model/metrics-provider.ts";
 import { healthOfServices } from "../../model/health/service-health.ts";
+import { useExplained } from "../../parts/loaded.tsx";
 import { useUi } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 
@@ -36,6 +37,8 @@ export function useGraph(): LiveGraph {
   const liveIntentions = useLive(intentions);
   const liveEntries = useLive(routingEntries);
   const liveRates = useLive(ratesOf(datacenter, hasPrometheus(config)));
+  // The map names the lack of rates itself.
+  useExplained(liveRates.freshness.value.problem);
   const checks = useLive(nonPassingChecks).value.value;
 
   const [summaries, known, entries] = [

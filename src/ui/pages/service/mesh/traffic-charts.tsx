@@ -4,7 +4,7 @@ import { trafficHistoryOf } from "../../../data/sources/traffic-history.ts";
 import { RangePicker, useRange } from "../../../parts/charts/range-picker.tsx";
 import { TimeChart, type ChartSpec } from "../../../parts/charts/time-chart.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
-import { Loaded } from "../../../parts/loaded.tsx";
+import { Loaded, useExplained } from "../../../parts/loaded.tsx";
 import { usePageStyle } from "../../../parts/page-style.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import style from "../../../style/chart.css" with { type: "text" };
@@ -78,6 +78,7 @@ export function TrafficCharts({ service }: { readonly service: string }): JSX.El
   const { range, spanMs } = useRange(ranges, "1h");
   const live = useLive(trafficHistoryOf({ service, datacenter }, spanMs));
   const { problem } = live.freshness.value;
+  useExplained(problem);
 
   return (
     <>

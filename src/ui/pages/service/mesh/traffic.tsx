@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { trafficOf } from "../../../data/sources/traffic.ts";
 import type { Figure } from "../../../model/mesh/traffic.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
+import { useExplained } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { languageTags, messages, type Language } from "../../../text/language.ts";
 import { renderSize } from "../../../text/size.ts";
@@ -67,9 +68,11 @@ export function Traffic({
   const { language, router } = useUi();
   const { datacenter } = router.address.value;
   const live = useLive(trafficOf({ service, datacenter, protocol }));
+  const { problem } = live.freshness.value;
+  useExplained(problem);
 
   const traffic = live.value.value;
-  if (live.freshness.value.problem !== undefined) return <p class="quiet">{words.silent}</p>;
+  if (problem !== undefined) return <p class="quiet">{words.silent}</p>;
   if (traffic === undefined) return null;
   const figures = Object.entries(traffic) as [Figure, number][];
   if (figures.length === 0) return <p class="quiet">{words.none}</p>;
