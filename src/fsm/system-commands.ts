@@ -29,9 +29,9 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
     else return new Refusal(`invalid system metadata operation type: ${Op}`);
     applyCompactionRequest(store, Entry);
     if (Entry.Key === historyLimitsKey) {
-      for (const scope of namespaceScopes(store)) {
-        yield* applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
-        if (ErasesRule) yield* eraseListedValues(scope, ErasesRule.Prefix);
+      yield* applyHistoryLimits(store, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
+      if (ErasesRule) {
+        for (const scope of namespaceScopes(store)) yield* eraseListedValues(scope, ErasesRule.Prefix);
       }
     }
     if (Entry.Key === healthRecordingKeys.permanent || Entry.Key === healthRecordingKeys.erasable) {

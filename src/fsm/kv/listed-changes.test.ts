@@ -1,15 +1,19 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
+import { listingRule } from "../../domain/kv-history-defaults.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { completeCommand } from "../../ports/consensus.ts";
-import { historyLimitsKey } from "../../state/kv/history-limits.ts";
+import { HistoryLimits, historyLimitsKey } from "../../state/kv/history-limits.ts";
+import { applyHistoryLimits } from "../../state/kv/history.ts";
 import { kvHistoryLog, kvs } from "../../state/kv/tables.ts";
 import { kvDeletedKeys, kvVersions } from "../../state/kv/versions.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { KeyHistoryCommand } from "../../wire/kv/history.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
+import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import { namespaceCommand } from "../namespaces/namespace-command.ts";
 import { encodeCommand } from "../propose.ts";
 import { stateMachine } from "../state-machine.ts";
 import { systemMetadataCommand } from "../system-commands.ts";
@@ -219,4 +223,19 @@ test("a deletion that has expired under another rule of its prefix may be incomp
   const replica = deleting(20, [listing, keeping, { ...keeping, Prefix: "k/1", MaxAge: 1e6 }]);
   replica.command({ Op: "trim", Time: 100 });
   expect(replica.restarted().deleted("k/")).toEqual({ listed: 9, Missing: 0, MayBeIncomplete: true });
+});
+
+test("a change of the rules scans the streams' change log once, however many namespaces there are", () => {
+  const steps = (namespaceCount: number, writeCount: number): number => {
+    const replica = new Replica();
+    for (let at = 0; at < namespaceCount; at += 1) {
+      const request = NamespaceCommand.make({ Op: "upsert", Namespace: Namespace.make({ Name: `n${at}` }) });
+      replica.apply(encodeCommand(namespaceCommand, request));
+    }
+    for (let at = 0; at < writeCount; at += 1) replica.write("set", `k${at}`);
+    const limits = new HistoryLimits({ MaxTotalBytes: mebibyte, Rules: [listingRule] });
+    return [...applyHistoryLimits(replica.store, replica.index + 1, limits)].length;
+  };
+
+  expect(steps(20, 200) - steps(20, 0)).toBe(steps(0, 200) - steps(0, 0));
 });

@@ -249,12 +249,19 @@ export function* needsTrim(live: KvHistoryLog, nowMs: number): SlicedWork<boolea
   return (yield* history.filter(isDue, stepsPerYield)).length > 0;
 }
 
-/** Applies changed limits at once. Versions beyond the previous limits stay dropped. */
-export function* applyHistoryLimits(scope: Scope, index: number, limits: HistoryLimits): SlicedWork<void> {
-  const history = kvHistoryLog.write(scope);
-  const both = [history.limits, limits];
-  yield* eraseReplaced(scope, (key) => both.some((one) => one.ruleOf(key).MaxVersions === 0));
+/** Applies changed limits to all namespaces at once. Versions beyond the previous limits stay dropped. */
+export function* applyHistoryLimits(cluster: Scope, index: number, limits: HistoryLimits): SlicedWork<void> {
+  // The namespaces share their limits and the change log, so one scan serves all.
+  const both = [kvHistoryLog.read(cluster).limits, limits];
+  yield* cluster.eraseChanges(
+    (entry) =>
+      both.some((one) => one.ruleOf(entry.Key).MaxVersions === 0) &&
+      isReplaced(cluster.in(entry.Namespace ?? ""), entry),
+  );
+  for (const scope of namespaceScopes(cluster)) yield* applyNamespaceLimits(scope, index, limits);
+}
 
+function* applyNamespaceLimits(scope: Scope, index: number, limits: HistoryLimits): SlicedWork<void> {
   const log = kvMetadataLog.write(scope);
   const changes: KeyChange[] = [];
   yield* forEachEntry(log.toArray(), (change) => {
@@ -263,8 +270,9 @@ export function* applyHistoryLimits(scope: Scope, index: number, limits: History
   });
   yield* log.replace(changes);
 
-  yield* history.changeLimits(limits);
+  yield* kvHistoryLog.write(scope).changeLimits(limits);
   markChanged(scope, index);
+  yield;
 }
 
 /** Erases the earlier values under the rule of a prefix, if that rule only lists changes. */
