@@ -1,12 +1,17 @@
 import { describe, expect, test } from "bun:test";
+import { kvsCommand } from "../../fsm/kv/commands.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { silentLog } from "../../lib/log.ts";
+import type { RootContext } from "../../server/context.ts";
 import { historyListing } from "../../server/kv/history-listing.ts";
 import { HistoryLimitsWriter } from "../../server/kv/history-limits-writer.ts";
+import { leaderAuthor, proposeKeyWrite } from "../../server/kv/key-write.ts";
+import { contextIn } from "../../server/namespaces/binding.ts";
 import { testPool, testServer } from "../../server/testing/kit.ts";
 import { ensureNode } from "../../state/testing/at-once.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import type { KeyHistoryRule } from "../../wire/kv/history.ts";
+import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { streamRead, streamSnapshot } from "../../wire/rpc/stream-methods.ts";
 import { Node } from "../../wire/structs/catalog.ts";
 import { StreamChunkRequest, StreamRequest } from "../../wire/structs/stream.ts";
@@ -166,6 +171,24 @@ describe("by default", () => {
     const resumed = { ...request, Resume: true, IsConnected: true, MinQueryIndex: chunk.Index };
     const { Snapshot, Events } = await world.rpc.call(streamRead, StreamRequest.make(resumed));
     expect([count > 2, Snapshot, Events?.length]).toEqual([true, false, 2]);
+  });
+
+  test("a write in a namespace that is being deleted does not take the default rule with it", async () => {
+    const world = new World();
+    await world.send("PUT namespace", { Name: "gone" });
+    const gone = contextIn(world.context, "gone");
+    await world.send("DELETE namespace/gone");
+    const write = (server: RootContext): Promise<unknown> => {
+      const DirEnt = DirEntry.make({ Key: utf8ByteString("a"), Value: Buffer.from("secret") });
+      const body = KVSRequest.make({ Op: "set", DirEnt });
+      return proposeKeyWrite(
+        { server, scope: server.store },
+        { command: kvsCommand, body, author: leaderAuthor },
+      );
+    };
+
+    await Promise.allSettled([write(gone), write(world.context)]);
+    expect(await world.rules()).toBe("=changes");
   });
 
   test("limits without a rule for all keys turn no values on", async () => {

@@ -142,7 +142,8 @@ function keyStamp<Body extends LeaderFields, Result>(
     announceDiscard(server, scope);
     return null;
   }
-  void server.historyLimits.complete(leader);
+  // The rule is the cluster's, so a refusal by the write's namespace must not reach it.
+  void server.historyLimits.complete({ server: server.unbound ?? server, scope });
 
   const { Time, AccessorID, Cause } = changeStamp(server, author.kind === "caller" ? author : {});
   let stamp: ChangeStamp = Lists ? { Time, AccessorID, Cause, Lists } : { Time, AccessorID, Cause };
