@@ -88,7 +88,7 @@ function changesOf({ Changes, Listed, ListedAt }: Infer<typeof KeyHistoryRecord>
 
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = healthHistoryLog.read(view);
-  if (history.bytes === 0) return;
+  if (history.bytes === 0 && history.erasedIndex === 0) return;
   const { compactAtBytes: CompactAtBytes, erasedIndex: ErasedIndex } = history;
   const isErasable = recordingMode(view) === "erasable";
   for (const run of runsOf(history.toArray(), (entry) => history.withOutput(entry).Output.length)) {

@@ -3,12 +3,13 @@ import { healthRecordingKeys } from "../../domain/well-known-names.ts";
 import { deregisterCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { healthRecording } from "../../server/catalog/health-recording.ts";
 import { testPool } from "../../server/testing/kit.ts";
-import { healthHistoryLog, recordingMode } from "../../state/catalog/health-history.ts";
+import { healthHistoryLog, recordingMode, shrinkHealthHistory } from "../../state/catalog/health-history.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { ensureCheck } from "../../state/testing/at-once.ts";
 import { deregisterService } from "../../state/catalog/services.ts";
@@ -199,6 +200,17 @@ describe("a deregistration", () => {
     expect(world.stored()).toEqual(["a/kept/db", "a/load", "a/w/web"]);
     await world.put("catalog/deregister", { Node: "a" });
     expect(world.stored()).toEqual([]);
+  });
+
+  test("is part of a snapshot of a history that a quota has emptied", async () => {
+    const world = await filled();
+    await world.put("catalog/deregister", { Node: "a", ServiceID: "web" });
+    completeWork(shrinkHealthHistory(world.store, 0));
+    world.store.commit();
+
+    const { erasedIndex } = healthHistoryLog.read(world.store);
+    expect(erasedIndex).toBeGreaterThan(0);
+    expect(healthHistoryLog.read((await world.restored()).store).erasedIndex).toBe(erasedIndex);
   });
 
   test("takes no more steps beside a long history, which compacts as on a restored server", async () => {
