@@ -1,7 +1,7 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
-import { kvsApply } from "../../wire/rpc/methods.ts";
+import { kvsApply, kvsGet } from "../../wire/rpc/methods.ts";
 import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 
@@ -49,4 +49,14 @@ test("a key in one namespace does not admit it to another", async () => {
 
   expect(await write("a")).toStartWith('{"Results"');
   expect(await write("default", "PUT txn?ns=a")).toBe(refusal);
+});
+
+test("a batch reads a climbing key once, however many lines write it", async () => {
+  const world = await World.open();
+  await store(world);
+  using calls = spyOn(world.rpc, "call");
+
+  const line = `${JSON.stringify({ Verb: "set", Key })}\n`;
+  expect(await world.text("PUT kv-batch", line.repeat(50))).toEndWith("has two operations");
+  expect(calls.mock.calls.filter(([method]) => method.name === kvsGet.name)).toHaveLength(1);
 });

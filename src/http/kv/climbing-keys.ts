@@ -26,11 +26,15 @@ export function refuseClimbingKeys(
   return climbing.length === 0 ? undefined : requireStored(request, climbing);
 }
 
+/** Reads each key once, since a reply holds its value. */
 async function requireStored(request: RoutedRequest, ops: readonly KeyOperation[]): Promise<void> {
+  const stored = new Set<string>();
   for (const op of ops) {
-    if (op.Verb === "sequence" || !(await isStored(request, op))) {
+    const name = JSON.stringify([op.Namespace, op.Key]);
+    if (op.Verb === "sequence" || !(stored.has(name) || (await isStored(request, op)))) {
       throw new HttpError(400, 'Keys with a segment "." or ".." are refused by agent configuration');
     }
+    stored.add(name);
   }
 }
 
