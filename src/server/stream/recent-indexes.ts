@@ -1,4 +1,4 @@
-/** The positions that this server has given each subscriber a moment ago. One that is further behind is not connected. */
+/** The positions that this server gave each subscriber a moment ago. One that is further behind is not connected. */
 
 /** Covers a subscriber's pause between two requests, in which it writes to its own client. */
 const recentMs = 60_000;
