@@ -31,6 +31,9 @@ const pollMs = 20;
 const quietPollsMin = 3;
 /** More than the probes and gossip take in one poll. */
 const quietCpuMs = 4;
+/** An agent that has spent this much may only rest between two builds of a large proxy. */
+const largeBuildCpuMs = 300;
+const restMs = 1_100;
 
 export const exceeds = (costs: Outcome["costs"], limit: Cost): boolean =>
   Object.values(costs).some((cost) =>
@@ -115,10 +118,17 @@ export async function monitor(
   let quietPolls = 0;
   let end: { readonly failure?: string } | undefined;
 
+  let idleAtCpuMs = 0;
   const untilIdle = async (): Promise<void> => {
-    quietPolls = 0;
     const isBusy = (): boolean => quietPolls < quietPollsMin && end === undefined;
-    while (isBusy()) await Bun.sleep(pollMs);
+    for (;;) {
+      quietPolls = 0;
+      while (isBusy()) await Bun.sleep(pollMs);
+      const spentMs = costs.client.cpuMs - idleAtCpuMs;
+      idleAtCpuMs = costs.client.cpuMs;
+      if (spentMs < largeBuildCpuMs || end !== undefined) return;
+      await Bun.sleep(restMs);
+    }
   };
   void work(untilIdle).then(
     () => (end ??= {}),
