@@ -61,7 +61,7 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
       always: "recurse",
       alpha: { end: "k/b", match: "alpha", locked: "" },
       omega: { start: "k/b" },
-      other: "raw items keys separator reverse at values versions version deleted",
+      other: "raw items keys separator reverse at values versions version deleted all",
     },
     "/v1/locks/{key}": { at: "lock/", always: "recurse" },
     "/v1/locks/{key}?session": { at: "line", alpha: { session: ids.session } },

@@ -6,7 +6,8 @@ const scopeLabel = "dc2 / team";
 const binary = "\u0000\u0001";
 
 /** Creates a folder with a text key that has two versions, and a binary key with a TTL. */
-async function seed({ name, callEverywhere }: RowContext): Promise<void> {
+async function seed({ name, call, callEverywhere }: RowContext): Promise<void> {
+  await call("PUT /v1/kv-history/rule", { Prefix: "" });
   await callEverywhere(`PUT /v1/kv/${name}/a?flags=6`, "first");
   await callEverywhere(`PUT /v1/kv/${name}/a?flags=7`, "second");
   await callEverywhere(`PUT /v1/kv/${name}/old/a?flags=8&ttl=1h`, binary);
@@ -100,6 +101,20 @@ export const rows: readonly UiRow[] = [
     scopeLabel,
     changes: inFolder({ a: { Value: "first", Flags: 6 } }),
     races: [whenChanged(change)],
+  },
+  {
+    writer: "valueKeeping",
+    title: "for a folder",
+    seed: async (context) => {
+      await context.call("PUT /v1/kv-history/rule", { Prefix: `${context.name}/`, ListsChanges: true });
+      await seed(context);
+    },
+    path: ({ name }) => `kv/${name}/?view=deleted`,
+    prepare: (page) => button(page, "Keep earlier values…").click(),
+    scopeLabel: "dc2",
+    // The compared state omits the rules of the history.
+    changes: () => ({}),
+    races: [],
   },
   {
     writer: "historyPurge",
