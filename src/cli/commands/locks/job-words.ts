@@ -12,15 +12,34 @@ const builtins: readonly string[] =
   fc fg getopts hash jobs kill local printf pwd read readonly return set shift source test time times trap true type
   ulimit umask unalias unset wait`.split(/\s+/u);
 
-/** Matches a literal name with arguments and redirections, but no list, pipeline or subshell. */
-const simpleCommand = /^([\w./][\w./+-]*)(?: (?:>&|[^;&|()`\n])*)?$/u;
+const variable = String.raw`\$(?:\w|\{\w+\})`;
+/** Matches a word or a redirection without command substitution. Source: POSIX, Shell Command Language, 2.2. */
+const word = new RegExp(
+  String.raw`(?:'[^']*'|"(?:\\.|${variable}|[^"\\$\x60])*"|\\.|${variable}|>&|[^ \t\n'"\\$\x60;&|()])+`,
+  "gu",
+);
+/** Excludes one that runs into a redirection, whose file may be the next word. */
+const assignment = /^[A-Za-z_]\w*=[^<>]*$/u;
+
+/** Reports whether the first word of a command cannot be a built-in or a reserved word. */
+function isProgram(name: string): boolean {
+  if (/^[\w.][\w.+-]*$/u.test(name)) return !builtins.includes(name);
+  return name.includes("/") && !/[<>#=]/u.test(name);
+}
+
+/** Returns the position of the program's name, unless the line has a list, a pipeline or a subshell. */
+function findProgram(line: string): number | undefined {
+  if (/[^ \t]/u.test(line.replaceAll(word, "")) || line.includes("\n")) return undefined;
+  const name = [...line.matchAll(word)].find(([text]) => !assignment.test(text));
+  return name !== undefined && isProgram(name[0]) ? name.index : undefined;
+}
 
 export function shellJobWords(
   host: Pick<CliHost, "env" | "defaultShell">,
   words: readonly string[],
 ): readonly string[] {
   const [shell = ""] = userShell(host.env, host.defaultShell);
-  const [, name] = simpleCommand.exec(words.join(" ")) ?? [];
-  const isProgram = name !== undefined && !builtins.includes(name);
-  return isProgram && /\/(?:da)?sh$/u.test(shell) ? ["exec", ...words] : words;
+  const line = words.join(" ");
+  const at = /\/(?:da)?sh$/u.test(shell) ? findProgram(line) : undefined;
+  return at === undefined ? words : [`${line.slice(0, at)}exec ${line.slice(at)}`];
 }
