@@ -155,7 +155,9 @@ test("kv keep turns the values of a prefix on, and erases them again in every na
     expect(await run(client, line)).toMatch(/^1 .*not kept.*snapshot restore.*kv keep PREFIX/su);
   }
 
-  expect(await run(client, "kv keep -versions=3 -max-age=2h kept/")).toStartWith("0 Success!");
+  for (const words of ["-versions=5 -max-age=2h kept/", "-versions=3 kept/", "kept/"]) {
+    expect(await run(client, `kv keep ${words}`)).toStartWith("0 Success!");
+  }
   expect(await run(client, "kv keep")).toMatch(/^"kept\/" +3 values +2h0m0s +-$/mu);
   expect(await run(client, "operator security")).toMatch(/Key history .* under "elsewhere\/", "kept\/"$/mu);
   const reads = { prefix: "kept/", index: await writeAndRemove(client, "kept/", "team"), ns: "team" };

@@ -27,10 +27,19 @@ export interface KvKeepOptions {
   readonly versions?: number | undefined;
   /** A Go duration; `720h` by default, and `0s` for no limit. */
   readonly maxAge?: string | undefined;
+  /** Shared by all keys of the rule; no limit by default. */
+  readonly maxBytes?: number | undefined;
 }
 
 /** Adds or replaces the rule of a prefix. Needs `operator:write`. */
-export function kvKeep(client: HttpClient, { prefix, versions, maxAge }: KvKeepOptions): Promise<void> {
-  const json = { Prefix: prefix, MaxVersions: versions, MaxAge: maxAge, ListsChanges: versions === 0 };
+export function kvKeep(client: HttpClient, options: KvKeepOptions): Promise<void> {
+  const { prefix, versions, maxAge, maxBytes } = options;
+  const json = {
+    Prefix: prefix,
+    MaxVersions: versions,
+    MaxAge: maxAge,
+    MaxBytes: maxBytes,
+    ListsChanges: versions === 0,
+  };
   return send(client, "PUT /v1/kv-history/rule", { json });
 }

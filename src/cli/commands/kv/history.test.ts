@@ -176,11 +176,48 @@ describe("kv revert", () => {
   });
 });
 
+const withRules = agent({
+  GET: {
+    Rules: [
+      { Prefix: "", MaxVersions: 0, MaxAge: "0s", MaxBytes: 0, ListsChanges: true },
+      { Prefix: "app/", MaxVersions: 50, MaxAge: "2160h0m0s", MaxBytes: 9000 },
+      { Prefix: "app/s/", MaxVersions: 0, MaxAge: "1h0m0s", MaxBytes: 0, ListsChanges: true },
+    ],
+  },
+  PUT: true,
+});
+
+test.each([
+  ["app/", { MaxVersions: 50, MaxAge: "2160h0m0s", MaxBytes: 9000 }],
+  ["-max-age=1s app/", { MaxVersions: 50, MaxAge: "1000000000ns", MaxBytes: 9000 }],
+  ["-versions=60 app/", { MaxVersions: 60, MaxAge: "2160h0m0s", MaxBytes: 9000 }],
+  ["-versions=60 app/x/", { MaxVersions: 60, MaxAge: "2160h0m0s" }],
+  ["-versions=0 app/", { MaxVersions: 0 }],
+  ["-versions=0 app/s/", { MaxVersions: 0, MaxAge: "1h0m0s", MaxBytes: 0 }],
+  ["app/s/", { MaxVersions: 10 }],
+  ["other/", { MaxVersions: 10 }],
+])("kv keep %s leaves the other limits of kept values alone", async (line, limits) => {
+  const { sent } = await run(`keep ${line}`, withRules);
+  const rule = { Prefix: line.split(" ").at(-1), ListsChanges: limits.MaxVersions === 0, ...limits };
+  expect(JSON.parse(sent[1]?.body ?? "")).toEqual(rule);
+});
+
+test("kv keep names the longer rules that it does not affect", async () => {
+  const exceptions = async (line: string): Promise<readonly string[]> =>
+    (await run(line, withRules)).stdout.trimEnd().split("\n").slice(1);
+  expect(await exceptions("keep -versions=0 a")).toEqual([
+    'Except under "app/", whose own rule keeps 50 values',
+  ]);
+  expect(await exceptions("keep -versions=5 app/")).toEqual([
+    'Except under "app/s/", whose own rule keeps changes only',
+  ]);
+});
+
 test("kv keep changes all keys only for an empty argument", async () => {
   const forgotten = await run("keep -versions=5", agent({ PUT: true }));
   expect([forgotten.exit, forgotten.sent]).toEqual([1, []]);
-  const { sent } = await runFake(["kv", "keep", "-versions=5", ""], agent({ PUT: true }));
-  expect(JSON.parse(sent[0]?.body ?? "")).toEqual({ Prefix: "", MaxVersions: 5, ListsChanges: false });
+  const { sent } = await runFake(["kv", "keep", "-versions=5", ""], withRules);
+  expect(JSON.parse(sent[1]?.body ?? "")).toEqual({ Prefix: "", MaxVersions: 5, ListsChanges: false });
 });
 
 test("kv get of a range succeeds if a key changes between its pages, unless it asks for an index", async () => {
