@@ -23,8 +23,9 @@ test("the upgrade guide or its reference has a row for each release", () => {
 
   expect(releases).toContain("0.1");
   const rows = guide.replaceAll(/^\| (\S+) (?:up to|and later)[^|]*/gmu, "| $1 ");
-  for (const [name, level] of releaseLevels)
+  for (const [name, level] of releaseLevels) {
     if (level > 0) expect(rows).toContain(`\n| ${name} | ${level} | `);
+  }
   for (const name of releases) expect(releaseLevels.has(name)).toBe(true);
   expect(rows).toContain(`\n| ${lastRelease.name} | ${lastRelease.level} | ${lastRelease.format} | `);
 });

@@ -15,8 +15,9 @@ interface Subscriber {
 
 /** Tests if a removed check may be part of an earlier event. Any change on its node can make such an event. */
 export function hasWithheldOutput(commits: readonly Commit[], subscriber: Subscriber): boolean {
-  if (!subscriber.topics.some(({ topic }) => topic.kind === "health" || topic.kind === "checks"))
+  if (!subscriber.topics.some(({ topic }) => topic.kind === "health" || topic.kind === "checks")) {
     return false;
+  }
 
   const changedNodes = new Set<string>();
   for (const { changes } of commits) {
