@@ -90,9 +90,13 @@ test.skipIf(!hasTools).each([
   { status: 201, reason: "", exit: 0 },
   { status: 409, reason: "AlreadyExists", exit: 0 },
   { status: 409, reason: "Conflict", exit: 1 },
-])("after status $status $reason, the secrets job exits with $exit", async ({ status, reason, exit }) => {
+  { status: 403, reason: "Forbidden", exit: 1 },
+  { status: 403, reason: "Forbidden", isMounted: true, exit: 0 },
+])("after status $status $reason, the secrets job exits with $exit", async (row) => {
+  const { status, reason, isMounted = false, exit } = row;
   using folder = openTempDirectory("proconsul-chart-");
   createVolumes(folder.path);
+  if (isMounted) writeFileSync(join(folder.path, "consul/secrets/gossip"), "key");
   writeFileSync(join(folder.path, "bin/consul"), "#!/bin/sh\necho key\n", { mode: 0o700 });
   const account = join(folder.path, "var/run/secrets/kubernetes.io/serviceaccount");
   mkdirSync(account, { recursive: true });

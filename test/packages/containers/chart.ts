@@ -211,6 +211,16 @@ test(
 );
 
 test(
+  "only the Job that creates the Secrets starts without them",
+  async () => {
+    const text = await render("--set=gossip.existingSecret=g");
+    const optional = [...text.matchAll(/path: (\S+)\s+name: \S+\s+optional: true/gu)];
+    expect(optional.map(([, path]) => path)).toEqual(["metrics", "ca.crt"]);
+  },
+  slowMs,
+);
+
+test(
   "with secrets of the user's own, no pod may call Kubernetes",
   async () => {
     expect(await render(ownSecrets)).not.toMatch(/ServiceAccount$|serviceAccountName|kind: Role/mu);

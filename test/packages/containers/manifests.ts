@@ -34,6 +34,7 @@ export interface Container {
 export interface Source {
   readonly name?: string;
   readonly secretName?: string;
+  readonly optional?: boolean;
   readonly defaultMode?: number;
   readonly items?: readonly { readonly key: string; readonly path: string }[];
 }

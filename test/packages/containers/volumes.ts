@@ -10,7 +10,7 @@ export interface VolumeContext {
   readonly read: (kind: "Secret" | "ConfigMap", name: string) => Files | undefined;
 }
 
-/** Fills `folder`. Throws if a Secret, a ConfigMap or one of their keys is missing. */
+/** Fills `folder`. Throws if a required Secret or ConfigMap, or one of its keys, is missing. */
 export function writeVolume(folder: string, volume: Volume, { fsGroup, read }: VolumeContext): void {
   const { configMap, secret, projected } = volume;
   const sources = [
@@ -24,6 +24,7 @@ export function writeVolume(folder: string, volume: Volume, { fsGroup, read }: V
   for (const [kind, source] of sources) {
     const name = source.name ?? source.secretName ?? "";
     const files = read(kind, name);
+    if (files === undefined && source.optional === true) continue;
     if (files === undefined) throw new Error(`there is no ${kind} ${name}`);
     for (const { key, path } of itemsOf(source, files)) {
       const text = files[key];

@@ -11,6 +11,15 @@ esac
 cd "$(mktemp -d)"
 echo "Authorization: Bearer $(cat $account/token)" >authorization
 
+# must_create NAME FILE: false without a name, or if the Secret's file is mounted. A request to create an existing
+# Secret would count against a ResourceQuota, and fail with 403 at a full one.
+must_create() {
+  [ -n "$1" ] || return 1
+  [ -e "/consul/secrets/$2" ] || return 0
+  echo "kept Secret $1"
+  return 1
+}
+
 # create NAME FILE...: each file becomes a key. The Secret has no instance label, or Argo CD would prune it.
 create() {
   name=$1
@@ -31,19 +40,19 @@ create() {
   esac
 }
 
-if [ -n "${GOSSIP_SECRET:-}" ]; then
+if must_create "${GOSSIP_SECRET:-}" gossip; then
   key=$(consul keygen)
   printf %s "$key" >key
   create "$GOSSIP_SECRET" key
 fi
 
-if [ -n "${ACL_SECRET:-}" ]; then
+if must_create "${ACL_SECRET:-}" metrics; then
   tokens="management agent dns metrics backup"
   for token in $tokens; do tr -d '\n' </proc/sys/kernel/random/uuid >"$token"; done
   create "$ACL_SECRET" $tokens
 fi
 
-if [ -n "${TLS_SECRET:-}" ]; then
+if must_create "${TLS_SECRET:-}" ca.crt; then
   # The CA's key ends with this pod: nobody can issue another server certificate.
   consul tls ca create "-domain=$DOMAIN" "-days=$((DAYS + 1))" >/dev/null
   consul tls cert create -server "-domain=$DOMAIN" "-days=$DAYS" "$@" >/dev/null

@@ -46,10 +46,11 @@ securityContext:
 
 {{/*
 The volumes `tmp` and `secrets`. A pod gets only the keys that it names, as files in /consul/secrets.
-Takes (list $ (dict "acl" KEYS "tls" KEYS "gossip" KEYS)).
+Takes (list $ (dict "acl" KEYS "tls" KEYS "gossip" KEYS)). With "optional" in between, the Secrets may be absent.
 */}}
 {{- define "proconsul.volumes" -}}
 {{- $root := first . -}}
+{{- $isOptional := eq (len .) 3 -}}
 {{- $sources := list -}}
 {{- range $kind, $keys := last . }}
   {{- if (get $root.Values $kind).enabled }}
@@ -58,7 +59,9 @@ Takes (list $ (dict "acl" KEYS "tls" KEYS "gossip" KEYS)).
       {{- $items = append $items (dict "key" . "path" (eq $kind "gossip" | ternary "gossip" .)) }}
     {{- end }}
     {{- $name := include "proconsul.secretName" (list $root $kind) }}
-    {{- $sources = append $sources (dict "secret" (dict "name" $name "items" $items)) }}
+    {{- $secret := dict "name" $name "items" $items }}
+    {{- if $isOptional }}{{ $secret = set $secret "optional" true }}{{ end }}
+    {{- $sources = append $sources (dict "secret" $secret) }}
   {{- end }}
 {{- end -}}
 - name: tmp

@@ -21,7 +21,12 @@ spec:
         - { name: {{ upper . }}_SECRET, value: {{ include "proconsul.secretName" (list $ .) }} }
         {{- end }}
       volumeMounts: {{- include "proconsul.mounts" $ | nindent 8 }}
-  volumes: {{- include "proconsul.volumes" (list $ dict) | nindent 4 }}
+  {{- /* The least sensitive key of each Secret shows that it exists. */}}
+  {{- $keys := dict }}
+  {{- range last . }}
+  {{- $keys = set $keys . (list (get (dict "acl" "metrics" "gossip" "key" "tls" "ca.crt") .)) }}
+  {{- end }}
+  volumes: {{- include "proconsul.volumes" (list $ "optional" $keys) | nindent 4 }}
 {{- end }}
 
 {{- $generated := list }}
