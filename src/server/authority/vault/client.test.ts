@@ -247,6 +247,30 @@ test("azure and gcp logins take their tokens from the metadata service", async (
   ]);
 });
 
+test.each([
+  { status: 404, calls: 3 },
+  { status: 410, calls: 3 },
+  { status: 429, calls: 3 },
+  { status: 500, calls: 3 },
+  { status: 400, calls: 1 },
+])(
+  "after status $status of the metadata service, an azure login makes $calls calls",
+  async ({ status, calls }) => {
+    const world = new World();
+    let count = 0;
+    world.services.set("http://169.254.169.254", () => {
+      count += 1;
+      return { status: count === 1 ? status : 200, body: { access_token: "t" } };
+    });
+    const opened = world.open({ AuthMethod: { Type: "azure", Params: { role: "r", resource: "api" } } });
+    await Promise.allSettled([world.finish(opened)]);
+    expect({ calls: count, logins: world.vault.logins.length }).toEqual({
+      calls,
+      logins: calls === 1 ? 0 : 1,
+    });
+  },
+);
+
 test("stray slashes in the settings do not reach Vault", async () => {
   const world = new World();
   const client = await world.open({ AuthMethod: { ...appRole.AuthMethod, MountPath: "/approle/" } });

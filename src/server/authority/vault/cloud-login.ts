@@ -8,6 +8,7 @@ import { callerIdentityBody, identityProof } from "../../../aws/identity-proof.t
 import { credentialsOf } from "../../../aws/keys.ts";
 import { stsUrl } from "../../../aws/partitions.ts";
 import { awsFormHeaders, signAwsRequest } from "../../../aws/signature.ts";
+import { withRetries, type RetryPolicy } from "../../../lib/http-retry.ts";
 import { textAt, tryParseJson } from "../../../lib/text/json-path.ts";
 import type { VendorHost } from "../../../ports/vendor-host.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
@@ -110,14 +111,25 @@ export async function gceLogin(role: string, context: LoginContext): Promise<Jso
 }
 
 const metadataTimeoutMs = 5_000;
+/** Azure answers 404 and 410 during an update of the service. `VaultToken` repeats a renewal that these do not save. */
+const metadataRetries: RetryPolicy = {
+  retriesMax: 3,
+  firstMs: 1_000,
+  maxMs: 5_000,
+  isTransient: ({ status }) => [404, 410, 429].includes(status) || status >= 500,
+};
 
 async function readMetadata(
   url: string,
   headers: Readonly<Record<string, string>>,
-  { deps }: LoginContext,
+  { deps: { host, clock, rng }, stopped }: LoginContext,
 ): Promise<string> {
   const call = { method: "GET", url, headers, body: "", bypassProxy: true, timeoutMs: metadataTimeoutMs };
-  const { status, body } = await deps.host.http(call);
+  const { status, body } = await withRetries(() => host.http(call), metadataRetries, {
+    clock,
+    rng,
+    signal: stopped,
+  });
   if (status !== 200) {
     throw new CaError(`the metadata service returned status ${status} for ${new URL(url).pathname}`);
   }
