@@ -13,6 +13,7 @@ import { isCertifiedByServers } from "../runtime/tls/agent-tls.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
 import { conflictWarnings } from "./joining/file-findings.ts";
 import { reservedNameWarnings, type RequestedNames } from "../domain/certificates/dns-names.ts";
+import type { ReportedCertificate } from "../wire/structs/quorum.ts";
 
 type ValidVerdict = Extract<ConfigVerdict, { readonly kind: "valid" }>;
 
@@ -53,9 +54,14 @@ function describeFiles({ tls }: Config, stanzas: readonly string[]): string {
   return files.length === 0 ? "" : ` (${[...new Set(files)].join(", ")})`;
 }
 
-/** The runtime may pick the right one of several CAs with one name, and servers may trust more CAs than a client. */
-function mayStillWork(kind: string, { server }: Config): boolean {
-  return kind === "ambiguous-issuer" || (kind === "unknown-authority" && !server);
+function mayStillWork({ Kind, Stanzas }: ReportedCertificate, config: Config): boolean {
+  // The runtime may pick the right one of several CAs with one name.
+  if (Kind === "ambiguous-issuer") return true;
+  if (config.server || Kind === "unusable") return false;
+
+  // Servers may trust more CAs than a client. A client whose RPC is plaintext presents no certificate for it.
+  const isPlaintext = !config.tls.internalRpc.verifyOutgoing && !isCertifiedByServers(config);
+  return Kind === "unknown-authority" || (isPlaintext && Stanzas?.join() === "tls.internal_rpc");
 }
 
 export function validate(
@@ -71,13 +77,15 @@ export function validate(
   let facts: ReturnType<typeof migrationFactsOf> = {};
   const inspect = (config: Config): readonly string[] => {
     facts = migrationFactsOf(config);
-    return new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
+    return new OwnCertificates(config).report(systemClock.wallMs()).map((found) => {
+      const { Kind, Stanzas, Fact, Remedy } = found;
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
-      const isCertain = isRefused && !mayStillWork(Kind, config);
+      const isCertain = isRefused && !mayStillWork(found, config);
       failsHandshakes ||= isCertain;
       const verb = isCertain ? "will" : "may";
       const outcome = isRefused ? `TLS handshakes ${verb} fail: ` : "";
-      const paths = Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? []);
+      const namesFile = Kind === "unreadable" || Kind === "unusable";
+      const paths = namesFile ? "" : describeFiles(config, Stanzas ?? []);
       const line = `${(Stanzas ?? []).join(", ")}: ${outcome}${Fact}. ${Remedy}${paths}`;
       if (isRefused) refusals.push(line);
       return line;

@@ -351,7 +351,7 @@ describe("validate", () => {
     ).toEqual({
       exit: 1,
       stdout: "",
-      stderr: "expired\nConfig validation failed: TLS peers refuse a certificate\n",
+      stderr: "expired\nConfig validation failed: TLS handshakes will fail\n",
     });
   });
 

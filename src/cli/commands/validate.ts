@@ -29,9 +29,7 @@ cause warnings. So do settings that conflict with those from "cluster init" or "
       case "valid":
         if (verdict.failsHandshakes === true || (flags.strict && verdict.warnings.length > 0)) {
           for (const warning of verdict.warnings) err(warning);
-          const reason = verdict.failsHandshakes
-            ? "TLS peers refuse a certificate"
-            : "-strict allows no warnings";
+          const reason = verdict.failsHandshakes ? "TLS handshakes will fail" : "-strict allows no warnings";
           throw new CommandFailure(`Config validation failed: ${reason}`);
         }
         if (flags.quiet) return 0;

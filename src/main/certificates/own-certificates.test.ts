@@ -70,6 +70,8 @@ test.each([
   ],
   [{ ca_file: join(folder.path, "absent") }, /absent: no such file/u],
   [{ ...foreign, verify_outgoing: true }, /handshakes will fail: .*Add its CA/u],
+  [{ ...foreign, key_file: serverOnly.key_file }, /handshakes will fail: .*private key does not match/u],
+  [{ ...foreign, cert_file: save("truncated") }, /handshakes will fail: .*will not start/u],
 ])("validate fails only where handshakes will: %#", (files, warning) => {
   const file = save(JSON.stringify(settingsOf(files, { data_dir: folder.path, bind_addr: "127.0.0.1" })));
   const verdict = validate([file], "json");
@@ -85,6 +87,18 @@ test("validate passes a client that lacks the CA of its own certificate", () => 
   );
   expect(verdict).toMatchObject({ warnings: [expect.stringContaining("handshakes may fail")] });
   expect(verdict).not.toHaveProperty("failsHandshakes");
+});
+
+test.each([
+  { name: "plaintext RPC", files: unsigning, https: -1, fails: false },
+  { name: "verify_outgoing", files: { ...unsigning, verify_outgoing: true }, https: -1, fails: true },
+  { name: "HTTPS", files: unsigning, https: 8501, fails: true },
+  { name: "another key", files: { ...unsigning, key_file: foreign.key_file }, https: -1, fails: true },
+])("validate fails for a client's certificate only if it is used: $name", ({ files, https, fails }) => {
+  const more = { server: false, data_dir: folder.path, bind_addr: "127.0.0.1", ports: { https } };
+  const verdict = validate([save(JSON.stringify(settingsOf(files, more)))], "json");
+  expect(verdict).toMatchObject({ warnings: [expect.stringContaining("TLS handshakes")] });
+  expect("failsHandshakes" in verdict).toBe(fails);
 });
 
 test("the metrics and the log cover the CA, and follow a reload", () => {

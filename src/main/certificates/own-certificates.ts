@@ -2,6 +2,7 @@
 import type { TlsReader } from "../../runtime/tls/material.ts";
 import type { Config } from "../../config/config.ts";
 import { expiryLevel, type MonitoredCertificate } from "../../domain/certificate-expiry.ts";
+import { DecodeError } from "../../lib/errors.ts";
 import {
   isCertifiedByServers,
   serverNameOf,
@@ -106,7 +107,8 @@ export class OwnCertificates {
 
   #check({ stanza, use, set, isRenewed }: StanzaFiles, nowMs: number): StanzaVerdict {
     if (set instanceof TlsSetupError) {
-      return { stanza, problems: [problem("unreadable", set.message)], lifetimes: [] };
+      const wasRead = set.cause === undefined || set.cause instanceof DecodeError;
+      return { stanza, problems: [problem(wasRead ? "unusable" : "unreadable", set.message)], lifetimes: [] };
     }
     const issued = stanza === "tls.internal_rpc" ? this.#tls?.given.issued : undefined;
     const ca = [...(set.ca ?? []), ...(issued?.serverAuthorities ?? [])];

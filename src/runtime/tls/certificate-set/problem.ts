@@ -3,6 +3,7 @@ import type { X509Certificate } from "node:crypto";
 
 const remedies = {
   unreadable: "Correct the file or its permissions before the agent starts or reloads.",
+  unusable: "Correct the file, or the agent will not start or reload.",
   "key-pair": "Use the key that the certificate was issued for, and put that certificate first in its file.",
   malformed: "Reissue it with valid extensions.",
   "key-type": "Reissue it for a P-256 or P-384 key, or an RSA key of at least 2048 bits.",
