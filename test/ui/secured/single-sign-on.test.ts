@@ -64,6 +64,10 @@ describeInBrowser("single sign-on", () => {
     await failure(page, "Login failed. Identity provider error: The user cancelled");
     expect(await accessibilityViolations(page)).toEqual([]);
 
+    provider.refusal = "";
+    await choose(page, "staff");
+    await failure(page, "Identity provider error: access_denied");
+
     provider.refusal = undefined;
     provider.claims = { team: "web", aud: "another client" };
     await choose(page, "staff");

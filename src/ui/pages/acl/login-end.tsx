@@ -44,7 +44,7 @@ export function Page(): JSX.Element {
     // Back from a completed login leads here again, through the provider.
     if (login === undefined) return access.token.peek() === "" ? words.unknown : "";
     const brought = new URLSearchParams(location.search);
-    const refusal = brought.get("error_description") ?? brought.get("error");
+    const refusal = brought.get("error_description") || brought.get("error");
     if (refusal !== null) return words.refused(refusal);
 
     try {
