@@ -56,3 +56,7 @@ test.each([
 test.each(["/bin/bash", "/usr/bin/fish", "cmd.exe"])("%s gets the line as it is", (SHELL) => {
   expect(shellJobWords({ ...host, env: { SHELL } }, ["./job"])).toEqual(["./job"]);
 });
+
+test.each(["BASH_FUNC_job%%", "BASH_FUNC_job()"])("the function that %s exports needs the shell", (name) => {
+  expect(shellJobWords({ ...host, env: { [name]: "() { :; }" } }, ["job", "a"])).toEqual(["job", "a"]);
+});

@@ -21,17 +21,19 @@ const word = new RegExp(
 /** Excludes one that runs into a redirection, whose file may be the next word. */
 const assignment = /^[A-Za-z_]\w*=[^<>]*$/u;
 
-/** Reports whether the first word of a command cannot be a built-in or a reserved word. */
-function isProgram(name: string): boolean {
+/** Reports whether the first word of a command cannot be a built-in, a function or a reserved word. */
+function isProgram(name: string, env: CliHost["env"]): boolean {
+  // Where `/bin/sh` is bash, it imports functions. Red Hat's builds end the variable's name in parentheses.
+  if (["%%", "()"].some((suffix) => env[`BASH_FUNC_${name}${suffix}`] !== undefined)) return false;
   if (/^[\w.][\w.+-]*$/u.test(name)) return !builtins.includes(name);
   return name.includes("/") && !/[<>#=]/u.test(name);
 }
 
 /** Returns the position of the program's name, unless the line has a list, a pipeline or a subshell. */
-function findProgram(line: string): number | undefined {
+function findProgram(line: string, env: CliHost["env"]): number | undefined {
   if (/[^ \t]/u.test(line.replaceAll(word, "")) || line.includes("\n")) return undefined;
   const name = [...line.matchAll(word)].find(([text]) => !assignment.test(text));
-  return name !== undefined && isProgram(name[0]) ? name.index : undefined;
+  return name !== undefined && isProgram(name[0], env) ? name.index : undefined;
 }
 
 export function shellJobWords(
@@ -40,6 +42,6 @@ export function shellJobWords(
 ): readonly string[] {
   const [shell = ""] = userShell(host.env, host.defaultShell);
   const line = words.join(" ");
-  const at = /\/(?:da)?sh$/u.test(shell) ? findProgram(line) : undefined;
+  const at = /\/(?:da)?sh$/u.test(shell) ? findProgram(line, host.env) : undefined;
   return at === undefined ? words : [`${line.slice(0, at)}exec ${line.slice(at)}`];
 }
