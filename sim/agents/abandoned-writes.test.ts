@@ -30,8 +30,28 @@ const register = (Node: string): Request => [
 const deregister = (Node: string): Request => ["PUT /v1/catalog/deregister", { Node }];
 const nodePath = (name: string): string => `/v1/catalog/node/${name}`;
 
+const setKey = (Key: string, Flags: number) => ({ KV: { Verb: "set", Key, Flags } });
+
 /** Each takes the name of its rows. Simulated servers have no CA, and therefore no intentions. */
 const histories: Record<string, (name: string) => History> = {
+  key: (name) => ({
+    abandoned: [`PUT /v1/kv/${name}?flags=1`],
+    correction: [`PUT /v1/kv/${name}?flags=2`],
+    read: `/v1/kv/${name}`,
+    expected: /"Flags":2/,
+  }),
+  tree: (name) => ({
+    abandoned: [`DELETE /v1/kv/${name}/?recurse`],
+    correction: [`PUT /v1/kv/${name}/a?flags=2`],
+    read: `/v1/kv/${name}/a`,
+    expected: /"Flags":2/,
+  }),
+  "two-keys": (name) => ({
+    abandoned: ["PUT /v1/txn", [setKey(`${name}/a`, 1), setKey(`${name}/b`, 1)]],
+    correction: [`PUT /v1/kv/${name}/a?flags=2`],
+    read: `/v1/kv/${name}/a`,
+    expected: /"Flags":2/,
+  }),
   entry: (name) => ({
     abandoned: entry(name, "tcp"),
     correction: entry(name, "grpc"),

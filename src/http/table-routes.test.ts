@@ -144,7 +144,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
     const request: RoutedRequest = {
       job: untimedSlicer(),
       warnOnce: () => undefined,
-      openWrite: () => new AbortController().signal,
+      openWrite: () => undefined,
       bodyParts: () => byteStream([], 0),
       method,
       path: filled,

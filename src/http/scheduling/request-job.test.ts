@@ -11,7 +11,7 @@ import { RequestJob } from "./request-job.ts";
 import { OpenWrites } from "./open-writes.ts";
 
 const keyWrite = () => ({
-  writes: new OpenWrites(),
+  writes: new OpenWrites(undefined, () => Infinity),
   scheduling: { kind: "ordered", subject: "kv" } as const,
 });
 

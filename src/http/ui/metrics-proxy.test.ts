@@ -56,7 +56,7 @@ async function send(
     query: new QueryParams(search),
     job: untimedSlicer(),
     warnOnce: () => undefined,
-    openWrite: () => new AbortController().signal,
+    openWrite: () => undefined,
     bodyParts: () => byteStream([], 0),
     isPretty: false,
     namespace: "",

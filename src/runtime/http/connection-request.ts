@@ -51,6 +51,8 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
   /** `sentMs` is the start of the lease. */
   repeat: (RepeatRequest & { readonly sentMs: number }) | undefined;
   sent: (() => void) | undefined;
+  hasEnded = false;
+  onEnded: (() => void) | undefined;
   #awaitsContinue: boolean;
 
   constructor(connection: RequestConnection, head: RequestHead, text: string) {

@@ -498,8 +498,10 @@ export class HttpConnection {
   }
 
   /** Tells a request that no more input follows. */
-  #cutOff({ content }: ConnectionRequest): void {
-    content.fail("unexpected EOF");
+  #cutOff(request: ConnectionRequest): void {
+    request.content.fail("unexpected EOF");
+    request.hasEnded = true;
+    request.onEnded?.();
     this.#goneTimer ??= setTimeout(() => this.#gone(), halfClosedMs);
     this.#goneTimer.unref();
   }

@@ -15,7 +15,8 @@ import { haveLinux } from "../../../tools/harness/host-needs.ts";
 const listenHttp = listenerFor(import.meta.url);
 
 /** Requests blocked in `/wait`, each with the function that releases it. */
-const waiting: { readonly signal: AbortSignal; readonly go: () => void }[] = [];
+const waiting: { readonly request: HttpRequest; readonly signal: AbortSignal; readonly go: () => void }[] =
+  [];
 let arrived: () => void = () => undefined;
 
 const plain = (status: number, body: HttpResponse["body"], headers = {}): HttpResponse => ({
@@ -27,7 +28,7 @@ const plain = (status: number, body: HttpResponse["body"], headers = {}): HttpRe
 async function slowly(request: HttpRequest): Promise<HttpResponse> {
   const { signal } = request;
   await new Promise<void>((resolve) => {
-    waiting.push({ signal, go: resolve });
+    waiting.push({ request, signal, go: resolve });
     signal.addEventListener("abort", () => resolve());
     if (signal.aborted) resolve();
     arrived();
@@ -415,8 +416,10 @@ describe("disconnects", () => {
   test("a half-close aborts the wait, and the response is still sent", async () => {
     const { one, held } = await blocked();
     using _ = one;
+    expect(held.request.hasEnded).toBe(false);
     one.socket.end();
     await aborted(held.signal);
+    expect(held.request.hasEnded).toBe(true);
     expect(bodyOf(await one.closed())).toBe("aborted");
   });
 

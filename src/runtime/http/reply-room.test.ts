@@ -22,7 +22,7 @@ async function leaveUnread(count: number) {
   const served = { count: 0 };
   const app: App = (request) => {
     const running = new RequestJob(slicer, request, {
-      writes: new OpenWrites(),
+      writes: new OpenWrites(undefined, () => Infinity),
       scheduling: defaultScheduling,
     });
     void running.job.reserve();

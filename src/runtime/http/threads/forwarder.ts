@@ -18,6 +18,7 @@ export class Forwarder {
   /** Parts of the streamed body that have arrived and are not yet written. */
   readonly #arrived: (Chunk | undefined | Error)[] = [];
   #wake: (() => void) | undefined;
+  readonly #reportEnd = (): void => this.#send(["ended", this.#id]);
 
   constructor(id: number, send: (message: FromConnection) => void) {
     this.#id = id;
@@ -32,6 +33,8 @@ export class Forwarder {
     const bytes = request.content.peek(inlineBytesMax);
     const body = bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
     this.#send(["request", this.#id, request.text, request.repeat !== undefined, body]);
+    request.onEnded = this.#reportEnd;
+    if (request.hasEnded) this.#reportEnd();
     return new Promise((resolve) => (this.#respond = resolve));
   }
 

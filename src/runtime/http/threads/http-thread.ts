@@ -110,6 +110,7 @@ export class HttpThread {
       case "unreadable":
       case "pull":
       case "sent":
+      case "ended":
       case "aborted":
         return this.#connections.get(message[1])?.receive(message);
 

@@ -72,5 +72,7 @@ export type FromConnection =
   /** Starts a streamed body, or reports the length of a part that has been written. */
   | readonly [kind: "pull", connection: number, writtenLength: number]
   | readonly [kind: "sent", connection: number]
+  /** The client has closed its sending side. */
+  | readonly [kind: "ended", connection: number]
   | readonly [kind: "aborted", connection: number]
   | readonly [kind: "closed", connection: number];

@@ -29,6 +29,7 @@ interface Peer {
 
 export class RemoteConnection {
   readonly peer: Peer;
+  hasEnded = false;
   readonly #deps: RemoteDeps;
   readonly #heads = new RequestHeadParser();
   #abort: AbortController | undefined;
@@ -84,6 +85,9 @@ export class RemoteConnection {
         this.#sent = undefined;
         return;
 
+      case "ended":
+        this.hasEnded = true;
+        return;
       case "aborted":
         return this.#gone();
       case "closed":
@@ -229,6 +233,10 @@ class RemoteRequest extends HeadRequest implements HttpRequest {
 
   get signal(): AbortSignal {
     return this.#connection.signal;
+  }
+
+  get hasEnded(): boolean {
+    return this.#connection.hasEnded;
   }
 
   onSent(sent: () => void): boolean {
