@@ -157,6 +157,27 @@ test.each<[line: string, body: unknown, reply: string]>([
   expect(checks).toHaveBeenCalledTimes(reply === "waiting" ? 1 : 0);
 });
 
+test("the refusal of an oversized chain waits for the quorum", async () => {
+  const { clock, send, checks, observe } = await setUp();
+  const many = <T>(make: (at: number) => T): T[] => Array.from({ length: 200 }, (_, at) => make(at));
+  const Splits = many((at) => ({ Weight: 0.5, Service: `s${at}` }));
+  const Routes = many((at) => ({
+    Match: { HTTP: { PathPrefix: `/p${at}` } },
+    Destination: { Service: "db" },
+  }));
+  await send("PUT config", { Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } });
+  await send("PUT config", { Kind: "service-splitter", Name: "db", Splits });
+
+  const check = Promise.withResolvers<void>();
+  checks.mockReturnValue(check.promise);
+  const call = observe("PUT config", { Kind: "service-router", Name: "web", Routes });
+  await clock.pass(1_000);
+  expect(call.text).toBe("waiting");
+  check.resolve();
+  await clock.pass(10);
+  expect(call.text).toContain("chain");
+});
+
 test("a check that waits for a long command under the lease has no timeout, and uses up none", async () => {
   const { clock, context, checks, observe } = await setUp();
   const check = Promise.withResolvers<void>();
