@@ -54,10 +54,9 @@ export async function withRepairedStores<T>(
   } catch (damage) {
     if (!isDamage(damage)) throw damage;
     const voters = readKnownVoters(dataDir);
-    // A pending recovery means that the others have no copy.
-    if (voters === undefined || voters.length === 0 || hasPeersFile(raft)) {
-      throw refusal(damage, dataDir, voters === undefined);
-    }
+    if (voters === undefined || voters.length === 0) throw refusal(damage, dataDir, voters === undefined);
+    // A pending recovery means that the others may have no copy.
+    if (hasPeersFile(raft)) throw recoveryRefusal(damage, dataDir);
 
     const end = readEndMarker(logFolderOf(raft))?.end;
     const repair = end !== undefined && end.index > 0 ? end : firstEntry;
@@ -100,6 +99,15 @@ export async function openStores(raft: string, deps: StoreDeps, initial?: HardSt
 
 export function openSnapshots(raft: string, { clock, log }: StoreDeps): Promise<SnapshotStore> {
   return openSnapshotStore({ path: join(raft, "snapshots"), codec: snapshotMetaCodec, clock, log });
+}
+
+function recoveryRefusal(damage: StorageError, dataDir: string): StorageError {
+  const sentences = [
+    `${damage.message}. This server cannot apply peers.json to such data, and has changed nothing`,
+    `If another server in that file has its data, delete ${join(dataDir, "raft", "peers.json")} and start again: the leader then sends the data`,
+    `Otherwise restore a backup, or run "proconsul operator recover salvage ${shellWord(dataDir)}" to keep what precedes the damage`,
+  ];
+  return new StorageError("corrupt", sentences.join(". "), { cause: damage });
 }
 
 function refusal(damage: StorageError, dataDir: string, mayHavePeers: boolean): StorageError {
