@@ -115,6 +115,8 @@ function keyWrites(): readonly Scenario[] {
     {
       name: "PUT kv-batch",
       prepare: async (world) => {
+        await world.send("PUT kv-history/rule", { Prefix: "a/" });
+        await world.send("PUT kv-history/rule", { Prefix: "large" });
         made.batch = batchOf(world, "a/");
         await setKeys(world, "a/");
         made.index = (await world.open("GET kv/a/000000?keys")).headers["X-Consul-Index"] ?? "";
