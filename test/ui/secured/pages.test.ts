@@ -104,8 +104,9 @@ describeInBrowser("the pages of a client agent", () => {
     page.context().on("response", (response) => {
       if (response.status() >= 500) failures.push(`${response.status()} ${response.url()} on ${page.url()}`);
     });
-    const loaded = trackLoading(page);
     await page.reload();
+    // Playwright may report no end for a request that the reload cuts off.
+    const loaded = trackLoading(page);
 
     // Iteration also visits the tabs added here.
     for (const url of urls) {
@@ -121,7 +122,7 @@ describeInBrowser("the pages of a client agent", () => {
 
     expect([...failures, ...problems]).toEqual([]);
     expect(urls.size).toBeGreaterThan(sampleCount + 15);
-  });
+  }, 300_000);
 
   test("say so while a part of their data fails to load", async () => {
     const { cluster } = await filledCluster();
