@@ -187,6 +187,20 @@ test("the leader's catalog transaction has no stamp, and drops no listed change"
   expect(replica.history.length).toBe(1);
 });
 
+test("an erasure leaves the values of a rule that keeps them", () => {
+  const replica = new Replica();
+  for (const name of ["kept/a", "kept/a"]) replica.write("set", name);
+  const Value = JSON.stringify({ MaxTotalBytes: mebibyte, Rules: [{ Prefix: "", MaxVersions: 5 }] });
+  const Entry = SystemMetadataEntry.make({ Key: historyLimitsKey, Value });
+  const request = SystemMetadataRequest.make({
+    Op: "upsert",
+    Entry,
+    ErasesRule: { Prefix: "" as ByteString },
+  });
+  replica.apply(encodeCommand(systemMetadataCommand, request));
+  expect(replica.versions("kept/a").map(({ ValueOmitted }) => ValueOmitted)).toEqual([false, false]);
+});
+
 function deleting(count: number, rules: readonly object[]): Replica {
   const replica = new Replica();
   replica.limit(rules);

@@ -40,3 +40,14 @@ test.each([
     ]);
   },
 );
+
+test("a stream resumes across the updates of a check that is still registered", async () => {
+  const world = new HttpWorld();
+  const node = { Node: "n", Address: "127.0.0.1" };
+  for (const Output of ["a", "b", "c"]) {
+    await world.send("PUT catalog/register", { ...node, Check: { CheckID: "c", Name: "c", Output } });
+  }
+  const request = { Topics: [utf8ByteString("checks:any")], Resume: true, MinQueryIndex: 1 };
+  const reply = await world.rpc.call(streamRead, StreamRequest.make({ Datacenter: "dc1", ...request }));
+  expect(reply).toMatchObject({ Snapshot: false, Events: [{}, {}] });
+});

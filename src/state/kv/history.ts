@@ -275,7 +275,7 @@ function* applyNamespaceLimits(scope: Scope, index: number, limits: HistoryLimit
   yield;
 }
 
-/** Erases the earlier values under the rule of a prefix, if that rule only lists changes. */
+/** Erases the earlier values under the rule of a prefix. A rule that keeps values ignores this. */
 export function* eraseListedValues(scope: Scope, prefix: string): SlicedWork<void> {
   const history = kvHistoryLog.write(scope);
   const rule = history.limits.ruleOf(prefix);
