@@ -190,7 +190,7 @@ export class Agent {
       spread:
         deps.userEvents === undefined ? broadcastLocally(alone, datacenter) : broadcastViaServer(deps.rpc),
       services: () => this.state.servicesIn(""),
-      deregister: (event) => void handleDeregisterEvent(this.registrar, deps.log, event),
+      deregister: (event, delay) => void handleDeregisterEvent(this.registrar, deps.log, { ...event, delay }),
       remoteExec: this.#remoteExec(deps),
       newLeader: () => this.serverUp(),
     });
@@ -260,7 +260,8 @@ export class Agent {
 
   /** Fires an event that asks a node's agent to remove a local registration. Rejects with `RpcError`. */
   async requestDeregister(gone: DeregisterTarget, target: EventTarget): Promise<void> {
-    await this.events.fire(buildDeregisterEvent(gone), target);
+    const RequestedAt = Math.floor(this.clock.wallMs());
+    await this.events.fire(buildDeregisterEvent({ ...gone, RequestedAt }), target);
   }
 
   members(pool: PoolChoice = { wan: false }): readonly AgentMember[] {

@@ -9,7 +9,7 @@ import * as codes from "../domain/errors/codes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import { GoRegexp } from "../lib/go/regexp.ts";
-import type { PoolEvent, UserEventPool } from "../ports/user-events.ts";
+import type { EventDelay, PoolEvent, UserEventPool } from "../ports/user-events.ts";
 import {
   decodeUserEvent,
   deregisterEvent,
@@ -76,7 +76,7 @@ export interface EventLogDeps {
   /** Services of this agent. */
   readonly services: () => readonly NodeService[];
   /** Handles an event that asks this agent to remove a registration. */
-  readonly deregister: (event: UserEvent) => void;
+  readonly deregister: (event: UserEvent, delay: EventDelay | undefined) => void;
   /** Handles a remote exec event. Absent if remote exec is disabled. */
   readonly remoteExec?: ((event: UserEvent) => void) | undefined;
   /** Called when a new leader announces itself. */
@@ -106,7 +106,7 @@ export class EventLog {
   }
 
   /** Dispatches a gossip event. */
-  received({ name, payload, lamportTime }: PoolEvent): void {
+  received({ name, payload, lamportTime, delay }: PoolEvent): void {
     const { log, newLeader } = this.#deps;
     if (name === newLeaderEvent) {
       log.info("New leader elected", { payload: new TextDecoder().decode(payload) });
@@ -115,12 +115,12 @@ export class EventLog {
       const event = this.#decode(payload);
       // Servers authorize by the outer name, so the inner one must not be able to bypass that.
       const hasReservedName = event?.Name === deregisterEvent && name !== userEventPrefix + deregisterEvent;
-      if (event !== undefined && !hasReservedName) this.receive({ ...event, LTime: lamportTime });
+      if (event !== undefined && !hasReservedName) this.receive({ ...event, LTime: lamportTime }, delay);
     } else if (name.startsWith(ownPrefix)) log.warn("Unhandled local event", { event: name });
   }
 
   /** Handles or stores a user event if its filters match this agent. */
-  receive(event: UserEvent): void {
+  receive(event: UserEvent, delay?: EventDelay): void {
     const { log } = this.#deps;
     const about = { event_name: event.Name, event_id: event.ID };
     if (event.Version > eventVersion) {
@@ -133,7 +133,7 @@ export class EventLog {
       }
       return this.#deps.remoteExec(event);
     }
-    if (event.Name === deregisterEvent) return this.#deps.deregister(event);
+    if (event.Name === deregisterEvent) return this.#deps.deregister(event, delay);
     log.debug("new event", about);
     this.#events.push(event);
     if (this.#events.length > eventsMax) this.#events.shift();

@@ -48,6 +48,21 @@ describe("a sticky deregistration", () => {
     expect(local.gone).toEqual([...gone]);
   });
 
+  test.each([
+    { delay: undefined, RequestedAt: 5, limits: [Infinity] },
+    { delay: "late", RequestedAt: 5, limits: [5] },
+    { delay: "beforeJoin", RequestedAt: 5, limits: [5] },
+    { delay: "late", RequestedAt: 0, limits: [Infinity] },
+    { delay: "beforeJoin", RequestedAt: 0, limits: [] },
+  ] as const)("spares later registrations if it is delayed: %j", async ({ delay, RequestedAt, limits }) => {
+    const seen: number[] = [];
+    const remove = async (_: string, untilMs: number): Promise<void> => void seen.push(untilMs);
+    const target = { Node: "n", ServiceID: "web", CheckID: "", Namespace: "team", RequestedAt };
+    const event = { ...receivedEvent(buildDeregisterEvent(target).Payload), delay };
+    await handleDeregisterEvent({ removeService: remove, removeCheck: remove }, silentLog, event);
+    expect(seen).toEqual([...limits]);
+  });
+
   test("of a whole node is refused", () => {
     expect(() => buildDeregisterEvent({ Node: "n", ServiceID: "", CheckID: "" })).toThrow(
       "specify a service or a check",

@@ -1,10 +1,15 @@
 /** User event interface of a gossip pool, for the layers above gossip. */
 
+/** Delivery by a push/pull: `late` if this member missed the gossip, `beforeJoin` if it predates the member's join. */
+export type EventDelay = "late" | "beforeJoin";
+
 /** A received event, after deduplication. */
 export interface PoolEvent {
   readonly lamportTime: number;
   readonly name: string;
   readonly payload: Uint8Array;
+  /** Set only for sticky deregistrations, the one kind of event that a join does not skip. */
+  readonly delay?: EventDelay;
 }
 
 export interface UserEventPool {

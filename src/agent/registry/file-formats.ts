@@ -1,4 +1,4 @@
-/** Reads the registrations in the data directory. The JSON is Consul's. */
+/** Reads the registrations in the data directory. The JSON is Consul's, with `RegisteredAt` added. */
 import { localServiceId, localCheckId } from "../../domain/local-ids.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Infer, JsonValue } from "../../wire/schema/codec.ts";
@@ -12,11 +12,15 @@ import { CheckType } from "../../wire/definitions/check.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import type { AgentFileKind, AgentFiles, PersistedFile } from "../files.ts";
 
+/** Unix milliseconds; 0 in the files of Consul and of earlier releases. */
+const RegisteredAt = field(int, { omitEmptyJson: true });
+
 export const PersistedService = struct("persistedService", {
   Token: str,
   Service: ptr(NodeService),
   Source: str,
   LocallyRegisteredAsSidecar: field(bool, { omitEmptyJson: true }),
+  RegisteredAt,
 });
 export type PersistedService = Infer<typeof PersistedService>;
 
@@ -25,6 +29,7 @@ export const PersistedCheck = struct("persistedCheck", {
   ChkType: ptr(CheckType),
   Token: str,
   Source: str,
+  RegisteredAt,
 });
 export type PersistedCheck = Infer<typeof PersistedCheck>;
 

@@ -308,14 +308,18 @@ export class Registrar {
     });
   }
 
-  /** Removes a service if it exists, without an ACL check. */
-  removeService(id: string): Promise<void> {
-    return this.#change(keysWithSidecar(id), undefined, () => this.#writer.removeService(id));
+  /** Removes a service if it was registered by `untilMs`, without an ACL check. */
+  removeService(id: string, untilMs = Infinity): Promise<void> {
+    return this.#change(keysWithSidecar(id), undefined, () => {
+      if (!this.#writer.isRegisteredAfter(serviceKey(id), untilMs)) this.#writer.removeService(id);
+    });
   }
 
-  /** Removes a check if it exists, without an ACL check. */
-  removeCheck(id: string): Promise<void> {
-    return this.#change([checkKey(id)], undefined, () => this.#writer.removeCheck(id));
+  /** Removes a check if it was registered by `untilMs`, without an ACL check. */
+  removeCheck(id: string, untilMs = Infinity): Promise<void> {
+    return this.#change([checkKey(id)], undefined, () => {
+      if (!this.#writer.isRegisteredAfter(checkKey(id), untilMs)) this.#writer.removeCheck(id);
+    });
   }
 
   async setNodeMaintenance(options: MaintenanceOptions): Promise<void> {

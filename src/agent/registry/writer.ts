@@ -24,7 +24,8 @@ import {
   type Persisted,
   type PersistedCheckState,
 } from "./file-formats.ts";
-import type { CheckPlan, ServicePlan } from "./planner.ts";
+import { checkKey, serviceKey } from "./keys.ts";
+import type { CheckPlan, ServicePlan, Source } from "./planner.ts";
 import { sidecarId } from "./sidecar.ts";
 import type { Origin } from "./local-state.ts";
 import { TtlFiles } from "./ttl-files.ts";
@@ -46,6 +47,8 @@ export class Writer {
   readonly #definitions = new Map<string, NodeService>();
   /** `deregister_critical_service_after` by check id. */
   readonly #reapAfterMs = new Map<string, number>();
+  /** Wall-clock time of the latest registration, by the key of a service or check. */
+  readonly #registeredAtMs = new Map<string, number>();
   /** Changes of TTL files and damaged files that the current command waits for. */
   #otherChanges: Promise<void>[] = [];
 
@@ -60,15 +63,29 @@ export class Writer {
 
   /** Records the files that exist at startup. */
   found({ services, checks, states }: Persisted): void {
-    for (const { Service } of services) {
-      if (Service !== null) this.#files.found({ kind: "services", id: localServiceId(Service), owner: "" });
+    for (const { Service, RegisteredAt } of services) {
+      if (Service === null) continue;
+      this.#files.found({ kind: "services", id: localServiceId(Service), owner: "" });
+      this.#registeredAtMs.set(serviceKey(localServiceId(Service)), RegisteredAt);
     }
-    for (const { Check } of checks) {
-      if (Check !== null) {
-        this.#files.found({ kind: "checks", id: localCheckId(Check), owner: localOwnerId(Check) });
-      }
+    for (const { Check, RegisteredAt } of checks) {
+      if (Check === null) continue;
+      this.#files.found({ kind: "checks", id: localCheckId(Check), owner: localOwnerId(Check) });
+      this.#registeredAtMs.set(checkKey(localCheckId(Check)), RegisteredAt);
     }
     for (const state of states) this.ttlFiles.found(state);
+  }
+
+  isRegisteredAfter(key: string, wallMs: number): boolean {
+    return (this.#registeredAtMs.get(key) ?? 0) > wallMs;
+  }
+
+  /** Records and returns the time of a registration. A restored one keeps the time of its file, if that has one. */
+  #stamp(key: string, source: Source): number {
+    const savedMs = source === "disk" ? this.#registeredAtMs.get(key) : undefined;
+    const atMs = savedMs || Math.floor(this.#deps.clock.wallMs());
+    this.#registeredAtMs.set(key, atMs);
+    return atMs;
   }
 
   /** Returns a service as registered. Its row may also have central defaults, and values from the catalog. */
@@ -86,6 +103,7 @@ export class Writer {
     this.#definitions.set(localServiceId(service), service);
     this.#deps.defaults.put(row, { token, fromConfig: source === "config" });
     this.#relabelChecks(row);
+    const RegisteredAt = this.#stamp(serviceKey(localServiceId(service)), source);
     if (source === "config") this.removeServiceFile(localServiceId(service));
     if (source !== "api") return;
     const { LocallyRegisteredAsSidecar } = service;
@@ -94,6 +112,7 @@ export class Writer {
       Service: service,
       Source: "remote",
       LocallyRegisteredAsSidecar,
+      RegisteredAt,
     });
     this.#files.write({ kind: "services", id: localServiceId(service), owner: "" }, text);
   }
@@ -138,9 +157,16 @@ export class Writer {
     if (last === undefined || isReplaced) this.#awaitTtlFile(id);
 
     this.identify(id, owner);
+    const RegisteredAt = this.#stamp(checkKey(id), source);
     if (source === "config") this.removeCheckFile(id, owner);
     if (source !== "api") return;
-    const text = PersistedCheck.json({ Check: check, ChkType: type ?? null, Token: token, Source: "remote" });
+    const text = PersistedCheck.json({
+      Check: check,
+      ChkType: type ?? null,
+      Token: token,
+      Source: "remote",
+      RegisteredAt,
+    });
     this.#files.write({ kind: "checks", id, owner }, text);
   }
 
@@ -176,6 +202,7 @@ export class Writer {
     for (const id of this.withSidecar(serviceId)) {
       defaults.forget(id);
       this.#definitions.delete(id);
+      this.#registeredAtMs.delete(serviceKey(id));
       state.removeService(id, token);
       this.removeServiceFile(id);
       for (const check of state.checksOf(id, false)) this.removeCheck(localCheckId(check), token);
@@ -188,6 +215,7 @@ export class Writer {
     const removal = this.unidentified.get(id)?.name?.remove();
     if (removal !== undefined) this.#otherChanges.push(removal);
     this.unidentified.delete(id);
+    this.#registeredAtMs.delete(checkKey(id));
     this.#stopRunner(id);
     state.removeCheck(id, token);
     this.ttlFiles.remove(id);

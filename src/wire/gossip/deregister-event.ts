@@ -7,11 +7,14 @@ export interface Removal {
   readonly ServiceID: string;
   readonly CheckID: string;
   readonly Namespace?: string;
+  /** Time of the request in Unix milliseconds. Older agents omit and ignore it. */
+  readonly RequestedAt?: number;
 }
 
 /** Nests a removal in a namespace, so that an older agent finds no ID, and keeps its service of the same ID. */
-export function encodeRemoval({ ServiceID, CheckID, Namespace }: Removal): Uint8Array {
-  const payload = Namespace ? { Scoped: { ServiceID, CheckID, Namespace } } : { ServiceID, CheckID };
+export function encodeRemoval({ ServiceID, CheckID, Namespace, RequestedAt }: Removal): Uint8Array {
+  const fields = { ServiceID, CheckID, RequestedAt };
+  const payload = Namespace ? { Scoped: { ...fields, Namespace } } : fields;
   return new TextEncoder().encode(JSON.stringify(payload));
 }
 
@@ -33,6 +36,7 @@ export function decodeRemoval(payload: Uint8Array | null): Removal {
     ServiceID = "",
     CheckID = "",
     Namespace = "",
+    RequestedAt,
   } = (scoped ?? { ...plain, Namespace: "" }) as Record<string, unknown>;
   if (typeof ServiceID !== "string" || typeof CheckID !== "string") {
     throw new DecodeError("IDs must be strings");
@@ -45,6 +49,7 @@ export function decodeRemoval(payload: Uint8Array | null): Removal {
     ServiceID: ServiceID.toWellFormed(),
     CheckID: CheckID.toWellFormed(),
     ...(Namespace !== "" && { Namespace }),
+    ...(typeof RequestedAt === "number" && { RequestedAt }),
   };
 }
 

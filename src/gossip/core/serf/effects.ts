@@ -14,6 +14,7 @@ import type { MonotonicMs } from "../../../lib/clock.ts";
 import type { LogLevel } from "../../../lib/log.ts";
 import type { KeyOperationKind, KeyringResult, KeyringCall } from "../../../ports/keyring-pool.ts";
 import type { MemberEvent } from "../../../ports/members.ts";
+import type { EventDelay } from "../../../ports/user-events.ts";
 import type { NetAddress } from "../../../lib/net.ts";
 import type { LamportTime } from "./lamport-time.ts";
 
@@ -22,6 +23,7 @@ export interface ReceivedUserEvent {
   readonly lamportTime: LamportTime;
   readonly name: string;
   readonly payload: Uint8Array;
+  readonly delay?: EventDelay;
 }
 
 /** An application query whose filters match this node. Responding with `Serf.respond(query, payload)` is optional. */

@@ -5,6 +5,7 @@
  */
 import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
+import type { EventDelay } from "../../../ports/user-events.ts";
 import type {
   SerfMessage,
   SerfUserEvent,
@@ -18,7 +19,10 @@ import { DedupWindow } from "./dedup-window.ts";
 import type { LamportTime } from "./lamport-time.ts";
 import { userEventBytesLimit } from "./options.ts";
 
-type UserEvent = Extract<SerfMessage, { kind: "userEvent" }>;
+type UserEvent = Extract<SerfMessage, { kind: "userEvent" }> & { readonly delay?: EventDelay };
+
+/** Serf name of `deregisterEvent`, which must reach an agent that was down. */
+const stickyName = "consul:event:_proconsul_deregister";
 
 export class EventChannel {
   readonly channel: Channel<UserEvent>;
@@ -36,9 +40,9 @@ export class EventChannel {
     this.channel = new Channel<UserEvent>(queues, {
       queue: "event",
       admit: ({ body }, clock) => this.window.admit(body, clock),
-      deliver: ({ body: { LTime, Name, Payload } }) => {
+      deliver: ({ body: { LTime, Name, Payload }, delay }) => {
         const event = { lamportTime: LTime as LamportTime, name: Name, payload: copyBytes(Payload) };
-        context.push({ kind: "userEvent", event });
+        context.push({ kind: "userEvent", event: delay === undefined ? event : { ...event, delay } });
         return true;
       },
     });
@@ -68,10 +72,13 @@ export class EventChannel {
     return this.window.slots.map((slot) => slot && { LTime: slot.time, Events: slot.items });
   }
 
-  /** Delivers the new ones among a peer's recent events, without gossiping them. */
-  merge(recent: readonly (UserEvents | null)[]): void {
+  /** Delivers the new ones among a peer's recent events, without gossiping them. Before a join, only sticky ones. */
+  merge(recent: readonly (UserEvents | null)[], delay: EventDelay): void {
     for (const { LTime, Events } of recent.filter((slot) => slot !== null)) {
-      for (const body of Events ?? []) this.channel.apply(userEvent(LTime, body));
+      for (const body of Events ?? []) {
+        if (body.Name === stickyName) this.channel.apply({ ...userEvent(LTime, body), delay });
+        else if (delay === "late") this.channel.apply(userEvent(LTime, body));
+      }
     }
   }
 }

@@ -208,7 +208,7 @@ export class Serf implements SwimDelegate {
 
   // Commands. A returned string is an error message.
 
-  /** Precedes SWIM's join. With `ignoreOld`, the pool's earlier user events are not delivered. */
+  /** Precedes SWIM's join. With `ignoreOld`, the pool's earlier user events are skipped, except sticky ones. */
   beginJoin(ignoreOld: boolean): string | undefined {
     if (this.state !== "running") return "Serf can't Join after Leave or Shutdown";
     if (ignoreOld) this.#joinsIgnoringOld += 1;
@@ -349,8 +349,11 @@ export class Serf implements SwimDelegate {
     this.#queries.channel.advancePast(state.QueryLTime - 1);
 
     this.#intents.merge(state);
-    if (join && this.#joinsIgnoringOld > 0) this.#events.window.ignoreBefore(state.EventLTime);
-    this.#events.merge(state.Events ?? []);
+    if (join && this.#joinsIgnoringOld > 0) {
+      this.#events.merge(state.Events ?? [], "beforeJoin");
+      this.#events.window.ignoreBefore(state.EventLTime);
+    }
+    this.#events.merge(state.Events ?? [], "late");
   }
 
   // SWIM's delegate: nodes

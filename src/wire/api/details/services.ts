@@ -77,7 +77,7 @@ export const ownershipDetails = `\`Why\` and \`Advice\` explain the result in wo
 | \`catalog\` | a direct catalog write; there is no agent with that name |`;
 
 export const stickyDetails = `\`sticky\` also needs \`operator:write\`, and permission to fire the event \`_proconsul_deregister\`.
-An unreachable agent receives the event when it returns, if other members still have it.`;
+An unreachable agent receives the event when it returns, if other members still have it, and keeps a later registration.`;
 
 export const nodeSummaryDetails = `In a summary, \`LastTransition\` is when the node entered the status of its worst check.
 \`AgentStatus\` is the agent's status in gossip: \`critical\` when the node is unreachable. Nodes without an agent have
