@@ -128,8 +128,8 @@ describeInBrowser("service mesh pages", () => {
     await writer.getByRole("radio", { name: "HTTP rules (L7)" }).check();
     await writer.getByText("Saving applies these rules to every request at once: web → api").waitFor();
     await writer.getByLabel("Path starts with").fill("/v1/");
-    await writer.getByRole("textbox", { name: "Methods" }).fill("get");
-    await writer.getByRole("button", { name: "Add header" }).click();
+    await writer.getByRole("textbox", { name: "Methods" }).first().fill("get");
+    await writer.getByRole("button", { name: "Add header" }).first().click();
     await writer.getByRole("textbox", { name: "Header" }).fill("x-user");
     await writer.getByRole("textbox", { name: "Value" }).fill("1");
     expect(await accessibilityViolations(writer)).toEqual([]);

@@ -24,7 +24,7 @@ import { tokenSelf, type OwnToken } from "../../../client/acl/acl.ts";
 import type { ReadOptions } from "../../../client/http/http-client.ts";
 import type { AgentApi, Source } from "../live.ts";
 import { call } from "../../../client/http/api.ts";
-import { listOf, type Read } from "../../../client/json/reader.ts";
+import { listOf, text, type Read } from "../../../client/json/reader.ts";
 import { readerOf } from "../../../client/json/derive.ts";
 
 /** Creates a polled source. ACL changes have no stream topic, because they are not public. */
@@ -90,14 +90,27 @@ export function authMethodOf(key: string): Source<AclAuthMethod> {
 /** ID of a policy or role that others link to. */
 export type UserLink = { readonly policy: string } | { readonly role: string };
 
-export function tokensWith(link: UserLink): Source<readonly AclToken[]> {
-  return polled<readonly AclToken[]>(`tokens with ${JSON.stringify(link)}`, async (agent, options) =>
-    (await aclTokensWith(agent, link, options)).map(withoutSecret),
-  );
+export interface LinkUsers {
+  readonly roles: readonly AclRole[];
+  /** Each token once. `role` names the role through which it has the policy; "" for a direct link. */
+  readonly tokens: readonly { readonly token: AclToken; readonly role: string }[];
 }
 
-export function rolesWith(link: UserLink): Source<readonly AclRole[]> {
-  return polled(`roles with ${JSON.stringify(link)}`, async (agent, options) =>
-    "policy" in link ? aclRolesWith(agent, link.policy, options) : [],
-  );
+export function usersOf(link: UserLink): Source<LinkUsers> {
+  return polled<LinkUsers>(`users of ${JSON.stringify(link)}`, async (agent, options) => {
+    const holders = "policy" in link ? await aclRolesWith(agent, link.policy, options) : [];
+    const list = async (wanted: UserLink, role: string): Promise<LinkUsers["tokens"]> =>
+      (await aclTokensWith(agent, wanted, options)).map((token) => ({ token: withoutSecret(token), role }));
+
+    const lists = await Promise.all([
+      list(link, ""),
+      ...holders.map(({ ID, Name }) => list({ role: ID }, Name)),
+    ]);
+    const byAccessor = Map.groupBy(lists.flat(), ({ token }) => token.AccessorID);
+    return { roles: holders, tokens: [...byAccessor.values()].flatMap(([first]) => first ?? []) };
+  });
 }
+
+export const datacenterNames = polled("datacenters", (agent) =>
+  call(agent, "GET /v1/catalog/datacenters", { to: listOf(text) }),
+);

@@ -138,6 +138,10 @@ function unhealthyServices(
     const health = instances.map((instance) => instance.health).toSorted(compareStatuses)[0] ?? "unknown";
     const affected = instances.filter((instance) => instance.health === health);
 
+    // A drain often answers a failure, which stays its cause.
+    const isCause = (check: Check): boolean =>
+      healthOfCheck(check) === health || (health === "drained" && healthOfCheck(check) === "critical");
+
     const service = known.get(name);
     const status = statuses.get(name);
     // Includes instances that fail with their node.
@@ -150,9 +154,7 @@ function unhealthyServices(
       health,
       count,
       total: Math.max(service?.InstanceCount ?? 0, count),
-      faults: groupFaults(
-        affected.flatMap(({ of }) => of.filter((check) => healthOfCheck(check) === health)),
-      ),
+      faults: groupFaults(affected.flatMap(({ of }) => of.filter(isCause))),
       sinceMs: earliest(affected.map(({ sinceMs }) => sinceMs)),
       isOutage: status?.isDown ?? false,
       lost: [],

@@ -87,6 +87,11 @@ export function compareChecks(one: Check, other: Check): number {
   );
 }
 
+/** Returns the oldest failing check, also if a drain or maintenance determines the status. */
+export function failingCheckOf(checks: readonly Check[]): Check | undefined {
+  return checks.filter((check) => isFailing(healthOfCheck(check))).toSorted(compareChecks)[0];
+}
+
 /** Aggregated status of an instance or node. */
 export interface Verdict {
   readonly health: HealthStatus;

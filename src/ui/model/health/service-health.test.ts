@@ -18,6 +18,11 @@ test.each<[string, Check[], string]>([
   ["down", [check(), check(second)], "critical 2 down"],
   ["drained", [drain], "drained 1"],
   ["failing beside a drain", [drain, check(second)], "critical 1 down"],
+  [
+    "wholly drained",
+    [drain, { ...drain, ...second, CheckID: "_service_maintenance:web-2:drain" }],
+    "drained 2 down",
+  ],
   ["in maintenance", [maintenance], "maintenance 1"],
   ["failing on a node in maintenance", [check(), nodeMaintenance], "maintenance 1"],
   ["failing beside maintenance", [maintenance, check(second)], "critical 1 down"],

@@ -19,7 +19,7 @@ export interface ServiceStatus extends Verdict {
   /** Number of instances in maintenance, which the agent counts as critical. */
   readonly maintainedCount: number;
   readonly drainedCount: number;
-  /** True if the service fails and no instance can serve requests. */
+  /** True if no instance can serve requests, unless all are in maintenance. */
   readonly isDown: boolean;
 }
 
@@ -124,6 +124,9 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
     warning: warnedCount,
   };
 
+  // Beside a warning, one instance still serves.
+  const outCount = health === "warning" ? 0 : failingCount + drainedCount;
+
   return {
     name: summary.Name,
     health,
@@ -133,6 +136,6 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
     total,
     maintainedCount,
     drainedCount,
-    isDown: failingCount > 0 && total > 0 && failingCount + maintainedCount + drainedCount >= total,
+    isDown: outCount > 0 && total > 0 && outCount + maintainedCount >= total,
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { parseUserObject } from "../../../client/json/user-json.ts";
-import { renderEntry, withSecretsOf } from "./entry-text.ts";
+import { renderEntry, withSecretsOf, unknownProtocols } from "./entry-text.ts";
 
 const own = { Kind: "inline-certificate", Name: "c", PrivateKey: "secret", Later: { Big: 2n ** 63n - 1n } };
 const stored = { ...own, ModifyIndex: 7 };
@@ -13,4 +13,14 @@ test("an entry survives the editor with unknown members, large integers and its 
 
 test("a typed key replaces the stored one", () => {
   expect(withSecretsOf(stored, { PrivateKey: "new" })).toEqual({ PrivateKey: "new" });
+});
+
+test.each([
+  [{ Kind: "service-defaults", Protocol: "htp" }, ["htp"]],
+  [{ Kind: "service-defaults", Protocol: "HTTP2", Meta: { protocol: "x" } }, []],
+  [{ kind: "service-defaults", upstream_config: { overrides: [{ protocol: "h2" }] } }, ["h2"]],
+  [{ Kind: "proxy-defaults", Config: { protocol: "https" } }, ["https"]],
+  [{ Kind: "mesh", Protocol: "htp" }, []],
+])("finds the unknown protocols of %j", (entry, expected) => {
+  expect(unknownProtocols(entry)).toEqual(expected);
 });

@@ -24,6 +24,28 @@ export function withSecretsOf(stored: JsonRecord, edited: JsonRecord): JsonRecor
   return edited["PrivateKey"] === hidden ? { ...edited, PrivateKey: stored["PrivateKey"] } : edited;
 }
 
+/** Returns a member, whatever the case and the underscores of its name. */
+function memberOf(value: unknown, name: string): unknown {
+  const members = typeof value === "object" && value !== null ? Object.entries(value) : [];
+  return members.find(([given]) => given.replaceAll("_", "").toLowerCase() === name)?.[1];
+}
+
+/** Returns the protocols of a defaults entry that the servers accept, but that proxies treat as TCP. */
+export function unknownProtocols(entry: JsonRecord): readonly string[] {
+  if (!["service-defaults", "proxy-defaults"].includes(String(memberOf(entry, "kind")))) return [];
+  const upstreams = memberOf(entry, "upstreamconfig");
+  const holders = [
+    entry,
+    memberOf(entry, "config"),
+    memberOf(upstreams, "defaults"),
+    memberOf(upstreams, "overrides"),
+  ];
+  const named = holders.flat().map((holder) => memberOf(holder, "protocol"));
+  return [...new Set(named)].filter(
+    (name): name is string => typeof name === "string" && !/^(?:tcp|http|http2|grpc)?$/iu.test(name),
+  );
+}
+
 /** Returns the permission that writing an entry requires. */
 export function writePermission({
   kind,

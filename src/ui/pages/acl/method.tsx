@@ -7,6 +7,7 @@ import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text as editorText } from "./editor-text.ts";
 import { firstMethod, methodDraftOf, parseMethodDraft } from "../../model/acl/method-draft.ts";
+import { requireTtl } from "../../model/acl/ttl.ts";
 import { text } from "./method-text.ts";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { RuleList } from "./rule-list.tsx";
@@ -70,11 +71,15 @@ function MethodForm({ row }: { readonly row?: AclAuthMethod }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
   const loginEnd = new URL(router.href({ page: "loginEnd" }), location.origin).href;
+  const { malformedTtl } = useText(editorText);
   const openSaved = useOpenSaved();
   const isNew = row === undefined;
 
   const apply = (stored: AclAuthMethod, { json }: { readonly json: string }): AclAuthMethod => {
     const edited = parseMethodDraft(json, stored, words.notJson);
+    // The API also takes a number of nanoseconds.
+    if (typeof edited.MaxTokenTTL === "string") requireTtl(edited.MaxTokenTTL, malformedTtl);
+
     const isMoved =
       edited.Namespace !== "" && foldNamespace(edited.Namespace) !== foldNamespace(stored.Namespace);
     if (!isNew && (isMoved || (edited.Name || stored.Name) !== stored.Name)) {

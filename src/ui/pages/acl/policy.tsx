@@ -1,5 +1,6 @@
 /** Page for one policy: its rules, and the tokens and roles that use it. */
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import type { AclPolicy } from "../../../client/acl/rows.ts";
 import { policyOf } from "../../data/sources/access.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
@@ -10,13 +11,12 @@ import { text as editorText } from "./editor-text.ts";
 import { TextField } from "../../parts/rows/text-field.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { RuleEditor } from "./rule-editor.tsx";
-import { UsedBy, type Users, useUsers } from "./used-by.tsx";
 import { aclWrite } from "./permission.ts";
 import { DeleteButton } from "../../writes/delete-button.tsx";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
-import { reviewOf } from "./review.tsx";
+import { reviewOf, UsedBy, type Users } from "./review.tsx";
 import { renderRules } from "../../model/acl/grants.ts";
 import { policy } from "../../writers/acl.ts";
 
@@ -25,14 +25,16 @@ const text = messages({
     create: "New policy",
     datacenters: "Datacenters",
     datacentersWhy: "Leave empty to apply in all datacenters.",
-    deleteWhy: "Tokens and roles lose this policy's permissions immediately.",
+    deleteWhy:
+      "Its users lose its rules, so what it denies may become allowed. Agents may apply cached rules for acl.policy_ttl, by default 30 seconds.",
     builtIn: "Built-in policy. Its rules cannot be edited.",
   },
   zh: {
     create: "新建策略",
     datacenters: "数据中心",
     datacentersWhy: "留空表示在所有数据中心生效。",
-    deleteWhy: "令牌和角色会立即失去此策略的权限。",
+    deleteWhy:
+      "其使用者将失去这些规则，因此它所拒绝的操作可能变为允许。Agent 可能在 acl.policy_ttl（默认 30 秒）内继续使用缓存的规则。",
     builtIn: "内置策略，其规则不可编辑。",
   },
 });
@@ -65,7 +67,8 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(policyOf(id));
-  const users = useUsers({ policy: id });
+  const [isUnused, setIsUnused] = useState(false);
+  const users = { link: { policy: id }, isUnused };
   const row = live.value.value;
   const isBuiltIn = /^0{8}-0{4}-0{4}-0{4}-0{11}/u.test(id);
 
@@ -104,7 +107,7 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
           )
         }
       </RowPage>
-      <UsedBy link={users.link} />
+      <UsedBy link={users.link} onUnused={setIsUnused} />
     </>
   );
 }

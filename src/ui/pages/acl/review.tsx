@@ -2,8 +2,17 @@
 import type { JSX } from "preact";
 import { useText } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
-import { UsedBy, type Users } from "./used-by.tsx";
+import type { UserLink } from "../../data/sources/access.ts";
+import { lazy } from "../../parts/lazy.ts";
 import { LazyLineDifference } from "../../writes/edit-form.tsx";
+
+export const UsedBy = lazy(async () => (await import("./used-by.tsx")).UsedBy);
+
+export interface Users {
+  readonly link: UserLink;
+  /** True only once it is certain. */
+  readonly isUnused: boolean;
+}
 
 /**
  * Returns the review for `EditForm`, or undefined if the permissions stay the same or are known to be unused. A token
@@ -15,8 +24,7 @@ export function reviewOf(change: {
   readonly users?: Users | undefined;
 }): JSX.Element | undefined {
   const { before, after, users } = change;
-  const isUnused = users?.tokens?.length === 0 && users.roles?.length === 0;
-  return before === after || isUnused ? undefined : <Review {...change} />;
+  return before === after || users?.isUnused === true ? undefined : <Review {...change} />;
 }
 
 function Review({ before, after, users }: Parameters<typeof reviewOf>[0]): JSX.Element {

@@ -1,5 +1,6 @@
 /** Page for one role and the tokens that use it. */
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import type { AclRole } from "../../../client/acl/rows.ts";
 import { roleOf } from "../../data/sources/access.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
@@ -9,20 +10,19 @@ import { messages } from "../../text/language.ts";
 import { text as editorText } from "./editor-text.ts";
 import { TextField } from "../../parts/rows/text-field.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
-import { UsedBy, type Users, useUsers } from "./used-by.tsx";
 import { aclWrite } from "./permission.ts";
 import { DeleteButton } from "../../writes/delete-button.tsx";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { GrantFields, useIdentityParsing } from "./grant-fields.tsx";
-import { reviewOf } from "./review.tsx";
+import { reviewOf, UsedBy, type Users } from "./review.tsx";
 import { grantDraftOf, grantsOfDraft, renderGrants, renderStoredGrants } from "../../model/acl/grants.ts";
 import { role } from "../../writers/acl.ts";
 
 const text = messages({
-  en: { create: "New role", deleteWhy: "Tokens lose this role's permissions immediately." },
-  zh: { create: "新建角色", deleteWhy: "令牌会立即失去此角色的权限。" },
+  en: { create: "New role", deleteWhy: "Its users lose its rules, so what it denies may become allowed." },
+  zh: { create: "新建角色", deleteWhy: "其使用者将失去这些规则，因此它所拒绝的操作可能变为允许。" },
 });
 
 const blank: AclRole = {
@@ -55,7 +55,8 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(roleOf(id));
-  const users = useUsers({ role: id });
+  const [isUnused, setIsUnused] = useState(false);
+  const users = { link: { role: id }, isUnused };
   const row = live.value.value;
 
   return (
@@ -80,7 +81,7 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
       >
         {(stored) => <RoleForm row={stored} users={users} />}
       </RowPage>
-      <UsedBy link={users.link} />
+      <UsedBy link={users.link} onUnused={setIsUnused} />
     </>
   );
 }

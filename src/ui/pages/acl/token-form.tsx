@@ -17,6 +17,7 @@ import {
   renderStoredGrants,
   type GrantDraft,
 } from "../../model/acl/grants.ts";
+import { requireTtl } from "../../model/acl/ttl.ts";
 import { token } from "../../writers/acl.ts";
 import { LinkPicker } from "./link-picker.tsx";
 import { roles } from "../../data/sources/access.ts";
@@ -71,7 +72,7 @@ export function TokenForm({ row = blank }: { readonly row?: AclToken }): JSX.Ele
       ...grantsOfDraft(fields, parsing),
       Roles: fields.Roles,
       Local: fields.Local,
-      ExpirationTTL: fields.lifetime.trim(),
+      ExpirationTTL: requireTtl(fields.lifetime.trim(), common.malformedTtl),
     }),
     onCreated: useOpenNewToken(),
   });

@@ -6,6 +6,7 @@ import type { AclPolicy, AclRole, ExpandedAclToken } from "../../../client/acl/r
 import { templateLabel, templateLabelOf } from "../../../client/acl/templates.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { ErrorMessage } from "../../parts/error-message.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderNode, renderService } from "../../model/acl/identities.ts";
 import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
@@ -28,12 +29,16 @@ export function TokenPermissions({ token }: { readonly token: ExpandedAclToken }
               policy={policy}
               identity={identityOf(policy, [token, ...roles])}
               roles={roles.filter((role) => grants(role, policy))}
+              isInherited={isInherited(token, policy)}
             />
           </li>
         ))}
       </ul>
       <p class="quiet">{words.standard(token.AgentACLDefaultPolicy)}</p>
-      <PermissionTest accessor={token.AccessorID} />
+      <PermissionTest
+        accessor={token.AccessorID}
+        version={JSON.stringify({ ...token, ResolvedByAgent: "" })}
+      />
     </section>
   );
 }
@@ -44,6 +49,12 @@ function grants({ Policies, TemplatedPolicies }: AclRole, policy: AclPolicy): bo
     Policies.some(({ ID }) => ID === policy.ID) ||
     TemplatedPolicies.some((one) => templateLabel(one) === template)
   );
+}
+
+function isInherited(token: ExpandedAclToken, policy: AclPolicy): boolean {
+  const { NamespaceDefaultPolicyIDs: policyIds = [], NamespaceDefaultRoleIDs: roleIds = [] } = token;
+  const isDefault = (role: AclRole): boolean => roleIds.includes(role.ID) && grants(role, policy);
+  return policyIds.includes(policy.ID) || (token.ExpandedRoles ?? []).some(isDefault);
 }
 
 /** Returns the identity behind a synthetic policy, or undefined for a regular policy. */
@@ -64,43 +75,66 @@ function PolicyRules({
   policy,
   identity,
   roles,
+  isInherited: inherits,
 }: {
   readonly policy: AclPolicy;
   readonly identity: string | undefined;
   readonly roles: readonly AclRole[];
+  /** True for a default of the token's namespace. Such a policy is stored in the default namespace. */
+  readonly isInherited: boolean;
 }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
-  const { ID, Name, Rules } = policy;
+  const { ID, Name, Rules, Datacenters = [] } = policy;
+  const { datacenter } = router.address.value;
   const template = templateLabelOf(policy);
   const title = identity === undefined ? Name : words.identity(identity);
+  const route = { page: "accessItem", tab: "policies", id: ID } as const;
+  const notes = [...roles.map((role) => words.byRole(role.Name)), ...(inherits ? [words.inherited] : [])];
 
   return (
     <details class="check">
       <summary>
         <span class="check-name">{template === undefined ? title : words.template(template)}</span>
-        <span class="quiet">{roles.map((role) => words.byRole(role.Name)).join(" · ")}</span>
+        <span class="quiet">{notes.join(" · ")}</span>
+        {Datacenters.length === 0 || Datacenters.includes(datacenter) ? null : (
+          <StatusBadge state="unknown" label={words.notHere(datacenter, Datacenters.join(", "))} />
+        )}
       </summary>
       <pre class="output" tabIndex={0}>
         {Rules}
       </pre>
       {identity === undefined ? (
-        <a href={router.href({ page: "accessItem", tab: "policies", id: ID })}>{words.open}</a>
+        <a href={router.hrefIn(datacenter, route, inherits ? "" : undefined)}>{words.open}</a>
       ) : null}
     </details>
   );
 }
 
-/** Tests a permission on the agent, which returns the matching or missing rule. */
-function PermissionTest({ accessor }: { readonly accessor: string }): JSX.Element {
+/** Asks the agent for the matching or missing rule. `version` changes with the token's rules. */
+function PermissionTest({
+  accessor,
+  version,
+}: {
+  readonly accessor: string;
+  readonly version: string;
+}): JSX.Element {
   const words = useText(text);
   const { live } = useUi();
   const serverErrorText = useServerErrorText();
   const [right, setRight] = useState("key:write");
   const [name, setName] = useState("");
-  const [response, setResponse] = useState<AclExplanation | string>("");
+  const [answer, setAnswer] = useState<{
+    readonly question: string;
+    readonly response: AclExplanation | string;
+  }>();
+
+  // A verdict holds only for the question and the rules that it was given for.
+  const question = JSON.stringify([right, name, version]);
+  const response = answer?.question === question ? answer.response : "";
 
   const ask = (): void => {
+    const setResponse = (given: AclExplanation | string): void => setAnswer({ question, response: given });
     explainAcl(live.agent, { kind: "right", right, name, isPrefix: false, accessor }).then(
       setResponse,
       (error: unknown) => setResponse(serverErrorText(error)),

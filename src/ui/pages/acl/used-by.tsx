@@ -1,34 +1,87 @@
-/** Lists the tokens and roles that use a policy or role. */
+/** Lists the tokens, roles and namespaces that use a policy or role. */
 import type { JSX } from "preact";
-import type { AclRole, AclToken } from "../../../client/acl/rows.ts";
+import { useEffect } from "preact/hooks";
+import { defaultNamespace, foldNamespace } from "../../../domain/namespaces.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
-import { rolesWith, tokensWith, type UserLink } from "../../data/sources/access.ts";
+import { datacenterNames, usersOf, type LinkUsers, type UserLink } from "../../data/sources/access.ts";
+import { namespaces } from "../../data/sources/namespaces.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
+import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 
-/** A list is undefined while it loads, or if it is not readable. */
-export interface Users {
+interface Users extends LinkUsers {
+  readonly isLoaded: boolean;
+  /** Namespaces that have it as a default, also through a role. */
+  readonly defaultIn: readonly string[];
+  /** Kinds of users that the lists may lack. */
+  readonly gaps: readonly ("hiddenNamespaces" | "otherDatacenters")[];
+}
+
+function useUsers(link: UserLink): Users {
+  const found = useLive(usersOf(link)).value.value;
+  const datacenters = useLive(datacenterNames).value.value;
+  const live = useLive(namespaces({ withUsage: false }));
+  const seesAll = useDisabledReason({ Resource: "operator", Access: "read" }) === undefined;
+  const canBeDefault = foldNamespace(useUi().router.namespace) === "";
+
+  const { roles = [], tokens = [] } = found ?? {};
+  const ids = new Set(["policy" in link ? link.policy : link.role, ...roles.map(({ ID }) => ID)]);
+  const defaultIn = (live.value.value ?? [])
+    .filter(({ ACLs }) => [...ACLs.PolicyDefaults, ...ACLs.RoleDefaults].some(({ ID }) => ids.has(ID)))
+    .map(({ Name }) => Name);
+
+  // Consul's community edition has no namespaces.
+  const { problem } = live.freshness.value;
+  const isListed = problem === undefined ? seesAll : ["missing", "absent"].includes(problem.kind);
+  return {
+    isLoaded: found !== undefined && (live.value.value ?? problem) !== undefined,
+    roles,
+    tokens,
+    defaultIn,
+    gaps: [
+      ...(canBeDefault && !isListed ? (["hiddenNamespaces"] as const) : []),
+      ...((datacenters?.length ?? 0) > 1 ? (["otherDatacenters"] as const) : []),
+    ],
+  };
+}
+
+/** Reports if it is certain that nothing uses the policy or role. */
+function isUnused({ isLoaded, roles, tokens, defaultIn, gaps }: Users): boolean {
+  return isLoaded && [roles, tokens, defaultIn, gaps].every(({ length }) => length === 0);
+}
+
+/** Renders nothing until the users are known. */
+export function UsedBy({
+  link,
+  onUnused,
+}: {
   readonly link: UserLink;
-  readonly tokens: readonly AclToken[] | undefined;
-  readonly roles: readonly AclRole[] | undefined;
-}
-
-export function useUsers(link: UserLink): Users {
-  return { link, tokens: useLive(tokensWith(link)).value.value, roles: useLive(rolesWith(link)).value.value };
-}
-
-/** Renders nothing until the tokens are known. */
-export function UsedBy({ link }: { readonly link: UserLink }): JSX.Element | null {
-  const { tokens, roles = [] } = useUsers(link);
+  readonly onUnused?: (isUnused: boolean) => void;
+}): JSX.Element | null {
+  const users = useUsers(link);
+  const hasNoUsers = isUnused(users);
+  useEffect(() => onUnused?.(hasNoUsers), [hasNoUsers]);
   const words = useText(text);
   const { router } = useUi();
-  if (tokens === undefined) return null;
+  if (!users.isLoaded) return null;
 
-  const users = [
-    ...roles.map(({ ID, Name }) => ({ tab: "roles", what: words.role, id: ID, name: Name })),
-    ...tokens.map(({ AccessorID, Name, Description }) => ({
-      tab: "tokens",
-      what: words.token,
+  const hrefOf = (tab: string, id: string): string => router.href({ page: "accessItem", tab, id });
+  const rows = [
+    ...users.defaultIn.map((name) => ({
+      href: router.href({ page: "namespaces" }),
+      what: words.namespace,
+      id: name,
+      name,
+    })),
+    ...users.roles.map(({ ID, Name }) => ({
+      href: hrefOf("roles", ID),
+      what: words.role,
+      id: ID,
+      name: Name,
+    })),
+    ...users.tokens.map(({ token: { AccessorID, Name, Description }, role }) => ({
+      href: hrefOf("tokens", AccessorID),
+      what: role === "" ? words.token : words.tokenByRole(role),
       id: AccessorID,
       name: Name || Description || AccessorID,
     })),
@@ -37,15 +90,20 @@ export function UsedBy({ link }: { readonly link: UserLink }): JSX.Element | nul
   return (
     <section class="part">
       <h2>{words.usedBy}</h2>
-      {users.length === 0 ? <p class="quiet">{words.nobody}</p> : null}
+      {users.defaultIn.includes(defaultNamespace) ? <p class="page-alert">{words.anonymous}</p> : null}
+      {hasNoUsers ? <p class="quiet">{words.nobody}</p> : null}
       <ul class="users">
-        {users.map(({ tab, what, id, name }) => (
+        {rows.map(({ href, what, id, name }) => (
           <li key={id}>
-            <a href={router.href({ page: "accessItem", tab, id })}>{name}</a>{" "}
-            <span class="quiet">{what}</span>
+            <a href={href}>{name}</a> <span class="quiet">{what}</span>
           </li>
         ))}
       </ul>
+      {users.gaps.map((gap) => (
+        <p key={gap} class="quiet">
+          {words[gap]}
+        </p>
+      ))}
     </section>
   );
 }

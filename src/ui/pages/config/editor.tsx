@@ -1,11 +1,12 @@
 /** Text editor for config entries. The servers validate, and every write is a compare-and-set. */
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import { type JsonRecord, toRecord, textField } from "../../../client/json/shape.ts";
 import { entryKeyOf } from "../../../client/mesh/config-entries.ts";
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
-import { renderEntry, withSecretsOf } from "../../model/mesh/entry-text.ts";
+import { renderEntry, unknownProtocols, withSecretsOf } from "../../model/mesh/entry-text.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { examples } from "./examples.ts";
@@ -22,6 +23,9 @@ const text = messages({
   en: {
     entry: "Entry (JSON or HCL)",
     example: "Start from an example",
+    replace: "Replace your text with this example?",
+    protocol: (name: string) =>
+      `“${name}” is not a known protocol, so proxies treat it as tcp. Use tcp, http, http2 or grpc.`,
     cancel: "Cancel",
     changes: "Your changes",
     renamed: "Kind, Name and Namespace cannot change. Create a new entry instead.",
@@ -29,6 +33,9 @@ const text = messages({
   zh: {
     entry: "条目（JSON 或 HCL）",
     example: "从示例开始",
+    replace: "用此示例替换您输入的内容？",
+    protocol: (name: string) =>
+      `“${name}”不是已知的协议，代理会将其视为 tcp。请使用 tcp、http、http2 或 grpc。`,
     cancel: "取消",
     changes: "您的修改",
     renamed: "Kind、Name 和 Namespace 不能更改。请新建一个条目。",
@@ -73,13 +80,24 @@ export function NewEntry(): JSX.Element {
       openSaved({ page: "configEntry", ...entryKeyOf(entry) }, textField(entry, "Namespace")),
   });
 
+  const [kind, setKind] = useState("service-defaults");
+  const choose = (select: HTMLSelectElement): void => {
+    const isTyped = edit.value.source.trim() !== "" && edit.value.source !== toFields(exampleOf(kind)).source;
+    if (isTyped && !confirm(words.replace)) {
+      select.value = kind;
+      return;
+    }
+    setKind(select.value);
+    edit.change(toFields(exampleOf(select.value)));
+  };
+
   return (
     <>
       <label class="choice">
         {words.example}
-        <select onChange={({ currentTarget }) => edit.change(toFields(exampleOf(currentTarget.value)))}>
-          {Object.keys(examples).map((kind) => (
-            <option key={kind}>{kind}</option>
+        <select value={kind} onChange={({ currentTarget }) => choose(currentTarget)}>
+          {Object.keys(examples).map((name) => (
+            <option key={name}>{name}</option>
           ))}
         </select>
       </label>
@@ -123,6 +141,7 @@ function Form({
   const words = useText(text);
   const { router } = useUi();
   const { source } = edit.value;
+  const entry = parsedOrNothing(source);
   const cancel = (
     <a class="button" href={router.href(cancelTo)} onClick={edit.discard}>
       {words.cancel}
@@ -133,7 +152,7 @@ function Form({
       {edit.isNew || !edit.isChanged ? null : (
         <LineDifference title={words.changes} before={renderEntry(edit.base)} after={source} />
       )}
-      <EntryTargets entry={parsedOrNothing(source)} />
+      <EntryTargets entry={entry} />
     </>
   );
 
@@ -151,6 +170,11 @@ function Form({
           onInput={({ currentTarget }) => edit.change({ source: currentTarget.value })}
         />
       </label>
+      {unknownProtocols(entry ?? {}).map((name) => (
+        <p key={name} class="page-alert" role="status">
+          {words.protocol(name)}
+        </p>
+      ))}
     </EditForm>
   );
 }

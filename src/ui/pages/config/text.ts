@@ -12,7 +12,9 @@ export const text = messages({
     create: "New config entry",
     edit: "Edit",
     deleteWhy:
-      "Proxies and gateways apply the change within a second. The servers refuse it if another entry depends on this one.",
+      "Proxies and gateways apply the change within a second. The servers refuse it if it would leave routes, splits or HTTP rules invalid.",
+    deleteWidens:
+      "This deletes every intention of this destination. Traffic that they deny may become allowed.",
   },
   zh: {
     entries: "配置条目",
@@ -24,6 +26,7 @@ export const text = messages({
     service: "查看服务",
     create: "新建配置条目",
     edit: "编辑",
-    deleteWhy: "代理和网关会在一秒内应用此更改。如果其他条目依赖此条目，服务器会拒绝删除。",
+    deleteWhy: "代理和网关会在一秒内应用此更改。如果删除会使路由、分流或 HTTP 规则失效，服务器会拒绝。",
+    deleteWidens: "这会删除此目标的所有意图。它们所拒绝的流量可能因此被放行。",
   },
 });

@@ -41,6 +41,7 @@ export function EntryTools({
         next={{ page: "config" }}
       >
         <p>{words.deleteWhy}</p>
+        {entryKey.kind === "service-intentions" ? <p class="page-alert">{words.deleteWidens}</p> : null}
         <ManagedWarning meta={toRecord(entry["Meta"])} />
       </DeleteButton>
     </>

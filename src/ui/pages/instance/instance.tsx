@@ -32,6 +32,7 @@ const InstanceOverrides = lazy(
   async () => (await import("../overrides/override-list.tsx")).InstanceOverrides,
 );
 const SourceFact = lazy(async () => (await import("./source-fact.tsx")).SourceFact);
+const SidecarAlert = lazy(async () => (await import("../../parts/health/sidecars.tsx")).SidecarAlert);
 const Removal = lazy(async () => (await import("./removal.tsx")).Removal);
 const FloorBanner = lazy(async () => (await import("../../parts/health/floor-banner.tsx")).FloorBanner);
 
@@ -99,6 +100,9 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
               <Head row={row} />
               {peer === "" && row.reason !== undefined ? (
                 <FloorBanner service={service} failingCount={1} only={{ node, id }} />
+              ) : null}
+              {peer === "" && row.instance.Service.Kind === "" ? (
+                <SidecarAlert service={service} only={row.instance} />
               ) : null}
               <Views row={row} service={service} tab={tab} />
             </>

@@ -13,7 +13,9 @@ export const text = messages({
     going:
       "Its agent no longer has this instance. Anti-entropy will remove it within a minute, or you can deregister it now.",
     unreachable:
-      "Its agent is unreachable and would register it again on recovery. It will also be deregistered from that agent once the agent rejoins.",
+      "Its agent is unreachable and would register it again on recovery. When the agent rejoins, it drops the instance, unless that was registered anew or the cluster no longer has this request.",
+    remote:
+      "An instance still returns if it is in its agent's configuration files, or if that agent runs Consul.",
     configuration:
       "The instance is defined in its agent's configuration. It is removed now, but returns on the next restart or reload unless you delete it there.",
     agent:
@@ -35,7 +37,9 @@ export const text = messages({
       "此实例是集群的服务器。只要它还是成员，Leader 就会保留其注册。请改为在该节点上运行“proconsul leave”。",
     nobody: "此实例将从目录和 DNS 中移除。它不由任何 Agent 管理，只有重新注册才会再次出现。",
     going: "其 Agent 上已没有此实例。反熵同步会在一分钟内移除它，也可以立即注销。",
-    unreachable: "其 Agent 不可达，恢复后会重新注册它。因此该 Agent 重新加入集群时，也会从其上注销此实例。",
+    unreachable:
+      "其 Agent 不可达，恢复后会重新注册它。该 Agent 重新加入集群时会移除此实例，除非它已被重新注册，或集群已不再保留此请求。",
+    remote: "如果实例写在其 Agent 的配置文件中，或该 Agent 运行的是 Consul，它仍会再次出现。",
     configuration:
       "此实例定义在其 Agent 的配置中。注销立即生效，但若不从配置中删除，重启或重新加载后会再次出现。",
     agent: "也会从其 Agent 上注销此实例，否则它会在一分钟内被重新注册。",

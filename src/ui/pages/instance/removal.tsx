@@ -56,6 +56,9 @@ export function Removal({
           {words[back]}
         </p>
       ))}
+      {targets?.some(({ isLocal, reregistration }) => !isLocal && needsAgent(reregistration)) ? (
+        <p>{words.remote}</p>
+      ) : null}
       {sidecars.length === 0 ? null : (
         <label class="choice">
           <input

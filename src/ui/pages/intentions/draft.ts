@@ -48,6 +48,22 @@ export const firstPermission: PermissionDraft = {
   raw: {},
 };
 
+export const denyOthers: PermissionDraft = { ...firstPermission, action: "deny", pathKind: "", path: "" };
+
+/** Reports if a permission matches every request. A JWT requirement is one more condition. */
+export function matchesAll({ pathKind, path, methods, headers, raw }: PermissionDraft): boolean {
+  const isAnyPath = pathKind === "" || (pathKind === "PathPrefix" && path === "/");
+  return isAnyPath && methods.trim() === "" && headers.length === 0 && raw["JWT"] === undefined;
+}
+
+/** Adds a permission at the end, but ahead of a final one that denies all requests. */
+export function withNewPermission(permissions: readonly PermissionDraft[]): readonly PermissionDraft[] {
+  const last = permissions.at(-1);
+  return last?.action === "deny" && matchesAll(last)
+    ? permissions.toSpliced(-1, 0, firstPermission)
+    : [...permissions, firstPermission];
+}
+
 export const firstHeader: HeaderDraft = {
   name: "",
   kind: "Exact",
@@ -110,7 +126,8 @@ function permissionRequest({ action, pathKind, path, methods, headers, raw }: Pe
     ...(Methods.length === 0 ? {} : { Methods }),
   };
   const { Action: _, HTTP: __, ...rest } = raw;
-  return { Action: action, ...(Object.keys(HTTP).length === 0 ? {} : { HTTP }), ...rest };
+  // The servers refuse a permission without a condition.
+  return { Action: action, HTTP: Object.keys(HTTP).length === 0 ? { PathPrefix: "/" } : HTTP, ...rest };
 }
 
 function headerRequest({ name, kind, value, isInverted, ignoresCase }: HeaderDraft): JsonRecord {

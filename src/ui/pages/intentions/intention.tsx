@@ -30,9 +30,16 @@ import { intention } from "../../writers/intentions.ts";
 import { DeleteButton } from "../../writes/delete-button.tsx";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { deletionOf } from "../../writes/resource.ts";
+import { isSameValue } from "../../writes/use-draft.ts";
 import { useEdit } from "../../writes/use-edit.ts";
 import { DestinationWarning } from "./destination-warning.tsx";
-import { firstPermission, intentionDraftOf, intentionRequest, type IntentionDraft } from "./draft.ts";
+import {
+  denyOthers,
+  firstPermission,
+  intentionDraftOf,
+  intentionRequest,
+  type IntentionDraft,
+} from "./draft.ts";
 import { PermissionFields } from "./permission-fields.tsx";
 import { ServiceNames, serviceNamesId } from "./service-names.tsx";
 import { text } from "./text.ts";
@@ -114,6 +121,7 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
             >
               <ManagedWarning meta={row.Meta} />
               <p>{words.deleteWhy}</p>
+              {actionOf(row) === "allow" ? null : <p class="page-alert">{words.deleteWidens}</p>}
             </DeleteButton>
           </>
         )
@@ -167,6 +175,9 @@ function IntentionForm({
     onCreated: (saved) => router.go({ page: "intention", id: intentionId(endpointsOf(saved)) }),
   });
   const { destination, description, outcome, permissions } = edit.value;
+  const stored = intentionDraftOf(edit.base);
+  const isSameRuling =
+    outcome === stored.outcome && (outcome !== "requests" || isSameValue(permissions, stored.permissions));
 
   return (
     <EditForm edit={edit} permission={permissionTo(destination.trim() || anyService)}>
@@ -184,7 +195,7 @@ function IntentionForm({
         value={description}
         onChange={(value) => edit.change({ description: value })}
       />
-      {ends === undefined || outcome === actionOf(edit.base) ? null : (
+      {ends === undefined || isSameRuling ? null : (
         <p class="page-alert" role="status">
           {words[`saving_${outcome}`](renderEndpoints(ends))}
         </p>
@@ -245,7 +256,9 @@ function ActionField({ value: { outcome, permissions }, onChange }: FieldsProps)
   const words = useText(text);
   const choose = (wanted: IntentionOutcome): void => {
     const isFirst = wanted === "requests" && permissions.length === 0;
-    onChange({ outcome: wanted, ...(isFirst ? { permissions: [firstPermission] } : {}) });
+    // Without the second one, allowing one path would hand all others to the default policy.
+    const first = outcome === "deny" ? [firstPermission, denyOthers] : [firstPermission];
+    onChange({ outcome: wanted, ...(isFirst ? { permissions: first } : {}) });
   };
   return (
     <fieldset class="field choices">

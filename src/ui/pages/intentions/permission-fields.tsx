@@ -3,10 +3,12 @@ import type { ComponentChildren, JSX } from "preact";
 import { useText } from "../../parts/ui.ts";
 import {
   canIgnoreCase,
+  denyOthers,
   firstHeader,
-  firstPermission,
   headerKinds,
+  matchesAll,
   pathKinds,
+  withNewPermission,
   type HeaderDraft,
   type PermissionDraft,
 } from "./draft.ts";
@@ -64,9 +66,17 @@ export function PermissionFields({
           </li>
         ))}
       </ol>
-      <button type="button" onClick={() => onChange([...permissions, firstPermission])}>
+      <button type="button" onClick={() => onChange(withNewPermission(permissions))}>
         {words.addPermission}
       </button>
+      {permissions.some(matchesAll) ? null : (
+        <div class="page-alert unmatched" role="status">
+          <p>{words.unmatched}</p>
+          <button type="button" onClick={() => onChange([...permissions, denyOthers])}>
+            {words.denyOthers}
+          </button>
+        </div>
+      )}
     </section>
   );
 }

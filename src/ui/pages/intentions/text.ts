@@ -29,6 +29,10 @@ export const text = messages({
     hasMeta:
       "An intention with its own metadata cannot have HTTP rules. Delete it, and create it again here.",
     deleteWhy: "The next matching intention, or the default policy, will apply.",
+    deleteWidens: "That may allow traffic which this intention denies.",
+    unmatched:
+      "Requests that match none of these permissions follow the default policy, not another intention. If the default is to allow, they all pass.",
+    denyOthers: "Deny all other requests",
     permissions: "Permissions",
     permission: (place: string) => `Permission ${place}`,
     addPermission: "Add permission",
@@ -86,6 +90,10 @@ export const text = messages({
     missing: "未找到意图，可能已被删除。",
     hasMeta: "带有自身元数据的意图不能使用 HTTP 规则。请先删除，再在此重新创建。",
     deleteWhy: "之后将适用下一条匹配的意图或默认策略。",
+    deleteWidens: "此意图所拒绝的流量可能因此被放行。",
+    unmatched:
+      "不匹配任何权限的请求由默认策略决定，而不是由其他意图决定。如果默认为允许，这些请求都会被放行。",
+    denyOthers: "拒绝其他所有请求",
     permissions: "权限",
     permission: (place: string) => `权限 ${place}`,
     addPermission: "添加权限",

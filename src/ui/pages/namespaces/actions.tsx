@@ -34,6 +34,7 @@ const text = messages({
     Bytes: "Key/Value bytes",
     RequestsPerSecond: "Requests per second",
     notWhole: (typed: string) => `A quota must be a whole number, such as 5000, not “${typed}”.`,
+    tooLarge: (typed: string) => `The quota ${typed} is too large. Leave the field empty for no limit.`,
     delete: "Delete…",
     deleteWhy:
       "All datacenters lose the contents of this namespace: its keys, services, sessions, config entries and ACL tokens. This cannot be undone.",
@@ -53,6 +54,7 @@ const text = messages({
     Bytes: "键值字节数",
     RequestsPerSecond: "每秒请求数",
     notWhole: (typed: string) => `配额必须是整数（如 5000），不能是“${typed}”。`,
+    tooLarge: (typed: string) => `配额 ${typed} 过大。留空表示不限。`,
     delete: "删除…",
     deleteWhy: "所有数据中心都会丢失此命名空间的内容：键、服务、会话、配置条目和 ACL 令牌。此操作无法撤销。",
     typeName: (name: string) => `输入“${name}”以确认`,
@@ -115,11 +117,12 @@ function toFields({ Name, Description, ACLs, Quota }: NamespaceRow): NamespaceFi
 function applyFields(
   row: NamespaceRow,
   fields: NamespaceFields,
-  notWhole: (typed: string) => string,
+  { notWhole, tooLarge }: Readonly<Record<"notWhole" | "tooLarge", (typed: string) => string>>,
 ): NamespaceRow {
   const quota = limits.map((limit) => {
     const typed = fields[limit]?.trim() ?? "";
     if (!/^\d*$/u.test(typed)) throw new ClientUseError(notWhole(typed));
+    if (!Number.isSafeInteger(Number(typed))) throw new ClientUseError(tooLarge(typed));
     return [limit, Number(typed)];
   });
 
@@ -143,7 +146,7 @@ function NamespaceDialog({ row }: { readonly row: NamespaceRow }): JSX.Element {
     row,
     isNew,
     toFields,
-    apply: (stored, fields) => applyFields(stored, fields, words.notWhole),
+    apply: (stored, fields) => applyFields(stored, fields, words),
   });
   const { value, change } = edit;
 

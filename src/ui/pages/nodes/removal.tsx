@@ -21,7 +21,8 @@ const text = messages({
     forceLeaveWhy:
       "This node is unreachable. It will be marked as left, and its services and checks will be deregistered. If its agent is still running and can reach the cluster, it rejoins automatically.",
     forceLeaveDone: (node: string) => `Force leave requested for ${node}.`,
-    allNamespaces: "This also removes its services in all other namespaces.",
+    allNamespaces:
+      "This also removes its services in all other namespaces, and those that your token cannot read.",
   },
   zh: {
     deregisterTitle: (node: string) => `注销 ${node}？`,
@@ -34,7 +35,7 @@ const text = messages({
     forceLeaveWhy:
       "此节点不可达。它将被标记为已离开，其服务和检查会被注销。如果其 Agent 仍在运行并能连接集群，会自动重新加入。",
     forceLeaveDone: (node: string) => `已请求 ${node} 强制离开。`,
-    allNamespaces: "它在其他所有命名空间中的服务也会被移除。",
+    allNamespaces: "它在其他所有命名空间中的服务，以及当前令牌无权读取的服务，也会被移除。",
   },
 });
 

@@ -11,6 +11,9 @@ export const exportText = messages({
     stop: "Stop…",
     stopTitle: (service: string, peer: string) => `Stop exporting ${service} to ${peer}?`,
     stopWhy: "The peer cluster loses access to this service within seconds.",
+    stopAllWhy: "The peer cluster loses access within seconds, except to services that another row exports.",
+    stopCovered: (pattern: string) =>
+      `The peer cluster keeps its access, because ${pattern} is also exported to it.`,
     stopAct: "Stop exporting",
     stopped: (service: string) => `Stopped exporting ${service}.`,
     export: "Export",
@@ -28,6 +31,8 @@ export const exportText = messages({
     stop: "停止…",
     stopTitle: (service: string, peer: string) => `停止向 ${peer} 导出 ${service}？`,
     stopWhy: "对等集群将在几秒内无法访问此服务。",
+    stopAllWhy: "对等集群将在几秒内失去访问权限，但由其他条目导出的服务除外。",
+    stopCovered: (pattern: string) => `对等集群仍可访问，因为 ${pattern} 也已导出给它。`,
     stopAct: "停止导出",
     stopped: (service: string) => `${service} 已停止导出。`,
     export: "导出",

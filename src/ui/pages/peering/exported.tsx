@@ -63,6 +63,13 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
       : sent.has(service),
   }));
 
+  const coverOf = (service: string): string | undefined =>
+    patternsOf(service).find((pattern) => pattern !== service && named.has(pattern));
+  const effectOfStop = (service: string): string => {
+    const covering = coverOf(service);
+    if (covering !== undefined) return words.stopCovered(covering);
+    return isWildcardName(service) ? words.stopAllWhy : words.stopWhy;
+  };
   const warning = <ManagedWarning meta={anyObject(stored["Meta"] ?? {})} />;
   const columns = useColumns((service) =>
     dialogs.open(
@@ -73,10 +80,10 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
         title={words.stopTitle(service, peering.Name)}
         act={words.stopAct}
         isDangerous
-        success={() => words.stopped(service)}
+        success={() => (coverOf(service) === undefined ? words.stopped(service) : effectOfStop(service))}
       >
         {warning}
-        <p>{words.stopWhy}</p>
+        <p>{effectOfStop(service)}</p>
       </WriteDialog>,
     ),
   );

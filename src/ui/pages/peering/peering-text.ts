@@ -24,7 +24,7 @@ export const peeringText = messages({
     makeNew: "Generate new token",
     useNew: "Re-establish peering",
     deleteWhy: (imported: string, exported: string) =>
-      `The peering ends in both clusters. Affected services: ${imported} imported, ${exported} exported. Peering again requires a new token.`,
+      `The peering ends here, and in the peer cluster if that is connected. Affected services: ${imported} imported, ${exported} exported. Peering again requires a new token.`,
     noImports: "No imported services. The peer exports services with an exported-services config entry.",
     addresses: "Peer server addresses",
     serverName: "TLS server name",
@@ -55,7 +55,7 @@ export const peeringText = messages({
     makeNew: "生成新令牌",
     useNew: "重新建立对等连接",
     deleteWhy: (imported: string, exported: string) =>
-      `双方的对等连接都会终止。受影响的服务：导入 ${imported} 个，导出 ${exported} 个。重新建立需要新令牌。`,
+      `本集群的对等连接将终止；若对等集群在线，其连接也会终止。受影响的服务：导入 ${imported} 个，导出 ${exported} 个。重新建立需要新令牌。`,
     noImports: "没有导入的服务。对等集群需通过 exported-services 配置条目导出服务。",
     addresses: "对等集群服务器地址",
     serverName: "TLS 服务器名称",

@@ -10,7 +10,7 @@ import {
   type Trait,
 } from "../../model/health/instances.ts";
 import { checkOutput } from "../../model/health/faults.ts";
-import { compareStatuses } from "../../model/health/health.ts";
+import { compareStatuses, failingCheckOf, isPlanned } from "../../model/health/health.ts";
 import { compareNames } from "../../model/names.ts";
 import { otherPortsText } from "../../model/service-traits.ts";
 import { summarizeOutput } from "../../model/health/reason.ts";
@@ -121,7 +121,7 @@ function GroupingMenu({ chosen }: { readonly chosen: string }): JSX.Element {
   );
 }
 
-const isDead = ({ health }: InstanceRow): boolean => health === "critical" || health === "unreachable";
+const isDead = ({ instance }: InstanceRow): boolean => failingCheckOf(instance.Checks) !== undefined;
 
 /** Offers to drain every instance, and to deregister a failing one. */
 function actionColumn(
@@ -263,7 +263,8 @@ function useColumns(): readonly Column<InstanceRow>[] {
 function Reason({ row }: { readonly row: InstanceRow }): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
-  const { reason, instance } = row;
+  const { instance } = row;
+  const reason = isPlanned(row.health) ? (failingCheckOf(instance.Checks) ?? row.reason) : row.reason;
   const count = instance.Checks.length;
   if (reason === undefined) {
     const caption =

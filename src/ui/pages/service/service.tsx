@@ -6,6 +6,7 @@ import { instancesOf } from "../../data/sources/health.ts";
 import type { Route } from "../../model/address.ts";
 import { cliCommand, curlCommand, digCommand, dnsNameOf } from "../../model/commands.ts";
 import { groupFaults } from "../../model/health/faults.ts";
+import { failingCheckOf } from "../../model/health/health.ts";
 import {
   arrangeInstances,
   countInstances,
@@ -36,6 +37,8 @@ import { hasPrometheus } from "../../model/metrics-provider.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
 const SourceFact = lazy(async () => (await import("../instance/source-fact.tsx")).SourceFact);
+const SidecarBadge = lazy(async () => (await import("../../parts/health/sidecars.tsx")).SidecarBadge);
+const SidecarAlert = lazy(async () => (await import("../../parts/health/sidecars.tsx")).SidecarAlert);
 const FaultList = lazy(async () => (await import("../../parts/faults.tsx")).FaultList);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
@@ -61,6 +64,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const found = live.value.value;
   const { value, goneAtMs } = useLastKnown(`${peer} ${service}`, found?.length === 0 ? undefined : found);
   const rows = value === undefined ? undefined : arrangeInstances(value);
+  const hasSidecars = peer === "" && value?.[0]?.Service.Kind === "";
 
   return (
     <>
@@ -70,6 +74,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
       <PageTitle title={service}>
         {peer === "" ? null : <a href={router.href({ page: "peer", peer })}>{words.from(peer)}</a>}
         {rows === undefined ? null : <State rows={rows} />}
+        {hasSidecars ? <SidecarBadge service={service} /> : null}
         <span class="gap" />
         {peer === "" && "service" in config.dashboardUrlTemplates ? (
           <DashboardLink service={service} rows={rows ?? []} />
@@ -90,6 +95,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
             <>
               <DeletedBanner atMs={goneAtMs} />
               <Head service={service} rows={rows} />
+              {hasSidecars ? <SidecarAlert service={service} /> : null}
               <Views service={service} tab={tab} rows={rows} />
             </>
           )
@@ -143,7 +149,12 @@ function Head({
   const peer = usePeer();
   const name = dnsNameOf(service, { ...useDns(), ...useTarget(), peer });
   const destination = rows.map(({ instance }) => destinationOf(instance)).find((one) => one !== "");
-  const faults = groupFaults(rows.flatMap(({ reason }) => reason ?? []));
+  const faults = groupFaults([
+    ...rows.flatMap(({ reason }) => reason ?? []),
+    ...rows.flatMap(
+      ({ health, instance }) => (health === "drained" && failingCheckOf(instance.Checks)) || [],
+    ),
+  ]);
 
   return (
     <>

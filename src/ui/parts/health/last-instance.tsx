@@ -12,11 +12,13 @@ const text = messages({
     last: (service: string) => `${service} loses its last instance, and can no longer be discovered.`,
     lastHealthy: (service: string) => `${service} loses its last healthy instance.`,
     onlyHere: (names: string) => `These services lose their last instance: ${names}`,
+    partial: "This counts only the instances that your token can read.",
   },
   zh: {
     last: (service: string) => `${service} 将失去最后一个实例，并从目录和 DNS 中消失。`,
     lastHealthy: (service: string) => `${service} 将失去最后一个健康实例。`,
     onlyHere: (names: string) => `以下服务将失去最后一个实例：${names}`,
+    partial: "这里只统计了当前令牌可读取的实例。",
   },
 });
 
@@ -34,22 +36,48 @@ export function LastInstanceWarning({
   readonly staysRegistered?: boolean;
 }): JSX.Element | null {
   const words = useText(text);
-  const all = useLive(instancesOf(service, "")).value.value?.map(toInstanceRow);
+  const live = useLive(instancesOf(service, ""));
+  const all = live.value.value?.map(toInstanceRow);
   if (all === undefined) return null;
   const rest = all.filter((row) => !leaving.some(({ node, id }) => node === row.node && id === row.id));
+  const { isFiltered } = live.freshness.value;
   if (rest.length === 0 && !staysRegistered) {
-    return <p class="page-alert is-critical">{words.last(service)}</p>;
+    return <Warning claim={words.last(service)} isFiltered={isFiltered} />;
   }
   return leaving.some(serves) && !rest.some(serves) ? (
-    <p class="page-alert is-critical">{words.lastHealthy(service)}</p>
+    <Warning claim={words.lastHealthy(service)} isFiltered={isFiltered} />
   ) : null;
+}
+
+function Warning({
+  claim,
+  isFiltered,
+}: {
+  readonly claim: string;
+  readonly isFiltered: boolean;
+}): JSX.Element {
+  const { partial } = useText(text);
+  return (
+    <p class="page-alert is-critical">
+      {claim}
+      {isFiltered ? (
+        <>
+          <br />
+          {partial}
+        </>
+      ) : null}
+    </p>
+  );
 }
 
 /** Names the services that run on no other node. */
 export function OnlyOnNodeWarning({ node }: { readonly node: string }): JSX.Element | null {
   const words = useText(text);
-  const names = (useLive(services).value.value ?? [])
+  const live = useLive(services);
+  const names = (live.value.value ?? [])
     .filter(({ Nodes }) => Nodes.length > 0 && Nodes.every((name) => name === node))
     .map(({ Name }) => Name);
-  return names.length === 0 ? null : <p class="page-alert is-critical">{words.onlyHere(names.join(", "))}</p>;
+  return names.length === 0 ? null : (
+    <Warning claim={words.onlyHere(names.join(", "))} isFiltered={live.freshness.value.isFiltered} />
+  );
 }
