@@ -19,7 +19,7 @@ import { NothingFound, SearchField, useSearch, type Search } from "../../parts/s
 import { useText, useUi } from "../../parts/ui.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
 import style from "../../style/map.css" with { type: "text" };
-import { text } from "./text.ts";
+import { text } from "./page-text.ts";
 import { useGraph } from "./use-graph.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { cliCommand } from "../../model/commands.ts";
