@@ -57,6 +57,25 @@ test("a lost voter comes first, and no other voter may restart", () => {
   expect(healthOfCluster(view)).toBe("critical");
 });
 
+test("without a leader, only a voter is worth starting, and no restart is called safe", () => {
+  const Report = { LastIndex: 9, LastContact: "0", Mismatches: [] };
+  const Servers = Object.entries({ a: Report, b: undefined, removed: undefined, started: Report }).map(
+    ([Name, report]) => ({ Name, Address: Name, ReadReplica: false, Report: report }),
+  );
+  const diagnosis = {
+    Leader: "",
+    Voters: ["a", "b"],
+    Critical: [],
+    FailureTolerance: 0,
+    Findings: [],
+    Servers,
+  };
+
+  expect(
+    viewOfDiagnosis(diagnosis, [], undefined).rows.map(({ name, restart }) => `${name} ${restart}`),
+  ).toEqual(["b down", "removed noVote", "a noLeader", "started noVote"]);
+});
+
 test("a cluster whose servers hold different data is critical", () => {
   const healthWith = (Mismatches: { Name: string }[]) => {
     const Report = { LastIndex: 9, LastContact: "0", Mismatches };

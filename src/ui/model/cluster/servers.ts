@@ -5,8 +5,8 @@ import { millisecondNs, parseDuration } from "../../../lib/duration.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { compareNames } from "../names.ts";
 
-/** Effect of stopping a server now. */
-export type Restart = "safe" | "losesQuorum" | "onlyVoter" | "noLeader" | "down";
+/** Effect of stopping a server now. `noVote`: there is no leader, and starting or stopping this one elects none. */
+export type Restart = "safe" | "losesQuorum" | "onlyVoter" | "noLeader" | "noVote" | "down";
 
 export interface ServerRow {
   readonly name: string;
@@ -96,7 +96,6 @@ export function viewOfDiagnosis(
     const known = Object.values(state?.Servers ?? {}).find((one) => one.Name === Name);
     const isVoter = Voters.includes(Name);
     const passiveRole = ReadReplica ? "replica" : Report === undefined ? "removed" : "learner";
-    const restart = Leader === "" && isVoter ? "noLeader" : restartOf(Critical.includes(Name), Voters.length);
 
     return {
       name: Name,
@@ -112,7 +111,7 @@ export function viewOfDiagnosis(
       version: versionOf(members, Name),
       lastContactMs: Name === Leader ? undefined : millisecondsOf(Report?.LastContact ?? ""),
       behindCount: Report === undefined ? undefined : lastIndex - Report.LastIndex,
-      restart: Report === undefined ? "down" : restart,
+      restart: Report === undefined ? "down" : restartOf(Critical.includes(Name), Voters.length),
     };
   });
 
@@ -123,16 +122,23 @@ export function viewOfDiagnosis(
 function viewOf(unsorted: readonly ServerRow[], failureTolerance: number): ClusterView {
   const rank = ({ health, role }: ServerRow): number =>
     health === "unreachable" ? 0 : role === "leader" ? 1 : 2;
-  const rows = unsorted.toSorted(
+  const hasLeader = unsorted.some(({ role }) => role === "leader");
+  const rows = (hasLeader ? unsorted : unsorted.map(withoutLeader)).toSorted(
     (one, other) => rank(one) - rank(other) || compareNames(one.name, other.name),
   );
   return {
     rows,
-    hasLeader: rows.some(({ role }) => role === "leader"),
+    hasLeader,
     voterCount: rows.filter(({ role }) => role === "leader" || role === "voter").length,
     failureTolerance,
     lost: rows.filter(({ health }) => health === "unreachable").map(({ name }) => name),
   };
+}
+
+/** Only a leader can give a server a vote, so only the voters can restore the quorum. */
+function withoutLeader(row: ServerRow): ServerRow {
+  if (row.role !== "voter") return { ...row, restart: "noVote" };
+  return row.restart === "down" ? row : { ...row, restart: "noLeader" };
 }
 
 /** Rates the cluster. A single server has no redundancy by design, which is no failure. */

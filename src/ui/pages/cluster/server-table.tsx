@@ -29,6 +29,7 @@ const text = messages({
     losesQuorum: "No, the quorum needs it",
     onlyVoter: "No, it is the only voter",
     noLeader: "No, wait for a leader",
+    noVote: "No use: it has no vote",
     down: "Start it",
   },
   zh: {
@@ -53,6 +54,7 @@ const text = messages({
     losesQuorum: "不可以，会失去法定人数",
     onlyVoter: "不可以，它是唯一的投票者",
     noLeader: "不可以，请等待选出 Leader",
+    noVote: "无济于事：它没有投票权",
     down: "请启动它",
   },
 });
