@@ -22,12 +22,12 @@ export async function readLocks(
   client: HttpClient,
   key: string,
   { recurse, session, after, ...reading }: LockQuery = {},
-): Promise<{ readonly found: readonly ListedLock[]; readonly index: string }> {
-  const { value, index } = await callIndexed(client, "GET /v1/locks/{key}", {
+): Promise<{ readonly found: readonly ListedLock[]; readonly index: string; readonly isFiltered?: boolean }> {
+  const { value, ...about } = await callIndexed(client, "GET /v1/locks/{key}", {
     ...reading,
     key,
     query: { recurse, session, after },
     to: listOf(toLock),
   });
-  return { found: value, index };
+  return { found: value, ...about };
 }

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { Session } from "../../../client/sessions/session-list.ts";
 import { sessions } from "../../data/sources/sessions.ts";
 import { locks } from "../../data/sources/locks.ts";
+import { locksOf } from "../../data/sources/lock-parties.ts";
 import type { SearchFields } from "../../model/search-words.ts";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { EmptyHint } from "../../parts/empty-hint.tsx";
@@ -37,13 +38,16 @@ export function SessionTable({ node }: { readonly node?: string }): JSX.Element 
   const target = useTarget();
   const all = useLive(sessions);
   const held = useLive(locks).value.value ?? [];
+  // A key names only one of the holders of a shared lock or a semaphore.
+  const parties = useLive(locksOf("", { recurse: true })).value.value?.rows ?? [];
   const search = useSearch(fields);
   const columns = useColumns(node === undefined);
 
-  const keysOf = Map.groupBy(held, ({ Session }) => Session);
+  const shares = parties.flatMap(({ Key, Holders }) => Holders.map(({ Session }) => ({ Key, Session })));
+  const keysOf = Map.groupBy([...held, ...shares], ({ Session }) => Session);
   const toRow = (session: Session): Row => ({
     ...session,
-    keys: keysOf.get(session.ID)?.map(({ Key }) => Key) ?? [],
+    keys: [...new Set(keysOf.get(session.ID)?.map(({ Key }) => Key))],
   });
   const nothing =
     node !== undefined ? (
@@ -130,11 +134,7 @@ function useColumns(hasNode: boolean): readonly Column<Row>[] {
       title: "",
       width: "90px",
       cell: (row) => (
-        <button
-          type="button"
-          class="quiet-button"
-          onClick={() => dialogs.open(<EndSession session={row} keyCount={row.keys.length} />)}
-        >
+        <button type="button" class="quiet-button" onClick={() => dialogs.open(<EndSession session={row} />)}>
           {words.end}
         </button>
       ),

@@ -1,4 +1,4 @@
-import { messages, plural } from "../../text/language.ts";
+import { messages } from "../../text/language.ts";
 
 export const text = messages({
   en: {
@@ -15,13 +15,6 @@ export const text = messages({
     release: "release",
     delete: "delete",
     end: "Destroy…",
-    endTitle: "Destroy this session?",
-    endAct: "Destroy",
-    endRelease: (count: number) =>
-      `${plural(count, "key", "keys")} will be released and can be locked again after the lock delay. The current holder must detect this and stop.`,
-    endDelete: (count: number) => `${plural(count, "locked key", "locked keys")} will be deleted.`,
-    endNone: "The session holds no locks.",
-    ended: "Session destroyed.",
     more: (count: number) => `and ${count} more`,
     views: "Views",
     locks: "Locks",
@@ -42,13 +35,6 @@ export const text = messages({
     release: "释放",
     delete: "删除",
     end: "销毁…",
-    endTitle: "销毁此会话？",
-    endAct: "销毁",
-    endRelease: (count: number) =>
-      `${count} 个键将被释放。锁延迟过后其他人可以加锁；原持有者需要自行发现并停止。`,
-    endDelete: (count: number) => `${count} 个键将随之删除。`,
-    endNone: "此会话没有持有锁。",
-    ended: "会话已销毁。",
     more: (count: number) => `以及另外 ${count} 个`,
     views: "视图",
     locks: "锁",
