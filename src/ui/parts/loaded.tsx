@@ -14,7 +14,7 @@ const text = messages({
   en: {
     loading: "Loading",
     silent: "The agent is not responding.",
-    silentWhy: "Retrying automatically. Check that the agent is running and reachable.",
+    silentWhy: "Check that the agent is running and reachable.",
     leaderless: "No cluster leader.",
     leaderlessWhy: "Start the unreachable servers. Reads return stale data; writes are unavailable.",
     denied: "Permission denied: this token has no read access.",
@@ -32,7 +32,7 @@ const text = messages({
   zh: {
     loading: "加载中",
     silent: "Agent 没有响应。",
-    silentWhy: "页面会自动重试。请确认 Agent 正在运行且地址正确。",
+    silentWhy: "请确认 Agent 正在运行且地址正确。",
     leaderless: "集群没有 Leader。",
     leaderlessWhy: "请启动不可达的服务器。读取返回旧数据，暂时无法写入。",
     denied: "权限不足：此令牌无权读取。",

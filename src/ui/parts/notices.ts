@@ -6,13 +6,13 @@ export interface Notice {
   readonly id: number;
   readonly text: string;
   readonly isError: boolean;
-  readonly act?: { readonly label: string; readonly run: () => void };
+  readonly act?: { readonly label: string; readonly run: () => void } | undefined;
 }
 
 export interface Notices {
   readonly shown: ReadonlySignal<readonly Notice[]>;
   notify(text: string, act?: Notice["act"]): void;
-  fail(text: string): void;
+  fail(text: string, act?: Notice["act"]): void;
   dismiss(id: number): void;
   /** Announces to screen readers only, batched to at most once every five seconds. */
   announce(text: string): void;
@@ -52,8 +52,8 @@ export function createNotices(): Notices {
     shown,
     announced,
     dismiss,
-    notify: (text, act) => add({ text, isError: false, ...(act === undefined ? {} : { act }) }),
-    fail: (text) => add({ text, isError: true }),
+    notify: (text, act) => add({ text, isError: false, act }),
+    fail: (text, act) => add({ text, isError: true, act }),
     announce: (text) => {
       waiting.push(text);
       if (!isResting) flush();

@@ -84,6 +84,7 @@ export const token: Resource<AclToken> = {
   }),
   render: (row) => renderHead(row) + renderStoredGrants(row),
   // Tokens may share a name.
+  withId: (row, AccessorID) => ({ ...row, AccessorID }),
   find: async (agent, { AccessorID }) =>
     AccessorID === "" ? undefined : aclRead(agent, aclTokens, { key: AccessorID }),
   ...routesOf(aclTokens, ({ AccessorID }) => AccessorID),

@@ -1,10 +1,12 @@
 /** Writer of many keys: delete and its undo, copy, move and import. A skipped key does not stop the others. */
 import { problemOf } from "../../client/http/problem.ts";
 import { kvChange, kvGetMany, type KvStep } from "../../client/kv/changes.ts";
+import { markCounters } from "../../client/kv/counter-marks.ts";
 import type { KvPair } from "../../client/kv/kv.ts";
 import { readClockOffset } from "../data/sources/key-clock.ts";
+import { sameBytes } from "../model/bytes.ts";
 import type { PlannedStep } from "../model/kv/plans.ts";
-import type { WriteAgent, Writer } from "../writes/writer.ts";
+import { leavesOutcomeOpen, type WriteAgent, type Writer } from "../writes/writer.ts";
 
 export interface KeyBatch {
   /** The page's if absent or "". */
@@ -12,12 +14,13 @@ export interface KeyBatch {
   readonly steps: readonly PlannedStep[];
 }
 
+/** `unknown`: the step was sent, and its response was lost. `taken`: a key that had to be absent exists. */
 export type StepOutcome =
-  | { readonly kind: "done" | "gone" | "changed" | "expired" }
+  | { readonly kind: "done" | "gone" | "changed" | "taken" | "expired" | "unknown" }
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface BatchProgress {
-  /** Receives each outcome. A repeated batch sends only the steps that have none or were refused. */
+  /** Receives each outcome. A repeated batch sends only the steps that have none, were refused, or prove unapplied. */
   readonly outcomes: Map<PlannedStep, StepOutcome>;
   readonly onProgress?: () => void;
   /** Skips the steps that are not sent yet. */
@@ -27,6 +30,7 @@ export interface BatchProgress {
 export const keyBatch: Writer<KeyBatch, BatchProgress> = {
   identify: ({ namespace, steps }) => ({ name: steps[0]?.[0].key ?? "", reach: "datacenter", namespace }),
   async write(agent, { steps }, { outcomes, onProgress, signal }) {
+    await resolveUnknown(agent, steps, outcomes);
     for (const step of steps) if (outcomes.get(step)?.kind === "refused") outcomes.delete(step);
     const remaining = steps.filter((step) => !outcomes.has(step));
     const offsetMs = remaining.some(hasExpiry) ? await readClockOffset(agent) : 0;
@@ -38,6 +42,43 @@ export const keyBatch: Writer<KeyBatch, BatchProgress> = {
     }
   },
 };
+
+/** Rereads the keys of the steps whose outcome is unknown. One that was not applied loses its outcome. */
+async function resolveUnknown(
+  agent: WriteAgent,
+  steps: readonly PlannedStep[],
+  outcomes: BatchProgress["outcomes"],
+): Promise<void> {
+  const unknown = steps.filter((step) => outcomes.get(step)?.kind === "unknown");
+  const stored = await readKeys(agent, unknown.flat());
+  const applied = unknown.filter((step) => isApplied(step, stored));
+  await markCounters(
+    agent,
+    applied.flat().filter((change) => change.kind === "put"),
+  );
+
+  for (const step of unknown) outcomes.delete(step);
+  for (const step of applied) outcomes.set(step, { kind: "done" });
+}
+
+type Stored = ReadonlyMap<string, KvPair>;
+
+function readKeys(agent: WriteAgent, changes: readonly { readonly key: string }[]): Promise<Stored> {
+  return kvGetMany(
+    agent,
+    changes.map(({ key }) => key),
+  );
+}
+
+function isApplied(step: PlannedStep, stored: Stored): boolean {
+  return step.every((change) => {
+    const pair = stored.get(change.key);
+    const isRewritten = pair !== undefined && pair.ModifyIndex !== change.expects;
+    // A later step may have filled the source of a move again.
+    if (change.kind === "delete") return pair === undefined || (step.length > 1 && isRewritten);
+    return isRewritten && pair.Flags === change.flags && sameBytes(pair.Value, change.value);
+  });
+}
 
 const partStepsMax = 64;
 
@@ -62,15 +103,14 @@ async function* writePart(
   steps: readonly PlannedStep[],
   offsetMs: number,
 ): AsyncGenerator<readonly [PlannedStep, StepOutcome]> {
-  const deletions = steps.flat().filter(({ kind }) => kind === "delete");
-  const sources = await kvGetMany(
+  const stored = await readKeys(
     agent,
-    deletions.map(({ key }) => key),
+    steps.flat().filter(({ kind, expects }) => kind === "delete" || expects === 0),
   );
 
   const sent = new Map<KvStep, readonly [PlannedStep, StepOutcome]>();
   for (const step of steps) {
-    const { kind, changes } = prepareStep(step, sources, Date.now() + offsetMs);
+    const { kind, changes } = prepareStep(step, stored, Date.now() + offsetMs);
     if (changes === undefined) yield [step, { kind }];
     else sent.set(changes, [step, { kind }]);
   }
@@ -80,10 +120,17 @@ async function* writePart(
       for (const { step, refusal } of results) {
         const expected = sent.get(step);
         if (expected === undefined) continue;
+        sent.delete(step);
         yield refusal === undefined ? expected : [expected[0], { kind: "refused", reason: refusal }];
       }
     }
   } catch (error) {
+    if (leavesOutcomeOpen(error)) {
+      for (const [step, { kind }] of sent.values()) {
+        yield [step, kind === "done" ? { kind: "unknown" } : { kind: "gone" }];
+      }
+    }
+
     // Consul servers have no TTLs.
     const [problem, expiring] = [problemOf(error), steps.find(hasExpiry)];
     if (problem?.kind !== "absent" || expiring === undefined) throw error;
@@ -94,18 +141,20 @@ async function* writePart(
 /** Returns the changes to send, if any, and the outcome unless the agent refuses them. */
 function prepareStep(
   step: PlannedStep,
-  sources: ReadonlyMap<string, KvPair>,
+  stored: Stored,
   nowMs: number,
 ): { readonly kind: Exclude<StepOutcome["kind"], "refused">; readonly changes?: KvStep } {
   const deletion = step.find(({ kind }) => kind === "delete");
   if (deletion !== undefined) {
-    const source = sources.get(deletion.key);
+    const source = stored.get(deletion.key);
     // Deleting succeeds if the key is absent, and is refused if ACLs hide it.
     if (source === undefined) return { kind: "gone", changes: [deletion] };
     if (source.ModifyIndex !== deletion.expects) return { kind: "changed" };
   }
 
   const [first, ...rest] = step;
+  // A move's destination may be the source of an earlier step, so only the servers can tell.
+  if (deletion === undefined && first.expects === 0 && stored.has(first.key)) return { kind: "taken" };
   if (first.kind === "delete" || first.expiresAtMs === undefined) return { kind: "done", changes: step };
 
   const ttlMs = first.expiresAtMs - nowMs;

@@ -1,10 +1,10 @@
-/** Writers of single keys and their history. Every write of a value is a check-and-set. */
+/** Writers of single keys. Every write of a value is a check-and-set. */
 import { ClientUseError } from "../../client/http/errors.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { kvCommit, type KvChange } from "../../client/kv/changes.ts";
-import { kvPurge, kvRevert } from "../../client/kv/history.ts";
-import { kvKeep } from "../../client/kv/history-rules.ts";
+import { markCounters } from "../../client/kv/counter-marks.ts";
 import { exactKey, kvDelete, kvGet, kvPut, type KvPair } from "../../client/kv/kv.ts";
+import { kvReadItems } from "../../client/kv/withheld-item.ts";
 import { readClockOffset } from "../data/sources/key-clock.ts";
 import type { Content } from "../model/kv/draft.ts";
 import {
@@ -37,7 +37,9 @@ const identify = ({ key }: { readonly key: string }): Identity => ({ name: key, 
 export const keySave: Writer<SeenKey, KeyContent, KeySaveResult> = {
   identify,
   async write(agent, target, content) {
+    const counters = target.seen === undefined ? [] : await findCounters(agent, [{ ...content, ...target }]);
     const isSaved = await put(agent, target, content);
+    if (isSaved) await markCounters(agent, counters);
 
     try {
       return { isSaved, current: await kvGet(agent, exactKey(target.key)) };
@@ -47,6 +49,29 @@ export const keySave: Writer<SeenKey, KeyContent, KeySaveResult> = {
     }
   },
 };
+
+/** Reads a key with its queue state and its counter mark. */
+async function readFully(agent: WriteAgent, key: string): Promise<KvPair | undefined> {
+  return (await kvReadItems(agent, exactKey(key), { recurse: false })).found[0];
+}
+
+type NewValue = {
+  readonly key: string;
+  readonly value: Uint8Array;
+  readonly isCounter?: boolean | undefined;
+};
+
+/** Returns the writes that give a counter another integer. They remove its mark, which must be set again. */
+async function findCounters(agent: WriteAgent, writes: readonly NewValue[]): Promise<readonly NewValue[]> {
+  const counters = [];
+  for (const { key, value } of writes) {
+    const isInteger = /^-?\d+$/u.test(new TextDecoder().decode(value));
+    if (isInteger && (await readFully(agent, key))?.IsCounter === true) {
+      counters.push({ key, value, isCounter: true });
+    }
+  }
+  return counters;
+}
 
 /** Returns false if the check-and-set failed. */
 async function put(agent: WriteAgent, { key, seen }: SeenKey, content: KeyContent): Promise<boolean> {
@@ -69,45 +94,30 @@ async function readRemainingTtl(agent: WriteAgent, pair: KvPair | undefined): Pr
   return pair.ExpiresAt - (await readClockOffset(agent)) - Date.now();
 }
 
-export const keyDeletion: Writer<KvPair> = {
+/** Returns the deleted entry, for an undo. */
+export const keyDeletion: Writer<KvPair, undefined, KvPair> = {
   identify: ({ Key }) => identify({ key: Key }),
   async write(agent, { Key, ModifyIndex }) {
     // Deleting an absent key would succeed.
     const key = exactKey(Key);
-    await requirePresent(kvGet(agent, key));
+    const deleted = await requirePresent(readFully(agent, Key));
 
     const isDeleted = await kvDelete(agent, { kind: "cas", key, modifyIndex: BigInt(ModifyIndex) });
     if (!isDeleted) throw new RefusedWrite("changed");
+    return deleted;
   },
 };
 
 /** Saves the edits of a folder's table in one transaction. Returns the reasons for a rollback. */
 export const folderSave: Writer<string, readonly KvChange[], readonly string[]> = {
   identify: (prefix) => identify({ key: prefix }),
-  write: (agent, _prefix, changes) => kvCommit(agent, changes),
-};
-
-export interface KeyVersion {
-  readonly key: string;
-  readonly version: number;
-}
-
-/** The input is the entry that the version replaces; undefined for a deleted key. */
-export const keyRestore: Writer<KeyVersion, KvPair | undefined> = {
-  identify,
-  async write(agent, target, seen) {
-    const isRestored = await kvRevert(agent, { ...target, cas: seen?.ModifyIndex ?? 0 });
-    if (!isRestored) throw new RefusedWrite("changed");
+  async write(agent, _prefix, changes) {
+    const counters = await findCounters(
+      agent,
+      changes.filter((change) => change.kind === "put"),
+    );
+    const refusals = await kvCommit(agent, changes);
+    if (refusals.length === 0) await markCounters(agent, counters);
+    return refusals;
   },
-};
-
-export const historyPurge: Writer<{ readonly key: string; readonly recurse: boolean }> = {
-  identify,
-  write: (agent, target) => kvPurge(agent, target),
-};
-
-/** The input is the prefix of the new rule, which applies to all namespaces. */
-export const valueKeeping: Writer<string, string> = {
-  identify: (name) => ({ name, reach: "datacenter", namespace: null }),
-  write: (agent, _offered, prefix) => kvKeep(agent, { prefix }),
 };

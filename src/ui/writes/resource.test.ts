@@ -68,6 +68,15 @@ test("an update gives up on a row that is rewritten all the time", async () => {
   expect(await rejection(updateOf(resource).write(agent, seen, edit))).toThrow("changed");
 });
 
+test("a creation after an unknown outcome accepts an equal row, and no other", async () => {
+  const create = (stored: typeof seen, mayBeApplied: boolean) =>
+    creationOf(storeOf(stored).resource, { mayBeApplied }).write(agent, seen, undefined);
+
+  expect(await create(seen, true)).toEqual({ isSaved: true, current: seen });
+  expect(await rejection(create(seen, false))).toThrow("taken");
+  expect(await rejection(create(edit(seen), true))).toThrow("taken");
+});
+
 test("a creation under a free name returns the stored row", async () => {
   const { resource } = storeOf(undefined);
   expect(await creationOf(resource).write(agent, seen, undefined)).toEqual({ isSaved: true, current: seen });

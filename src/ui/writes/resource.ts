@@ -11,6 +11,8 @@ import {
 /** Kind of object that a form edits. A `Row` holds every stored field, also those that no form shows. */
 export interface Resource<Row> {
   identify(row: Row): Identity;
+  /** Gives a new row a random UUID, if it has no unique name, so that a repeated creation finds the first. */
+  withId?(row: Row, id: string): Row;
   /** Renders a row without secrets and indexes. Rows with equal text count as one version. */
   render(row: Row): string;
   /** Rereads a row; for a new one, the holder of its name. Absence is undefined or the agent's "not found". */
@@ -44,12 +46,22 @@ export async function requireUnchanged<Row>(
   return current;
 }
 
-export function creationOf<Row>(resource: Resource<Row>): Writer<Row, unknown, SaveResult<Row>> {
+/** With `mayBeApplied`, an equal row counts as created by the attempt whose outcome was unknown. */
+export function creationOf<Row>(
+  resource: Resource<Row>,
+  { mayBeApplied = false } = {},
+): Writer<Row, unknown, SaveResult<Row>> {
   return {
     identify: (row) => resource.identify(row),
     async write(agent, row) {
       for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-        if ((await ifPresent(resource.find(agent, row))) !== undefined) throw new RefusedWrite("taken");
+        const current = await ifPresent(resource.find(agent, row));
+        if (current !== undefined) {
+          if (mayBeApplied && resource.render(current) === resource.render(row)) {
+            return { isSaved: true, current };
+          }
+          throw new RefusedWrite("taken");
+        }
 
         const created = await resource.store(agent, row, undefined);
         if (created !== undefined) return { isSaved: true, current: created };

@@ -53,7 +53,7 @@ test.each<[Partial<PageScope>, Partial<Identity>, string]>([
   const outcome = await openScope(
     { ...page, ...pageChanges },
     { name: "web", reach: "datacenter", ...identity },
-    () => false,
+    () => undefined,
   ).then(
     ({ datacenter, namespace = "" }) => `${datacenter}/${namespace}`,
     (error: Error) => error.message,

@@ -30,11 +30,14 @@ export function scopeKeyOf(identity: Identity): string {
   return JSON.stringify({ ...identity, name: "" });
 }
 
-/** Returns the client for a target. Rejects with `RefusedWrite` if the write would reach a namesake instead. */
+/**
+ * Returns the client for a target. Rejects with `RefusedWrite` if the write would reach a namesake instead.
+ * `onWrite` precedes each request that may write, and withholds it by throwing.
+ */
 export async function openScope(
   page: PageScope,
   identity: Identity,
-  isCancelled: () => boolean,
+  onWrite: () => void,
 ): Promise<WriteAgent> {
   const { address, token, aclsEnabled, datacenter } = page;
   if (identity.peer) throw new RefusedWrite("imported");
@@ -64,10 +67,10 @@ export async function openScope(
     namespace: namespace || undefined,
   });
   return client.through((transport) => ({
-    send: (request) =>
-      request.method !== "GET" && isCancelled()
-        ? Promise.reject(new RefusedWrite("cancelled"))
-        : transport.send(request),
+    send: async (request) => {
+      if (request.method !== "GET") onWrite();
+      return transport.send(request);
+    },
     close: () => transport.close(),
   })) as WriteAgent;
 }

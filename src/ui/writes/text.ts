@@ -4,6 +4,10 @@ export const text = messages({
   en: {
     gone: (name: string) => `Already gone: ${name}.`,
     changed: (name: string) => `Nothing was written: someone else changed ${name}. Review it first.`,
+    changedMeanwhile: (name: string) =>
+      `${name} has changed, possibly by your earlier attempt. Review it first.`,
+    unknown: "The outcome is unknown: the change may have been applied. Check before you try again.",
+    noResponse: "The agent did not respond.",
     taken: (name: string) => `Not created: ${name} already exists.`,
     otherDatacenter: (name: string) => `To change ${name}, open the UI of an agent in its datacenter.`,
     otherNamespace: (name: string) =>
@@ -17,6 +21,9 @@ export const text = messages({
   zh: {
     gone: (name: string) => `已不存在：${name}。`,
     changed: (name: string) => `未写入：其他人已修改了 ${name}。请先查看。`,
+    changedMeanwhile: (name: string) => `${name} 已变化，可能是您上一次尝试造成的。请先查看。`,
+    unknown: "结果未知：更改可能已生效。请先确认，再重试。",
+    noResponse: "Agent 没有响应。",
     taken: (name: string) => `未创建：${name} 已存在。`,
     otherDatacenter: (name: string) => `要修改 ${name}，请打开其数据中心内某个 Agent 的界面。`,
     otherNamespace: (name: string) => `未写入 ${name}：您的令牌与此页面属于不同的命名空间。`,

@@ -1,10 +1,10 @@
 /** Edits a stored object, or a new one, while others may change it. */
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { ClientUseError } from "../../client/http/errors.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { useText, useUi } from "../parts/ui.ts";
 import { text } from "./edit-text.ts";
-import { creationOf, updateOf, type Resource } from "./resource.ts";
+import { creationOf, updateOf, type Resource, type SaveResult } from "./resource.ts";
 import { isSameValue, type Draft } from "./use-draft.ts";
 import { useWrite, type Perform, type WriteRunner } from "./use-write.ts";
 import type { Identity } from "./writer.ts";
@@ -54,7 +54,8 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
   const { resource, form = "", isNew, toFields, apply, onSaved, onCreated = onSaved } = options;
   const words = useText(text);
   const { drafts, notices } = useUi();
-  const { isBusy, error, run, clearError } = useWrite();
+  const { isBusy, error, mayBeApplied, run, clearError } = useWrite();
+  const newId = useRef("");
   const [latest, setLatest] = useLatest(options.row);
 
   // The form follows the stored row until the operator types.
@@ -63,9 +64,19 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
   const setDraft = (row: Row, fields: Fields): void =>
     slot.set(isSameValue(fields, toFields(row)) ? undefined : { base: row, value: fields });
 
+  const create = (perform: Perform): Promise<SaveResult<Row>> => {
+    if (!mayBeApplied) newId.current = randomUuid();
+    const row = apply(base, value);
+    return perform(
+      creationOf(resource, { mayBeApplied }),
+      resource.withId?.(row, newId.current) ?? row,
+      undefined,
+    );
+  };
+
   const save = async (perform: Perform, signal: AbortSignal): Promise<void> => {
     const { isSaved, current } = await (isNew
-      ? perform(creationOf(resource), apply(base, value), undefined)
+      ? create(perform)
       : perform(updateOf(resource), base, (stored) => apply(stored, value)));
     if (!isNew) setLatest(current);
     if (!isSaved) throw new ClientUseError(words.conflict);
@@ -102,6 +113,12 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
     },
     save: () => run(save),
   };
+}
+
+/** `crypto.randomUUID` is missing on pages without HTTPS. */
+function randomUuid(): string {
+  const digits = Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => (byte % 16).toString(16));
+  return digits.join("").replace(/(.{8})(.{4})(.{4})(.{4})/u, "$1-$2-$3-$4-");
 }
 
 function changedFields<Fields extends object>(before: Fields, after: Fields): Partial<Fields> {

@@ -5,7 +5,7 @@ import { useServerErrorText } from "../parts/rows/use-disabled-reason.ts";
 import { useText, useUi, type Ui } from "../parts/ui.ts";
 import { openScope, type PageScope, scopeKeyOf } from "./scope.ts";
 import { text } from "./text.ts";
-import { RefusedWrite, type Writer, type WriteAgent } from "./writer.ts";
+import { leavesOutcomeOpen, RefusedWrite, type Writer, type WriteAgent } from "./writer.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { aclNotFound } from "../../domain/errors/codes.ts";
 
@@ -20,6 +20,8 @@ export interface WriteRunner {
   readonly isBusy: boolean;
   /** Message of the last run's failure; "" if none. */
   readonly error: string;
+  /** True if a write since the last success had an unknown outcome, so that a repetition may meet its effect. */
+  readonly mayBeApplied: boolean;
   /**
    * Runs the steps of one click, unless those of another still run. Resolves to true if they succeeded; a failure
    * becomes `error`. The signal aborts when the component unmounts.
@@ -35,6 +37,7 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
   const [state, setState] = useState({ isBusy: false, error: "" });
   // State changes only with the next render, which a second click can precede.
   const isRunning = useRef(false);
+  const mayBeApplied = useRef(false);
   const [mounted] = useState(() => new AbortController());
   useEffect(() => () => mounted.abort(), []);
 
@@ -45,7 +48,11 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
 
     // Reads precede a write, so Cancel can still stop it.
     const dialog = ui.dialogs.current.peek();
-    const isCancelled = (): boolean => dialog !== undefined && ui.dialogs.current.peek() !== dialog;
+    let hasSent = false;
+    const onWrite = (): void => {
+      if (dialog !== undefined && ui.dialogs.current.peek() !== dialog) throw new RefusedWrite("cancelled");
+      hasSent = true;
+    };
 
     let targetName = "";
     const agents = new Map<string, Promise<WriteAgent>>();
@@ -53,17 +60,20 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
       const identity = writer.identify(target);
       targetName = identity.name;
       const scopeKey = scopeKeyOf(identity);
-      const agent = agents.get(scopeKey) ?? openScope(pageScopeOf(ui), identity, isCancelled);
+      const agent = agents.get(scopeKey) ?? openScope(pageScopeOf(ui), identity, onWrite);
       agents.set(scopeKey, agent);
       return writer.write(await agent, target, input);
     };
 
     try {
       await steps(perform, mounted.signal);
+      mayBeApplied.current = false;
       setState({ isBusy: false, error: "" });
       return true;
     } catch (thrown) {
-      const error = errorText(thrown, targetName);
+      const isUnknown = hasSent && leavesOutcomeOpen(thrown);
+      mayBeApplied.current ||= isUnknown;
+      const error = errorText(thrown, { name: targetName, isUnknown, mayBeApplied: mayBeApplied.current });
       if (errors === "toast" || mounted.signal.aborted) ui.notices.fail(error);
       if (isUnknownToken(thrown)) ui.isLoginShown.value = true;
       setState({ isBusy: false, error });
@@ -74,7 +84,12 @@ export function useWrite({ errors }: { readonly errors?: "toast" } = {}): WriteR
     }
   };
 
-  return { ...state, run, clearError: () => setState({ isBusy: isRunning.current, error: "" }) };
+  return {
+    ...state,
+    mayBeApplied: mayBeApplied.current,
+    run,
+    clearError: () => setState({ isBusy: isRunning.current, error: "" }),
+  };
 }
 
 /** A secondary datacenter may wrap the code in a message about its bootstrap. */
@@ -94,12 +109,25 @@ function pageScopeOf({ access, config, router }: Ui): PageScope {
   };
 }
 
-function useErrorText(): (error: unknown, targetName: string) => string {
+interface Failure extends Pick<WriteRunner, "mayBeApplied"> {
+  readonly name: string;
+  readonly isUnknown: boolean;
+}
+
+function useErrorText(): (error: unknown, failure: Failure) => string {
   const words = useText(text);
   const serverErrorText = useServerErrorText();
-  return (error, targetName) => {
-    if (error instanceof RefusedWrite) return words[error.reason](targetName);
-    if (problemOf(error) !== undefined) return serverErrorText(error);
-    return error instanceof Error ? error.message : String(error);
+  return (error, { name, isUnknown, mayBeApplied }) => {
+    if (error instanceof RefusedWrite) {
+      const isConflict = error.reason === "changed" || error.reason === "taken";
+      return words[isConflict && mayBeApplied ? "changedMeanwhile" : error.reason](name);
+    }
+
+    const problem = problemOf(error);
+    if (problem === undefined) return error instanceof Error ? error.message : String(error);
+    if (!isUnknown) return serverErrorText(error);
+    return problem.kind === "silent"
+      ? `${words.noResponse} ${words.unknown}`
+      : `${words.unknown} ${serverErrorText(error)}`;
   };
 }

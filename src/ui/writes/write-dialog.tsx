@@ -1,6 +1,7 @@
 /** Confirms a write, and performs it for each target. */
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
+import type { Notice } from "../parts/notices.ts";
 import { useText, useUi } from "../parts/ui.ts";
 import { abbreviate } from "../text/abbreviate.ts";
 import { Dialog, type DialogContent } from "./dialog.tsx";
@@ -19,6 +20,8 @@ export interface WriteDialogProps<Target, Input, Result> extends DialogContent {
   readonly input: Input;
   /** Returns the toast, given the results of the targets that still existed. Not called if none did. */
   readonly success: (results: readonly Result[]) => string;
+  /** Returns the toast's undo. A target that is gone after an unknown outcome gets it too, without a result. */
+  readonly undo?: (results: readonly Result[]) => Notice["act"];
   /** Called once every target is written or gone. */
   readonly onDone?: (results: readonly Result[]) => void;
 }
@@ -27,7 +30,7 @@ export interface WriteDialogProps<Target, Input, Result> extends DialogContent {
 export function WriteDialog<Target, Input, Result>(
   props: WriteDialogProps<Target, Input, Result>,
 ): JSX.Element {
-  const { input, concurrency = 1, success, onDone } = props;
+  const { input, concurrency = 1, success, undo, onDone } = props;
   const words = useText(text);
   const { notices } = useUi();
   const runner = useWrite();
@@ -59,8 +62,10 @@ export function WriteDialog<Target, Input, Result>(
       await Promise.all(writes);
     }
 
-    if (results.length > 0) notices.notify(success(results));
-    if (goneNames.length > 0) notices.notify(words.gone(abbreviate(goneNames)));
+    if (results.length > 0) notices.notify(success(results), undo?.(results));
+    if (goneNames.length > 0) {
+      notices.notify(words.gone(abbreviate(goneNames)), runner.mayBeApplied ? undo?.([]) : undefined);
+    }
     if (!signal.aborted) onDone?.(results);
   };
 

@@ -1,5 +1,6 @@
 /** Declares a write of the UI. The writers are in `src/ui/writers`, and pages run them through this folder. */
 import { problemOf, isTransientError } from "../../client/http/problem.ts";
+import { isOutageResponse } from "../../domain/errors/transience.ts";
 import type { AgentApi } from "../data/live.ts";
 
 declare const mayWrite: unique symbol;
@@ -48,6 +49,15 @@ export class RefusedWrite extends Error {
     super(reason);
     this.reason = reason;
   }
+}
+
+/** Tests whether a write that failed with `error` may have been applied. Status 200 is an unreadable response. */
+export function leavesOutcomeOpen(error: unknown): boolean {
+  const problem = problemOf(error);
+  if (problem?.kind === "refused") {
+    return problem.status === 200 || isOutageResponse(problem.status, problem.text);
+  }
+  return problem?.kind === "silent" || problem?.kind === "leaderless";
 }
 
 /** Resolves to undefined if the agent reports that the object does not exist. */

@@ -78,6 +78,11 @@ export function mergeTexts(
   return { text: [...lines, ...base.slice(at)].join("\n"), conflictCount };
 }
 
+/** Tests for the first or last marker of a conflict. The middle one also underlines headings. */
+export function hasConflictMarkers(text: string): boolean {
+  return /^(?:<{7}|>{7}) /mu.test(text);
+}
+
 /** Returns one side's lines for a region of the base. */
 function versionOf(
   base: readonly string[],

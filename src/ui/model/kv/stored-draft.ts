@@ -9,6 +9,8 @@ export interface Draft {
   readonly writing: EditorContent;
   /** Raw input, which may not be a valid number yet. */
   readonly flags: string;
+  /** Expiry time of the version that the draft is based on. */
+  readonly expiresAtMs?: number | undefined;
   /** Browser time of the last edit. */
   readonly atMs: number;
 }

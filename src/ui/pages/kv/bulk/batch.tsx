@@ -3,7 +3,8 @@ import type { ComponentChildren, JSX, Ref } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { PlannedStep } from "../../../model/kv/plans.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { renderCount } from "../../../text/language.ts";
+import { renderCount, type Language } from "../../../text/language.ts";
+import { abbreviate } from "../../../text/abbreviate.ts";
 import { keyBatch, type KeyBatch, type StepOutcome } from "../../../writers/keys-batch.ts";
 import { Dialog } from "../../../writes/dialog.tsx";
 import { useWrite, type Perform, type WriteRunner } from "../../../writes/use-write.ts";
@@ -18,8 +19,8 @@ export interface BatchProps {
   readonly batches: readonly KeyBatch[] | undefined;
   /** True if the preview has a choice or a warning that the user must see before starting. */
   readonly needsReview?: boolean;
-  /** Called after the dialog closes if any step succeeded, even if the run was stopped. */
-  readonly onDone: (done: readonly PlannedStep[]) => void;
+  /** Called after the dialog closes if any step succeeded or may have, even if the run was stopped. */
+  readonly onDone: (done: readonly PlannedStep[], unknown: readonly PlannedStep[]) => void;
   /** Preview and options. */
   readonly children: ComponentChildren;
 }
@@ -32,7 +33,7 @@ export function Batch(props: BatchProps): JSX.Element {
   const count = countSteps(batches ?? []);
   const { form, submit } = useSubmit(props);
 
-  const hasRefusals = [...outcomes.values()].some(({ kind }) => kind === "refused");
+  const mayRepeat = [...outcomes.values()].some(({ kind }) => kind === "refused" || kind === "unknown");
   const identities = (batches?.length ? batches : [{ steps: [] }]).map((batch) => keyBatch.identify(batch));
   return (
     <Dialog
@@ -41,7 +42,7 @@ export function Batch(props: BatchProps): JSX.Element {
       act={batches === undefined ? words.counting : act}
       cancel={started && (runner.isBusy ? words.stop : words.close)}
       isDangerous={isDangerous}
-      isPossible={outcomes.size < count || hasRefusals}
+      isPossible={outcomes.size < count || mayRepeat}
       identities={identities}
       state={runner}
       onAct={start}
@@ -53,7 +54,6 @@ export function Batch(props: BatchProps): JSX.Element {
       ) : (
         <Report outcomes={[...outcomes]} count={count} />
       )}
-      {runner.error === "" ? null : <p class="quiet">{words.lastUnknown}</p>}
     </Dialog>
   );
 }
@@ -90,8 +90,13 @@ function useSubmit({ batches, needsReview }: BatchProps): {
 
 type Outcomes = ReadonlyMap<PlannedStep, StepOutcome>;
 
-export function doneSteps(outcomes: Outcomes): readonly PlannedStep[] {
-  return [...outcomes].filter(([, { kind }]) => kind === "done").map(([step]) => step);
+export function stepsWith(outcomes: Outcomes, wanted: StepOutcome["kind"]): readonly PlannedStep[] {
+  return [...outcomes].filter(([, { kind }]) => kind === wanted).map(([step]) => step);
+}
+
+export function reasonOf(outcome: StepOutcome, words: (typeof text)[Language]): string {
+  if (outcome.kind === "done") return "";
+  return outcome.kind === "refused" ? outcome.reason : words[`skipped_${outcome.kind}`];
 }
 
 interface Run {
@@ -103,6 +108,8 @@ interface Run {
 }
 
 function useRun({ batches = [], onDone }: BatchProps): Run {
+  const words = useText(text);
+  const { notices } = useUi();
   const runner = useWrite();
   const [started, setStarted] = useState<readonly KeyBatch[]>();
   const [outcomes] = useState(() => new Map<PlannedStep, StepOutcome>());
@@ -123,19 +130,26 @@ function useRun({ batches = [], onDone }: BatchProps): Run {
       // Closing stops the run, but the toast and its undo must include the request in flight.
       finish.current = async () => {
         await Promise.allSettled([writing]);
-        const done = doneSteps(outcomes);
-        if (done.length > 0) onDone(done);
+        const [done, unknown] = [stepsWith(outcomes, "done"), stepsWith(outcomes, "unknown")];
+        if (done.length + unknown.length > 0) onDone(done, unknown);
+        if (unknown.length > 0) {
+          notices.fail(`${words.unknown(unknown.length)} ${abbreviate(unknown.map(keyOf))}`);
+        }
       };
       return writing;
     });
-    return isOver && doneSteps(outcomes).length === outcomes.size;
+    return isOver && stepsWith(outcomes, "done").length === outcomes.size;
   };
 
   return { runner, started, outcomes, start };
 }
 
-/** Maximum number of skipped keys listed. */
-const skippedMax = 50;
+function keyOf(step: PlannedStep): string {
+  return step.at(-1)?.key ?? "";
+}
+
+/** Maximum number of keys in each list. */
+const linesMax = 50;
 
 interface ReportProps {
   /** A copy, since a map that changes in place would not cause a render. */
@@ -149,26 +163,34 @@ function Report({ outcomes, count }: ReportProps): JSX.Element {
   const number = (value: number): string => renderCount(value, language.value);
 
   const skipped: string[] = [];
+  const unknown: string[] = [];
   for (const [step, outcome] of outcomes) {
-    if (outcome.kind === "done") continue;
-    const reason = outcome.kind === "refused" ? outcome.reason : words[`skipped_${outcome.kind}`];
-    skipped.push(`${step.at(-1)?.key}: ${reason}`);
+    if (outcome.kind === "unknown") unknown.push(keyOf(step));
+    else if (outcome.kind !== "done") skipped.push(`${keyOf(step)}: ${reasonOf(outcome, words)}`);
   }
+  const done = number(outcomes.length - skipped.length - unknown.length);
+
+  const list = (title: string, lines: readonly string[]): JSX.Element | null =>
+    lines.length === 0 ? null : (
+      <>
+        <p>{title}</p>
+        <ul class="mono refusals">
+          {lines.slice(0, linesMax).map((line, at) => (
+            <li key={at}>{line}</li>
+          ))}
+          {lines.length > linesMax ? (
+            <li class="quiet">{words.andMore(number(lines.length - linesMax))}</li>
+          ) : null}
+        </ul>
+      </>
+    );
 
   return (
     <>
-      <progress value={outcomes.length} max={count} aria-label={words.progress} />
-      <p role="status">{words.doneOf(number(outcomes.length - skipped.length), number(count))}</p>
-      {skipped.length === 0 ? null : (
-        <>
-          <p>{words.refused(number(skipped.length))}</p>
-          <ul class="mono refusals">
-            {skipped.slice(0, skippedMax).map((line, at) => (
-              <li key={at}>{line}</li>
-            ))}
-          </ul>
-        </>
-      )}
+      <progress value={outcomes.length - unknown.length} max={count} aria-label={words.progress} />
+      <p role="status">{words[unknown.length === 0 ? "doneOf" : "confirmedOf"](done, number(count))}</p>
+      {list(words.unknown(unknown.length), unknown)}
+      {list(words.refused(number(skipped.length)), skipped)}
     </>
   );
 }

@@ -8,6 +8,7 @@ import { lazy } from "../../../parts/lazy.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
 import { Batch, countSteps } from "./batch.tsx";
+import { Masked } from "../masked.tsx";
 import { usePlan } from "../use-plan.ts";
 import { Checkbox } from "./checkbox.tsx";
 import { readImportPlan, type ImportChoice } from "./import-plan.ts";
@@ -18,17 +19,19 @@ const ValueComparison = lazy(async () => (await import("../edit/comparison.tsx")
 /** Maximum rows listed per category. */
 const rowsMax = 100;
 
+const noChoice: ImportChoice = { file: undefined, prefix: "", replaced: "", keepsNamespace: false };
+
 /** Imports keys at the paths in the file, or optionally under `prefix`. */
 export function ImportDialog({ prefix }: { readonly prefix: string }): JSX.Element {
   const words = useText(text);
   const { access, notices, language, router } = useUi();
-  const [choice, setChoice] = useState<ImportChoice>({ file: undefined, prefix: "", keepsNamespace: false });
+  const [choice, setChoice] = useState(noChoice);
   const { value: plan, error } = usePlan(choice, (agent) => {
     const page = { address: location.origin, token: access.token.peek(), datacenter: agent.datacenter };
     return readImportPlan(agent, choice, (namespace) => openWebClient({ ...page, namespace }));
   });
 
-  // Keeps the checkbox while its own change reloads the plan, or fails to.
+  // Keeps the options while their own change reloads the plan, or fails to.
   const lastPlan = useRef(plan);
   lastPlan.current = plan ?? lastPlan.current;
   const fileNamespace = lastPlan.current?.fileNamespace;
@@ -45,9 +48,9 @@ export function ImportDialog({ prefix }: { readonly prefix: string }): JSX.Eleme
       title={words.importKeys}
       act={words.write(renderCount(count, language.value), count)}
       batches={batches}
-      onDone={(done) =>
-        notices.notify(words.manyWritten(renderCount(done.length, language.value), done.length))
-      }
+      onDone={({ length }) => {
+        if (length > 0) notices.notify(words.manyWritten(renderCount(length, language.value), length));
+      }}
     >
       <p>
         <input
@@ -55,16 +58,22 @@ export function ImportDialog({ prefix }: { readonly prefix: string }): JSX.Eleme
           accept=".json,.yaml,.yml,.txt,application/json"
           aria-label={words.file}
           onChange={(event) =>
-            setChoice({ ...choice, file: event.currentTarget.files?.[0], keepsNamespace: false })
+            setChoice({
+              ...choice,
+              file: event.currentTarget.files?.[0],
+              replaced: "",
+              keepsNamespace: false,
+            })
           }
         />
       </p>
       <p class="quiet">{words.fileWhy}</p>
       {prefix === "" ? null : (
-        <Checkbox
-          label={words.importBelow(prefix)}
-          checked={choice.prefix !== ""}
-          onChange={(isBelow) => setChoice({ ...choice, prefix: isBelow ? prefix : "" })}
+        <Placement
+          prefix={prefix}
+          folders={lastPlan.current?.folders ?? []}
+          choice={choice}
+          onChange={setChoice}
         />
       )}
       {fileNamespace === undefined ? null : (
@@ -82,6 +91,46 @@ export function ImportDialog({ prefix }: { readonly prefix: string }): JSX.Eleme
         </section>
       ))}
     </Batch>
+  );
+}
+
+/** Offers to import under `prefix`, and to replace one of the file's `folders` with it. */
+function Placement({
+  prefix,
+  folders,
+  choice,
+  onChange,
+}: {
+  readonly prefix: string;
+  readonly folders: readonly string[];
+  readonly choice: ImportChoice;
+  readonly onChange: (choice: ImportChoice) => void;
+}): JSX.Element {
+  const words = useText(text);
+  return (
+    <>
+      <Checkbox
+        label={words.importBelow(prefix)}
+        checked={choice.prefix !== ""}
+        onChange={(isBelow) => onChange({ ...choice, prefix: isBelow ? prefix : "", replaced: "" })}
+      />
+      {choice.prefix === "" || folders.length === 0 ? null : (
+        <label class="new-name">
+          {words.replacedFolder}
+          <select
+            value={choice.replaced}
+            onChange={(event) => onChange({ ...choice, replaced: event.currentTarget.value })}
+          >
+            <option value="">{words.noFolder}</option>
+            {folders.map((folder) => (
+              <option key={folder} value={folder}>
+                {folder}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+    </>
   );
 }
 
@@ -108,7 +157,7 @@ function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element
               {some.slice(0, rowsMax).map(({ entry, present }) => (
                 <li key={entry.key}>
                   {kind === "changed" ? (
-                    <Change name={describe(entry, present)} before={present?.Value} after={entry.value} />
+                    <Change name={describe(entry, present)} entry={entry} present={present} />
                   ) : (
                     describe(entry, present)
                   )}
@@ -126,19 +175,24 @@ function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element
 /** Diff of one key, computed when expanded. */
 function Change({
   name,
-  before,
-  after,
-}: {
-  readonly name: string;
-  readonly before: Uint8Array | undefined;
-  readonly after: Uint8Array;
-}): JSX.Element {
+  entry,
+  present,
+}: Pick<ImportRow, "entry" | "present"> & { readonly name: string }): JSX.Element {
   const words = useText(text);
   const [isOpen, setOpen] = useState(false);
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{name}</summary>
-      {isOpen ? <ValueComparison titles={[words.present, words.inFile]} left={before} right={after} /> : null}
+      {isOpen ? (
+        <Masked name={entry.key}>
+          <ValueComparison
+            titles={[words.present, words.inFile]}
+            left={present?.Value}
+            right={entry.value}
+            flags={[present?.Flags, entry.flags]}
+          />
+        </Masked>
+      ) : null}
     </details>
   );
 }

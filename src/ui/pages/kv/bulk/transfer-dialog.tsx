@@ -60,6 +60,7 @@ export function TransferDialog({
       batches={steps && [{ steps }]}
       needsReview={takenCount > 0 || filtered.length > 0}
       onDone={(done) => {
+        if (done.length === 0) return;
         const count = renderCount(done.length, language.value);
         notices.notify(isMove ? words.manyMoved(count, done.length) : words.manyCopied(count, done.length));
         // Follows the open key or folder to its new place.

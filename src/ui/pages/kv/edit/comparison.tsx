@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { renderHex } from "../../../model/bytes.ts";
+import { formChangesOf } from "../../../model/kv/form-changes.ts";
 import { compareTexts, splitChange } from "../../../model/kv/merge.ts";
 import { formOf } from "../../../model/kv/value.ts";
 import { renderCount } from "../../../text/language.ts";
@@ -20,21 +21,29 @@ function readable(value: Uint8Array): string {
 
 const empty = new Uint8Array();
 
-/** Highlights changed lines. A missing value counts as empty. */
+/** Highlights changed lines, and lists changed flags, line endings and encodings. A missing value counts as empty. */
 export function ValueComparison({
   titles: [leftTitle, rightTitle],
   left = empty,
   right = empty,
+  flags: [leftFlags, rightFlags] = [undefined, undefined],
 }: {
   readonly titles: readonly [left: string, right: string];
   readonly left: Uint8Array | undefined;
   readonly right: Uint8Array | undefined;
+  readonly flags?: readonly [left: bigint | undefined, right: bigint | undefined];
 }): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
   const { language } = useUi();
   const lines = useMemo(() => compareTexts(readable(left), readable(right)), [left, right]);
   const rest = lines.length - linesMax;
+
+  const changes = useMemo(() => formChangesOf(left, right), [left, right]);
+  const remarks = changes.map(({ name, ...sides }) => [words[name], sides.left, sides.right]);
+  if (leftFlags !== undefined && rightFlags !== undefined && leftFlags !== rightFlags) {
+    remarks.push(["Flags", String(leftFlags), String(rightFlags)]);
+  }
 
   return (
     <table class="comparison mono">
@@ -45,6 +54,16 @@ export function ValueComparison({
         </tr>
       </thead>
       <tbody>
+        {remarks.map(([name, before, after]) => (
+          <tr key={name} class="is-changed">
+            <td class="is-del">
+              <em>{name}:</em> {before}
+            </td>
+            <td class="is-ins">
+              <em>{name}:</em> {after}
+            </td>
+          </tr>
+        ))}
         {lines.slice(0, linesMax).map((line, index) =>
           line.kind === "gap" ? (
             <tr key={index}>

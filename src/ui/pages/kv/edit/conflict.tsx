@@ -1,10 +1,11 @@
-/** Conflict panel, shown when someone else saves the key being edited. */
+/** Conflict panel, shown when the key being edited changes or expires, or its name is taken. */
 import type { JSX } from "preact";
 import { formOf } from "../../../model/kv/value.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { ValueComparison } from "./comparison.tsx";
 import type { Editing } from "./editing.ts";
 import { text } from "./text.ts";
+import { useConflictText } from "./use-conflict-text.ts";
 import { LastChange } from "../last-change.tsx";
 
 const empty = new Uint8Array();
@@ -19,6 +20,7 @@ export function Conflict({
 }): JSX.Element {
   const words = useText(text);
   const { notices } = useUi();
+  const cause = useConflictText(editing);
   const theirs = editing.now.value;
   const mine = editing.mine.value;
   const isText = editing.writing.value.form === "text" && formOf(theirs?.Value ?? empty).kind === "text";
@@ -34,14 +36,16 @@ export function Conflict({
 
   return (
     <section class="conflict" aria-label={words.conflict}>
-      <p role="alert">{theirs === undefined ? words.deletedMeanwhile : words.savedMeanwhile}</p>
+      <p role="alert">{cause}</p>
       {theirs === undefined ? null : <LastChange pair={theirs} />}
       {theirs === undefined ? null : (
-        <ValueComparison titles={[words.theirs, words.mine]} left={theirs.Value} right={mine?.value} />
+        <ValueComparison
+          titles={[words.theirs, words.mine]}
+          left={theirs.Value}
+          right={mine?.value}
+          flags={[theirs.Flags, mine?.flags]}
+        />
       )}
-      {theirs !== undefined && mine !== undefined && theirs.Flags !== mine.flags ? (
-        <p>{words.flagsDiffer(String(theirs.Flags), String(mine.flags))}</p>
-      ) : null}
       <div class="toolbar">
         <button type="button" onClick={takeTheirs}>
           {theirs === undefined ? words.discardMine : words.takeTheirs}

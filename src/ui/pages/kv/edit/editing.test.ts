@@ -23,9 +23,9 @@ class Fixture {
     removeItem: (name) => void this.#items.delete(name),
   };
 
-  async write(text: string): Promise<KvPair | undefined> {
+  async write(text: string, flags = 7n): Promise<KvPair | undefined> {
     const value = new TextEncoder().encode(text);
-    await kvPut(this.client, { key: "a", value, flags: 7n, condition: { kind: "always" } });
+    await kvPut(this.client, { key: "a", value, flags, condition: { kind: "always" } });
     return (await kvRead(this.client, "a")).found;
   }
 
@@ -75,6 +75,67 @@ test("a concurrent write is not overwritten, even before its change arrives", as
   expect(editing.join(names)).toBe(0);
   expect(await editing.save(fixture.perform, target)).toBe("saved");
   expect(await fixture.stored()).toBe("ONE\n2\nTHREE 7");
+});
+
+test("a merge keeps their flags and line endings, unless the draft changes them", async () => {
+  for (const [typed, flags] of [
+    ["7", 9],
+    ["8", 8],
+  ] as const) {
+    const fixture = new Fixture();
+    const editing = fixture.open(await fixture.write("1\n2\n3"));
+    editing.type("ONE\n2\n3");
+    editing.typeFlags(typed);
+    editing.receive(await fixture.write("1\r\n2\r\nTHREE", 9n));
+
+    editing.join(names);
+    await editing.save(fixture.perform, target);
+    expect(await fixture.stored()).toBe(`ONE\r\n2\r\nTHREE ${flags}`);
+  }
+});
+
+test.each([
+  ["mine", "7", "mine 9"],
+  ["one", "8", "theirs 8"],
+])("keeping the value %s and the flags %s takes theirs for the rest", async (value, flags, expected) => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("one"));
+  editing.type(value);
+  editing.typeFlags(flags);
+  editing.receive(await fixture.write("theirs", 9n));
+
+  editing.keepMine();
+  await editing.save(fixture.perform, target);
+  expect(await fixture.stored()).toBe(expected);
+});
+
+test("a draft remembers the expiry that a conflict removes, also after a reload", async () => {
+  const fixture = new Fixture();
+  const stored = await fixture.write("one");
+  const expiring = stored && { ...stored, ExpiresAt: 5_000 };
+  const [overwritten, madePermanent] = [fixture.open(expiring), fixture.open(expiring)];
+  for (const editing of [overwritten, madePermanent]) editing.type("mine");
+
+  madePermanent.receive(stored);
+  const theirs = await fixture.write("theirs");
+  overwritten.receive(theirs);
+  overwritten.keepMine();
+  overwritten.keep();
+
+  expect([madePermanent.lostExpiryMs, fixture.open(theirs).lostExpiryMs]).toEqual([undefined, 5_000]);
+});
+
+test("a new key that exists with the same content is saved only after a lost response", async () => {
+  const fixture = new Fixture();
+  const [first, repeated] = [fixture.open(undefined), fixture.open(undefined)];
+  for (const editing of [first, repeated]) editing.type("one");
+  fixture.agent.fault = "refused";
+  await rejection(repeated.save(fixture.perform, target));
+  fixture.agent.fault = "none";
+  await fixture.write("one", 0n);
+
+  expect(await first.save(fixture.perform, target)).toBe("equal");
+  expect(await repeated.save(fixture.perform, target)).toBe("saved");
 });
 
 test("live updates replace the editor's content only if it is unedited", async () => {

@@ -10,14 +10,16 @@ import {
   type EditState,
   type EditorContent,
 } from "../../../model/kv/draft.ts";
+import { sameBytes } from "../../../model/bytes.ts";
 import { mergeTexts, type MergeNames } from "../../../model/kv/merge.ts";
 import type { Drafts } from "../../../model/kv/stored-draft.ts";
+import { bytesOfText } from "../../../model/kv/text-bytes.ts";
 import { formOf } from "../../../model/kv/value.ts";
 import { keySave, type KeyContent } from "../../../writers/keys.ts";
 import type { Perform } from "../../../writes/use-write.ts";
 
-/** Result of a save. `clash` means a concurrent write; both versions are preserved. */
-export type Saved = "saved" | "clash";
+/** `clash` means a concurrent write, and preserves both versions. `equal` means one of the same content. */
+export type Saved = "saved" | "clash" | "equal";
 
 export interface SaveTarget extends Pick<KeyContent, "ttlMs"> {
   readonly key: string;
@@ -43,7 +45,10 @@ export class Editing {
   readonly #now;
   /** Content when editing began, or when it was last reconciled with the agent. */
   readonly #base;
+  readonly #expiresAtMs;
   readonly #isPersistent = signal(true);
+  /** True from a write until its response, so it stays true if that is lost. */
+  #mayBeApplied = false;
   /** Content to save; `undefined` while the value or flags are invalid. */
   readonly mine: ReadonlySignal<Content | undefined>;
   readonly editState: ReadonlySignal<EditState>;
@@ -56,6 +61,7 @@ export class Editing {
     this.#flags = signal(draft?.flags ?? String(pair?.Flags ?? 0n));
     this.#now = signal(pair);
     this.#base = signal(draft === undefined ? contentOf(pair) : draft.base);
+    this.#expiresAtMs = signal(draft === undefined ? pair?.ExpiresAt : draft.expiresAtMs);
     this.mine = computed(() => {
       const value = encodeEditorContent(this.#writing.value);
       const flags = parseFlags(this.#flags.value);
@@ -91,6 +97,16 @@ export class Editing {
     return this.#now;
   }
 
+  /** True if the key did not exist when editing began. */
+  get isNew(): boolean {
+    return this.#base.value === undefined;
+  }
+
+  /** Expiry time of the edited version, if the key has since lost it or is gone. */
+  get lostExpiryMs(): number | undefined {
+    return this.#now.value?.ExpiresAt === undefined ? this.#expiresAtMs.value : undefined;
+  }
+
   /** False if the draft is too large to survive a reload. */
   get isPersistent(): ReadonlySignal<boolean> {
     return this.#isPersistent;
@@ -120,14 +136,18 @@ export class Editing {
     if (next !== undefined && known !== undefined && next.ModifyIndex < known.ModifyIndex) return;
     const isUntouched = this.editState.peek() === "saved";
     this.#now.value = next;
+    // A write that only removes the TTL is no conflict, so the draft follows it.
+    const endsTtl = known?.ExpiresAt !== undefined && this.editState.peek() === "mine";
+    if (endsTtl || next?.ExpiresAt !== undefined) this.#expiresAtMs.value = next?.ExpiresAt;
     // The user's own save also arrives as an update and must not reset the editor.
-    if (next !== undefined && isUntouched && this.editState.peek() !== "saved") this.#take(contentOf(next));
+    if (next !== undefined && isUntouched && this.editState.peek() !== "saved") this.#take(next);
   }
 
   /** Saves with check-and-set. Rejects like a request, keeping the draft. */
   async save(perform: Perform, target: SaveTarget): Promise<Saved> {
     for (let tries = 0; tries < triesMax; tries += 1) {
       const wanted = this.mine.peek();
+      if (this.editState.peek() === "saved") return this.#mayBeApplied ? "saved" : "equal";
       if (wanted === undefined || this.editState.peek() !== "mine") return "clash";
       if (await this.#write(perform, target, wanted)) return "saved";
     }
@@ -136,28 +156,47 @@ export class Editing {
 
   async #write(perform: Perform, { key, ttlMs }: SaveTarget, wanted: Content): Promise<boolean> {
     const seen = this.#now.peek();
+    const isRepeated = this.#mayBeApplied;
+    this.#mayBeApplied = true;
     const { isSaved, current } = await perform(keySave, { key, seen }, { ...wanted, ttlMs });
+    this.#mayBeApplied = isRepeated && !isSaved;
 
-    if (isSaved) this.#base.value = wanted;
     this.#now.value = current === "unknown" ? pairWith(wanted, key, seen) : current;
+    if (isSaved) {
+      this.#base.value = wanted;
+      this.#expiresAtMs.value = this.#now.peek()?.ExpiresAt;
+    }
     return isSaved;
   }
 
   /** Loads the agent's version into the editor. Returns an undo function. */
   takeTheirs(): () => void {
     const [base, writing, flags] = [this.#base.peek(), this.#writing.peek(), this.#flags.peek()];
-    this.#take(contentOf(this.#now.peek()));
+    const expiresAtMs = this.#expiresAtMs.peek();
+    this.#take(this.#now.peek());
     return () => {
       this.put(writing);
       this.#flags.value = flags;
       this.#base.value = base;
+      this.#expiresAtMs.value = expiresAtMs;
     };
   }
 
-  /** Rebases the draft, so that the next save overwrites the agent's version. */
+  /** Rebases the draft, so that the next save overwrites theirs. An unedited value or unedited flags follow theirs. */
   readonly keepMine = (): void => {
-    this.#base.value = contentOf(this.#now.peek());
+    const [base, mine, theirs] = [this.#base.peek(), this.mine.peek(), this.#now.peek()];
+    if (theirs !== undefined && this.editState.peek() === "both") {
+      this.#mergeFlags(theirs);
+      const hasSameValue = base !== undefined && mine !== undefined && sameBytes(base.value, mine.value);
+      if (hasSameValue) this.put(toEditorContent(theirs.Value));
+    }
+    this.#base.value = contentOf(theirs);
   };
+
+  #mergeFlags(theirs: KvPair | undefined): void {
+    const isUntouched = parseFlags(this.#flags.peek()) === (this.#base.peek()?.flags ?? 0n);
+    if (theirs !== undefined && isUntouched) this.#flags.value = String(theirs.Flags);
+  }
 
   /** Merges both versions into the editor. Returns the number of conflicts. */
   join(names: MergeNames): number {
@@ -168,8 +207,12 @@ export class Editing {
     const mine = this.#writing.peek();
     const versions = { base: before.text, mine: mine.text, theirs: theirs.text };
     const { text, conflictCount } = mergeTexts(versions, names);
-    this.keepMine();
-    this.put({ ...mine, text });
+    // Follows their line endings and encoding, unless the draft has changed them too.
+    const hasBaseForm = sameBytes(bytesOfText(mine.text, mine.textForm), bytesOfText(mine.text, before));
+
+    this.#mergeFlags(this.#now.peek());
+    this.#rebase(this.#now.peek());
+    this.put({ ...mine, text, textForm: hasBaseForm ? theirs : mine.textForm });
     return conflictCount;
   }
 
@@ -181,19 +224,25 @@ export class Editing {
       base: this.#base.peek(),
       writing: this.#writing.peek(),
       flags: this.#flags.peek(),
+      expiresAtMs: this.#expiresAtMs.peek(),
       atMs: Date.now(),
     });
   };
 
   /** Rebases when the editor matches the agent. This is the only way to detect a save whose response was lost. */
   #settle(): void {
-    if (this.editState.peek() === "saved") this.keepMine();
+    if (this.editState.peek() === "saved") this.#rebase(this.#now.peek());
   }
 
-  #take(content: Content | undefined): void {
-    this.#base.value = content;
-    this.#flags.value = String(content?.flags ?? 0n);
-    this.put(toEditorContent(content?.value ?? empty));
+  #rebase(pair: KvPair | undefined): void {
+    this.#base.value = contentOf(pair);
+    this.#expiresAtMs.value = pair?.ExpiresAt;
+  }
+
+  #take(pair: KvPair | undefined): void {
+    this.#rebase(pair);
+    this.#flags.value = String(pair?.Flags ?? 0n);
+    this.put(toEditorContent(pair?.Value ?? empty));
   }
 }
 

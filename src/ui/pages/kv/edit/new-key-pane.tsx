@@ -1,13 +1,12 @@
 /** Form for a new key. The name is kept in the URL and the value in a draft, so both survive a reload. */
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { parseGoDurationMs } from "../../../../lib/go/duration.ts";
-import { DecodeError } from "../../../../lib/errors.ts";
 import { foldersTo, isFolder, nameOf, typedPath } from "../../../model/kv/paths.ts";
 import { PageTitle } from "../../../parts/page-title.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { Editor, useEditing } from "./editor.tsx";
 import { text } from "./text.ts";
+import { readTtl, TtlField } from "./ttl-field.tsx";
 
 export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element {
   const words = useText(text);
@@ -63,35 +62,8 @@ export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element
         takesFocus={false}
         onClose={() => router.back({ page: "folder", prefix })}
       >
-        <label>
-          {words.ttl}
-          <input
-            class="mono"
-            value={ttl}
-            size={8}
-            placeholder={words.never}
-            aria-invalid={ttlMs === "bad"}
-            onInput={(event) => router.setQuery({ ttl: event.currentTarget.value })}
-          />
-          {ttlMs === "bad" ? <span class="error">{words.badTtl}</span> : null}
-        </label>
+        <TtlField value={ttl} onChange={(value) => router.setQuery({ ttl: value })} />
       </Editor>
     </>
   );
-}
-
-/** Parses a Go duration such as `90s`, with `d` for days; "" means no TTL. */
-function readTtl(typed: string): number | undefined | "bad" {
-  const duration = typed
-    .replaceAll(/\s/gu, "")
-    .toLowerCase()
-    .replace(/(\d+)d/u, (_, days: string) => `${24 * Number(days)}h`);
-  if (duration === "") return undefined;
-  try {
-    const ttlMs = parseGoDurationMs(duration);
-    return ttlMs >= 1 ? ttlMs : "bad";
-  } catch (error) {
-    if (error instanceof DecodeError) return "bad";
-    throw error;
-  }
 }

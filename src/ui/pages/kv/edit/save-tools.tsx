@@ -1,11 +1,13 @@
 /** Save, close and discard buttons of the editor. Saving validates the value and shows the difference first. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { hasConflictMarkers } from "../../../model/kv/merge.ts";
 import { findSyntaxProblem, type SyntaxProblem } from "../../../model/kv/validate.ts";
 import type { Syntax } from "../../../model/kv/value.ts";
 import { reloadWhenServed } from "../../../parts/lazy.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderMoment } from "../../../text/age.ts";
+import { cleanServerMessage } from "../../../text/server-message.ts";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { keySave } from "../../../writers/keys.ts";
 import { useWrite, type Perform } from "../../../writes/use-write.ts";
@@ -14,6 +16,7 @@ import { ValueComparison } from "./comparison.tsx";
 import type { Editing, SaveTarget } from "./editing.ts";
 import { ReviewDialog, SyntaxNotice } from "./review.tsx";
 import { text } from "./text.ts";
+import { useConflictText } from "./use-conflict-text.ts";
 
 export interface SaveProps {
   readonly editing: Editing;
@@ -43,7 +46,8 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
     // The user has typed on while the parser loaded.
     if (writing !== editing.writing.peek()) return check();
     // A new key has no difference to show.
-    if (problem === undefined && editing.now.peek() === undefined) saveAtOnce();
+    const isValid = problem === undefined && !hasConflictMarkers(writing.text);
+    if (isValid && editing.now.peek() === undefined) saveAtOnce();
     else dialogs.open(<Review {...props} problem={problem} onSave={save} />);
   };
 
@@ -86,23 +90,34 @@ function Review({
   const words = useText(text);
   const [now, mine] = [editing.now.value, editing.mine.value];
   const hasConflict = editing.editState.value === "both";
+  const cause = useConflictText(editing);
+  const hasMarkers = hasConflictMarkers(editing.writing.value.text);
+  const validity = problem === undefined && !hasMarkers ? "valid" : "invalid";
 
   return (
     <ReviewDialog
       title={words.saveKey(target?.key ?? "")}
-      state={hasConflict ? "blocked" : problem === undefined ? "valid" : "invalid"}
+      state={hasConflict ? "blocked" : validity}
       identity={keySave.identify({ key: target?.key ?? "", seen: now })}
       onSave={onSave}
     >
-      {hasConflict ? (
-        <p class="banner">{now === undefined ? words.deletedMeanwhile : words.savedMeanwhile}</p>
+      {hasConflict ? <p class="banner">{cause}</p> : null}
+      {hasMarkers ? (
+        <p class="syntax-problem" role="alert">
+          {words.hasMarkers}
+        </p>
+      ) : null}
+      {now?.ExpiresAt !== undefined && target?.ttlMs === undefined ? (
+        <p class="banner">{words.losesTtl}</p>
       ) : null}
       {now === undefined || now.Session === "" ? null : <p class="banner">{words.isLocked}</p>}
       <SyntaxNotice problem={problem} />
-      <ValueComparison titles={[words.before, words.after]} left={now?.Value} right={mine?.value} />
-      {now === undefined || mine === undefined || now.Flags === mine.flags ? null : (
-        <p class="mono">{`Flags: ${now.Flags} → ${mine.flags}`}</p>
-      )}
+      <ValueComparison
+        titles={[words.before, words.after]}
+        left={now?.Value}
+        right={mine?.value}
+        flags={[now?.Flags, mine?.flags]}
+      />
     </ReviewDialog>
   );
 }
@@ -130,9 +145,9 @@ function useSave({ editing, target, onSaved }: SaveProps): Save {
 
   const save: Save["save"] = async (perform, signal) => {
     if (target === undefined) return;
-    // An earlier attempt may have succeeded without a response.
-    const outcome = editing.editState.peek() === "saved" ? "saved" : await editing.save(perform, target);
+    const outcome = await editing.save(perform, target);
     editing.keep();
+    if (outcome === "equal") setSavedAt(words.alreadyEqual);
     if (outcome !== "saved") return;
 
     const nowMs = Date.now();
@@ -140,6 +155,6 @@ function useSave({ editing, target, onSaved }: SaveProps): Save {
     if (!signal.aborted) onSaved?.(target.key);
   };
 
-  const result = error === "" ? savedAt : `${words.notSaved} ${error}`;
+  const result = error === "" ? savedAt : cleanServerMessage(error);
   return { save, saveAtOnce: () => void run(save), isBusy, caption: isBusy ? words.saving : result };
 }

@@ -11,7 +11,7 @@ import { TextField } from "../../../parts/rows/text-field.tsx";
 import { useDisabledReason } from "../../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
-import { valueKeeping } from "../../../writers/keys.ts";
+import { valueKeeping } from "../../../writers/key-history.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { text } from "./text.ts";
 

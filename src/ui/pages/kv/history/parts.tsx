@@ -5,7 +5,7 @@ import { mirrorOfAccessor } from "../../../../domain/mirrors.ts";
 import { Age } from "../../../parts/age.tsx";
 import { Icon } from "../../../parts/icon.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { historyPurge } from "../../../writers/keys.ts";
+import { historyPurge } from "../../../writers/key-history.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { authorOf } from "../last-change.tsx";
 import { text } from "./text.ts";

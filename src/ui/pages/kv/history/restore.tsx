@@ -7,7 +7,7 @@ import { versionsOf } from "../../../data/sources/key-history.ts";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { keyRestore, type KeyVersion } from "../../../writers/keys.ts";
+import { keyRestore, type KeyVersion } from "../../../writers/key-history.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { ValueComparison } from "../edit/comparison.tsx";
 import { Masked } from "../masked.tsx";
@@ -77,6 +77,7 @@ function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element
             titles={[pair === undefined ? words.delete : words.currentValue, words.versionTitle(version)]}
             left={pair?.Value}
             right={earlier.Value}
+            flags={[pair?.Flags, earlier.Flags]}
           />
         </Masked>
       )}

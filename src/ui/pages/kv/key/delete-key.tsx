@@ -4,11 +4,13 @@ import type { KvPair } from "../../../../client/kv/kv.ts";
 import { useText } from "../../../parts/ui.ts";
 import { keyDeletion } from "../../../writers/keys.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
+import { useUndo } from "../bulk/use-undo.ts";
 import { NoCopy } from "../history/no-copy.tsx";
 import { text } from "./text.ts";
 
 export function DeleteKeyDialog({ pair }: { readonly pair: KvPair }): JSX.Element {
   const words = useText(text);
+  const undo = useUndo();
   return (
     <WriteDialog
       writer={keyDeletion}
@@ -18,6 +20,7 @@ export function DeleteKeyDialog({ pair }: { readonly pair: KvPair }): JSX.Elemen
       act={words.delete}
       isDangerous
       success={() => words.deleted(pair.Key)}
+      undo={([deleted = pair]) => undo([deleted])}
     >
       <p class="mono">{pair.Key}</p>
       <p class="quiet">{words.deleteWhy}</p>

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
+import { parentOfSequenceKey } from "../../../../domain/sequence-keys.ts";
 import { clockOffset } from "../../../data/sources/key-clock.ts";
 import { oneKey, holderOf, type KeyState } from "../../../data/sources/keys.ts";
 import { readCommands } from "../../../model/kv/commands.ts";
@@ -158,6 +159,7 @@ function ReadOnlyNotice({
   );
 }
 
+const DeadLetterNotice = lazy(async () => (await import("./dead-letter.tsx")).DeadLetterNotice);
 const DeleteKeyDialog = lazy(async () => (await import("./delete-key.tsx")).DeleteKeyDialog);
 const EditPane = lazy(async () => (await import("../edit/edit-pane.tsx")).EditPane);
 const KeyHistory = lazy(async () => (await import("../history/key-history.tsx")).KeyHistory);
@@ -181,6 +183,7 @@ function Known({
     <>
       <DraftNotice name={name} onWrite={onWrite} />
       <KeyLock name={name} />
+      {parentOfSequenceKey(name) === undefined ? null : <DeadLetterNotice name={name} />}
       {pair === undefined || pair === purged ? (
         <MissingKey name={name} />
       ) : (

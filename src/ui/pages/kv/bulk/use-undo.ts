@@ -1,0 +1,61 @@
+/** Undo of a deletion. It writes back the values that the tab has read, so it needs no history. */
+import type { KvPair } from "../../../../client/kv/kv.ts";
+import { planRestore, type PlannedStep } from "../../../model/kv/plans.ts";
+import type { Notice } from "../../../parts/notices.ts";
+import { useText, useUi } from "../../../parts/ui.ts";
+import { renderCount } from "../../../text/language.ts";
+import { keyBatch, type StepOutcome } from "../../../writers/keys-batch.ts";
+import { useWrite } from "../../../writes/use-write.ts";
+import { reasonOf, stepsWith } from "./batch.tsx";
+import { text } from "./text.ts";
+
+/** Maximum number of keys named for each reason. */
+const namesMax = 12;
+
+/** Returns a function that builds the toast's button. The report of an incomplete undo stays until it is dismissed. */
+export function useUndo(): (pairs: readonly KvPair[]) => Notice["act"] {
+  const words = useText(text);
+  const { notices, language } = useUi();
+  const runner = useWrite({ errors: "toast" });
+  const number = (count: number): string => renderCount(count, language.value);
+
+  const nameKeys = (steps: readonly PlannedStep[]): string => {
+    const names = steps
+      .slice(0, namesMax)
+      .map(([{ key }]) => key)
+      .join(", ");
+    return steps.length > namesMax ? `${names} ${words.andMore(number(steps.length - namesMax))}` : names;
+  };
+
+  return (pairs) => {
+    const steps = planRestore(pairs);
+    const outcomes = new Map<PlannedStep, StepOutcome>();
+    const offer = { label: words.restore, run: (): void => void restore() };
+
+    let failures: readonly Notice[] = [];
+
+    const restore = async (): Promise<void> => {
+      // The failure of an earlier attempt no longer holds.
+      for (const { id } of failures) notices.dismiss(id);
+      const earlier = notices.shown.peek();
+      const isOver = await runner.run((perform) => perform(keyBatch, { steps }, { outcomes }));
+      failures = notices.shown.peek().filter((notice) => notice.isError && !earlier.includes(notice));
+
+      const report = words.manyRestored(number(stepsWith(outcomes, "done").length), number(steps.length));
+      const missing = steps.filter((step) => outcomes.get(step)?.kind !== "done");
+      if (missing.length === 0) {
+        return notices.notify(steps.length === 1 ? words.restored(nameKeys(steps)) : report);
+      }
+
+      const byReason = Map.groupBy(missing, (step) => {
+        const outcome = outcomes.get(step);
+        return outcome === undefined ? words.notSent : reasonOf(outcome, words);
+      });
+      const lines = [...byReason].slice(0, namesMax).map(([reason, some]) => `${reason}: ${nameKeys(some)}`);
+      const mayRepeat = !isOver || stepsWith(outcomes, "refused").length > 0;
+      notices.fail([report, ...lines].join("\n"), mayRepeat ? offer : undefined);
+    };
+
+    return offer;
+  };
+}
