@@ -1,5 +1,9 @@
 /** Checks that the writes of every kind of object are linearizable, on whole simulated agents. */
 import { must } from "../../../src/lib/assert.ts";
+import type { AnyEndpoint, CaService, Endpoint } from "../../../src/server/context.ts";
+import { intentionApply } from "../../../src/server/mesh/config/intention-apply.ts";
+import { intentionEndpoints } from "../../../src/server/mesh/config/intention.ts";
+import { intentionGet } from "../../../src/wire/rpc/intention-methods.ts";
 import { managementSecret } from "../../cluster/host-config.ts";
 import { leaderOf } from "../../cluster/convergence.ts";
 import type { SimHost } from "../../cluster/host.ts";
@@ -9,7 +13,7 @@ import { kinds } from "../../histories/objects/kinds.ts";
 import { Violation } from "../../raft/violation.ts";
 import { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
-import { pick, verdictOf, type RunOptions, type Verdict } from "../scenario.ts";
+import { patched, pick, verdictOf, type RunOptions, type Verdict } from "../scenario.ts";
 import { seededRng } from "../../../src/lib/rng.ts";
 
 const pauseMsMax = 600_000;
@@ -40,10 +44,13 @@ export function runObjectSeed(seed: number, { log, fault, roundCount = 3 }: Obje
     config: { autopilot: { cleanup_dead_servers: false } },
   });
   const world = worldOf(cluster);
-  // Simulated servers have no CA, and therefore no intentions.
-  const clients = new ObjectClients(
-    world,
-    kinds.filter(({ name }) => name !== "intention"),
+  const clients = new ObjectClients(world, kinds);
+  using _writes = withoutCa(intentionApply);
+  using _reads = withoutCa(
+    must(
+      intentionEndpoints.find(({ method }) => method === intentionGet),
+      "it is served",
+    ),
   );
   let counts = {};
 
@@ -63,6 +70,16 @@ export function runObjectSeed(seed: number, { log, fault, roundCount = 3 }: Obje
     }
   };
   return verdictOf(seed, { run, counts: () => counts });
+}
+
+/** Simulated servers have no CA. An endpoint of intentions only tests for one, to see that the mesh is enabled. */
+function withoutCa(endpoint: AnyEndpoint): Disposable {
+  const authority = {} as CaService;
+  return patched(
+    endpoint as unknown as Endpoint<unknown, unknown>,
+    "handle",
+    (handle) => (server, request, caller) => handle({ ...server, authority }, request, caller),
+  );
 }
 
 function worldOf(cluster: SimCluster): FaultWorld {

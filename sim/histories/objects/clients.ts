@@ -32,6 +32,8 @@ export class ObjectClients {
   histories: ObjectHistory[] = [];
   /** Counts the replies that tell no outcome. */
   readonly failures = new Map<string, number>();
+  /** Anomalies that need no history. */
+  readonly reported: Anomaly[] = [];
   readonly #world: ObjectWorld;
   readonly #slots: Slot[];
   readonly #running = new Set<Promise<unknown>>();
@@ -69,6 +71,27 @@ export class ObjectClients {
     await Promise.all(this.#slots.map((slot) => this.#write(slot, agent)));
   }
 
+  /** Writes each object once, each at a random time within `spanMs`. */
+  async writeWithin(agent: number, spanMs: number): Promise<void> {
+    const { rng, sleep } = this.#world;
+    const write = (slot: Slot) => sleep(rng.below(spanMs)).then(() => this.#write(slot, agent));
+    await Promise.all(this.#slots.map(write));
+  }
+
+  async readAll(agent: number): Promise<void> {
+    await Promise.all(this.#slots.flatMap(({ object }) => (object ? [this.#read(object, agent)] : [])));
+  }
+
+  /** Creates one object of each kind, which has no history. */
+  async openUnrecorded(agent: number): Promise<{ kind: string; subject: Subject }[]> {
+    const open = async (kind: Kind) => ({
+      kind: kind.name,
+      subject: await kind.open(this.#sender(agent), `object-${(this.#nameCount += 1)}`),
+    });
+    const opened = await Promise.allSettled([...new Set(this.#slots.map(({ kind }) => kind))].map(open));
+    return opened.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  }
+
   get runningCount(): number {
     return this.#running.size;
   }
@@ -92,7 +115,7 @@ export class ObjectClients {
   }
 
   anomalies(): readonly Anomaly[] {
-    return this.histories.flatMap((history) => findAnomaly(history) ?? []);
+    return [...this.reported, ...this.histories.flatMap((history) => findAnomaly(history) ?? [])];
   }
 
   #write(slot: Slot, agent: number): Promise<void> {
@@ -105,8 +128,8 @@ export class ObjectClients {
     return writing;
   }
 
-  #read({ subject, history }: NonNullable<Slot["object"]>): Promise<void> {
-    return this.#record(history, this.#anyAgent(), (send) => subject.read(send));
+  #read({ subject, history }: NonNullable<Slot["object"]>, agent = this.#anyAgent()): Promise<void> {
+    return this.#record(history, agent, (send) => subject.read(send));
   }
 
   async #record(history: ObjectHistory, agent: number, run: (send: Send) => Promise<Step | undefined>) {

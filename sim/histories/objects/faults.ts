@@ -1,5 +1,8 @@
 /** The faults of the object workload, for simulated and real clusters of three servers. */
+import { seededRng } from "../../../src/lib/rng.ts";
 import type { ObjectClients, ObjectWorld } from "./clients.ts";
+import { leaseKinds, type Send } from "./kinds.ts";
+import type { Step } from "./model.ts";
 
 export interface FaultWorld extends ObjectWorld {
   /** Resolves with the one of these servers that calls itself the leader, once there is one. */
@@ -69,6 +72,60 @@ async function pauseInTurn({ world, clients, leader, others }: Scene, pauseMs: n
   }
 }
 
+/** Returns the milliseconds that a write of all objects takes. */
+async function timeWrites({ world, clients, leader }: Scene): Promise<number> {
+  const startUs = world.nowUs();
+  await clients.writeAll(leader);
+  const tookMs = Math.ceil((world.nowUs() - startUs) / 1000);
+  await clients.settle();
+  return tookMs;
+}
+
+/**
+ * Cuts the leader's sending side for a moment, while commits end and writes that change nothing keep arriving. It
+ * cannot confirm a write that arrives after the cut, so it must answer none.
+ */
+async function muteBriefly(scene: Scene, writeMs: number): Promise<void> {
+  const { world, clients, leader, others } = scene;
+  const send: Send = (line, body) => world.send(leader, line, body);
+  const objects = (await clients.openUnrecorded(leader)).filter(({ kind }) => !leaseKinds.includes(kind));
+  const seed = world.rng.below(1_000);
+  const writes: Promise<unknown>[] = [];
+  let isMuted = false;
+  const repeatAll = (): void => {
+    const wasMuted = isMuted;
+    for (const { kind, subject } of objects) {
+      const judge = (step: Step | undefined): void => {
+        if (!wasMuted || !isMuted || step === undefined || step.isUnknown === true) return;
+        const history = { kind, name: "", openedUs: 0, initial: "", operations: [] };
+        clients.reported.push({ name: "answer without a quorum", history, excerpt: `    ${step.text}` });
+      };
+      writes.push(subject.write(send, seededRng(seed)).then(judge));
+    }
+  };
+  repeatAll();
+  await Promise.all(writes);
+
+  writes.push(clients.writeAll(leader));
+  const cutStep = 2 + world.rng.below(6);
+  for (let step = 0; step < cutStep + 2; step += 1) {
+    await world.sleep(Math.ceil(writeMs / 12));
+    if (step === cutStep) {
+      for (const one of others) world.cut(leader, one);
+      world.cutFromLog?.(leader);
+      isMuted = true;
+    }
+    repeatAll();
+  }
+
+  await world.sleep(writeMs);
+  isMuted = false;
+  world.heal();
+  await Promise.all(writes);
+  await clients.settle();
+  for (const { subject } of objects) if (subject.removal !== undefined) await send(...subject.removal);
+}
+
 export const faults = {
   none: ({ world }) => world.sleep(500),
   kill: (scene) => restart(scene, "kill"),
@@ -130,11 +187,30 @@ export const faults = {
   },
   "pauses-1s": (scene) => pauseInTurn(scene, 1_000),
   "pauses-2s": (scene) => pauseInTurn(scene, 2_000),
+  /** The successor commits writes whose outcome the leader never learns. A repetition would undo their successors. */
+  "deaf-leader": async (scene) => {
+    const { world, clients, leader, others } = scene;
+    const writeMs = await timeWrites(scene);
+    const writing = clients.writeWithin(leader, Math.ceil(writeMs / 2));
+    await world.sleep(Math.ceil(writeMs / 2));
+    for (const one of others) world.cut(one, leader);
+    world.cutFromLog?.(leader);
+
+    const successor = await world.leaderAmong(others);
+    await clients.readAll(successor);
+    await clients.writeAll(successor);
+    world.heal();
+    await writing;
+  },
+  "mute-leader": async (scene) => {
+    const writeMs = await timeWrites(scene);
+    for (let left = 3; left > 0; left -= 1) await muteBriefly(scene, writeMs);
+  },
 } satisfies Record<string, (scene: Scene) => Promise<void>>;
 
 export type FaultName = keyof typeof faults;
 
-/** Runs racing writes, and then one fault. A transfer proceeds only while the log is idle, so some faults are quiet. */
+/** Runs racing writes, and then one fault. Some need an idle log, such as a transfer, and are therefore quiet. */
 export async function runRound(world: FaultWorld, clients: ObjectClients, fault: FaultName): Promise<void> {
   const { rng } = world;
   await clients.renew(await world.leaderAmong(servers));
@@ -149,7 +225,7 @@ export async function runRound(world: FaultWorld, clients: ObjectClients, fault:
   const leader = await world.leaderAmong(servers);
   const rest = servers.filter((one) => one !== leader);
   const others = (rng.chance(1, 2) ? rest : rest.toReversed()) as [number, number];
-  let isNoisy = !fault.endsWith("-transfer") && fault !== "restore" && rng.chance(1, 2);
+  let isNoisy = !/-transfer|-leader|restore/u.test(fault) && rng.chance(1, 2);
   const noise = async (): Promise<void> => {
     for (; isNoisy; await world.sleep(40)) if (clients.runningCount < 200) clients.race();
   };

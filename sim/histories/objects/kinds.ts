@@ -24,6 +24,9 @@ export interface Subject {
   readonly removal?: Request;
 }
 
+/** Under its read lease, a leader answers the writes of these kinds without asking a quorum. */
+export const leaseKinds: readonly string[] = ["key", "session and lock", "catalog service", "service lease"];
+
 export interface Kind {
   readonly name: string;
   /** Rejects if a request fails. */
