@@ -2,7 +2,7 @@
 import * as wireKvHistory from "../../wire/kv/history.ts";
 import { call, send } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
-import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import { readText, type ApiReply, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { flag, instant } from "../json/reader.ts";
 import { toList, toRecord } from "../json/shape.ts";
@@ -57,12 +57,9 @@ export interface KvHistoryReading<Row> extends KvReading<readonly Row[]> {
 }
 
 type Fields = ReturnType<typeof toRecord>;
+type WithHeaders<Row> = KvHistoryReading<Row> & Pick<ApiReply, "header">;
 
-async function read(
-  client: HttpClient,
-  key: string,
-  options: KeyReadOptions,
-): Promise<KvHistoryReading<Fields>> {
+async function read(client: HttpClient, key: string, options: KeyReadOptions): Promise<WithHeaders<Fields>> {
   const reply = await requestKey(client, key, options);
   const text = await readText(reply.body);
   const recording = reply.header("x-proconsul-history");
@@ -74,6 +71,7 @@ async function read(
     index: reply.indexText ?? "0",
     recording,
     next: next === undefined ? undefined : decodeURIComponent(next),
+    header: (name) => reply.header(name),
   };
 }
 
@@ -110,8 +108,8 @@ export async function kvVersions(
   options: ReadOptions & { readonly withValues?: boolean } = {},
 ): Promise<KvHistoryReading<KvVersion>> {
   const query = { versions: "", values: options.withValues === true ? "" : undefined };
-  const reading = await read(client, key, { ...options, query });
-  return { ...reading, found: reading.found.map(toVersion) };
+  const { found, index, recording, next } = await read(client, key, { ...options, query });
+  return { found: found.map(toVersion), index, recording, next };
 }
 
 /** Reads one version with its value; `undefined` if it is not retained. */
@@ -129,15 +127,16 @@ interface DeletedKeysOptions extends ReadOptions {
   readonly all?: boolean;
 }
 
-/** Lists one page of the deleted keys under a prefix, in key order. */
-export async function kvDeletedKeys(
+interface DeletedPageOptions extends DeletedKeysOptions {
+  readonly after?: string | undefined;
+  readonly limit?: number;
+}
+
+async function readDeleted(
   client: HttpClient,
   prefix: string,
-  {
-    all = false,
-    ...options
-  }: DeletedKeysOptions & { readonly after?: string | undefined; readonly limit?: number } = {},
-): Promise<KvHistoryReading<KvDeletedKey>> {
+  { all = false, ...options }: DeletedPageOptions,
+): Promise<WithHeaders<KvDeletedKey>> {
   const query = {
     deleted: "",
     all: all ? "" : undefined,
@@ -149,20 +148,31 @@ export async function kvDeletedKeys(
   return { ...reading, found };
 }
 
-/** As `kvDeletedKeys`, for all pages. */
+/** Lists one page of the deleted keys under a prefix, in key order. */
+export async function kvDeletedKeys(
+  client: HttpClient,
+  prefix: string,
+  options: DeletedPageOptions = {},
+): Promise<KvHistoryReading<KvDeletedKey>> {
+  const { found, index, recording, next } = await readDeleted(client, prefix, options);
+  return { found, index, recording, next };
+}
+
+/** As `kvDeletedKeys`, for all pages. The headers are those of the first. */
 export async function kvAllDeletedKeys(
   client: HttpClient,
   prefix: string,
   options: DeletedKeysOptions = {},
-): Promise<readonly KvDeletedKey[]> {
-  const keys: KvDeletedKey[] = [];
-  let after: string | undefined;
-  do {
-    const page = await kvDeletedKeys(client, prefix, { ...options, after });
+): Promise<WithHeaders<KvDeletedKey>> {
+  const first = await readDeleted(client, prefix, options);
+  const keys = [...first.found];
+  let after = first.next;
+  while (after !== undefined) {
+    const page = await readDeleted(client, prefix, { ...options, after });
     keys.push(...page.found);
     after = page.next;
-  } while (after !== undefined);
-  return keys;
+  }
+  return { ...first, found: keys, next: undefined };
 }
 
 /** Restores a version. Returns false if the key's `ModifyIndex` is not `cas`, which is 0 for a deleted key. */

@@ -76,6 +76,15 @@ describe("kv history", () => {
     }
   });
 
+  test("does not deny earlier values that are still stored", async () => {
+    const notice = async (...earlier: readonly object[]): Promise<string> =>
+      (await run("history a", agent({ versions: [versions[0], ...earlier] }, "changes"))).stderr;
+    const bare = [version(8, "", { Deleted: true }), version(7, "", { ValueOmitted: true })];
+    expect(await notice(...bare)).toContain("are not kept");
+    expect(await notice(...bare, version(5, "old"))).toContain('still stored, and "kv purge"');
+    expect((await run("history a", agent({ versions }))).stderr).toBe("");
+  });
+
   test("-version prints the value, but never the current one from an agent without history", async () => {
     const bodies = { "version=7": [versions[1]] };
     expect((await run("history -version=7 a", agent(bodies))).stdout).toBe("x\ny\n");
@@ -108,6 +117,28 @@ describe("kv revert", () => {
     const { exit, stdout, stderr } = await run("revert -deleted", agent(bodies));
     expect([exit, stdout]).toEqual([1, "Restored: a\n"]);
     expect(stderr).toContain(text);
+  });
+
+  test.each([
+    ["on", false],
+    ["changes", true],
+  ])("-deleted advises a rule only if none keeps the values: %s", async (recording, isAdvised) => {
+    const bodies = { PUT: true, deleted: [{ ...deleted("a", 20), Missing: 3 }], "version=7": [versions[1]] };
+    const { stderr } = await run("revert -deleted", agent(bodies, recording));
+    expect([stderr.includes("from a backup"), stderr.includes("kv keep")]).toEqual([true, isAdvised]);
+  });
+
+  test.each([
+    [[deleted("a", 20)], "Restored: a\n"],
+    [[], ""],
+  ])("-deleted fails if ACLs hide deleted keys beside %j", async (keys, restored) => {
+    const { respond } = agent({ PUT: true, deleted: keys, "version=7": [versions[1]] });
+    const headers = { "x-proconsul-history": "on", "x-consul-results-filtered-by-acls": "true" };
+    const { exit, stdout, stderr } = await run("revert -deleted", {
+      respond: async (request) => ({ ...(await respond?.(request)), headers }),
+    });
+    expect([exit, stdout]).toEqual([1, restored]);
+    expect(stderr).toContain("ACLs hide some deleted keys");
   });
 
   test("-deleted names the keys without a value, and restores no earlier deletion instead", async () => {
@@ -211,6 +242,20 @@ test("kv keep names the longer rules that it does not affect", async () => {
   expect(await exceptions("keep -versions=5 app/")).toEqual([
     'Except under "app/s/", whose own rule keeps changes only',
   ]);
+});
+
+test.each([
+  ["keep", "GET"],
+  ["keep a/", "GET"],
+  ["keep a/", "PUT"],
+])("kv %s says to upgrade an agent that lacks its %s", async (line, lacked) => {
+  const { exit, stderr } = await run(line, {
+    respond: (request) =>
+      request.method === lacked
+        ? { status: 404, body: "Invalid URL path" }
+        : (withRules.respond?.(request) ?? {}),
+  });
+  expect([exit, stderr]).toEqual([1, expect.stringContaining("Upgrade it")]);
 });
 
 test("kv keep changes all keys only for an empty argument", async () => {

@@ -43,6 +43,11 @@ const notRecorded: Readonly<Record<string, string>> = {
   "mixed-cluster": "No history is recorded until all servers run a current Proconsul.",
 };
 
+const leftoversNotice =
+  'Some earlier values are still stored, and "kv purge" removes them. To keep further ones, run "kv keep".';
+
+const isValueKept = ({ Deleted, ValueOmitted }: KvVersion): boolean => !Deleted && !ValueOmitted;
+
 function cells(change: KvChange): readonly string[] {
   const size = change.ValueOmitted ? "not kept" : String(change.Size);
   return [change.Operation, versionTime(change), change.AccessorID || "-", size];
@@ -53,7 +58,7 @@ function versionJson(version: KvVersion, { withValue }: { readonly withValue: bo
 }
 
 async function listDeleted(context: Context, client: HttpClient, prefix: string): Promise<void> {
-  const keys = await orFail(
+  const { found: keys } = await orFail(
     withProgress(context.host, "Listing deleted keys", () =>
       kvAllDeletedKeys(client, prefix, { ...staleOption(context.flags), all: true }),
     ),
@@ -133,7 +138,8 @@ async function withValues(
 async function listVersions(context: Context, client: HttpClient, key: string): Promise<void> {
   const { diff } = context.flags;
   const { found, recording } = await orFail(kvVersions(client, key, staleOption(context.flags)), explain);
-  const notice = notRecorded[recording];
+  const hasLeftovers = recording === "changes" && found.slice(1).some(isValueKept);
+  const notice = hasLeftovers ? leftoversNotice : notRecorded[recording];
   if (notice !== undefined) context.err(notice);
   if (found.length === 0) throw new CommandFailure(`Error! No key or history exists at: ${key}`);
   if (diff) printDiffs(context, key, await withValues(context, client, { key, versions: found }));

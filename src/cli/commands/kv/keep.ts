@@ -5,6 +5,7 @@ import {
   type KvHistoryRule,
   type KvKeepOptions,
 } from "../../../client/kv/history-rules.ts";
+import { StatusError, UnsupportedError } from "../../../client/http/errors.ts";
 import { defaultHistoryRule } from "../../../domain/kv-history-defaults.ts";
 import { optionalDurationFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, staleOption } from "../../client-flags.ts";
@@ -31,9 +32,17 @@ function keptOf({ MaxVersions, ListsChanges }: KvHistoryRule): string {
   return ListsChanges ? "changes only" : "nothing";
 }
 
+/** An agent that lacks the route reports only an unknown path. */
+function explainOlderAgent(error: unknown): never {
+  if (!(error instanceof StatusError) || error.status !== 404) throw error;
+  throw new UnsupportedError(
+    "this agent runs Consul or an earlier release. Upgrade it, or use an upgraded agent",
+  );
+}
+
 async function listRules(context: Context): Promise<void> {
   const rules = await orFail(
-    kvHistoryRules(await connect(context), staleOption(context.flags)),
+    kvHistoryRules(await connect(context), staleOption(context.flags)).catch(explainOlderAgent),
     (reason) => `Error! Did not list the rules: ${reason}`,
   );
   if (isJsonWanted(context.flags)) return printJson(context, rules);
@@ -67,9 +76,9 @@ async function setRule(context: Context, prefix: string): Promise<void> {
   const subject = prefix === "" ? "all keys" : `keys with prefix: ${prefix}`;
   const describe = (reason: string): string => `Error! Did not change the history of ${subject}: ${reason}`;
   const client = await connect(context);
-  const rules = await orFail(kvHistoryRules(client), describe);
+  const rules = await orFail(kvHistoryRules(client).catch(explainOlderAgent), describe);
   const plan = planRule(context, prefix, rules);
-  await orFail(kvKeep(client, plan), describe);
+  await orFail(kvKeep(client, plan).catch(explainOlderAgent), describe);
 
   const { versions } = plan;
   context.out(

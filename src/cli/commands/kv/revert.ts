@@ -21,7 +21,8 @@ import { canRestoreItems } from "../../../client/queues/item-copies.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { parseWithheldItem } from "../../../client/kv/withheld-item.ts";
-import { unkeptAdvice } from "./unkept.ts";
+import { hidesKeys } from "../../../client/kv/hidden-keys.ts";
+import { backupAdvice, unkeptAdvice } from "./unkept.ts";
 import { isRefusal } from "../../../client/http/receipts.ts";
 
 const flags = {
@@ -153,21 +154,37 @@ async function restoreKey(
   return kvPut(client, { key, value: version.Value, flags: version.Flags, ttlMs, condition });
 }
 
-/** Returns the keys that the latest deletion under a prefix removed, and reports the exempt ones. */
-async function latestDeletion(
-  context: Context,
-  client: HttpClient,
-  prefix: string,
-): Promise<readonly KvDeletedKey[]> {
-  const { host } = context;
-  const all = await withProgress(host, "Listing deleted keys", () =>
+interface Listing {
+  readonly all: readonly KvDeletedKey[];
+  /** Explains why the token may not see all deleted keys. */
+  readonly hiding: string | undefined;
+  /** A rule keeps the values of the prefix. */
+  readonly isKeeping: boolean;
+}
+
+const hidingTexts = {
+  no: undefined,
+  yes: "ACLs hide some deleted keys from this token. Use one for the whole prefix.",
+  maybe: "ACLs may hide deleted keys from the anonymous token. Use a token for the whole prefix.",
+};
+
+async function listDeleted({ host }: Context, client: HttpClient, prefix: string): Promise<Listing> {
+  const listing = await withProgress(host, "Listing deleted keys", () =>
     kvAllDeletedKeys(client, prefix, { all: true }),
   );
+  const hiding = hidingTexts[await hidesKeys(client, { prefix, listing })];
+  return { all: listing.found, hiding, isKeeping: listing.recording === "on" };
+}
+
+/** Returns the keys that the latest deletion under a prefix removed, and reports the exempt ones. */
+function latestDeletion(context: Context, prefix: string, { all, hiding }: Listing): readonly KvDeletedKey[] {
+  const { host } = context;
   const nowMs = host.clock.wallMs();
   const wanted = all.filter((key) => exemptionOf(key, nowMs) === undefined);
   if (wanted.length === 0) {
     const others = all.length === 0 ? "" : ", except keys that expired or that a session held";
-    throw new CommandFailure(`Error! No deleted keys with prefix: ${prefix}${others}`);
+    const reason = hiding ?? `The history lists only recent deletions. ${backupAdvice(host)}`;
+    throw new CommandFailure(`Error! No deleted keys with prefix: ${prefix}${others}\n${reason}`);
   }
 
   let latest = 0;
@@ -192,7 +209,8 @@ function lossOf(deletion: readonly KvDeletedKey[]): string | undefined {
 
 async function restoreDeleted(context: Context, client: HttpClient, prefix: string): Promise<void> {
   const { host } = context;
-  const deletion = await latestDeletion(context, client, prefix);
+  const listing = await listDeleted(context, client, prefix);
+  const deletion = latestDeletion(context, prefix, listing);
   const keys = deletion.filter(({ ValueOmitted }) => !ValueOmitted);
   warnOfItems(
     context,
@@ -221,8 +239,12 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
 
   const failure = `Error! Did not restore all keys with prefix: ${prefix}`;
   const loss = lossOf(deletion);
-  if (loss !== undefined) throw new CommandFailure(`${failure}\n${loss} ${unkeptAdvice(host)}`);
-  if (results.some((result) => result !== true)) throw new CommandFailure(failure);
+  const advice =
+    listing.isKeeping && keys.length === deletion.length ? backupAdvice(host) : unkeptAdvice(host);
+  const reasons = [loss && `${loss} ${advice}`, listing.hiding].filter((reason) => reason !== undefined);
+  if (reasons.length > 0 || results.some((result) => result !== true)) {
+    throw new CommandFailure([failure, ...reasons].join("\n"));
+  }
 }
 
 export const kvRevertCommand = defineCommand({
@@ -240,7 +262,8 @@ Proconsul servers, and a rule from "{program} kv keep" that was set before the c
 queue item returns with its delay, or as a dead letter.
 
 -deleted reads all values first, and then creates the keys one by one with ordinary writes. A key that is
-refused or has no kept value is reported, the rest go on, and the command fails.`,
+refused or has no kept value is reported, the rest go on, and the command fails. It also fails if ACLs hide deleted
+keys under the prefix.`,
   flags,
   run: async (context) => {
     const { deleted, version, "modify-index": modifyIndex } = context.flags;
