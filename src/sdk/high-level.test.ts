@@ -71,6 +71,16 @@ describe("kv", () => {
     expect(await counters.entry("counter")).toMatchObject({ flags, modifyIndex: before?.modifyIndex });
   });
 
+  test("update says to upgrade an agent that cannot keep an expiry", async () => {
+    await consul.kv.put("older/ttl", "1", { ttlMs: 600_000 });
+    const { kv } = intercepted((url) =>
+      url.includes("ttl=keep") ? new Response('Invalid ttl "keep"', { status: 400 }) : undefined,
+    );
+    const rejected = await rejection(kv.update("older/ttl", () => "2"));
+    expect(rejected).toThrow(withCode("NOT_SUPPORTED"));
+    expect(rejected).toThrow("upgrade it");
+  });
+
   test("update keeps the expiry and a long number, unless it is given a TTL", async () => {
     const kv = consul.kv.json<{ n: number }>();
     await consul.kv.put("expiring", '{"id":1234567890123456789,"n":1}', { ttlMs: 600_000 });

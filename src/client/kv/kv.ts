@@ -8,7 +8,7 @@ import * as wireKv from "../../wire/kv/structs.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { ClientUseError } from "../http/errors.ts";
+import { ClientUseError, StatusError, UnsupportedError } from "../http/errors.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
 import {
   readQuery,
@@ -236,6 +236,12 @@ function ttlParameter({ ttlMs, keepsTtl }: KvWrite): string | undefined {
   return keepsTtl === true ? "keep" : undefined;
 }
 
+/** An earlier release parses `?ttl=keep` as a duration. */
+function explainKeptTtl(error: unknown): never {
+  if (!(error instanceof StatusError) || error.body !== 'Invalid ttl "keep"') throw error;
+  throw new UnsupportedError("This agent cannot keep a key's TTL: upgrade it, or pass a new TTL");
+}
+
 /** Writes one entry; false if its condition did not hold. */
 export async function kvPut(
   client: HttpClient,
@@ -245,7 +251,7 @@ export async function kvPut(
   if (write.key.startsWith("/")) {
     throw new ClientUseError(`Invalid key. Key must not begin with a '/': ${write.key}`);
   }
-  const text = await client.send({
+  const sending = client.send({
     ...apiRoute("PUT /v1/kv/{key}", { key: write.key }),
     query: {
       ...(write.namespace === undefined ? {} : { ns: write.namespace }),
@@ -256,6 +262,7 @@ export async function kvPut(
     body: write.value,
     ...readRequest(options),
   });
+  const text = await (write.keepsTtl === true ? sending.catch(explainKeptTtl) : sending);
   return text.trim() === "true";
 }
 
