@@ -28,3 +28,12 @@ test.each([
   expect([exit, stderr]).toEqual([code, ""]);
   expect(stdout).not.toContain("bootstrap");
 });
+
+test.each([
+  { isPossible: true, to: "1.0.0-rc.4", isNamed: true },
+  { isPossible: false, to: "1.0.0-rc.4", isNamed: false },
+  { isPossible: true, to: "1.0.0-rc.5", isNamed: false },
+])("only a yes for a release that discards histories names them: %j", async ({ isPossible, to, isNamed }) => {
+  const { stdout } = await check(isPossible, `-to=${to}`);
+  expect(stdout.includes("discards the key history")).toBe(isNamed);
+});
