@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { openApiDocument } from "../../src/wire/api/openapi.ts";
+import { isOpaqueContent } from "../../src/wire/api/operation.ts";
+import { headersOf } from "../../src/wire/api/response-headers.ts";
 import type { JsonObject, JsonValue } from "../../src/wire/schema/codec.ts";
 import { readScenario } from "../../tools/compare/conversations/scenario.ts";
 import { startAgent } from "../../tools/harness/agent-process.ts";
@@ -14,12 +16,14 @@ import { program } from "../../tools/harness/program.ts";
 const slowMs = 120_000;
 const scenarios = join(import.meta.dirname, "../fixtures/conversations/scenarios");
 
-/** Sets `additionalProperties: false` on every object schema. */
+/** Sets `additionalProperties: false` on every object schema, and drops `required`: recordings omit fields. */
 function strict(value: JsonValue): JsonValue {
   if (Array.isArray(value)) return value.map(strict);
   if (typeof value !== "object" || value === null) return value;
   const made = Object.fromEntries(Object.entries(value).map(([key, one]) => [key, strict(one)]));
-  return made["type"] === "object" && "properties" in made ? { ...made, additionalProperties: false } : made;
+  return made["type"] === "object" && "properties" in made
+    ? { ...made, additionalProperties: false, required: [] }
+    : made;
 }
 
 /** Returns a value that matches a recorded pattern, or `undefined` for a wildcard. */
@@ -47,8 +51,8 @@ class Document {
   });
   readonly #known = new Map<string, ValidateFunction>();
 
-  constructor() {
-    this.#ajv.addSchema(strict(this.#content) as JsonObject, "api");
+  constructor(adapt: (content: JsonValue) => JsonValue) {
+    this.#ajv.addSchema(adapt(this.#content) as JsonObject, "api");
   }
 
   has(path: string): boolean {
@@ -77,7 +81,7 @@ class Document {
 test(
   "every recorded response matches the document and has no undocumented field",
   () => {
-    const document = new Document();
+    const document = new Document(strict);
     const seen = new Set<string>();
     const problems: string[] = [];
     const files = readdirSync(scenarios, { recursive: true, encoding: "utf8" });
@@ -112,6 +116,55 @@ test(
     }
     const output = reads.filter(({ operation }) => operation.mayBeAbsent === true).map(({ path }) => path);
     expect(silent).toEqual(output);
+  },
+  slowMs,
+);
+
+test(
+  "an agent's reads have every required field, and declare the headers that they send",
+  async () => {
+    await using agent = await startAgent([program]);
+    const put = (path: string, body: object): Promise<Response> =>
+      fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
+    const Checks = [{ CheckID: "web", Name: "web", ServiceID: "web" }];
+    await put("/v1/kv/web", {});
+    await put("/v1/agent/service/register", { Name: "web", Check: { TTL: "1h", Status: "passing" } });
+    await put("/v1/catalog/register", {
+      Node: "web",
+      Address: "192.0.2.1",
+      Service: { Service: "web" },
+      Checks,
+    });
+    await put("/v1/config", { Kind: "service-defaults", Name: "web" });
+    await put("/v1/session/create", {});
+
+    const document = new Document((content) => content);
+    const reads = areas.flatMap(entriesOf).filter(({ method, operation: { response } }) => {
+      return method === "GET" && !isOpaqueContent(response);
+    });
+    const variants = ["items", "summary", "versions", "recurse&limit=1&at=latest", "match=web"];
+    const problems: string[] = [];
+    let count = 0;
+    for (const entry of reads) {
+      const { path } = entry;
+      const declared = Object.keys(headersOf(entry)).map((name) => name.toLowerCase());
+      const url = agent.httpUrl + path.replace("{kind}", "service-defaults").replaceAll(/\{\w+\}/gu, "web");
+      for (const query of path === "/v1/kv/{key}" ? ["", ...variants] : [""]) {
+        const response = await fetch(`${url}?${query}`);
+        if (response.status !== 200) continue;
+        count += 1;
+        const problem = document.problemOf("GET", path, await response.json());
+        if (problem !== undefined) problems.push(`${path}?${query}: ${problem}`);
+        for (const name of response.headers.keys()) {
+          if (name.startsWith("x-proconsul-") && !declared.includes(name)) problems.push(`${path}: ${name}`);
+        }
+        if (response.headers.has("x-consul-index") && !declared.includes("x-consul-index")) {
+          problems.push(`${path}: x-consul-index`);
+        }
+      }
+    }
+    expect(problems).toEqual([]);
+    expect(count).toBeGreaterThan(50);
   },
   slowMs,
 );

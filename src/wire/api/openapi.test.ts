@@ -34,3 +34,25 @@ test("operation IDs are unique", () => {
   expect(new Set(names).size).toBe(names.length);
   expect(names).toContain("getKvKey");
 });
+
+test("every body has a schema, or generators would omit its operation", () => {
+  expect(JSON.stringify(openApiDocument("1"))).not.toMatch(/"[a-z]+\/[a-z+-]+":\{\}/u);
+  expect(document).toHaveProperty(["paths", "/v1/kv/{key}", "put", "requestBody", "content"], {
+    "application/octet-stream": { schema: { type: "string", format: "binary" } },
+  });
+});
+
+test.each([
+  ["/v1/kv/{key}", "get", "X-Consul-Index"],
+  ["/v1/kv/{key}", "get", "X-Proconsul-Next"],
+  ["/v1/kv/{key}", "put", "X-Proconsul-Index"],
+  ["/v1/activity", "get", "X-Proconsul-Hidden-Count"],
+])("%s %s declares the header %s", (path, method, name) => {
+  expect(document).toHaveProperty(["paths", path, method, "responses", "200", "headers", name]);
+});
+
+test("only responses have required fields", () => {
+  expect(document).toHaveProperty("components.schemas.DirEntry.required", expect.arrayContaining(["Key"]));
+  expect(document).toHaveProperty("components.schemas.Session");
+  expect(document).not.toHaveProperty("components.schemas.Session.required");
+});

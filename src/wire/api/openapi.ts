@@ -8,6 +8,7 @@ import {
   type Operation,
   type Parameter,
 } from "./operation.ts";
+import { headerComponents, headersOf } from "./response-headers.ts";
 import { SchemaRegistry } from "./schema-registry.ts";
 import { areas, entriesOf, type Entry } from "./table.ts";
 
@@ -34,7 +35,7 @@ const problem: JsonObject = { $ref: "#/components/responses/problem" };
 
 /** Builds the document. `version` is the Proconsul version. */
 export function openApiDocument(version: string): JsonObject {
-  const registry = new SchemaRegistry();
+  const registry = new SchemaRegistry(requestSchemaNames());
   const paths: Record<string, Record<string, JsonValue>> = {};
   for (const area of areas) {
     for (const entry of entriesOf(area)) {
@@ -58,6 +59,7 @@ export function openApiDocument(version: string): JsonObject {
     components: {
       schemas: registry.schemas(),
       parameters: common,
+      headers: headerComponents(),
       responses: {
         problem: {
           description: "A plain-text error message.",
@@ -69,7 +71,18 @@ export function openApiDocument(version: string): JsonObject {
   };
 }
 
-function operationOf({ path, method, operation }: Entry, registry: SchemaRegistry): JsonObject {
+/** Lists the schemas that occur in request bodies. */
+function requestSchemaNames(): ReadonlySet<string> {
+  const registry = new SchemaRegistry();
+  for (const { operation } of areas.flatMap(entriesOf)) {
+    if (operation.body !== undefined) contentOf([operation.body], registry);
+  }
+  return new Set(Object.keys(registry.schemas()));
+}
+
+function operationOf(entry: Entry, registry: SchemaRegistry): JsonObject {
+  const { path, method, operation } = entry;
+  const headers = headersOf(entry);
   const { summary, permissions, query = {}, body, response } = operation;
   const parameters = [
     ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name = ""]) => pathParameter(name)),
@@ -91,6 +104,7 @@ function operationOf({ path, method, operation }: Entry, registry: SchemaRegistr
           "description" in response && response.description !== ""
             ? withoutLinks(response.description)
             : "Success.",
+        ...(Object.keys(headers).length === 0 ? {} : { headers }),
         ...(isOpaqueContent(response) && response.media === ""
           ? {}
           : { content: contentOf(responsesOf(operation), registry) }),
@@ -111,11 +125,12 @@ function pathParameter(name: string): JsonObject {
   return { name, in: "path", required: true, schema: { type: "string" } };
 }
 
-function queryParameter(name: string, { kind, description, isRepeated }: Parameter): JsonObject {
+function queryParameter(name: string, { kind, description, isRepeated, isRequired }: Parameter): JsonObject {
   const one = parameterTypes[kind];
   return {
     name,
     in: "query",
+    ...(isRequired === true ? { required: true } : {}),
     description: withoutLinks(description),
     schema: isRepeated === true ? { type: "array", items: one } : one,
   };
@@ -149,8 +164,9 @@ function contentOf(forms: readonly Content[], registry: SchemaRegistry): JsonObj
   return Object.fromEntries(
     [...schemas].map(([media, all]) => {
       const [only = {}, ...others] = all;
-      // Only JSON has a schema.
-      if (media !== "application/json") return [media, {}];
+      // Generators omit an operation whose body has no schema.
+      if (media.startsWith("text/")) return [media, { schema: { type: "string" } }];
+      if (media !== "application/json") return [media, { schema: { type: "string", format: "binary" } }];
       return [media, { schema: others.length === 0 ? only : { anyOf: all } }];
     }),
   );

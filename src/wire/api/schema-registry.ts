@@ -29,6 +29,12 @@ export function formOf(codec: Codec<unknown>): Form {
 export class SchemaRegistry {
   readonly #structs = new Map<string, { readonly form: StructForm; schema: JsonObject }>();
   readonly #several = new Map<string, JsonObject>();
+  readonly #requestNames: ReadonlySet<string> | undefined;
+
+  /** With `requestNames`, all other structs require the fields that a response always has. A request may omit any. */
+  constructor(requestNames?: ReadonlySet<string>) {
+    this.#requestNames = requestNames;
+  }
 
   schemaOf(codec: Codec<unknown>): JsonObject {
     const schema = this.#schema(formOf(codec));
@@ -67,7 +73,15 @@ export class SchemaRegistry {
       // Register before visiting the fields: the struct may be recursive.
       this.#structs.set(name, entry);
       const properties = form.members.map((member) => [member.name, this.schemaOf(member.codec)] as const);
-      entry.schema = { type: "object", properties: Object.fromEntries(properties) };
+      const isResponseOnly = this.#requestNames?.has(name) === false;
+      const required = form.members.flatMap((member) =>
+        isResponseOnly && !member.omitEmpty ? member.name : [],
+      );
+      entry.schema = {
+        type: "object",
+        properties: Object.fromEntries(properties),
+        ...(required.length === 0 ? {} : { required }),
+      };
     }
     return { $ref: `#/components/schemas/${name}` };
   }

@@ -22,7 +22,9 @@ curl -X PUT -d blue 'http://127.0.0.1:8500/v1/kv/app/color'
 curl 'http://127.0.0.1:8500/v1/kv/app/color?raw'
 \`\`\`
 
-The API is also described as an OpenAPI 3.1 document at \`GET /v1/openapi.json\`.
+The API is also described as an OpenAPI 3.1 document at \`GET /v1/openapi.json\`. openapi-python-client and oapi-codegen 2.9
+generate clients from it. For snapshots, the first needs \`content_type_overrides\` to map \`application/x-gzip\` to
+\`application/octet-stream\`. It also expects JSON from a key's read, so decode \`Value\` instead of using \`raw\`.
 
 * **Path parameters** are percent-encoded: a space is \`%20\`.
 * **Request and response bodies** are JSON unless noted otherwise. \`?pretty\` indents the response.
