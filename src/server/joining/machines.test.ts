@@ -303,12 +303,12 @@ test("only an ephemeral client returns after its removal, and spends a use", asy
   expect(await rejection(repeat())).toThrow("used up");
 });
 
-test("an update without a name keeps only that of a machine's token", async () => {
+test("an update without a name keeps the token's name", async () => {
   const { world, join, store } = await open();
   const token = must(aclTokens.byAlias(store, (await join("web")).AgentToken), "it exists");
   expect((await world.token({ ...token, Name: "" })).Name).toBe("agent-web");
   expect((await world.token({ ...token, Name: "mine" })).Name).toBe("mine");
-  expect((await world.token({ ...token, Name: "" })).Name).toBe("");
+  expect((await world.token({ ...token, Name: "" })).Name).toBe("mine");
 });
 
 test("a removal lists the other tokens with the node's identity, and keeps them", async () => {

@@ -99,7 +99,8 @@ export const aclTokenApi = area(
         response: AclToken,
       },
       PUT: parsedRpc(methods.aclTokenSet, {
-        summary: "Replaces a token's permissions, name and description.",
+        summary:
+          "Replaces a token's permissions, name and description. An empty `Name` keeps the present one.",
         body: AclToken,
         response: AclToken,
       }),

@@ -146,49 +146,49 @@ async function writeTokens(draw: Draw, record: Recorder): Promise<void> {
 
 test("seeded token writes keep their results, errors and log commands", async () => {
   expect(await recordCases(40, writeTokens)).toMatchInlineSnapshot(`
-    "43 AccessorID is not a valid UUID
-    27 AuthMethod field is disallowed outside of login
+    "44 AccessorID is not a valid UUID
+    28 AuthMethod field is disallowed outside of login
     28 AuthMethod field is required during login
-    23 Cannot change AuthMethod of _
-    105 Cannot change expiration time of _
-    187 Cannot find token _
-    85 Cannot toggle local mode of _
-    195 Cannot upsert global tokens within this datacenter
-    60 Cannot upsert tokens within this datacenter
-    52 Changing a token's SecretID is not permitted
+    22 Cannot change AuthMethod of _
+    107 Cannot change expiration time of _
+    190 Cannot find token _
+    76 Cannot toggle local mode of _
+    197 Cannot upsert global tokens within this datacenter
+    59 Cannot upsert tokens within this datacenter
+    53 Changing a token's SecretID is not permitted
     16 Error looking up policy for ID: _: failed acl policy lookup: index error: UUID m
     13 Error looking up role for ID: _: failed acl role lookup: index error: UUID must
-    9 ExpirationTime cannot be before CreateTime
-    94 ExpirationTime cannot be less than 1m0s in the future
-    24 Failed to apply token write request: No such auth method with Name: m
+    10 ExpirationTime cannot be before CreateTime
+    97 ExpirationTime cannot be less than 1m0s in the future
+    25 Failed to apply token write request: No such auth method with Name: m
     8 Failed to apply token write request: No such auth method with Name: other
-    104 Failed to apply token write request: Token has no privileges
-    54 Failed to retrieve token after insertion
+    101 Failed to apply token write request: Token has no privileges
+    55 Failed to retrieve token after insertion
     21 Invalid Token: AccessorID - UUIDs with the prefix _ are reserved
-    39 Invalid Token: AccessorID - not a valid UUID
-    33 Invalid Token: AccessorID is already in use
-    76 Invalid Token: Name must not be longer than 256 characters
-    11 Invalid Token: SecretID - UUIDs with the prefix _ are reserved
-    24 Invalid Token: SecretID - not a valid UUID
+    38 Invalid Token: AccessorID - not a valid UUID
+    30 Invalid Token: AccessorID is already in use
+    84 Invalid Token: Name must not be longer than 256 characters
+    13 Invalid Token: SecretID - UUIDs with the prefix _ are reserved
+    27 Invalid Token: SecretID - not a valid UUID
     29 Invalid Token: SecretID is already in use
-    47 Invalid templated policy: unknown template _: use one of builtin/api-gateway, bu
-    13 No such ACL policy with ID _
-    17 No such ACL policy with name _
-    27 No such ACL role with ID _
-    15 No such ACL role with name _
+    46 Invalid templated policy: unknown template _: use one of builtin/api-gateway, bu
+    15 No such ACL policy with ID _
+    18 No such ACL policy with name _
+    25 No such ACL role with ID _
+    14 No such ACL role with name _
     58 Node identity is missing the node name field on this token
-    12 Permission denied: Cannot modify root ACL
-    11 Service identity _ cannot specify a list of datacenters on a local token
-    43 Service identity _ has an invalid name. Only lowercase alphanumeric characters,
-    6 The synthetic policy for node identity _ has permissions on the whole cluster, s
-    6 The synthetic policy generated from templated policy: builtin/dns has permission
-    32 Token Expiration TTL _ should be > 0
-    15 Token Expiration TTL and Expiration Time cannot both be set
-    185 clone
-    203 create
+    13 Permission denied: Cannot modify root ACL
+    8 Service identity _ cannot specify a list of datacenters on a local token
+    46 Service identity _ has an invalid name. Only lowercase alphanumeric characters,
+    5 The synthetic policy for node identity _ has permissions on the whole cluster, s
+    5 The synthetic policy generated from templated policy: builtin/dns has permission
+    31 Token Expiration TTL _ should be > 0
+    14 Token Expiration TTL and Expiration Time cannot both be set
+    184 clone
+    193 create
     67 login
-    936 proposed
-    283 update
-    825ab184c5514d37"
+    927 proposed
+    287 update
+    4d1c34276428ab6e"
   `);
 });

@@ -5,7 +5,6 @@
  */
 import { tokenNameLengthMax } from "../../../acl/login/token-name.ts";
 import { isExpired, tokenExpirationMs } from "../../../acl/token-expiration.ts";
-import { parseMachineLabels } from "../../../domain/joining/machine-tokens.ts";
 import { reservedIdPrefix } from "../../../domain/well-known-names.ts";
 import { millisecondNs, renderDuration } from "../../../lib/duration.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
@@ -119,11 +118,10 @@ export function draftToken(write: TokenWrite): AclToken {
     ExpirationTime:
       given.ExpirationTTL > 0 ? exactOfMs(Math.trunc(nowMs + lifetimeMs(write))) : given.ExpirationTime,
   };
-  // Clients of Consul 1.16 know no name, and `cluster remove` needs that of a machine's token.
-  const keepsName = given.Name === "" && replaced !== undefined && parseMachineLabels(replaced) !== undefined;
   return {
     ...given,
-    Name: keepsName ? replaced.Name : given.Name,
+    // Clients and agents of Consul 1.16 know no name, so their updates omit it.
+    Name: given.Name || (replaced?.Name ?? ""),
     AccessorID: fixed.AccessorID,
     SecretID: fixed.SecretID,
     AuthMethod: fixed.AuthMethod,
