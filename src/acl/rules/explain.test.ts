@@ -58,6 +58,14 @@ describe("an explanation names the deciding rule and the missing rules", () => {
     });
   });
 
+  test("a prefix that the default policy denies in part shows a rule that allows the rest", () => {
+    const input = given('key_prefix "a/b/" { policy = "read" }');
+    expect(explain(input, { permission: "key:read", name: "a/", names: "all" })).toMatchObject({
+      Allowed: "partly",
+      DecidedBy: { Rule: 'key_prefix "a/b/" { policy = "read" }' },
+    });
+  });
+
   test("granting intentions leaves the service permission unchanged", () => {
     const input = given('service_prefix "" { policy = "read" }');
     expect(explain(input, { permission: "intention:write", name: "web", ...one })).toMatchObject({

@@ -35,7 +35,11 @@ function* explainSliced(input: RuleAuthorizerInput, request: PermissionQuery): S
   const authorizer = yield* ruleAuthorizerSliced(input, "");
   const isAllowed = decide(authorizer, query);
   const isPartly = !isAllowed && names === "all" && authorizer.maySome(permission, name);
-  const deciding = needsNoRule(input, permission) ? undefined : decidingRule(authorizer, query, isAllowed);
+  const deciding = needsNoRule(input, permission)
+    ? undefined
+    : // If only the default policy denies, a rule that allows some names explains the verdict.
+      (decidingRule(authorizer, query, isAllowed) ??
+      (isPartly ? decidingRule(authorizer, query, true) : undefined));
   const missing = isAllowed ? undefined : yield* missingRules(input, query);
   return {
     Right: permission,
