@@ -376,6 +376,12 @@ test.each([
   });
 });
 
+test("a refused bootstrap names the reset file", async () => {
+  const body = "Permission denied: ACL bootstrap no longer allowed (reset index: 17)";
+  const { stderr } = await runFake(["acl", "bootstrap"], { respond: () => ({ status: 403, body }) });
+  expect(stderr).toContain("write the reset index to the file acl-bootstrap-reset");
+});
+
 test("bootstrap accepts a custom secret", async () => {
   expect(written(await run("acl bootstrap"))).toEqual([null]);
   expect(written(await run("acl bootstrap -", { stdin: "s\n" }))).toEqual([{ BootstrapSecret: "s" }]);

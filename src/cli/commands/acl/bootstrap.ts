@@ -1,11 +1,17 @@
 /** `acl bootstrap`: creates the initial management token. */
 import { bootstrapAcl } from "../../../client/acl/tokens.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { fileSource, loadToken, sourceName } from "../../data-source.ts";
 import { checkFormat, printRow } from "./print.ts";
 import { tokenFormat } from "./token-format.ts";
 import { formatFlag } from "../../output/format.ts";
+
+const resetHint =
+  ". If all management tokens are lost, write the reset index to the file acl-bootstrap-reset in the leader's data " +
+  "directory, and run this command again.";
 
 export const aclBootstrapCommand = defineCommand({
   usage: "acl bootstrap [options]",
@@ -34,7 +40,8 @@ input.`,
     const client = await connect(context);
     const token = await orFail(
       bootstrapAcl(client, secret),
-      (reason) => `Failed ACL bootstrapping: ${reason}`,
+      (reason) =>
+        `Failed ACL bootstrapping: ${reason}${hasCode(reason, codes.bootstrapDone) ? resetHint : ""}`,
     );
     printRow(context, tokenFormat, token);
     return 0;

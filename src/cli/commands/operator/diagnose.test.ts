@@ -9,3 +9,8 @@ test.each([
   expect(stderr).toContain(`Unexpected response code: ${status}`);
   expect(stderr.includes("needs a current Proconsul agent")).toBe(hasHint);
 });
+
+test("a denial names the file of the recovery token", async () => {
+  const respond = () => ({ status: 403, body: "Permission denied" });
+  expect((await runFake(["operator", "diagnose"], { respond })).stderr).toContain("/recovery.token");
+});

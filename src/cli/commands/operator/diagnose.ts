@@ -16,7 +16,8 @@ const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, cr
 function explainFailure(reason: string, error: Error): string {
   const isToken = isDenial(reason) || hasCode(reason, codes.noLeader, codes.noServers);
   const hint = isToken
-    ? "\nThe token needs agent permissions on this node. Without a leader, use the agent's acl.tokens.agent_recovery."
+    ? "\nThe token needs agent permissions on this node. Without a leader, use the agent's acl.tokens.agent_recovery." +
+      '\nAfter "cluster init" or "cluster join", pass it with -token-file=/etc/proconsul.d/recovery.token.'
     : error instanceof StatusError && error.status === 404
       ? "\nThis command needs a current Proconsul agent, which may be a client."
       : "";

@@ -159,3 +159,18 @@ describe("apply", () => {
     });
   });
 });
+
+test("inspect prints the names of the servers, and the next step", async () => {
+  const Servers = [{ ID: "b", Name: "server-2", Address: "10.0.0.1:8301" }];
+  const { stdout } = await runFake(["operator", "recover", "inspect", "data"], {
+    openStoppedServer: async () => ({
+      report: { ...b, ClusterID: "", Servers },
+      backUp: async () => "",
+      schedule: async () => undefined,
+      [Symbol.dispose]: () => undefined,
+    }),
+  });
+  expect(stdout).toMatch(/^Node +server-2$/mu);
+  expect(stdout).toMatch(/^b +10.0.0.1:8301 +true +server-2$/mu);
+  expect(stdout).toContain('"operator recover plan"');
+});

@@ -16,12 +16,7 @@ import {
   toRecoveryPlan,
   type RecoveryPlan,
 } from "../../recovery/plan.ts";
-import {
-  toNamedReport,
-  type DataReport,
-  type NamedReport,
-  type StoppedServer,
-} from "../../recovery/report.ts";
+import { toNamedReport, type NamedReport, type StoppedServer } from "../../recovery/report.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 import { withProgress } from "../../output/progress.ts";
 
@@ -179,9 +174,11 @@ async function requireStopped(
   );
 }
 
-function printReport({ out, table }: Output, report: DataReport): void {
+function printReport({ out, table }: Output, report: NamedReport): void {
+  const nameOf = (id: string): string => report.Servers.find(({ ID }) => ID === id)?.Name ?? "-";
   table([
     ["ID", report.ID],
+    ["Node", nameOf(report.ID)],
     ["Term", String(report.Term)],
     ["Last entry", `index ${report.LastIndex}, term ${report.LastTerm}`],
     ["Snapshot", report.SnapshotIndex === 0 ? "none" : `index ${report.SnapshotIndex}`],
@@ -189,9 +186,14 @@ function printReport({ out, table }: Output, report: DataReport): void {
   ]);
   out("");
   table([
-    ["Member", "Address", "Voter"],
-    ...report.Configuration.map((one) => [one.ID, one.Address, String(one.Voter)]),
+    ["Member", "Address", "Voter", "Node"],
+    ...report.Configuration.map((one) => [one.ID, one.Address, String(one.Voter), nameOf(one.ID)]),
   ]);
+  out(
+    report.Pending === ""
+      ? '\nTo recover, save each survivor\'s report with -format=json, and pass them all to "operator recover plan".'
+      : "\nThe pending recovery takes effect when this server starts.",
+  );
 }
 
 function explain(plan: RecoveryPlan): readonly string[] {
