@@ -280,24 +280,26 @@ describeInBrowser("access control", () => {
       const Rules = 'key_prefix "mixed/" { policy = "read" } key "mixed/mine" { policy = "write" }';
       await put("policy", { Name: "mixed-keys", Rules });
       const token = await put<{ readonly SecretID: string }>("token", { Policies: [{ Name: "mixed-keys" }] });
-      const headers = { "X-Consul-Token": secret };
+      const writer = { Name: "deploy", Policies: [{ Name: "global-management" }] };
+      const { SecretID } = await put<{ readonly SecretID: string }>("token", writer);
+      const headers = { "X-Consul-Token": SecretID };
       for (const key of ["mine", "theirs"])
         await fetch(`${agent.httpUrl}/v1/kv/mixed/${key}`, { method: "PUT", headers, body: key });
       const versions = await fetch(`${agent.httpUrl}/v1/kv/mixed/theirs?versions`, {
         headers: { "X-Consul-Token": token.SecretID },
       });
       const body = await versions.text();
-      expect(JSON.parse(body)).toMatchObject([{ Author: "Initial Management Token" }]);
-      expect(body).not.toContain(secret);
+      expect(JSON.parse(body)).toMatchObject([{ Author: "deploy" }]);
+      expect(body).not.toContain(SecretID);
       const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/kv/mixed/`);
       await logIn(page, token.SecretID);
       await page.locator("td > .fixed-value[title*='lacks key:write']").getByText("theirs").waitFor();
       expect(await page.getByLabel("Value of mine").inputValue()).toBe("mine");
-      await page.getByRole("row", { name: /^theirs .* by Initial Management Token/u }).waitFor();
+      await page.getByRole("row", { name: /^theirs .* by deploy/u }).waitFor();
       await page.getByRole("table").getByRole("link", { name: "theirs" }).click();
-      await page.getByText(/changed .* by Initial Management Token/u).waitFor();
+      await page.getByText(/changed .* by deploy/u).waitFor();
       await followLink(page, `${agent.httpUrl}/ui/dc1/kv/mixed/theirs/edit?view=history`);
-      await page.getByRole("link", { name: "Initial Management Token" }).waitFor();
+      await page.getByRole("link", { name: "deploy" }).waitFor();
       expect(problems).toEqual([]);
     },
     timeoutMs,

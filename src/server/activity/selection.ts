@@ -8,10 +8,12 @@ import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta } from "../blocking.ts";
 import type { Caller, ServerContext } from "../context.ts";
-import { mayReadKind, mayReadWholeKind, visibilityOf } from "./visibility.ts";
+import { mayReadKind, mayReadWholeKind, visibilityOf, withVisibleAuthor } from "./visibility.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 
 const searchLimits = { words: 8, length: 256 } as const;
+/** A shorter word, such as `db`, would match accessor IDs by chance. */
+const accessorPrefixMin = 8;
 
 export function invalidQuery(problem: string): RpcError {
   return new RpcError(`${codes.invalidActivity.text}: ${problem}`);
@@ -33,11 +35,14 @@ export async function selectActivity(
     return { index: activityIndex(scope), value: undefined };
   });
   // Built once, however often a blocking query wakes.
-  const visible = visibilityOf(caller.authorizer);
-  if (!kinds.every((kind) => mayReadWholeKind(caller.authorizer, kind))) aclFilter.recordHidden();
+  const { authorizer } = caller;
+  const visible = visibilityOf(authorizer);
+  if (!kinds.every((kind) => mayReadWholeKind(authorizer, kind))) aclFilter.recordHidden();
 
   let hiddenCount = 0;
-  const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (event) => {
+  const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (stored) => {
+    // Before the search, which would reveal a hidden author word by word.
+    const event = withVisibleAuthor(authorizer, stored);
     if (event.Time < sinceMs || (untilMs !== 0 && event.Time >= untilMs) || !matches(search, event)) return;
     if (request.HidesSequenceKeys && isUnnamedSequenceKey(search, event)) hiddenCount += 1;
     else visit(event);
@@ -79,7 +84,10 @@ function matches({ wanted, excluded }: Search, event: Activity): boolean {
   const { Name, Operation, Node, ServiceName, ServiceID, CheckID, ConfigKind, Author, Output } = event;
   const text =
     `${Name} ${Operation} ${Node} ${ServiceName} ${ServiceID} ${CheckID} ${ConfigKind} ${Author} ${Output}`.toLowerCase();
-  return wanted.every((word) => text.includes(word)) && !excluded.some((word) => text.includes(word));
+  const has = (word: string): boolean =>
+    text.includes(word) ||
+    (word.length >= accessorPrefixMin && event.AccessorID.toLowerCase().startsWith(word));
+  return wanted.every(has) && !excluded.some(has);
 }
 
 function isUnnamedSequenceKey({ wanted }: Search, { Kind, Name }: Activity): boolean {

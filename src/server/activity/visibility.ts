@@ -8,6 +8,12 @@ import { mayRead } from "../mesh/config/entry-authorization.ts";
 import { mayReadCheck } from "../catalog/visible-rows.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
+import { maySeeAuthor } from "./shown-author.ts";
+
+/** Returns the event itself, or a copy without an author that the reader may not see. */
+export function withVisibleAuthor(authorizer: Authorizer, event: Activity): Activity {
+  return maySeeAuthor(authorizer, event) ? event : { ...event, Author: "" };
+}
 
 export function mayReadActivity(authorizer: Authorizer, event: Activity): boolean {
   if (event.Kind === "key") return mayListKey(authorizer, event.subject);

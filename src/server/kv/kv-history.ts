@@ -6,7 +6,7 @@ import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import { authorOf } from "../../state/acl/author.ts";
+import { shownAuthor } from "../activity/shown-author.ts";
 import { listsChanges } from "../../state/kv/history-limits.ts";
 import { kvHistoryIndex, readKeyHistory } from "../../state/kv/history.ts";
 import { kvDeletedEntry, kvDeletedKeys, kvVersions, kvWasCounter } from "../../state/kv/versions.ts";
@@ -35,7 +35,6 @@ import {
 import { unlessRefused } from "../refused.ts";
 import { authorizeKvOperation } from "./kv-pre-apply.ts";
 import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
-import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
 import { admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
@@ -52,8 +51,11 @@ function recordingOf({ server, scope }: ScopedContext, key: string): string {
   return server.consensus.gate.findOlder(features.bareChanges) === undefined ? "changes" : "mixed-cluster";
 }
 
-function withAuthor<Change extends { readonly AccessorID: string }>(scope: Scope, change: Change): Change {
-  return { ...change, Author: authorOf(scope, change.AccessorID) };
+function withAuthor<Change extends { readonly AccessorID: string }>(
+  { scope, authorizer }: Caller,
+  change: Change,
+): Change {
+  return { ...change, Author: shownAuthor(scope, change.AccessorID, authorizer) };
 }
 
 async function versions(
@@ -65,7 +67,7 @@ async function versions(
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => kvVersions(scope, Key));
   const Versions = value
     .filter((one) => (Version === 0 || one.Version === Version) && !(WithValues && one.ValueOmitted))
-    .map((one) => withAuthor(caller.scope, WithValues ? one : { ...one, Value: null }));
+    .map((one) => withAuthor(caller, WithValues ? one : { ...one, Value: null }));
   return { Versions, Recording: recordingOf({ server, scope: caller.scope }, Key), ...meta };
 }
 
@@ -95,7 +97,7 @@ async function deleted(
   });
 
   const { keys, total: Total, hasMore } = value;
-  const Keys = keys.map((one) => withAuthor(caller.scope, one));
+  const Keys = keys.map((one) => withAuthor(caller, one));
   const Next = (hasMore ? Keys.at(-1)?.Key : undefined) ?? ("" as ByteString);
   return {
     Keys,

@@ -154,7 +154,7 @@ async function change(
   const showing = mapSliced(outcome.changed, (record) => {
     const isKnown = Node !== "" && (ServiceID !== "" || record.ServiceID === "");
     const isShown = isKnown || permits(authorizer, nodeRead, record.Node);
-    return shownOverride(view, isShown ? record : { ...record, Node: "", ServiceID: "" });
+    return shownOverride(view, isShown ? record : { ...record, Node: "", ServiceID: "" }, authorizer);
   });
   return { Overrides: await job.run(showing) };
 }

@@ -13,7 +13,7 @@ import {
   type StoredSetting,
 } from "../../wire/overrides/structs.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { authorOf } from "../../state/acl/author.ts";
+import { shownAuthor } from "../activity/shown-author.ts";
 import { services } from "../../state/catalog/tables.ts";
 import { overrides, nodeOverridesIndex, hasSettings, nodeTarget } from "../../state/overrides/table.ts";
 import { AclFilter } from "../acl-filter.ts";
@@ -80,22 +80,22 @@ function* listRecords(
       matchesSelector(nodeTarget(selector.Node), record) &&
       (!selectsInstances(selector) || hostsSelected(record.Node))
     ) {
-      rows.push(shownOverride(scope.partition, record));
+      rows.push(shownOverride(scope.partition, record, authorizer));
     }
     yield;
   }
 
   for (const record of candidateRecords(scope, selector)) {
     if (record.ServiceID !== "" && hasSettings(record) && matchesSelector(selector, record)) {
-      rows.push(shownOverride(scope, record));
+      rows.push(shownOverride(scope, record, authorizer));
     }
     yield;
   }
   return rows;
 }
 
-export function shownOverride(scope: Scope, record: StoredOverride): Override {
+export function shownOverride(scope: Scope, record: StoredOverride, reader: Authorizer): Override {
   const show = (one: StoredSetting | null): OverrideSetting | null =>
-    one && { ...one, Author: authorOf(scope, one.AccessorID) };
+    one && { ...one, Author: shownAuthor(scope, one.AccessorID, reader) };
   return scope.own<Override>({ ...record, Drain: show(record.Drain), Weight: show(record.Weight) });
 }

@@ -20,7 +20,7 @@ import { mayRead } from "../mesh/config/entry-authorization.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, mayReadTransition, visibleNode } from "../catalog/visible-rows.ts";
 import { ActivityEvent } from "../../wire/structs/activity/reads.ts";
-import { mayReadActivity } from "../activity/visibility.ts";
+import { mayReadActivity, withVisibleAuthor } from "../activity/visibility.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import {
   afterWork,
@@ -185,7 +185,7 @@ function visibleRow(authorizer: Authorizer, changed: TopicRow): MaybeSliced<Topi
     case "transition":
       return mayReadTransition(authorizer, changed.row, changed.service) ? changed : undefined;
     case "activity":
-      return mayReadActivity(authorizer, changed.row) ? changed : undefined;
+      return visibleActivity(authorizer, changed);
     case "service-state":
       return visibleServiceState(authorizer, changed);
     case "config-entry": {
@@ -195,6 +195,15 @@ function visibleRow(authorizer: Authorizer, changed: TopicRow): MaybeSliced<Topi
     case "node-state":
       return visibleNodeState(authorizer, changed);
   }
+}
+
+function visibleActivity(
+  authorizer: Authorizer,
+  changed: Extract<TopicRow, { readonly kind: "activity" }>,
+): TopicRow | undefined {
+  if (!mayReadActivity(authorizer, changed.row)) return undefined;
+  const row = withVisibleAuthor(authorizer, changed.row);
+  return row === changed.row ? changed : { ...changed, row };
 }
 
 function* visibleServiceState(

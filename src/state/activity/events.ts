@@ -4,7 +4,7 @@ import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
-import { authorOf } from "../acl/author.ts";
+import { authorOf, type Author } from "../acl/author.ts";
 import { healthHistoryLog, transitionsIndex } from "../catalog/health-history.ts";
 import { kvHistoryIndex, noStamp, readKeyHistory } from "../kv/history.ts";
 import { kvMaxIndex } from "../kv/kv.ts";
@@ -20,6 +20,8 @@ import { isOverrideOp } from "../../wire/overrides/structs.ts";
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
 export interface Activity extends ActivityEvent {
   readonly subject: string;
+  /** See `Author`. The event is shared by all readers, so the server hides its author from some. */
+  readonly privateTo: Author["privateTo"];
 }
 
 /** Bounds the work of a read. The result may still hold events from before `sinceMs`. */
@@ -91,11 +93,11 @@ export function cursorOf({ Index, Kind, Node, subject, Operation }: Activity): s
   return `${Index}/${Kind}/${Node}/${subject}/${Operation}`;
 }
 
-type AuthorReader = (stamp: ChangeStamp) => string;
+type AuthorReader = (stamp: ChangeStamp) => Author;
 
 /** Looks each token up once. */
 function authorReader(scope: Scope): AuthorReader {
-  const authors = new Map<string, string>();
+  const authors = new Map<string, Author>();
   return ({ AccessorID }) => getOrCreate(authors, AccessorID, () => authorOf(scope, AccessorID));
 }
 
@@ -120,7 +122,13 @@ function newEvent(Kind: string, Index: number, { Time, AccessorID }: ChangeStamp
     Fields: null,
     Author: "",
     subject: "",
+    privateTo: undefined,
   };
+}
+
+function setAuthor(event: Draft, { label, privateTo }: Author): void {
+  event.Author = label;
+  event.privateTo = privateTo;
 }
 
 function keyEvents(scope: Scope, range: ActivityRange, author: AuthorReader): SlicedItems<Activity> {
@@ -169,7 +177,7 @@ function* eventsOfChanges(
     next.existed = Before !== null;
     event.Operation = Stamp.Cause || (exists ? (next.existed ? "update" : "create") : "delete");
     event.Name = displayText(Key);
-    event.Author = author(Stamp);
+    setAuthor(event, author(Stamp));
     event.subject = Key;
   }
 
@@ -211,7 +219,7 @@ function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): A
     [event.Output, event.Fields] = [entry.Fields?.[0] ?? "", null];
   }
   event.ServiceName = Kind === "service" ? Name : "";
-  event.Author = author(Stamp);
+  setAuthor(event, author(Stamp));
   event.subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;
   return event;
 }

@@ -23,9 +23,10 @@ export function versionTime({ Time }: Pick<KvVersion, "Time">): string {
 
 function label(version: KvVersion | undefined): string {
   if (version === undefined) return "/dev/null";
-  const { Version, Operation, Time, AccessorID } = version;
+  const { Version, Operation, Time, Author, AccessorID } = version;
+  const by = Author || AccessorID;
   const when = Time === undefined ? "" : ` at ${versionTime(version)}`;
-  return `version ${Version}: ${Operation}${when}${AccessorID === "" ? "" : ` by ${AccessorID}`}`;
+  return `version ${Version}: ${Operation}${when}${by === "" ? "" : ` by ${by}`}`;
 }
 
 /** Returns the lines of a unified diff. Without `before`, the key did not exist. */

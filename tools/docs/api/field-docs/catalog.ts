@@ -180,7 +180,7 @@ Reason: Reason that its author gave.
 Time: Time at which it was set.
 ExpiresAt: Time at which it ends, if it has an end.
 AccessorID: Accessor ID of the token that set it.
-Author: Name or description of that token.
+Author: Name of that token, or with \`acl:read\` its description.
 SetOn: Holder of the override: "instance", "node", or "destination" for the instance of a sidecar.
 
 [CheckDamping]

@@ -73,7 +73,7 @@ ConfigKind: Kind of the config entry.
 From: Previous status of the check.
 Output: Output of the check at that moment, or the weight and reason of an override.
 Fields: Names of the fields that an update changed.
-Author: Name or description of the token that made the change.
+Author: Name of the token that made the change, or with \`acl:read\` its description.
 
 [ActivityCount]
 Time: Start of the interval.

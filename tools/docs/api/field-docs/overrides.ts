@@ -16,5 +16,5 @@ Reason: Reason that the operator gave.
 Time: Time at which it was set.
 ExpiresAt: Time at which it ends; absent if it has no end.
 AccessorID: Accessor ID of the token that set it.
-Author: Name or description of that token.
+Author: Name of that token, or with \`acl:read\` its description.
 `;
