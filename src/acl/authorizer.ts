@@ -13,6 +13,9 @@ export interface AuthorizerLinks {
 export interface Authorizer {
   /** The accessor id of the caller's token. */
   readonly accessor: string;
+  /** Labels of the token, for the audit log. */
+  readonly tokenName?: string | undefined;
+  readonly tokenDescription?: string | undefined;
   /** Changes with the token's effective policies. Absent if the authorizer has no token. */
   readonly revision?: string | undefined;
   /** IDs of the policies and roles that `revision` depends on. */

@@ -180,6 +180,8 @@ function recorded(
     mayEverywhere: (permission) =>
       add({ permission, name: "", names: "all", isAllowed: authorizer.mayEverywhere(permission) }),
     accessor: authorizer.accessor,
+    tokenName: authorizer.tokenName,
+    tokenDescription: authorizer.tokenDescription,
     revision: authorizer.revision,
     links: authorizer.links,
     // Disables the shortcuts for unlimited tokens, so that their checks are recorded too.

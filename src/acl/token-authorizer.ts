@@ -81,6 +81,8 @@ export function* tokenAuthorizer(
 
   return ruleAuthorizer({
     accessor: token.AccessorID,
+    tokenName: token.Name,
+    tokenDescription: token.Description,
     tokenNamespace: namespaceOf(token),
     revision,
     links: linked,

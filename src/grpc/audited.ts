@@ -9,7 +9,7 @@ type Serve = (call: GrpcCall) => Promise<void>;
 export function auditedGrpc(serve: Serve, audit: AuditLog): Serve {
   return async (call) => {
     const operation = call.path.slice(call.path.lastIndexOf("/") + 1);
-    if (!audit.wants(operation, call.path)) return serve(call);
+    if (!audit.wants({ operation, endpoint: call.path })) return serve(call);
 
     const trail = audit.begin({
       type: "GRPCEvent",

@@ -18,9 +18,11 @@ export function readHeaders(meta: ReadMeta): Record<string, string> {
   return meta.ResultsFilteredByACLs === true ? { ...headers, ...aclFilteredHeaders(true) } : headers;
 }
 
+export const aclFilteredHeader = "X-Consul-Results-Filtered-By-Acls";
+
 /** Returns the header that reports ACL-filtered results. */
 export function aclFilteredHeaders(isHiding: boolean): Record<string, string> {
-  return isHiding ? { "X-Consul-Results-Filtered-By-Acls": "true" } : {};
+  return isHiding ? { [aclFilteredHeader]: "true" } : {};
 }
 
 /** Leader and contact only, for reads that cannot block. */

@@ -3,7 +3,7 @@ import { silentLog, type Log, type LogLevel } from "../lib/log.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import type { AuditLog } from "../ports/audit.ts";
 import { areas, entriesOf } from "../wire/api/table.ts";
-import { auditedApp } from "./audited-app.ts";
+import { auditedApp } from "./audit/audited-app.ts";
 import { RequestLog, redactedUrl, withoutSecrets } from "./request-log.ts";
 import { plainResponse } from "./respond.ts";
 import type { HttpRequest } from "./types.ts";
@@ -119,6 +119,7 @@ test("no log has a secret given as an accessor parameter of the route table", as
     wants: () => true,
     begin: ({ endpoint, query }) => ({
       admitted: undefined,
+      include: () => undefined,
       end: (_, text) => void lines.push(`audit ${endpoint} ${query} ${text}`),
     }),
   };

@@ -41,7 +41,8 @@ export function redactedUrl({ path, search }: Pick<HttpRequest, "path" | "search
 
 /** Shortens an accessor ID, and redacts the parameters that a missing `?` has left in the path. */
 export function redactedPath(path: string): string {
-  return shortenMatches(path.includes("=") ? redactedParams(path) : path, accessorPath);
+  const shown = path.includes("=") ? redactedParams(path) : path;
+  return shown.startsWith("/v1/acl/") ? shortenMatches(shown, accessorPath) : shown;
 }
 
 function redactedParams(text: string): string {
@@ -132,7 +133,10 @@ function about(request: HttpRequest): LogFields {
 }
 
 /** Redacts the request's secrets from an error message, and cuts a long one. */
-export function withoutSecrets(text: string, request: HttpRequest): string {
+export function withoutSecrets(
+  text: string,
+  request: Pick<HttpRequest, "path" | "search" | "header">,
+): string {
   const inQuery = [...`${request.path}&${request.search}`.matchAll(tokenParam)].map(([, , , value = ""]) =>
     decoded(value),
   );
@@ -159,7 +163,7 @@ function replaceInOnePass(text: string, replacements: ReadonlyMap<string, string
 }
 
 /** Returns the decoded `accessor` parameters that are long enough to be shortened. */
-function accessorsOf({ path, search }: HttpRequest): readonly string[] {
+function accessorsOf({ path, search }: Pick<HttpRequest, "path" | "search">): readonly string[] {
   const matches = [accessorPath.exec(path), ...`${path}&${search}`.matchAll(accessorParam)];
   const values = new Set(matches.map((match) => decoded(match?.[2] ?? "")));
   return [...values].filter((value) => value.length > accessorLengthMax);

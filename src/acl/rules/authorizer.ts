@@ -10,6 +10,8 @@ import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 export interface RuleAuthorizerInput {
   readonly accessor: string;
+  readonly tokenName?: string;
+  readonly tokenDescription?: string;
   readonly revision?: string;
   readonly links?: AuthorizerLinks;
   readonly tokenNamespace?: string;
@@ -101,6 +103,8 @@ interface Bindings {
 /** Exposes the rule tables for explanations. Other callers use `Authorizer`. */
 export class RuleAuthorizer implements Authorizer {
   readonly accessor: string;
+  readonly tokenName: string | undefined;
+  readonly tokenDescription: string | undefined;
   readonly revision: string | undefined;
   readonly links: AuthorizerLinks | undefined;
   readonly ruleBytes: number;
@@ -126,6 +130,8 @@ export class RuleAuthorizer implements Authorizer {
     this.tokenNamespace = input.tokenNamespace ?? "";
     this.namespace = namespace;
     this.accessor = accessor;
+    this.tokenName = input.tokenName;
+    this.tokenDescription = input.tokenDescription;
     this.revision = revision;
     this.links = links;
     this.ruleBytes = bindings?.root.ruleBytes ?? estimateRuleBytes(policies);

@@ -162,7 +162,7 @@ export const featureKeys = [
   ["audit.sink.<name>.rotate_max_files", "int", unset, "restart", "",
     "Maximum number of files to keep; all if unset."],
   ["audit.sink.<name>.endpoints", "strings", unset, "restart", "",
-    "Logs only requests with these path prefixes. A leading `-` excludes a prefix. The longest match wins."],
+    "Logs only requests with these path prefixes. A leading `-` excludes a prefix. The longest match wins. A prefix of keys also selects [other routes to them](../secure/checklist.md#a-sink-for-keys)."],
   ["audit.sink.<name>.methods", "strings", unset, "restart", "",
     "Logs only these HTTP methods or gRPC method names."],
   ["audit.sink.<name>.statuses", "strings", unset, "restart", "",

@@ -80,6 +80,7 @@ function reportTtl(
 
 async function register(agent: Agent, received: RoutedRequest): Promise<HttpResponse> {
   const { request, value: body } = await checkBody(received);
+  request.audit?.add({ verb: "register", kind: "check", name: body.type.Name, id: body.type.CheckID });
   return doneAfter(
     agent.registrar.registerCheck({
       ...body,

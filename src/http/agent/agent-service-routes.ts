@@ -113,6 +113,7 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
 
 async function register(agent: Agent, received: RoutedRequest): Promise<HttpResponse> {
   const { request, value: definition } = await serviceBody(received);
+  request.audit?.add({ verb: "register", kind: "service", name: definition.Name, id: definition.ID });
   const replace = request.query.all("replace-existing-checks")[0];
   const options: ServiceOptions = {
     namespace: namedNamespace(request),

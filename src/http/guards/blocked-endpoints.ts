@@ -10,7 +10,7 @@ const kvPrefix = "/v1/kv/";
 const consulRoutes: readonly TablePath[] = ["/v1/txn", "/v1/snapshot"];
 
 /** Routes whose path ends with a key. They are blocked for the blocked keys. */
-const keyedRoutes: readonly TablePath[] = [
+export const keyedRoutes: readonly TablePath[] = [
   "/v1/locks/{key}",
   "/v1/barrier/{key}",
   "/v1/queue/claim/{key}",

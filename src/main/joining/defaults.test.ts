@@ -99,7 +99,9 @@ test("the audit log has every write and every failure once, and no successful po
   const { audit = [] } = testLoad("-config-file f.json", { "f.json": (await run()).tree }).config;
   const filters = audit.map((sink) => new AuditFilter(sink));
   const count = (method: string, path: string, status: string): number =>
-    filters.filter((one) => one.wants(method, path) && one.wantsStatus(status)).length;
+    filters.filter(
+      (one) => one.verdictOn({ operation: method, endpoint: path }) === "yes" && one.wantsStatus(status),
+    ).length;
   for (const [path, operations] of areas.flatMap(({ paths }) => Object.entries(paths))) {
     for (const method of Object.keys(operations)) {
       const isPoll = method === "GET" && /^\/v1\/(?:health|catalog|status)\/(?!floor\/)/u.test(path);

@@ -3,7 +3,7 @@ import type { Agent } from "../../agent/agent.ts";
 import { AgentProxyStates } from "../../agent/mesh/proxy-states.ts";
 import type { Config } from "../../config/config.ts";
 import type { App } from "../../http/app.ts";
-import { auditedApp } from "../../http/audited-app.ts";
+import { auditedApp } from "../../http/audit/audited-app.ts";
 import { heldApp } from "../../http/guards/held-app.ts";
 import { releasingApp } from "../../http/releasing-app.ts";
 import type { AuditLog } from "../../ports/audit.ts";
@@ -51,7 +51,7 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
   };
 
   try {
-    const audit = await openAudit(config, { log, metrics: deps.metrics, identify: accessorOf(agent) });
+    const audit = await openAudit(config, { log, metrics: deps.metrics, identify: tokenLookup(agent) });
     if (audit !== undefined) {
       opened.push(audit);
       core.attachAudit?.(audit);
@@ -94,15 +94,13 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
   }
 }
 
-/** Returns a lookup of the accessor ID for a request's secret. An empty secret means the default token. */
-function accessorOf({ access, tokens }: Agent): AuditDeps["identify"] {
+/** Returns a lookup of the token for a request's secret. An empty secret means the default token. */
+function tokenLookup({ access, tokens }: Agent): AuditDeps["identify"] {
   if (access === undefined) return () => undefined;
   return (secret) => {
     const token = secret === "" ? tokens.user : secret;
     try {
-      return (
-        access.authorizerNow(token)?.accessor ?? access.authorizer(token).then(({ accessor }) => accessor)
-      );
+      return access.authorizerNow(token) ?? access.authorizer(token);
     } catch {
       // The request handler reports the token's error.
       return undefined;

@@ -3,12 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, w
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AuditSinkConfig } from "../../config/config.ts";
-import type { AuditedRequest } from "../../ports/audit.ts";
+import type { AuditedObject, AuditedRequest } from "../../ports/audit.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics, type Metrics } from "../../lib/metrics.ts";
-import { auditedApp } from "../../http/audited-app.ts";
+import { auditedApp } from "../../http/audit/audited-app.ts";
 import type { HttpRequest } from "../../http/types.ts";
 import { until } from "../testing/until.ts";
 import { AuditFileError } from "./audit-file.ts";
@@ -80,7 +80,7 @@ async function refusal(audit: OpenAuditLog): Promise<string> {
 
 test("logs a start and an end event per request, with the accessor and without the secret", async () => {
   const path = join(folder, "plain/audit.json");
-  const log = open({ path }, { identify: async () => "accessor-1" });
+  const log = open({ path }, { identify: async () => ({ accessor: "accessor-1" }) });
   const trail = log.begin(request);
   expect(trail.admitted).toBeUndefined();
   trail.end("403", "Permission denied");
@@ -111,7 +111,7 @@ test("logs a start and an end event per request, with the accessor and without t
 
 test("a line is the JSON of its fields, with a namespace that the body names later", async () => {
   const path = join(folder, "escaped/audit.json");
-  const log = open({ path }, { identify: () => "accessor-1" });
+  const log = open({ path }, { identify: () => ({ accessor: "accessor-1" }) });
   const text = 'a"\\\n\u2028é';
   const named = { ...request, endpoint: text, query: text, userAgent: text, host: text };
   const trail = log.begin(named);
@@ -254,12 +254,13 @@ test.each([
   ["/v1/kv/x", "raw?token=secret-1"],
   ["/v1/kv/x", "a=1;token=secret-1"],
   ["/v1/kv/x&token=secret-1", ""],
+  ["/v1/kv/x%3Ftoken=secret-1", ""],
 ])("hides the token of the mistyped URL %s %s", async (path, search) => {
   const file = join(folder, "mistyped/audit.json");
   const log = open({ path: file });
   const read = { method: "GET", path, search, remoteAddress: "", header: () => undefined };
   await auditedApp(
-    () => ({ status: 403, headers: {}, body: `denied: ${path}` }),
+    () => ({ status: 403, headers: {}, body: `denied: ${decodeURIComponent(path)}` }),
     log,
   )(read as unknown as HttpRequest);
   await log.close();
@@ -289,4 +290,38 @@ test("an enforced sink admits a request only once its own line is written, and r
     2,
     expect.stringContaining("the disk is too slow"),
   ]);
+});
+
+const key = (name: string): AuditedObject => ({ verb: "set", kind: "key", name });
+
+test("a line has bounded labels and objects, and counts the rest", async () => {
+  const path = join(folder, "bounds/audit.json");
+  const long = "x".repeat(300);
+  const log = open({ path }, { identify: () => ({ accessor: "a", tokenName: "", tokenDescription: long }) });
+  const objects = [key(long), ...Array.from({ length: 199 }, (_, at) => key(`app/${at + 1}`))];
+  log.begin(request).end("200", undefined, { isFiltered: true, objects });
+  await log.close();
+
+  const [start, end] = events(path).map(({ payload }) => payload);
+  expect(start?.request).not.toHaveProperty("objects");
+  expect(end?.auth).toEqual({ accessor_id: "a", description: long.slice(0, 256) });
+  expect(end?.response).toEqual({ status: "200", filtered: true });
+  expect(end?.request).toHaveProperty("objects", [key(long.slice(0, 256)), ...objects.slice(1, 128)]);
+  expect(end?.request).toHaveProperty("more_objects", { count: 72, prefix: "app/1" });
+});
+
+test("a sink that a body selects gets one line of each stage, also while the token is unknown", async () => {
+  const path = join(folder, "late/audit.json");
+  const sink = { path, endpoints: ["/v1/kv/secret/"], isEnforced: true };
+  const log = open(sink, { identify: async () => ({ accessor: "a" }) });
+  for (const name of ["public/a", "secret/a"]) {
+    const trail = log.begin({ ...request, endpoint: "/v1/txn", keys: "in body" });
+    const admitted = trail.include(() => [key(name)]);
+    expect([trail.admitted, trail.include(() => [key(name)])]).toEqual([undefined, undefined]);
+    expect(admitted !== undefined).toBe(name === "secret/a");
+    await admitted;
+    trail.end("200", undefined);
+  }
+  await log.close();
+  expect(events(path).map(({ payload }) => payload.stage)).toEqual(["OperationStart", "OperationComplete"]);
 });

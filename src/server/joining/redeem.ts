@@ -94,7 +94,7 @@ function beginAudit(
 ): AuditTrail | undefined {
   const audit = joining?.auditLog();
   const call = { operation: "Join", endpoint: `/${clusterJoin.name}` };
-  if (audit?.wants(call.operation, call.endpoint) !== true) return undefined;
+  if (audit?.wants(call) !== true) return undefined;
   const query = `invitation=${ID}&role=${Role}&node=${Node}`;
   return audit.begin({
     ...call,

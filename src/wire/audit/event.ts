@@ -1,10 +1,21 @@
 /**
  * One line of the audit log.
  *
- * The fields follow the documentation of Consul Enterprise. Proconsul adds `request.query`, `request.namespace` and
- * `request.id`, which is the same in a request's start and completion events.
+ * The fields follow the documentation of Consul Enterprise. Proconsul adds `auth.name`, `request.query`,
+ * `request.namespace`, `request.objects`, `response.filtered` and `request.id`, which is the same in a request's start
+ * and completion events.
  */
-import type { AuditedRequest } from "../../ports/audit.ts";
+import type { AuditedRequest, AuditedToken } from "../../ports/audit.ts";
+import { boundedText, type ObjectFields } from "./objects.ts";
+
+export interface AuditOutcome {
+  readonly response: {
+    readonly status: string;
+    readonly error: string | undefined;
+    readonly filtered: true | undefined;
+  };
+  readonly objects: ObjectFields | undefined;
+}
 
 export interface AuditEventFields {
   /** A UUID, unique per event. */
@@ -12,22 +23,32 @@ export interface AuditEventFields {
   /** RFC 3339 timestamp. */
   readonly at: string;
   /** Absent in the start event. */
-  readonly outcome: { readonly status: string; readonly error: string | undefined } | undefined;
+  readonly outcome: AuditOutcome | undefined;
+}
+
+/** Renders the `auth` object of an event. */
+export function renderAuth({ accessor, tokenName, tokenDescription }: AuditedToken): string {
+  return JSON.stringify({
+    accessor_id: accessor,
+    name: boundedText(tokenName),
+    description: boundedText(tokenDescription),
+  });
 }
 
 /** Renders a request's events as JSON with a trailing newline. Their common fields are serialized once. */
 export class AuditEvents {
   readonly #request: AuditedRequest;
   readonly #requestId: string;
-  readonly #accessor: string | undefined;
+  readonly #auth: string;
   #namespace: string | undefined;
+  /** Ends within the `request` object. */
   #common = "";
 
-  /** `accessor` is `undefined` if the token is unknown. */
-  constructor(request: AuditedRequest, requestId: string, accessor: string | undefined) {
+  /** `auth` is a JSON object. */
+  constructor(request: AuditedRequest, requestId: string, auth: string) {
     this.#request = request;
     this.#requestId = requestId;
-    this.#accessor = accessor;
+    this.#auth = auth;
   }
 
   render({ id, at, outcome }: AuditEventFields): string {
@@ -44,14 +65,15 @@ export class AuditEvents {
         user_agent: userAgent,
         host,
       };
-      this.#common = JSON.stringify({ auth: { accessor_id: this.#accessor }, request }).slice(1, -1);
+      this.#common = `"auth":${this.#auth},"request":${JSON.stringify(request).slice(0, -1)}`;
       this.#namespace = namespace;
     }
     const stage =
       outcome === undefined
         ? '"stage":"OperationStart"'
-        : `"response":${JSON.stringify(outcome)},"stage":"OperationComplete"`;
+        : `"response":${JSON.stringify(outcome.response)},"stage":"OperationComplete"`;
+    const rest = outcome?.objects === undefined ? "}" : `,${JSON.stringify(outcome.objects).slice(1)}`;
     const head = `{"created_at":"${at}","event_type":"audit","payload":{"id":"${id}","version":"1","type":"${type}"`;
-    return `${head},"timestamp":"${at}",${this.#common},${stage}}}\n`;
+    return `${head},"timestamp":"${at}",${this.#common}${rest},${stage}}}\n`;
   }
 }

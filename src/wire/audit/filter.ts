@@ -1,5 +1,8 @@
 /** Selects the requests that an audit log sink records. */
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import type { AuditedCall, AuditedObject, KeyRange } from "../../ports/audit.ts";
+
+const kvPrefix = "/v1/kv/";
 
 export interface AuditFilterOptions {
   /** Path prefixes; a leading `-` excludes. */
@@ -13,9 +16,24 @@ interface Rule {
   readonly keeps: boolean;
 }
 
+/** Endpoints are decoded, but a rule may be written either way. */
+function spellingsOf(prefix: string): readonly string[] {
+  try {
+    return [...new Set([prefix, decodeURIComponent(prefix)])];
+  } catch {
+    // A malformed escape is part of the name.
+    return [prefix];
+  }
+}
+
+const concernsKeys = ({ prefix }: Rule): boolean =>
+  prefix.startsWith(kvPrefix) || kvPrefix.startsWith(prefix);
+
 export class AuditFilter {
   /** Longest first. */
   readonly #rules: readonly Rule[];
+  /** The rules that apply to keys, by key prefix and longest first. Empty if none of them keeps a key. */
+  readonly #keyRules: readonly Rule[];
   readonly #keepsOthers: boolean;
   readonly #methods: ReadonlySet<string>;
   readonly #statuses: readonly string[];
@@ -23,12 +41,18 @@ export class AuditFilter {
   readonly #verdicts = new Map<string, boolean>();
   /** A request asks several times in a row. */
   #lastEndpoint: string | undefined;
-  #keepsLast = false;
+  #lastRule: Rule | undefined;
 
   constructor({ endpoints, methods, statuses }: AuditFilterOptions) {
     this.#rules = endpoints
-      .map((text) => ({ prefix: text.replace(/^[-+]/u, ""), keeps: !text.startsWith("-") }))
+      .flatMap((text) =>
+        spellingsOf(text.replace(/^[-+]/u, "")).map((prefix) => ({ prefix, keeps: !text.startsWith("-") })),
+      )
       .toSorted((a, b) => b.prefix.length - a.prefix.length);
+    const keyRules = this.#rules
+      .filter(concernsKeys)
+      .map(({ prefix, keeps }) => ({ prefix: prefix.slice(kvPrefix.length), keeps }));
+    this.#keyRules = keyRules.some(({ keeps }) => keeps) ? keyRules : [];
     this.#keepsOthers = this.#rules.every(({ keeps }) => !keeps);
     this.#methods = new Set(methods.map((method) => method.toLowerCase()));
     this.#statuses = statuses.map((status) => status.toLowerCase());
@@ -39,14 +63,35 @@ export class AuditFilter {
     return this.#statuses.length > 0;
   }
 
-  wants(operation: string, endpoint: string): boolean {
-    if (this.#methods.size > 0 && !this.#methods.has(operation.toLowerCase())) return false;
+  /** Returns `maybe` if the keys in the body decide; see `wantsObjects`. */
+  verdictOn(call: AuditedCall): "yes" | "no" | "maybe" {
+    const { operation, endpoint } = call;
+    if (this.#methods.size > 0 && !this.#methods.has(operation.toLowerCase())) return "no";
     if (endpoint !== this.#lastEndpoint) {
-      this.#keepsLast =
-        this.#rules.find(({ prefix }) => endpoint.startsWith(prefix))?.keeps ?? this.#keepsOthers;
+      this.#lastRule = this.#rules.find(({ prefix }) => endpoint.startsWith(prefix));
     }
     this.#lastEndpoint = endpoint;
-    return this.#keepsLast;
+    const rule = this.#lastRule;
+    if (rule?.keeps ?? this.#keepsOthers) return "yes";
+
+    // An exclusion of the route itself, such as `-/v1/txn`, holds for all keys.
+    if (this.#keyRules.length === 0 || (rule !== undefined && !concernsKeys(rule))) return "no";
+    const { keys = [] } = call;
+    if (keys === "in body") return "maybe";
+    return keys.some((range) => this.#wantsKeys(range)) ? "yes" : "no";
+  }
+
+  wantsObjects(objects: Iterable<AuditedObject>): boolean {
+    for (const { kind, name: key = "" } of objects) {
+      const isPrefix = kind === "key-prefix";
+      if ((isPrefix || kind === "key") && this.#wantsKeys({ key, isPrefix })) return true;
+    }
+    return false;
+  }
+
+  #wantsKeys({ key, isPrefix }: KeyRange): boolean {
+    if (this.#keyRules.find(({ prefix }) => key.startsWith(prefix))?.keeps === true) return true;
+    return isPrefix && this.#keyRules.some(({ prefix, keeps }) => keeps && prefix.startsWith(key));
   }
 
   wantsStatus(status: string): boolean {
