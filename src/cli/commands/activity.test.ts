@@ -67,3 +67,10 @@ test("only the table hides sequence keys, and it says so", async () => {
   expect((await runFake(["activity"], { respond })).stderr).toStartWith("Hiding 400 events of sequence keys");
   expect((await runFake(["activity", "-format=json"], { respond })).stderr).toBe("");
 });
+
+test("activity rejects an option after a word, which would become an exclusion", async () => {
+  expect((await runFake(["activity", "payments", "-until=1h"])).stderr).toContain("move -until before them");
+  const respond = () => ({ headers: { "x-proconsul-history": "on" }, body: "[]" });
+  const { stderr } = await runFake(["activity", "payments", "-cache/", "-STALE"], { respond });
+  expect(stderr).toBe("No activity found.\n");
+});

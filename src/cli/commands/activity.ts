@@ -8,6 +8,7 @@ import {
 } from "../../client/watch/activity.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
+import { optionHint } from "../../lib/go/flag-hints.ts";
 import { listFlag, optionalUintFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { parseRfc3339 } from "../../lib/text/rfc3339.ts";
 import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../client-flags.ts";
@@ -35,12 +36,19 @@ nodes and leaders.
     $ {program} activity -since=15m
     $ {program} activity -kind=key -kind=config payments
 
-Words select the events that contain all of them. The index of a key's event is a version for "kv diff" and "kv get". Requires Proconsul servers.
+Words select the events that contain all of them. Eight or more characters of an accessor ID select that token's changes. The index of a key's event is a version for "kv history -version". Requires Proconsul servers.
 
 The table hides sequence keys, such as queue items, unless a word names their prefix. JSON output includes them.`,
   flags,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
+    // Any other word with a leading minus excludes events.
+    if (context.args.some((word) => optionHint(flags, word) !== undefined)) {
+      throw new CommandFailure(
+        "A search word is the name of an option. To exclude that word, write it in capitals.",
+      );
+    }
+
     const { kind, limit = 50n, since, until } = context.flags;
     const nowMs = context.host.clock.wallMs();
     const selector = {

@@ -10,7 +10,7 @@ const version = (Version: number, value: string, more: object = {}): object => (
   ...more,
 });
 const versions = [
-  version(9, "x\nz", { Time: "2026-01-02T03:04:05.6Z", AccessorID: "anna", Flags: 2 }),
+  version(9, "x\nz", { Time: "2026-01-02T03:04:05.6Z", AccessorID: "08f06787", Author: "anna", Flags: 2 }),
   version(7, "x\ny"),
   version(5, "\xff"),
 ];
@@ -46,7 +46,7 @@ describe("kv history", () => {
         .slice(0, 3)
         .map((line) => line.split(/ +/u)),
     ).toEqual([
-      ["Version", "Operation", "Time", "Accessor", "Size"],
+      ["Version", "Operation", "Time", "By", "Size"],
       ["9", "set", "2026-01-02T03:04:05Z", "anna", "3"],
       ["7", "set", "-", "-", "3"],
     ]);

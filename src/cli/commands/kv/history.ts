@@ -36,7 +36,7 @@ const flags = {
 type Context = CommandContext<typeof flags>;
 
 const explain = (reason: string): string => `Error querying Consul agent: ${reason}`;
-const heads = ["Operation", "Time", "Accessor", "Size"];
+const heads = ["Operation", "Time", "By", "Size"];
 const notRecorded: Readonly<Record<string, string>> = {
   changes: 'Earlier values of this key are not kept. "kv keep" turns that on.',
   off: "The history is turned off for this key.",
@@ -50,7 +50,7 @@ const isValueKept = ({ Deleted, ValueOmitted }: KvVersion): boolean => !Deleted 
 
 function cells(change: KvChange): readonly string[] {
   const size = change.ValueOmitted ? "not kept" : String(change.Size);
-  return [change.Operation, versionTime(change), change.AccessorID || "-", size];
+  return [change.Operation, versionTime(change), change.Author || change.AccessorID || "-", size];
 }
 
 function versionJson(version: KvVersion, { withValue }: { readonly withValue: boolean }): object {
@@ -153,8 +153,8 @@ async function listVersions(context: Context, client: HttpClient, key: string): 
 
 export const kvHistoryCommand = defineCommand({
   usage: "kv history [options] KEY_OR_PREFIX",
-  about: `Lists the versions of a key, newest first, with the time of each change and the accessor ID of the token
-that made it.
+  about: `Lists the versions of a key, newest first, with the time of each change and the name or accessor ID of the
+token that made it.
 
     $ {program} kv history redis/config
     $ {program} kv history -diff redis/config
