@@ -48,7 +48,7 @@ export const rows: readonly UiRow[] = [
       {
         title: "refuses a taken name",
         act: ({ name, call }) => call(`PUT /v1/kv/${name}/new`, "theirs"),
-        message: "Someone else changed this key",
+        message: "A key with this name already exists",
       },
     ],
   },
