@@ -10,7 +10,7 @@ import { messages } from "../../text/language.ts";
 import { text as editorText } from "./editor-text.ts";
 import { TextField } from "../../parts/rows/text-field.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
-import { RuleEditor } from "./rule-editor.tsx";
+import { lazy } from "../../parts/lazy.ts";
 import { aclWrite } from "./permission.ts";
 import { DeleteButton } from "../../writes/delete-button.tsx";
 import { EditForm } from "../../writes/edit-form.tsx";
@@ -19,6 +19,8 @@ import { deletionOf } from "../../writes/resource.ts";
 import { reviewOf, UsedBy, type Users } from "./review.tsx";
 import { renderRules } from "../../model/acl/grants.ts";
 import { policy } from "../../writers/acl.ts";
+
+const RuleEditor = lazy(async () => (await import("./rule-editor.tsx")).RuleEditor);
 
 const text = messages({
   en: {
