@@ -169,6 +169,19 @@ test.each([
     { Kind: "service-defaults", Name: "web", Meta: { value } },
     [{ verb: "write", kind: "service-defaults", name: "web" }],
   ],
+  [
+    "PUT /v1/txn",
+    [
+      { Node: { Verb: "get", Node: { Node: "db" } } },
+      { Service: { Verb: "get", Node: "db", Service: { ID: "pg-1" } } },
+      { Check: { Verb: "get", Check: { Node: "db", CheckID: "disk" } } },
+    ],
+    [
+      { verb: "get", kind: "node", name: "db" },
+      { verb: "get", kind: "service", id: "pg-1", node: "db" },
+      { verb: "get", kind: "check", id: "disk", node: "db" },
+    ],
+  ],
   ["PUT /v1/config", { Kind: "mesh" }, [{ verb: "write", kind: "mesh", name: "mesh" }]],
   [
     "PUT /v1/agent/service/register",

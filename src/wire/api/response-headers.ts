@@ -14,7 +14,7 @@ const keyRead = "GET /v1/kv/{key}";
 const restore = ["PUT /v1/snapshot"] as const;
 const reads = { parameters: ["index", "stale"] } as const;
 
-export const responseHeaders: Readonly<Record<string, ResponseHeader>> = {
+const responseHeaders: Readonly<Record<string, ResponseHeader>> = {
   "X-Consul-Index": { type: "integer", description: "Pass it as `index` to wait for a change.", ...reads },
   "X-Consul-KnownLeader": { type: "boolean", description: "The server knows a leader.", ...reads },
   "X-Consul-LastContact": {

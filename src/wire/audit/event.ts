@@ -17,7 +17,7 @@ export interface AuditOutcome {
   readonly objects: ObjectFields | undefined;
 }
 
-export interface AuditEventFields {
+interface AuditEventFields {
   /** A UUID, unique per event. */
   readonly id: string;
   /** RFC 3339 timestamp. */
