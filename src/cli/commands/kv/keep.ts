@@ -94,13 +94,14 @@ async function setRule(context: Context, prefix: string): Promise<void> {
 
 export const kvKeepCommand = defineCommand({
   usage: "kv keep [options] [PREFIX]",
-  about: `Keeps the replaced and deleted values of the keys with a prefix, for differences and reverts. Every reader of
-these keys, and every backup, then gets those values.
+  about: `Keeps the replaced and deleted values of the keys with a prefix, for differences and reverts.
 
     $ {program} kv keep redis/
     $ {program} kv keep -versions=50 -max-age=2160h redis/
     $ {program} kv keep -versions=0 redis/
     $ {program} kv keep
+
+Every reader of these keys, and every backup, then gets those values.
 
 By default, the history lists who changed a key and when, and keeps no value. -versions=0 returns a prefix to that,
 and erases its earlier values. The prefix "" stands for all keys. The rule with the longest prefix applies, in every
